@@ -85,6 +85,15 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
       {&host, topology.self().config_epoch, topology.slots_of(kSelf), kind, queue_.now(), false});
 }
 
+void DataWitness::on_asks_to_stay(const Host& primary, Epoch own, Epoch round) {
+  stays_[{&primary, round}] = before_staying(primary, own);
+}
+
+Epoch DataWitness::before_staying(const Host& primary, Epoch epoch) const {
+  const auto found = stays_.find({&primary, epoch});
+  return found == stays_.end() ? epoch : found->second;
+}
+
 void DataWitness::on_durable(const Host& host) {
   for (Promotion& promotion : promotions_) {
     if (promotion.winner != &host || promotion.is_saved || !host.durable()->is_primary) continue;
@@ -102,8 +111,11 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyNumber key, Ke
   if (!topology.self().is_primary()) broken(host, "acknowledges a write as a replica");
   if (operated_.contains(slot)) return;
   const Epoch epoch = topology.self().config_epoch;
-  for (const Promotion& later : promotions_) {
-    if (later.winner == &host || later.epoch <= epoch || later.kind != PromotionKind::kElected) continue;
+  const Epoch first_epoch = before_staying(host, epoch);
+  for (Promotion& later : promotions_) {
+    if (later.winner == &host && later.epoch == first_epoch) later.has_acknowledged = true;
+    if (later.winner == &host || later.kind != PromotionKind::kElected) continue;
+    if (later.epoch <= (later.has_acknowledged ? first_epoch : epoch)) continue;
     if (!later.is_saved || !later.slots.has(slot)) continue;
     const nanoseconds after = queue_.now() - later.at;
     if (after <= host.settings().node_timeout / kClockDrift) continue;

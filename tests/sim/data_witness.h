@@ -4,10 +4,10 @@
 //    no write for the slots it took. FORCE and TAKEOVER are excepted, as they do not ask
 //    the primary, elections soon after a TAKEOVER, as that gives a vote which not everybody
 //    knows of, and slots that an operator moves.
-//  - A replica that stands by itself holds data of the place it stands for: of its primary, or of one who had
-//  that
-//    place before, whatever nodes it has followed and whichever of them it has reached. It has known so since
-//    its start.
+//  - A primary that voters confirm in its place keeps it only from an heir that has acknowledged nothing.
+//  - A replica that stands by itself holds data of the place it stands for: of its primary, or of one who
+//    had that place before, whatever nodes it has followed and whichever of them it has reached. It has
+//    known so since its start.
 //  - A primary that lost its data does not empty a replica that has it and that it has heard lately.
 //  - At the end replicas hold what their primaries hold, no key is with two primaries, and
 //    none that was at rest is lost.
@@ -45,6 +45,8 @@ class DataWitness {
   void on_holds_that_of(const Host& host, const NodeId& primary);
   // A primary that holds back has asked that replica to take its place.
   void on_offered(const Host& primary, MachineId replica);
+  // A primary with the config epoch `own` asks for votes to stay in its place, in `round`.
+  void on_asks_to_stay(const Host& primary, Epoch own, Epoch round);
   // A packet has come to a primary that holds back for want of data.
   void on_heard_holding_back(const Host& host, const NodeId& sender);
   void on_emptied(const Host& host) { data_of_.erase(&host); }
@@ -82,6 +84,7 @@ class DataWitness {
     PromotionKind kind = PromotionKind::kElected;
     WorldTime at;
     bool is_saved = false;  // before that a power loss undoes it
+    bool has_acknowledged = false;
   };
   struct SlotKey {
     Slot slot;
@@ -91,6 +94,8 @@ class DataWitness {
 
   // A place is a primary's, and goes to whom takes over from it.
   [[nodiscard]] NodeId place_of(const NodeId& node) const;
+  // A config epoch of that primary, or the one it had before voters confirmed it in its place.
+  [[nodiscard]] Epoch before_staying(const Host& primary, Epoch epoch) const;
   [[nodiscard]] bool somebody_has_data_of(const NodeId& place) const;
 
   [[nodiscard]] bool was_heard_holding_back(const Host& primary, const Host& replica) const;
@@ -99,6 +104,7 @@ class DataWitness {
   const EventQueue& queue_;
   Journal& journal_;
   std::vector<Promotion> promotions_;
+  std::map<std::pair<const Host*, Epoch>, Epoch> stays_;  // by the round, the epoch before
   std::optional<WorldTime> last_takeover_;
   std::map<NodeId, const Host*> hosts_;
   std::map<NodeId, NodeId> places_;        // by node, named after the first that had it

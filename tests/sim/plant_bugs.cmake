@@ -114,6 +114,10 @@ plant(cluster/node/parts/votes.cc
   [[judge_vote(ask, voter_, topology_, facts)]]
   [[judge_vote(ask, sim::planted.vote_twice ? Voter{.current_epoch = voter_.current_epoch} : voter_, topology_, facts)]])
 
+plant(cluster/node/parts/votes.cc
+  [[if (!ask.forced &&]]
+  [[if (!sim::planted.forget_open_votes && !ask.forced &&]])
+
 plant(cluster/node/parts/watch.cc
   [[if (!may_clear_fail(]]
   [[if (sim::planted.fail_is_forever || !may_clear_fail(]])

@@ -34,6 +34,7 @@ struct PlantedBugs {
   bool empty_primary_tires = false;   // serves after a while, whoever still has its data
   bool trust_the_silent = false;      // takes a replica that does not answer for one that was not elected
   bool reuse_election_epoch = false;  // asks for votes in the current epoch, not the next
+  bool forget_open_votes = false;     // a primary that was voted out counts until its heir is heard
 };
 
 inline PlantedBugs planted;

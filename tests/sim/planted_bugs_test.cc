@@ -90,6 +90,13 @@ TEST(PlantedBug, AReplicaThatIsNotHeardIsTakenForOneThatWasNotElected) {
   }
 }
 
+TEST(PlantedBug, APrimaryThatWasVotedOutMakesAMajorityWithItsVoters) {
+  const Planting mistake(&PlantedBugs::forget_open_votes);
+  std::uint64_t seed = 1;
+  while (seed <= kMostSeeds && !split_amid_an_election(seed)) ++seed;
+  EXPECT_LE(seed, kMostSeeds) << "the story shows nothing";
+}
+
 // Replicas that are told nothing of open slots, as redis's are: what
 // SlotMoves would miss must be there to be found.
 TEST(PlantedBug, WithoutMarksWritesAreHidden) {

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "seed_run.h"
+#include "twice_told.h"
 
 namespace skein::sim {
 
@@ -15,11 +16,13 @@ constexpr std::uint64_t kSeedsInCi = 25;  // some ten times as slow each
 constexpr std::uint64_t kFewestElections = 80;
 constexpr std::uint64_t kHeirSeedsInCi = 5;
 constexpr std::uint64_t kRestartSeedsInCi = 5;
+constexpr std::uint64_t kSplitSeedsInCi = 5;
 #else
 constexpr std::uint64_t kSeedsInCi = 300;
 constexpr std::uint64_t kFewestElections = 1000;
 constexpr std::uint64_t kHeirSeedsInCi = 60;
 constexpr std::uint64_t kRestartSeedsInCi = 60;
+constexpr std::uint64_t kSplitSeedsInCi = 100;
 #endif
 
 bool wants_a_line_per_seed() { return std::getenv("SKEIN_SIM_VERBOSE") != nullptr; }
@@ -89,6 +92,14 @@ TEST(RestartSeeds, NobodyWritesInThePlaceOfItsHeir) {
   fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
   if (count >= kRestartSeedsInCi && failures == 0) {
     EXPECT_GE(sum.count(FaultKind::kWholeRestart), 2 * count);
+  }
+}
+
+TEST(SplitSeeds, VotersThatMissTheOutcomeMakeNoMajorityOfTheirOwn) {
+  const std::uint64_t first = first_seed(1);
+  const std::uint64_t count = seeds_wanted(kSplitSeedsInCi);
+  for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
+    EXPECT_EQ(split_amid_an_election(seed), std::nullopt) << "seed " << seed;
   }
 }
 

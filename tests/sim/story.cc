@@ -105,6 +105,14 @@ const std::vector<Story::Step>& Story::steps() {
          return unless(owner == kNobody || owner == story.names_.at(words[2]),
                        fmt::format("node{} has it", owner.value));
        }},
+      {R"(mend the cut between ([A-Z]) and ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         const MachineId a = story.named(words[1]).machine();
+         const MachineId b = story.named(words[2]).machine();
+         story.sim_.network().mend(a, b);
+         story.sim_.network().mend(b, a);
+         return std::nullopt;
+       }},
       {R"(mend all cuts)",
        [](Story& story, Words) -> Outcome {
          story.sim_.network().mend_all();
@@ -248,6 +256,14 @@ const std::vector<Story::Step>& Story::steps() {
        [](Story& story, Words words) -> Outcome {
          Host& voter = story.named(words[1]);
          voter.after_next_vote([&voter] { voter.kill(); });
+         return std::nullopt;
+       }},
+      {R"(([A-Z]) hears nobody after its next vote)",
+       [](Story& story, Words words) -> Outcome {
+         Host& voter = story.named(words[1]);
+         voter.after_next_vote([&sim = story.sim_, id = voter.id()] {
+           for (const auto& other : sim.hosts()) sim.cut_one_way(other->id(), id);
+         });
          return std::nullopt;
        }},
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "slot_moves.h"
 #include "stage.h"
 
@@ -58,6 +60,59 @@ bool writes_beside_an_unheard_heir(std::uint64_t seed) {
   heir.start();
   stage.end();
   return false;
+}
+
+namespace {
+
+// The primary of shard 0, and others by chance but none of its replicas.
+std::vector<HostId> draw_side(Stage& stage) {
+  const ClusterShape& shape = stage.cluster.shape();
+  const auto heirs = stage.cluster.replicas(Shard{0});
+  std::vector<HostId> side{HostId{0}};
+  for (std::uint32_t host = 1; host < shape.nodes(); ++host) {
+    if (std::find(heirs.begin(), heirs.end(), HostId{host}) != heirs.end()) continue;
+    if (stage.sim.random().one_in(host < shape.primaries ? 2 : 4)) side.push_back(HostId{host});
+  }
+  return side;
+}
+
+}  // namespace
+
+std::optional<std::string> split_amid_an_election(std::uint64_t seed) {
+  constexpr milliseconds kTimeout = 1s;
+  Stage stage(seed, {.primaries = static_cast<std::uint32_t>(3 + seed % 3),
+                     .replicas_each = static_cast<std::uint32_t>(1 + seed % 2),
+                     .node_timeout = kTimeout});
+  Sim& sim = stage.sim;
+  Random& random = sim.random();
+  const std::vector<HostId> side = draw_side(stage);
+  const HostId first = stage.cluster.replicas(Shard{0}).front();
+  const Epoch before = sim.host(first).node().current_epoch();
+  const auto any = [&](auto&& is_so) {
+    return std::any_of(sim.hosts().begin(), sim.hosts().end(),
+                       [&](const auto& host) { return is_so(*host); });
+  };
+  sim.cut_off(HostId{0});
+  // Until a vote is given, or a replica has won; its claim waits for its disk then.
+  const bool until_won = !random.one_in(4);
+  const auto is_time = [&](const Host& host) {
+    const ClusterNode& node = host.node();
+    return (until_won ? node.topology().self().config_epoch : node.last_vote_epoch()) > before;
+  };
+  EXPECT_TRUE(sim.run_until([&] { return any(is_time); }, 10 * kTimeout, 200us)) << "seed " << seed;
+  sim.run_for(draw_between(random, 0ms, 6ms));
+  sim.network().mend_all();
+  sim.cut_apart(side);
+  sim.run_for(draw_between(random, 0s, 6 * kTimeout));
+  for (const HostId host : side) {
+    if (!random.one_in(3)) continue;
+    sim.host(host).lose_power();
+    sim.host(host).start();
+  }
+  sim.run_for(6 * kTimeout);
+  if (auto broken = sim.take_violation()) return broken;
+  stage.end();
+  return std::nullopt;
 }
 
 namespace {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
 
 #include "journal.h"
 
@@ -15,6 +17,10 @@ namespace skein::sim {
 // Host 3 has just been elected in the place of 0, and nobody has heard it yet, when the power fails. All
 // others are back before it. Whether 0 writes beside its heir.
 [[nodiscard]] bool writes_beside_an_unheard_heir(std::uint64_t seed);
+
+// The network splits around the moment at which a replica wins: its primary and some voters on one side, some
+// of which restart, and the replica on the other. The rule that is broken meanwhile, if any.
+[[nodiscard]] std::optional<std::string> split_amid_an_election(std::uint64_t seed);
 
 // What happens to an end of a slot that moves.
 enum class EndFault { kKill, kPause, kStop, kFailover };

@@ -162,6 +162,8 @@ void Witness::on_sent(const Host& host, const SendPacket& effect) {
   memory.last_checked_packet = effect.bytes.get();
   memory.shown_epoch = std::max(memory.shown_epoch, packet.current_epoch());
   if (effect.type == MessageType::kAuthAck) check_vote(host, packet, effect.link);
+  if (effect.type == MessageType::kAuthRequest && packet.is_from_primary())
+    data_.on_asks_to_stay(host, packet.config_epoch(), packet.current_epoch());
   if (packet.is_heartbeat() && packet.is_paused() && host.node().is_holding_back()) {
     if (const auto to = host.link_target(effect.link)) data_.on_offered(host, *to);
   }

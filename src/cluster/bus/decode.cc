@@ -1,6 +1,7 @@
 // Bytes from a link to a checked packet.
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include <skein/base/assert.h>
 #include <skein/base/checksums.h>
@@ -100,6 +101,21 @@ bool are_open_slots_sound(std::string_view value) {
   return true;
 }
 
+std::optional<Doubts> decode_doubts(std::string_view value) {
+  if (value.size() < sizeof(wire::Doubts)) return std::nullopt;
+  const auto& head = wire::view<wire::Doubts>(value);
+  const std::uint64_t bytes = wire::number(head.count) * NodeId::kSize;
+  value.remove_prefix(sizeof(head));
+  if (bytes > value.size()) return std::nullopt;
+  Doubts doubts{.is_unsure = (wire::number(head.flags) & wire::kIsUnsure) != 0};
+  for (value = value.substr(0, bytes); !value.empty(); value.remove_prefix(NodeId::kSize)) {
+    const auto id = NodeId::parse(value.substr(0, NodeId::kSize));
+    if (!id) return std::nullopt;
+    doubts.voted_out.push_back(*id);
+  }
+  return doubts;
+}
+
 // `open_slots` counts those of all extensions of the packet.
 bool check_extension(std::uint64_t type, std::string_view value, Packet& packet, std::uint64_t& open_slots) {
   if (type == static_cast<std::uint16_t>(wire::Extension::kHostname)) {
@@ -143,6 +159,10 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     const auto flags = static_cast<std::uint8_t>(answer.flags[0]);
     packet.heir_answer = {wire::number(answer.number), (flags & wire::kKnowsHeir) != 0,
                           (flags & wire::kStands) != 0};
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kDoubts)) {
+    auto doubts = decode_doubts(value);
+    if (!doubts) return false;
+    packet.doubts = std::move(*doubts);
   }
   return true;  // an extension of a later version
 }

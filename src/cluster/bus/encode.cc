@@ -133,6 +133,16 @@ void append_answer(std::string& bytes, const HeirAnswer& answer) {
   append_extension_of(bytes, wire::Extension::kHeirAnswer, value);
 }
 
+void append_doubts(std::string& bytes, const Doubts& doubts) {
+  wire::Doubts head{};
+  wire::set_number(head.flags, doubts.is_unsure ? wire::kIsUnsure : 0u);
+  wire::set_number(head.count, doubts.voted_out.size());
+  std::string value;
+  append(value, head);
+  for (const NodeId& id : doubts.voted_out) value += id.view();
+  append_extension(bytes, wire::Extension::kDoubts, value);
+}
+
 std::size_t append_extensions(std::string& bytes, const Extensions& extensions) {
   std::size_t count = 0;
   if (!extensions.hostname.empty()) {
@@ -154,6 +164,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
   }
   if (extensions.heir_answer) {
     append_answer(bytes, *extensions.heir_answer);
+    ++count;
+  }
+  if (extensions.doubts != Doubts{}) {
+    append_doubts(bytes, extensions.doubts);
     ++count;
   }
   if (extensions.held_data) {

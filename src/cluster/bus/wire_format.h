@@ -133,6 +133,14 @@ struct HeirAnswer {
 };
 static_assert(sizeof(HeirAnswer) == 16);
 
+// Followed by `count` ids.
+struct Doubts {
+  Bytes<1> flags;
+  Bytes<3> unused;
+  Bytes<4> count;
+};
+static_assert(sizeof(Doubts) == 8);
+
 struct Update {
   Bytes<8> config_epoch;
   Bytes<40> node;
@@ -165,7 +173,8 @@ enum class Extension : std::uint16_t {
   kHeldData = 0x5304,
   kDataPlace = 0x5305,
   kHeirQuestion = 0x5302,
-  kHeirAnswer = 0x5303
+  kHeirAnswer = 0x5303,
+  kDoubts = 0x5306
 };
 
 // Bits of the first message flag byte.
@@ -184,6 +193,8 @@ inline constexpr std::uint8_t kDataIsAhead = 8;
 // Bits of an answer about heirs.
 inline constexpr std::uint8_t kKnowsHeir = 1;
 inline constexpr std::uint8_t kStands = 2;
+// Bits of Doubts' flags.
+inline constexpr std::uint8_t kIsUnsure = 1;
 
 template <std::size_t N>
 std::uint64_t number(const Bytes<N>& bytes) {

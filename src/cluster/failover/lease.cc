@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 namespace skein {
 
@@ -82,8 +83,18 @@ void Lease::on_answer(NodeIndex node, std::uint64_t link) {
   has_news_ = has_news_ || from.votes;
 }
 
+void Lease::on_doubts(NodeIndex node, bool is_unsure, std::vector<NodeIndex> named) {
+  Row& from = row(node);
+  if (from.is_unsure == is_unsure && from.named == named) return;
+  from.is_unsure = is_unsure;
+  from.named = std::move(named);
+  has_news_ = true;
+}
+
 void Lease::forget(NodeIndex node) {
   if (node.value < rows_.size()) rows_[node.value] = {};
+  for (Row& other : rows_) std::erase(other.named, node);
+  std::erase(voted_out_, node);
 }
 
 void Lease::on_called_failed(MonoTime now) {
@@ -98,12 +109,12 @@ void Lease::on_possible_heir(Epoch epoch, MonoTime now) {
   if (!is_needed() || epoch.value == 0) return;
   if (verdict_ == LeaseVerdict::kHeld || verdict_ == LeaseVerdict::kElectionPossible) lapse(now);
   held_epoch_ = std::min(held_epoch_, Epoch{epoch.value - 1});
-  chosen_at_ = {};  // votes that were asked for with its consent are withheld by nobody
+  chosen_at_ = sure_at_ = {};  // votes that were asked for with its consent are withheld by nobody
   has_news_ = true;
 }
 
 void Lease::on_confirmed(MonoTime heard_since, MonoTime now) {
-  on_elected(heard_since);
+  chosen_at_ = heard_since;
   // Only who has heard the new claim refuses the other one's: what was answered before says nothing of that.
   fresh_after_ = now;
   has_news_ = true;
@@ -130,12 +141,44 @@ void Lease::follow_voters(const Topology& topology, MonoTime now) {
   });
 }
 
-// The sending time of the newest ping that enough voters have answered; half of the others, since
+// By the word of this node, and of the voters whose answers are new enough to count.
+void Lease::find_voted_out(MonoTime now) {
+  voted_out_.clear();
+  const auto believe = [&](const Row& teller) {
+    for (const NodeIndex named : teller.named) {
+      if (named.value >= rows_.size() || is_voted_out(named)) continue;
+      const Row& its = rows_[named.value];
+      if (named == kSelf ? is_unsure(now) : its.votes && its.is_unsure) voted_out_.push_back(named);
+    }
+  };
+  believe(row(kSelf));
+  for (const NodeIndex voter : voters_) {
+    if (is_recent(rows_[voter.value].answered, now)) believe(rows_[voter.value]);
+  }
+}
+
+bool Lease::is_voted_out(NodeIndex node) const {
+  return std::find(voted_out_.begin(), voted_out_.end(), node) != voted_out_.end();
+}
+
+MonoTime Lease::answered(NodeIndex node) const {
+  return node.value < rows_.size() ? rows_[node.value].answered : MonoTime{};
+}
+
+bool Lease::counts(NodeIndex voter, MonoTime now) const {
+  return is_recent(answered(voter), now) && !is_voted_out(voter);
+}
+
+// The sending time of the newest ping that enough voters have answered; half of the others, where
 // this node makes them a majority.
-MonoTime Lease::majority_answered() {
+MonoTime Lease::majority_answered(bool with_self) {
   times_.clear();
-  for (const NodeIndex voter : voters_) times_.push_back(rows_[voter.value].answered);
-  const auto last_needed = times_.begin() + static_cast<std::ptrdiff_t>((voters_.size() + 1) / 2) - 1;
+  for (const NodeIndex voter : voters_) {
+    if (!is_voted_out(voter)) times_.push_back(rows_[voter.value].answered);
+  }
+  const std::size_t needed = (voters_.size() + 1) / 2 + (with_self ? 0 : 1);
+  if (times_.size() < needed) return {};
+  const auto last_needed = times_.begin() + static_cast<std::ptrdiff_t>(needed) - 1;
   std::nth_element(times_.begin(), last_needed, times_.end(), std::greater<>());
   return *last_needed;
 }
@@ -177,6 +220,7 @@ void Lease::hold(MonoTime basis, Epoch current_epoch) {
   end_ = basis + period_;
   held_epoch_ = explained(current_epoch);
   called_failed_ = false;
+  std::erase(voted_out_, kSelf);
 }
 
 LeaseVerdict Lease::judge(const Topology& topology, Epoch current_epoch, milliseconds node_timeout,
@@ -200,6 +244,7 @@ LeaseVerdict Lease::judge(const Topology& topology, Epoch current_epoch, millise
   period_ = period;
   judged_epoch_ = current_epoch;
   was_replaceable_ = is_replaceable;
+  find_voted_out(now);
 
   // That the others have lost their slots may be half of the news: whoever has this node's is told of next.
   const bool doubts = is_needed() && verdict_ != LeaseVerdict::kHeld;
@@ -209,6 +254,7 @@ LeaseVerdict Lease::judge(const Topology& topology, Epoch current_epoch, millise
     end_ = MonoTime::max();
     held_epoch_ = explained(current_epoch);
     called_failed_ = false;
+    voted_out_.clear();
     return verdict_;
   }
   if (verdict_ == LeaseVerdict::kNotNeeded) {
@@ -243,8 +289,13 @@ void Lease::judge_renewal(const Topology& topology, Epoch current_epoch, MonoTim
     verdict_ = LeaseVerdict::kCalledFailed;
     return;
   }
-  const bool is_chosen = chosen_at_ != MonoTime{} && now - chosen_at_ < period_;
-  if ((waits || is_confirmable_) && !is_chosen && !claims_explain(topology, current_epoch)) {
+  const bool is_out = is_voted_out(kSelf);
+  const MonoTime of_others = is_out ? majority_answered(false) : basis;
+  lacks_others_ = of_others < fresh_after_ || now >= of_others + period_;
+  // A vote that was given weighs more than the epochs, which a restart makes look explained.
+  const bool may_have_heir =
+      !is_recent(chosen_at_, now) && (is_out || !claims_explain(topology, current_epoch));
+  if ((waits || is_confirmable_) && (may_have_heir || lacks_others_)) {
     verdict_ = LeaseVerdict::kElectionPossible;
     return;
   }
@@ -256,7 +307,7 @@ bool Lease::responds(const Row& row, MonoTime now) const {
 }
 
 const std::vector<NodeIndex>& Lease::choose_among_candidates(MonoTime now, milliseconds next_look) {
-  const std::size_t wanted = (voters_.size() + 1) / 2 + kSpareVoters;
+  const std::size_t wanted = (voters_.size() + 1) / 2 + kSpareVoters + voted_out_.size();
   if (voters_.size() > kPingedAll && candidates_.size() > wanted) {
     // Those who answered last, so that the same ones are asked again, and none that keeps silent.
     std::nth_element(candidates_.begin(), candidates_.begin() + static_cast<std::ptrdiff_t>(wanted),
@@ -296,7 +347,8 @@ LeaseFigures Lease::figures() const {
   const bool held = verdict_ == LeaseVerdict::kHeld;
   if (is_needed() && !held) shown.lapsed_at = lapsed_at_;
   const MonoTime counts_from = held ? end_ - period_ : fresh_after_;
-  for (const NodeIndex voter : voters_) shown.answering += rows_[voter.value].answered >= counts_from ? 1 : 0;
+  for (const NodeIndex voter : voters_)
+    shown.answering += answered(voter) >= counts_from && !is_voted_out(voter) ? 1 : 0;
   return shown;
 }
 

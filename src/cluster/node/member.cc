@@ -23,6 +23,7 @@
 #include "parts/messages.h"
 #include "parts/newcomers.h"
 #include "parts/open_slots.h"
+#include "parts/open_votes.h"
 #include "parts/packets.h"
 #include "parts/replica_migration.h"
 #include "parts/slot_moves.h"
@@ -75,6 +76,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
       messages(std::make_unique<Messages>(*this, owned)),
       newcomers(std::make_unique<Newcomers>(*this, owned)),
       open_slots(std::make_unique<OpenSlots>(*this, owned)),
+      open_votes(std::make_unique<OpenVotes>(*this, owned)),
       packets(std::make_unique<Packets>(*this, owned)),
       migration(std::make_unique<ReplicaMigration>(*this, owned)),
       moves(std::make_unique<SlotMoves>(*this, owned)),
@@ -102,6 +104,7 @@ void Member::start_identity(std::optional<SavedState> saved, Now now) {
     shared_.restarted = now.mono;
     voter_.current_epoch = saved->current_epoch;
     voter_.last_vote_epoch = saved->last_vote_epoch;
+    for (const OpenVote& vote : saved->open_votes) open_votes->open(vote, now.mono);
     log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
     each_other([&](NodeIndex index) {
       if (topology_.node(index).has_failed()) health(index).failed_at = now.mono;
@@ -206,7 +209,9 @@ void Member::on_saved(SaveTicket ticket, Now now) {
 void Member::settle(Now now) {
   news->tell_suspicions(now);
   news->tell_new_primary(now);
+  open_votes->close_decided();
   lease->judge_lease(now);
+  open_votes->tell_wait(now);
   refresh_state(now.mono);
   refresh_replication();
   open_slots->show_open_slots(now);
@@ -285,7 +290,7 @@ void Member::refresh_replication() {
 }
 
 UnsavedState Member::unsaved_state(Now now) const {
-  UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch}, {}};
+  UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes->all()}, {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.in_handshake() && !newcomers->is_only_said(index))
@@ -330,6 +335,7 @@ void Member::remove_node(NodeIndex index) {
   health_.on_removed(index);
   shared_.links[index.value] = {};
   voter_.forget(index);
+  open_votes->forget(index);
   lease_.forget(index);
   inquiries->forget(index);
   claims->forget(index);

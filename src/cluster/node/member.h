@@ -28,6 +28,7 @@ class Links;
 class Messages;
 class Newcomers;
 class OpenSlots;
+class OpenVotes;
 class Packets;
 class ReplicaMigration;
 class SlotMoves;
@@ -84,6 +85,7 @@ class Member final : private KnowledgeOwner, public Part {
   const std::unique_ptr<Messages> messages;
   const std::unique_ptr<Newcomers> newcomers;
   const std::unique_ptr<OpenSlots> open_slots;
+  const std::unique_ptr<OpenVotes> open_votes;
   const std::unique_ptr<Packets> packets;
   const std::unique_ptr<ReplicaMigration> migration;
   const std::unique_ptr<SlotMoves> moves;

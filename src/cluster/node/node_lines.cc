@@ -95,10 +95,16 @@ std::string format_node_lines(const Topology& topology,
 }
 
 std::string UnsavedState::text() const {
-  return format_node_lines(
-             state.topology, [this](NodeIndex index) { return lines[index.value]; }, true) +
-         fmt::format("vars currentEpoch {} lastVoteEpoch {}\n", state.current_epoch.value,
-                     state.last_vote_epoch.value);
+  const auto line_of = [this](NodeIndex index) { return lines[index.value]; };
+  std::string text = format_node_lines(state.topology, line_of, true);
+  text += fmt::format("vars currentEpoch {} lastVoteEpoch {}", state.current_epoch.value,
+                      state.last_vote_epoch.value);
+  for (const OpenVote& vote : state.open_votes) {
+    text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
+                        state.topology.node(vote.candidate).id.view());
+  }
+  text += '\n';
+  return text;
 }
 
 }  // namespace skein

@@ -169,12 +169,28 @@ Result<NodeLine> parse_node_line(const std::vector<std::string_view>& fields) {
 struct Vars {
   Epoch current_epoch;
   Epoch last_vote_epoch;
+  std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
 };
+
+std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) {
+  const auto comma = text.find(',');
+  if (comma == std::string_view::npos) return std::nullopt;
+  const auto primary = NodeId::parse(text.substr(0, comma));
+  const auto candidate = NodeId::parse(text.substr(comma + 1));
+  if (!primary || !candidate) return std::nullopt;
+  return std::pair{*primary, *candidate};
+}
 
 Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
   Vars vars;
   if (fields.size() % 2 == 0) return Error("a variable without a value");
   for (std::size_t i = 1; i < fields.size(); i += 2) {
+    if (fields[i] == "openVote") {
+      const auto vote = parse_open_vote(fields[i + 1]);
+      if (!vote) return Error(fmt::format("malformed open vote '{}'", fields[i + 1]));
+      vars.open_votes.push_back(*vote);
+      continue;
+    }
     const bool current = fields[i] == "currentEpoch";
     if (!current && fields[i] != "lastVoteEpoch") continue;  // of a later version
     const auto epoch = parse_epoch(fields[i + 1]);
@@ -278,6 +294,12 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   const Vars vars = parsed->vars.value_or(Vars{});
   state.current_epoch = vars.current_epoch;
   state.last_vote_epoch = vars.last_vote_epoch;
+  for (const auto& [primary, candidate] : vars.open_votes) {
+    const OpenVote vote{state.topology.find(primary), state.topology.find(candidate)};
+    // A line that was taken out of the file is a node that was forgotten.
+    if (vote.primary.is_none() || vote.candidate.is_none() || vote.primary == kSelf) continue;
+    state.open_votes.push_back(vote);
+  }
   for (const auto& line : lines) state.current_epoch = std::max(state.current_epoch, line.node.config_epoch);
   if (state.last_vote_epoch > state.current_epoch) return Error("lastVoteEpoch is greater than currentEpoch");
   return state;

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include <skein/base/host_text.h>
 #include <skein/base/ids.h>
@@ -125,6 +126,13 @@ struct HeirAnswer {
   bool stands = false;      // the one who answers may win an election at any moment
 };
 
+// The primaries that may have been replaced unheard, as far as the sender of a pong knows (failover/lease.h).
+struct Doubts {
+  bool is_unsure = false;         // of its own place
+  std::vector<NodeId> voted_out;  // it has voted for a replica of each, and does not know who won
+  friend bool operator==(const Doubts&, const Doubts&) = default;
+};
+
 struct FailBody {
   NodeId failed;
 };
@@ -178,6 +186,7 @@ struct Packet : PacketHeader {
   std::optional<DataPlace> data_place;
   std::optional<HeirQuestion> heir_question;
   std::optional<HeirAnswer> heir_answer;
+  Doubts doubts;
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
   void for_each_forgotten(Visit&& visit) const {
@@ -218,6 +227,7 @@ struct Extensions {
   std::optional<DataPlace> data_place = std::nullopt;
   std::optional<HeirQuestion> heir_question{};
   std::optional<HeirAnswer> heir_answer{};
+  Doubts doubts{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

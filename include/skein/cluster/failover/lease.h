@@ -15,6 +15,11 @@
 // this primary in its place, in a newer epoch still; voters that do not know such requests
 // (redis-server) leave it at the delay.
 //
+// An election changes the voters, and those who have not heard its outcome would make a majority of their own
+// with the primary that was replaced. One of them has voted, and names that primary in its pongs. While a
+// primary that is named so is unsure of its place it is *voted out*: its word counts in no majority, not even
+// in its own. What is left is a majority whether or not its replica has won.
+//
 // Knows no sockets and no clock. Leaves to the owner: sending the pings it asks for, making
 // writers wait, telling operators.
 #pragma once
@@ -85,6 +90,8 @@ class Lease {
   void on_ping(NodeIndex node, std::uint64_t link, MonoTime sent);
   // A pong has come by it.
   void on_answer(NodeIndex node, std::uint64_t link);
+  // What the last pong of `node` has said; of kSelf, what this node's own pongs say of others.
+  void on_doubts(NodeIndex node, bool is_unsure, std::vector<NodeIndex> named);
   // The place in the table is free, for another node perhaps.
   void forget(NodeIndex node);
   // Others take this node for failed, and some of them might elect another in spite of hearing it.
@@ -96,7 +103,7 @@ class Lease {
 
   // It was elected by voters that have heard it since then: for a node timeout they elect nobody in its
   // place, whatever other epochs are about.
-  void on_elected(MonoTime heard_since) { chosen_at_ = heard_since; }
+  void on_elected(MonoTime heard_since) { chosen_at_ = sure_at_ = heard_since; }
   // Nobody was elected in its place, as all have said who could be: failover/heir_inquiry.h.
   void on_unchallenged(MonoTime heard_since) {
     on_elected(heard_since);
@@ -108,9 +115,11 @@ class Lease {
     has_news_ = has_news_ || is_confirmable != is_confirmable_;
     is_confirmable_ = is_confirmable;
   }
-  // The time for news of an election is over, and an epoch's owner is still unknown.
+  // The time for news of an election is over, and an epoch's owner is still unknown. Not while
+  // too few answer to give them: each round takes an epoch and a save.
   [[nodiscard]] bool wants_votes(MonoTime now) const {
-    return is_confirmable_ && verdict_ == LeaseVerdict::kElectionPossible && now >= doubt_until_;
+    return is_confirmable_ && verdict_ == LeaseVerdict::kElectionPossible && now >= doubt_until_ &&
+           !lacks_others_;
   }
   // A majority that has heard this node since then has voted for it.
   void on_confirmed(MonoTime heard_since, MonoTime now);
@@ -136,6 +145,16 @@ class Lease {
   [[nodiscard]] bool is_good(MonoTime now) const {
     return !is_needed() || (verdict_ == LeaseVerdict::kHeld && now < end_);
   }
+
+  // Whether a replica may have this node's place, for all it knows.
+  [[nodiscard]] bool is_unsure(MonoTime now) const { return !is_good(now) && !is_recent(sure_at_, now); }
+  // As last judged; kSelf may be, too.
+  [[nodiscard]] bool is_voted_out(NodeIndex node) const;
+  [[nodiscard]] const std::vector<NodeIndex>& voted_out() const { return voted_out_; }
+  // Whether the vote of another counts: it is not voted out, and has said lately who is.
+  [[nodiscard]] bool counts(NodeIndex voter, MonoTime now) const;
+  // The sending time of the newest ping that `node` has answered.
+  [[nodiscard]] MonoTime answered(NodeIndex node) const;
 
   // When it was lost last, or when this node began to wait for its first.
   [[nodiscard]] MonoTime lapsed_at() const { return lapsed_at_; }
@@ -165,11 +184,17 @@ class Lease {
     MonoTime last_sent{};
     MonoTime answered{};  // sending time of the newest ping it has answered
     bool votes = false;
+    bool is_unsure = false;
+    std::vector<NodeIndex> named;  // as voted out by it
   };
 
   Row& row(NodeIndex node);
   void follow_voters(const Topology& topology, MonoTime now);
-  [[nodiscard]] MonoTime majority_answered();
+  [[nodiscard]] bool is_recent(MonoTime at, MonoTime now) const {
+    return at != MonoTime{} && now - at < period_;
+  }
+  void find_voted_out(MonoTime now);
+  [[nodiscard]] MonoTime majority_answered(bool with_self = true);
   [[nodiscard]] bool claims_explain(const Topology& topology, Epoch current_epoch) const;
   [[nodiscard]] Epoch explained(Epoch current_epoch) const;
   void lapse(MonoTime now);
@@ -180,6 +205,7 @@ class Lease {
 
   std::vector<Row> rows_;          // by index
   std::vector<NodeIndex> voters_;  // but this node
+  std::vector<NodeIndex> voted_out_;
   LeaseVerdict verdict_ = LeaseVerdict::kNotNeeded;
   MonoTime end_ = MonoTime::max();
   milliseconds period_{0};
@@ -187,11 +213,13 @@ class Lease {
   Epoch held_epoch_;
   std::optional<Epoch> unheard_epoch_;
   MonoTime chosen_at_{};  // voters that have heard it since let nobody else into its place
+  MonoTime sure_at_{};    // the same, and it has no heir from before
   MonoTime lapsed_at_{};
   MonoTime fresh_after_{};  // pings sent earlier renew nothing
   MonoTime doubt_until_{};  // of kElectionPossible and kCalledFailed
   bool called_failed_ = false;
   bool is_confirmable_ = false;
+  bool lacks_others_ = false;  // it is voted out, and the others that answer are no majority
   std::uint64_t lapses_ = 0;
   std::uint64_t renewals_ = 0;
 

@@ -97,6 +97,7 @@ struct Patient {
   ClusterState state = ClusterState::kFail;
   DataFacts data;
   MonoTime write_lease_end = MonoTime::max();
+  std::span<const NodeIndex> voted_out = {};  // failover/lease.h
   bool holding_back = false;
   bool has_old_data = false;  // and not none at all
   std::function<LinkFacts(NodeIndex)> links;

@@ -1,7 +1,8 @@
 // The text of nodes.conf: what a member remembers over a restart.
 //
 // Reads every form redis-server and its successors have written and writes the one of
-// redis 7.0. Reading files is the owner's; this sees text.
+// redis 7.0, with a variable more for each open vote, which others pass over. Reading files is the owner's;
+// this sees text.
 #pragma once
 
 #include <optional>
@@ -16,10 +17,18 @@
 
 namespace skein {
 
+// A vote for `candidate` to replace `primary`, whose outcome this node has not heard.
+struct OpenVote {
+  NodeIndex primary;
+  NodeIndex candidate;
+  friend bool operator==(const OpenVote&, const OpenVote&) = default;
+};
+
 struct SavedState {
   Topology topology;  // with this node itself first
   Epoch current_epoch;
   Epoch last_vote_epoch;
+  std::vector<OpenVote> open_votes{};
 };
 
 // What a node's line shows that the topology does not hold.

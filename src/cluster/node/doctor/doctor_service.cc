@@ -138,8 +138,28 @@ Findings holding_back(const Patient& p) {
            there, there)}};
 }
 
+Findings no_majority_beside_the_voted_out(const Patient& p) {
+  const Nodes primaries(p.voted_out.begin(), p.voted_out.end());
+  const Nodes silent = nodes_that(p, [&](NodeIndex, const Node& node) {
+    return is_unreachable(node) &&
+           std::find(primaries.begin(), primaries.end(), node.primary) != primaries.end();
+  });
+  std::string cure =
+      "mend the network, and start what is down; it goes on by itself once that replica answers, "
+      "or most of the other primaries do";
+  if (!silent.empty())
+    cure += fmt::format(". Only for a replica that is gone for good: {}", forget_all(p, silent));
+  return {{Ailment::kNoWriteLease,
+           fmt::format(
+               "writes to this primary wait: a replica of {} was given votes and may serve where nobody here "
+               "hears it, and the other primaries that answer are no majority",
+               list_nodes(p, primaries)),
+           std::move(cure)}};
+}
+
 Findings no_write_lease(const Patient& p) {
   if (!p.topology.self().is_voter() || p.write_lease_end > p.now) return {};
+  if (!p.voted_out.empty()) return no_majority_beside_the_voted_out(p);
   return {
       {Ailment::kNoWriteLease,
        "writes to this primary wait: most primaries have not answered it lately, or not all of its replicas have "

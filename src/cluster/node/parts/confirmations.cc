@@ -98,8 +98,10 @@ void Confirmations::on_confirmation_request(const Arrival& arrival) {
 
 void Confirmations::on_confirmation(const Arrival& arrival) {
   const MonoTime now = arrival.now.mono;
+  if (!lease_.counts(arrival.sender, now)) return;
   if (!confirmation_.on_vote(arrival.sender, arrival.packet.current_epoch, now)) return;
-  if (confirmation_.votes(now) + 1 < topology_.voter_count() / 2 + 1) return;
+  const std::size_t own = lease_.is_voted_out(kSelf) ? 0 : 1;
+  if (confirmation_.votes(now) + own < topology_.voter_count() / 2 + 1) return;
   const Epoch epoch = *confirmation_.round();
   const MonoTime heard_since = confirmation_.round_begun();
   confirmation_.stop();

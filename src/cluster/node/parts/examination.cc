@@ -29,6 +29,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .state = shared_.state,
                       .data = data,
                       .write_lease_end = member_.lease->write_lease_end(),
+                      .voted_out = lease_.voted_out(),
                       .holding_back = member_.caution->is_holding_back(),
                       .has_old_data = member_.caution->has_old_data(),
                       .links = [this](NodeIndex index) { return link_facts(index); },

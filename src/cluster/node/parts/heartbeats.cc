@@ -74,7 +74,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                  .held_data = heirs.held ? heirs.held : member_.caution->held_data_for(to),
                                  .data_place = member_.caution->data_place_for(to),
                                  .heir_question = heirs.question,
-                                 .heir_answer = heirs.answer},
+                                 .heir_answer = heirs.answer,
+                                 .doubts = heirs.doubts},
                                 settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))

@@ -21,6 +21,7 @@
 #include "messages.h"
 #include "newcomers.h"
 #include "open_slots.h"
+#include "open_votes.h"
 #include "packets.h"
 #include "slot_moves.h"
 #include "takeovers.h"
@@ -186,7 +187,8 @@ void Packets::on_heartbeat(Arrival& arrival) {
     member_.heartbeats->send_heartbeat(MessageType::kPong, arrival.origin.link,
                                        arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
                                        {.answer = member_.inquiries->answer_to(arrival),
-                                        .held = member_.caution->answer_about_data(arrival)});
+                                        .held = member_.caution->answer_about_data(arrival),
+                                        .doubts = member_.open_votes->doubts_for(arrival)});
   }
   if (!arrival.link_node.is_none() && !on_answer_by_own_link(arrival)) return;
 
@@ -201,6 +203,7 @@ void Packets::on_heartbeat(Arrival& arrival) {
   }
   if (!arrival.link_node.is_none() && packet.type == MessageType::kPong) {
     member_.lease->note_answer(arrival);
+    member_.open_votes->on_answer(arrival);
     member_.inquiries->on_answer(arrival);
     on_pong(arrival);
   }

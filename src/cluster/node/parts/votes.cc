@@ -8,6 +8,7 @@
 #include "decisions.h"
 #include "heartbeats.h"
 #include "member.h"
+#include "open_votes.h"
 #include "takeovers.h"
 #include "votes.h"
 #include "write_lease.h"
@@ -67,6 +68,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
     voter_.note_vote(primary, arrival.sender, arrival.now.mono);
     save_first();
   }
+  // A forced vote is an operator's decision, or the primary's own.
+  if (!ask.forced && member_.open_votes->open({primary, arrival.sender}, arrival.now.mono)) save_first();
   // After that long the candidate has given up.
   member_.heartbeats->send_bare(MessageType::kAuthAck, arrival.sender,
                                 arrival.now.mono + settings_.node_timeout);

@@ -82,7 +82,7 @@ void WriteLease::judge_lease(Now now) {
   if (lease_.is_needed() && before != LeaseVerdict::kHeld)
     lease_.set_confirmable(member_.confirmations->can_be_confirmed());
   LeaseVerdict verdict = lease_.judge(topology_, voter_.current_epoch, settings_.node_timeout, now.mono);
-  const bool waits = verdict == LeaseVerdict::kElectionPossible ||
+  const bool waits = verdict == LeaseVerdict::kElectionPossible || lease_.is_voted_out(kSelf) ||
                      (lease_.is_good(now.mono) && member_.waits_for_news(now.mono));
   if (!waits) {
     member_.inquiries->stop();

@@ -238,6 +238,28 @@ TEST(Packet, QuestionsAboutHeirsAndTheirAnswersThereAndBack) {
   EXPECT_EQ(fault_of(cut), PacketFault::kExtension);
 }
 
+TEST(Packet, DoubtsThereAndBack) {
+  const auto slots = some_slots();
+  const auto with = [&](const Doubts& doubts) {
+    return encode_heartbeat(header_of(MessageType::kPong, slots), {},
+                            {.hostname = {}, .forgotten = {}, .open_slots = {}, .doubts = doubts}, false);
+  };
+  const Doubts some{true, {id_of('b'), id_of('c')}};
+  for (const Doubts& doubts : {Doubts{}, Doubts{true, {}}, Doubts{false, {id_of('b')}}, some})
+    EXPECT_EQ(decoded(with(doubts)).doubts, doubts);
+  EXPECT_EQ(with({}).size(), kHeaderBytes) << "without doubts a pong is redis's";
+  EXPECT_EQ(with(some).substr(2256, 17), std::string("\0\0\0\x60\x53\6\0\0\1\0\0\0\0\0\0\2b", 17));
+
+  const auto changed = [&](std::size_t at, std::string_view value) {
+    auto bytes = with(some);
+    put(bytes, at, value);
+    return bytes;
+  };
+  EXPECT_EQ(fault_of(changed(2271, "\3")), PacketFault::kExtension) << "more than there are";
+  EXPECT_EQ(fault_of(changed(2268, "\xff")), PacketFault::kExtension) << "a count that overflows";
+  EXPECT_EQ(fault_of(changed(2272, "?")), PacketFault::kExtension) << "no id";
+}
+
 TEST(Packet, OpenSlotsThatCannotBeAreRefused) {
   const auto with = [](std::size_t at, std::string_view value) {
     const auto slots = some_slots();

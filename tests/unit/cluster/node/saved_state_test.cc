@@ -138,6 +138,21 @@ TEST(NodesConf, RoundTrip) {
   }
 }
 
+TEST(NodesConf, OpenVotesOfNodesThatAreKnownAreKept) {
+  const std::string before = own_line(" 0-5000") +
+                             line(kB, "10.0.0.2:7001@17001 master,fail - 0 0 4 connected 5001-16383") +
+                             line(kC, "10.0.0.3:7002@17002 slave " + kB + " 0 0 4 connected") +
+                             "vars currentEpoch 6 lastVoteEpoch 5";
+  const auto votes_with = [&](const std::string& more) {
+    return parse_nodes_conf(before + more + "\n").value().open_votes;
+  };
+  EXPECT_TRUE(votes_with("").empty()) << "as redis-server and earlier versions write it";
+  EXPECT_EQ(votes_with(" openVote " + kB + "," + kC), (std::vector{OpenVote{NodeIndex{1}, NodeIndex{2}}}));
+  EXPECT_TRUE(votes_with(" openVote " + kB + "," + std::string(40, 'd')).empty());
+  EXPECT_TRUE(votes_with(" openVote " + kA + "," + kC).empty());
+  EXPECT_EQ(error_of(before + " openVote " + kB + "\n"), "line 4: malformed open vote '" + kB + "'");
+}
+
 TEST(NodesConf, NoDamageCrashesOrLosesSlotsSilently) {
   const std::string good =
       own_line(" 0-5000 [9->-" + kC + "]") +

@@ -1,0 +1,37 @@
+// The votes that this node has given without hearing who won, and what pongs say of such votes.
+//
+// What follows from them for a majority is the lease's: failover/lease.h.
+#pragma once
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class OpenVotes final : public Part {
+ public:
+  using Part::Part;
+
+  // True when it was not open yet, and so is not on the disk.
+  bool open(OpenVote vote, MonoTime now);
+  void close_decided();  // after each input
+  void forget(NodeIndex node);
+  [[nodiscard]] std::vector<OpenVote> all() const;
+
+  [[nodiscard]] Doubts doubts_for(const Arrival& ping) const;
+  void on_answer(const Arrival& pong);  // by this node's own link
+  void tell_wait(Now now);              // once the lease is judged
+
+ private:
+  struct Given {
+    OpenVote vote;
+    MonoTime at;  // for the last time
+  };
+  template <typename IsOver>
+  void close_if(IsOver&& is_over);
+  [[nodiscard]] std::vector<NodeIndex> primaries() const;
+
+  std::vector<Given> given_;
+  bool wait_was_told_ = false;
+};
+
+}  // namespace skein::member
