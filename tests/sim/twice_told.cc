@@ -107,9 +107,10 @@ std::optional<std::string> split_amid_an_election(std::uint64_t seed) {
   for (const HostId host : side) {
     if (!random.one_in(3)) continue;
     sim.host(host).lose_power();
+    if (random.one_in(3)) sim.host(host).lose_data();
     sim.host(host).start();
   }
-  sim.run_for(6 * kTimeout);
+  sim.run_for(8 * kTimeout);
   if (auto broken = sim.take_violation()) return broken;
   stage.end();
   return std::nullopt;

@@ -68,6 +68,10 @@ void HeirInquiry::forget(NodeIndex node) {
   std::erase_if(asked_, [&](const Asked& asked) { return asked.node == node; });
 }
 
+void HeirInquiry::give_up_on(NodeIndex replica, const Topology& topology) {
+  if (sum_of_replicas(topology, kSelf) == replicas_) replicas_ -= crc64(0, topology.node(replica).id.view());
+}
+
 bool HeirInquiry::judge(const Topology& topology, MonoTime now, milliseconds node_timeout) {
   const nanoseconds age = now - begun_;
   if (phase_ == Phase::kResting || is_refuted_ || age >= node_timeout / 2) {

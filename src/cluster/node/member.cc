@@ -330,6 +330,7 @@ void Member::remove_node(NodeIndex index) {
   if (topology_.node(index).slot_count > 0) save_first();
   if (!topology_.node(index).in_handshake() && !health(index).hearsay) save_lazily();
   decisions->note_removal(index);
+  inquiries->forget(index);
   bus_links->close_links(index);
   topology_.remove(index);
   health_.on_removed(index);
@@ -337,7 +338,6 @@ void Member::remove_node(NodeIndex index) {
   voter_.forget(index);
   open_votes->forget(index);
   lease_.forget(index);
-  inquiries->forget(index);
   claims->forget(index);
   messages->forget(index);
 }

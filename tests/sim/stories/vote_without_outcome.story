@@ -36,6 +36,14 @@ V's disk knows it, too.
     then A has acknowledged nothing for 60s
     then V has acknowledged nothing for 60s
 
+Nor does it help A to come back without its data, and to speak again after its silence.
+
+    kill A
+    start A without its data
+    30s pass
+    then A has acknowledged nothing for 90s
+    then V has acknowledged nothing for 90s
+
     mend all cuts
     within 20s A is a replica of H
     within 20s V is a replica of W

@@ -48,6 +48,9 @@ class HeirInquiry {
     voters_ = topology.voter_count();
   }
 
+  // Before a replica of this node leaves the table by an operator's word: its answer is waited for no more.
+  void give_up_on(NodeIndex replica, const Topology& topology);
+
   void stop() { phase_ = Phase::kResting; }
   [[nodiscard]] bool is_under_way() const { return phase_ != Phase::kResting; }
 

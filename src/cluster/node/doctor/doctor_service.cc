@@ -145,7 +145,7 @@ Findings no_majority_beside_the_voted_out(const Patient& p) {
            std::find(primaries.begin(), primaries.end(), node.primary) != primaries.end();
   });
   std::string cure =
-      "mend the network, and start what is down; it goes on by itself once that replica answers, "
+      "mend the network, and start what is down; it goes on by itself once all replicas of that primary answer, "
       "or most of the other primaries do";
   if (!silent.empty())
     cure += fmt::format(". Only for a replica that is gone for good: {}", forget_all(p, silent));

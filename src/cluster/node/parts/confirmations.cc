@@ -21,16 +21,21 @@ constexpr std::uint64_t kEpochsApart = 32;
 
 }  // namespace
 
-// A redis-server refuses a primary its vote.
+// A redis-server refuses a primary its vote. One that is voted out needs another vote for its own, which a
+// voter that was not heard since the start may have.
 bool Confirmations::can_be_confirmed() {
   std::size_t others = 0;
   std::size_t confirming = 0;
+  std::size_t unheard = 0;
   each_other([&](NodeIndex index) {
     if (!topology_.node(index).is_voter()) return;
     ++others;
     confirming += health(index).marks_packets ? 1 : 0;
+    unheard += health(index).data_received == MonoTime{} ? 1 : 0;
   });
-  return others > 0 && confirming >= (others + 1) / 2;
+  const std::size_t needed = (others + 1) / 2;
+  if (lease_.is_voted_out(kSelf) && confirming + unheard <= needed) return false;
+  return others > 0 && confirming >= needed;
 }
 
 void Confirmations::ask_to_be_confirmed(Now now) {

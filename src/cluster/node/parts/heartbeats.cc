@@ -11,6 +11,7 @@
 #include "member.h"
 #include "messages.h"
 #include "open_slots.h"
+#include "open_votes.h"
 #include "takeovers.h"
 #include "write_lease.h"
 
@@ -65,18 +66,21 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
     header.config_epoch = member_.open_slots->saved_claims().config_epoch;
     header.slots = member_.open_slots->saved_claims().slots.wire();
   }
+  // A pong by the other's link counts as an answer there, also one that no ping has asked for.
+  const bool is_answer = type == MessageType::kPong && link.is_inbound();
   // The host name goes to everybody, as with redis 7.0: one without a name of its own never
   // says that it understands extensions, and yet it does.
-  auto bytes = encode_heartbeat(header, gossip,
-                                {.hostname = self().hostname,
-                                 .forgotten = forgotten,
-                                 .open_slots = open_slots,
-                                 .held_data = heirs.held ? heirs.held : member_.caution->held_data_for(to),
-                                 .data_place = member_.caution->data_place_for(to),
-                                 .heir_question = heirs.question,
-                                 .heir_answer = heirs.answer,
-                                 .doubts = heirs.doubts},
-                                settings_.mark_packets);
+  auto bytes =
+      encode_heartbeat(header, gossip,
+                       {.hostname = self().hostname,
+                        .forgotten = forgotten,
+                        .open_slots = open_slots,
+                        .held_data = heirs.held ? heirs.held : member_.caution->held_data_for(to),
+                        .data_place = member_.caution->data_place_for(to),
+                        .heir_question = heirs.question,
+                        .heir_answer = heirs.answer,
+                        .doubts = is_answer ? member_.open_votes->doubts_for(to, now.mono) : Doubts{}},
+                       settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
           : send(link, type, std::move(shared), worth_until(now.mono));

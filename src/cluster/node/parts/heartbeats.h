@@ -10,7 +10,6 @@ struct HeirTalk {
   std::optional<HeirQuestion> question{};
   std::optional<HeirAnswer> answer{};
   std::optional<HeldData> held{};  // by which a replica answers where its primary's data end
-  Doubts doubts{};
 };
 
 class Heartbeats final : public Part {

@@ -30,6 +30,13 @@ bool Inquiries::inquire(Now now) {
   return false;
 }
 
+// Too few voters may be left to confirm a primary that is voted out: its other replicas have to do.
+void Inquiries::forget(NodeIndex index) {
+  if (topology_.node(index).primary == kSelf && lease_.is_voted_out(kSelf))
+    inquiry_.give_up_on(index, topology_);
+  inquiry_.forget(index);
+}
+
 std::optional<HeirAnswer> Inquiries::answer_to(const Arrival& arrival) const {
   const auto& question = arrival.packet.heir_question;
   if (!question || !arrival.sender_is_settled) return std::nullopt;

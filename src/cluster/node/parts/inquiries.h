@@ -18,7 +18,7 @@ class Inquiries final : public Part {
   // After each input while this primary waits for news of an heir. True when there is none, nor can be.
   [[nodiscard]] bool inquire(Now now);
   void stop() { inquiry_.stop(); }
-  void forget(NodeIndex index) { inquiry_.forget(index); }
+  void forget(NodeIndex index);  // before it leaves the table
 
   [[nodiscard]] std::optional<HeirAnswer> answer_to(const Arrival& arrival) const;  // a PING's question
   void on_answer(const Arrival& arrival);                                           // a PONG by our link

@@ -62,9 +62,9 @@ std::vector<NodeIndex> OpenVotes::primaries() const {
 }
 
 // Only members that mark their packets know the extension.
-Doubts OpenVotes::doubts_for(const Arrival& ping) const {
-  if (!settings_.mark_packets || !ping.packet.marked || !ping.sender_is_settled) return {};
-  Doubts doubts{.is_unsure = lease_.is_unsure(ping.now.mono)};
+Doubts OpenVotes::doubts_for(NodeIndex to, MonoTime now) const {
+  if (!settings_.mark_packets || to.is_none() || !health_.at(to).marks_packets) return {};
+  Doubts doubts{.is_unsure = lease_.is_unsure(now)};
   for (const NodeIndex primary : primaries()) doubts.voted_out.push_back(topology_.node(primary).id);
   return doubts;
 }
@@ -94,7 +94,7 @@ void OpenVotes::tell_wait(Now now) {
       EventLevel::kWarning, "kVotedOut",
       fmt::format(
           "Writes wait: a replica of {} was given votes, and who won is not known here. They go on when "
-          "that replica answers, or most of the other primaries do; CLUSTER FORGET it if it is gone for good",
+          "all its replicas answer, or most of the other primaries do; CLUSTER FORGET one that is gone for good",
           name_node(topology_.node(lease_.voted_out().front()))),
       now);
 }

@@ -17,7 +17,7 @@ class OpenVotes final : public Part {
   void forget(NodeIndex node);
   [[nodiscard]] std::vector<OpenVote> all() const;
 
-  [[nodiscard]] Doubts doubts_for(const Arrival& ping) const;
+  [[nodiscard]] Doubts doubts_for(NodeIndex to, MonoTime now) const;
   void on_answer(const Arrival& pong);  // by this node's own link
   void tell_wait(Now now);              // once the lease is judged
 

@@ -187,8 +187,7 @@ void Packets::on_heartbeat(Arrival& arrival) {
     member_.heartbeats->send_heartbeat(MessageType::kPong, arrival.origin.link,
                                        arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
                                        {.answer = member_.inquiries->answer_to(arrival),
-                                        .held = member_.caution->answer_about_data(arrival),
-                                        .doubts = member_.open_votes->doubts_for(arrival)});
+                                        .held = member_.caution->answer_about_data(arrival)});
   }
   if (!arrival.link_node.is_none() && !on_answer_by_own_link(arrival)) return;
 

@@ -50,6 +50,15 @@ TEST_F(VoteWithoutOutcome, TheOtherVotersConfirmThePrimaryThatComesBack) {
   EXPECT_FALSE(has_open_vote(2));
 }
 
+// A redis-server confirms nobody.
+TEST_F(VoteWithoutOutcome, WhereTheOthersCannotConfirmTimeEndsTheDoubt) {
+  net_.crash(2);
+  net_.host(2).settings.mark_packets = false;
+  net_.restart(2);
+  net_.restart(0);
+  EXPECT_TRUE(all_serve_within(10000ms, 2));
+}
+
 TEST_F(VoteWithoutOutcome, TheWaitIsToldWithItsCure) {
   leave_old_primary_with_one_voter();
   for (const std::size_t i : {0u, 1u}) {
@@ -79,6 +88,23 @@ TEST_F(VoteWithoutOutcome, ForgettingTheReplicaEndsTheWait) {
   ASSERT_TRUE(net_.node(0).forget(heir_, net_.now()));
   EXPECT_TRUE(net_.run_finely(5000ms, [&] { return has_lease(0) && has_lease(1); }));
   EXPECT_TRUE(all_serve_within(10000ms, 5)) << "the two elect a successor of the third";
+}
+
+TEST(OpenVote, ForgettingASilentReplicaLeavesTheAnswerToTheOthers) {
+  Shards net{3, 2};
+  const std::string silent = net.id(6);
+  net.crash(6);
+  net.set_lag(2ms, 20ms);
+  net.kill(0);
+  ASSERT_TRUE(net.run_finely(10000ms, [&] { return net.node(3).topology().self().is_primary(); }));
+  net.crash(3);
+  net.kill(2);
+  net.restart(0);
+  net.restart(3);
+  const auto has_lease = [&] { return net.node(0).write_lease_end() > net.now().mono; };
+  EXPECT_FALSE(net.run_finely(10000ms, has_lease));
+  ASSERT_TRUE(net.node(0).forget(silent, net.now()));
+  EXPECT_TRUE(net.run_finely(5000ms, has_lease));
 }
 
 TEST(OpenVote, NoneIsLeftOfAFailover) {
