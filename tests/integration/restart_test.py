@@ -169,6 +169,20 @@ class WholeCluster(unittest.TestCase):
                 for key in "abc":  # of three shards
                     wait_until(lambda: self.was_written(cluster, key), 40, f"{key} to be written after {by.name}")
 
+    def test_replicas_that_have_the_file_of_their_last_full_sync_keep_nobody_waiting(self):
+        """Also where nothing is saved a full sync leaves a dump, and the replica then starts with more than its primary."""
+        with Cluster(**{"cluster-node-timeout": 600_000, "repl-diskless-sync-delay": 0, "save": ""}) as cluster:
+            cluster.create(replicas=1)
+            cluster.wait_replicated()
+            wait_until(lambda: self.was_written(cluster, "a"), 40, "a to be written")
+            primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
+            replica = next(server for server in cluster.servers if info_of_primary(server) == str(primary.port))
+            wait_caught_up(primary, replica)
+            replica.ask("SAVE")
+            self.restart_all(cluster, signal.SIGKILL)
+            wait_until(lambda: self.was_written(cluster, "{a}2"), 40, "the shard to take writes")
+            self.assertEqual(b"1", replica.ask("GET", "a"))
+
     def test_nothing_is_acknowledged_behind_the_last_save(self):
         """The replica does not take over: whoever has waited for that must not be told OK between the save and the exit."""
         with Cluster(**OPTIONS | {"cluster-node-timeout": 15000, "save": "3600 1"}) as cluster:

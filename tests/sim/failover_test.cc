@@ -219,7 +219,8 @@ TEST(FailoverBounds, APrimaryThatStartsEmptyIsReplaced) {
     victim.lose_data();
     stage.sim.run_for(draw_between(stage.sim.random(), 50ms, 500ms));
     victim.start();
-    EXPECT_TRUE(stage.await_writes_elsewhere(0, victim, 2 * timeout + 3s)) << "seed " << seed;
+    EXPECT_TRUE(stage.await_writes_elsewhere(0, victim, timeout > 3s ? 1500ms : 2 * timeout + 3s))
+        << "seed " << seed;
     stage.end();  // what was at rest is there
   }
 }

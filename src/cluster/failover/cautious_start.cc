@@ -55,6 +55,21 @@ void CautiousStart::begin(std::vector<NodeId> replicas, MonoTime now) {
   hopeless_since_ = now;
 }
 
+// Silence brings an election after a node timeout, and none where the replicas have restarted, too: their
+// data are of no known age. An offer is taken at once, but by forced votes, which no open vote guards
+// (lease.h). So silence is tried where it costs little.
+milliseconds CautiousStart::longest_silence(const Situation& situation,
+                                            std::span<const FormerReplica> known) {
+  const milliseconds timeout = situation.node_timeout;
+  const milliseconds most = situation.has_electors ? longest_wait(timeout) : timeout;
+  const auto all = [&](auto&& is_so) { return std::all_of(known.begin(), known.end(), is_so); };
+  if (std::none_of(known.begin(), known.end(), has_data)) return std::min(most, kHeirsAppear);
+  if (!all([](const FormerReplica& replica) { return replica.takes_offers || !has_data(replica); }))
+    return most;
+  if (timeout <= kHeirsAppear) return std::min(most, timeout + kHeirsAppear);
+  return all([](const FormerReplica& replica) { return replica.was_heard; }) ? milliseconds{0} : kHeirsAppear;
+}
+
 CautionVerdict CautiousStart::judge(const Situation& situation, std::span<const FormerReplica> known) {
   if (!situation.has_place) return CautionVerdict::kReplaced;
   if (situation.has_copied) return CautionVerdict::kCopied;
@@ -64,9 +79,7 @@ CautionVerdict CautiousStart::judge(const Situation& situation, std::span<const 
   const milliseconds longest = longest_wait(situation.node_timeout);
   if (situation.now - hopeless_since_ >= longest) return CautionVerdict::kTimeIsOver;
   const nanoseconds waited = situation.now - *begun_;
-  milliseconds patience = situation.has_electors ? longest : situation.node_timeout;
-  if (!has_heirs) patience = std::min(patience, kHeirsAppear);
-  const bool is_in_vain = waited >= patience;
+  const bool is_in_vain = waited >= longest_silence(situation, known);
   return is_silent_ && is_in_vain ? CautionVerdict::kSpeakAgain : CautionVerdict::kHoldBack;
 }
 

@@ -20,14 +20,14 @@ std::vector<NodeIndex> other_voters(const Topology& topology) {
   return voters;
 }
 
-}  // namespace
-
 std::uint64_t sum_of_replicas(const Topology& topology, NodeIndex primary) {
   std::uint64_t sum = 0;
   for (const NodeIndex replica : topology.replicas_of(primary))
     sum += crc64(0, topology.node(replica).id.view());
   return sum;
 }
+
+}  // namespace
 
 std::uint64_t sum_of_electorate(const Topology& topology, NodeIndex primary) {
   std::uint64_t voters = 0;
@@ -68,8 +68,10 @@ void HeirInquiry::forget(NodeIndex node) {
   std::erase_if(asked_, [&](const Asked& asked) { return asked.node == node; });
 }
 
-void HeirInquiry::give_up_on(NodeIndex replica, const Topology& topology) {
-  if (sum_of_replicas(topology, kSelf) == replicas_) replicas_ -= crc64(0, topology.node(replica).id.view());
+void HeirInquiry::remember_electorate(const Topology& topology) {
+  replicas_.clear();
+  for (const NodeIndex replica : topology.replicas_of(kSelf)) replicas_.push_back(topology.node(replica).id);
+  voters_ = topology.voter_count();
 }
 
 bool HeirInquiry::judge(const Topology& topology, MonoTime now, milliseconds node_timeout) {
@@ -87,7 +89,10 @@ bool HeirInquiry::judge(const Topology& topology, MonoTime now, milliseconds nod
     ask(Phase::kReplicas);
   }
   const auto replicas = topology.replicas_of(kSelf);
-  if (sum_of_replicas(topology, kSelf) != replicas_) return false;
+  const auto still_follows = [&](const NodeId& id) {
+    return std::find(replicas.begin(), replicas.end(), topology.find(id)) != replicas.end();
+  };
+  if (!std::all_of(replicas_.begin(), replicas_.end(), still_follows)) return false;
   if (!std::all_of(replicas.begin(), replicas.end(), answered)) return false;
   stop();
   return true;

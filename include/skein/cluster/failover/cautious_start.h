@@ -6,7 +6,9 @@
 //     |        and a majority of voters has ----------------------> over: it serves, and tells the price
 //     |
 //     +--- nobody can be elected without it: too few other voters answer for T, or no replica with data does
-//          for 3 s, or nobody was elected within 2 T + 10 s
+//     |    for 3 s, or nobody was elected within 2 T + 10 s
+//     +--- the replicas with data are Skeins, which take an offer: all were heard and T is above 3 s, or
+//          nobody was elected within T + 3 s
 //                |
 //                v
 //            offering --- the same three ends, or it has copied the data from a replica ---> over: it serves
@@ -33,7 +35,7 @@ namespace skein {
 
 enum class CautionVerdict {
   kHoldBack,       // a replica has data, or has not been heard
-  kSpeakAgain,     // nobody can elect a replica without this node
+  kSpeakAgain,     // nobody can elect a replica without this node, or not soon
   kReplaced,       // no slot is this node's any more
   kNobodyHasData,  // its replicas were heard: there is nothing to lose
   kCopied,         // it has the data of a replica that may not stand
@@ -49,6 +51,7 @@ struct FormerReplica {
   bool answers = false;       // and lately
   bool still_follows = true;  // this node
   bool may_stand = true;      // cluster-replica-no-failover is off
+  bool takes_offers = false;  // by the bus: it is a Skein
   // A primary whose claim has not been heard, or is of slots that it has lost: it may be about to follow this
   // node.
   bool is_unsettled = false;
@@ -99,6 +102,9 @@ class CautiousStart {
   CautionVerdict judge(const Situation& situation, std::span<const FormerReplica> known);
 
  private:
+  [[nodiscard]] static milliseconds longest_silence(const Situation& situation,
+                                                    std::span<const FormerReplica> known);
+
   std::optional<MonoTime> begun_;
   bool is_silent_ = true;
   // Since when a majority has been there and no replica with data.

@@ -30,9 +30,7 @@
 
 namespace skein {
 
-// The same for two members exactly when both know the same replicas of a primary.
-[[nodiscard]] std::uint64_t sum_of_replicas(const Topology& topology, NodeIndex primary);
-// And the same voters besides.
+// The same for two members exactly when both know the same replicas of a primary, and the same voters.
 [[nodiscard]] std::uint64_t sum_of_electorate(const Topology& topology, NodeIndex primary);
 
 // At the member that is asked: whether `asker`, which claims `slots` in `config_epoch`, may have an heir.
@@ -42,14 +40,10 @@ namespace skein {
 class HeirInquiry {
  public:
   // Its replicas, and how many vote: at the start, and as long as this node's place is certain. A replica
-  // that leaves while it is not may have been elected.
-  void remember_electorate(const Topology& topology) {
-    replicas_ = sum_of_replicas(topology, kSelf);
-    voters_ = topology.voter_count();
-  }
-
-  // Before a replica of this node leaves the table by an operator's word: its answer is waited for no more.
-  void give_up_on(NodeIndex replica, const Topology& topology);
+  // that leaves while it is not may have been elected; one that joins is asked like the others.
+  void remember_electorate(const Topology& topology);
+  // An operator has had that replica forgotten: its answer is waited for no more.
+  void give_up_on(const NodeId& replica) { std::erase(replicas_, replica); }
 
   void stop() { phase_ = Phase::kResting; }
   [[nodiscard]] bool is_under_way() const { return phase_ != Phase::kResting; }
@@ -83,7 +77,7 @@ class HeirInquiry {
 
   Phase phase_ = Phase::kResting;
   std::uint64_t number_ = 0;
-  std::uint64_t replicas_ = 0;
+  std::vector<NodeId> replicas_;
   std::size_t voters_ = 0;
   MonoTime begun_{};
   bool is_refuted_ = false;  // somebody knows better, for the moment

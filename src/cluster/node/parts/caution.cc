@@ -68,6 +68,7 @@ std::vector<FormerReplica> Caution::former_replicas(Now now) const {
          .answers = was_heard(index) && now.mono - heard.data_received <= settings_.node_timeout,
          .still_follows = node.is_replica() && node.primary == kSelf,
          .may_stand = !node.flags.has(NodeFlag::kNoFailover),
+         .takes_offers = settings_.mark_packets && heard.marks_packets,
          .is_unsettled = node.is_primary() && links(index).claim_stamp == 0,
          .new_primary_was_heard = node.is_primary() || (!node.primary.is_none() && was_heard(node.primary)),
          .offset = heard.offset,
@@ -111,7 +112,7 @@ void Caution::watch_caution(Now now) {
       return tell_waiting(known, now);
     case CautionVerdict::kSpeakAgain:
       member_.decisions->decide(EventLevel::kNotice, name_of(verdict),
-                                "Without this node's vote nobody can take over from it: it speaks again, "
+                                "Nobody takes over from this node soon while it is silent: it speaks again, "
                                 "serves nothing, and offers its place to a replica that has the data",
                                 now);
       return speak_again(now);

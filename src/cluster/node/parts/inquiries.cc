@@ -32,8 +32,7 @@ bool Inquiries::inquire(Now now) {
 
 // Too few voters may be left to confirm a primary that is voted out: its other replicas have to do.
 void Inquiries::forget(NodeIndex index) {
-  if (topology_.node(index).primary == kSelf && lease_.is_voted_out(kSelf))
-    inquiry_.give_up_on(index, topology_);
+  if (lease_.is_voted_out(kSelf)) inquiry_.give_up_on(topology_.node(index).id);
   inquiry_.forget(index);
 }
 

@@ -14,7 +14,7 @@ struct CautiousStartTest : testing::Test {
   CautionVerdict judge(std::vector<FormerReplica> known, milliseconds later = 100ms,
                        CautiousStart::Situation situation = {}) {
     situation.now = kBegin + later;
-    situation.node_timeout = kTimeout;
+    if (situation.node_timeout == 0ms) situation.node_timeout = kTimeout;
     return start.judge(situation, known);
   }
   const MonoTime kBegin{std::chrono::hours{1}};
@@ -91,6 +91,19 @@ TEST_F(CautiousStartTest, SpeaksAgainAfterANodeTimeoutWhereNobodyElseCanElectARe
 TEST_F(CautiousStartTest, IsNotSilentForLongWhereNobodyCanBeElected) {
   EXPECT_EQ(judge({silent, empty}, 2999ms), CautionVerdict::kHoldBack);
   EXPECT_EQ(judge({silent, empty}, 3000ms), CautionVerdict::kSpeakAgain);
+}
+
+TEST_F(CautiousStartTest, IsNotSilentForLongWhereTheReplicasTakeOffers) {
+  FormerReplica skein = with_data;
+  skein.takes_offers = true;
+  const CautiousStart::Situation slow{.node_timeout = 15000ms};
+  EXPECT_EQ(judge({skein, empty}, 0ms, slow), CautionVerdict::kSpeakAgain);
+  EXPECT_EQ(judge({skein, silent}, 2999ms, slow), CautionVerdict::kHoldBack) << "that one may have more";
+  EXPECT_EQ(judge({skein, silent}, 3000ms, slow), CautionVerdict::kSpeakAgain);
+  EXPECT_EQ(judge({skein, with_data}, 39999ms, slow), CautionVerdict::kHoldBack)
+      << "a redis-server is elected";
+  EXPECT_EQ(judge({skein}, 4999ms), CautionVerdict::kHoldBack) << "a short node timeout brings an election";
+  EXPECT_EQ(judge({skein}, 5000ms), CautionVerdict::kSpeakAgain);
 }
 
 // A replica tells so itself; where it cannot, an offset says that there may be data.

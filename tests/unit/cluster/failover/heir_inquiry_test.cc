@@ -116,6 +116,20 @@ TEST(HeirInquiry, AReplicaThatLeftMeanwhileMayHaveWon) {
   EXPECT_FALSE(doubt.judge());
 }
 
+// As the primary that this node replaced just before both ended.
+TEST(HeirInquiry, AReplicaThatJoinsMeanwhileIsAskedLikeTheOthers) {
+  Doubt doubt;
+  const NodeIndex joined = *doubt.topology.add(member_called('3', NodeFlag::kReplica));
+  doubt.topology.edit(joined, [](Node& node) { node.primary = kSelf; });
+  doubt.ask();
+  doubt.answer(doubt.voters[0]);
+  doubt.ask();
+  for (const NodeIndex replica : doubt.replicas) doubt.answer(replica);
+  EXPECT_FALSE(doubt.judge());
+  doubt.answer(joined);
+  EXPECT_TRUE(doubt.judge());
+}
+
 // As after a restart of all, when each place has an heir and their claims are yet to come.
 TEST(HeirInquiry, VotersThatWereReplacedMustBeKnownByTheirHeirs) {
   Doubt doubt;

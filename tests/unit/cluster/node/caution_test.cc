@@ -41,7 +41,7 @@ class Caution : public testing::Test {
 
 TEST_F(Caution, SaysNothingAndServesNothing) {
   start_empty();
-  net.run_for(6000ms);
+  net.run_for(4500ms);
   EXPECT_TRUE(net.node(kPrimary).is_holding_back());
   // It asks, as nobody in particular.
   for (const MessageType type : net.host(kPrimary).sent) EXPECT_EQ(type, MessageType::kPing);
