@@ -62,16 +62,20 @@ class PromotedByHand(Watched, unittest.TestCase):
         self.wait_for_replica(self.primary, self.promoted)
         self.assertEqual(b"1", self.again(lambda: self.primary.ask("GET", "old")))
 
-    def seen_for(self, sentinel):
-        """How long it has known the promoted one as a primary, in milliseconds."""
+    def facts_of_promoted(self, sentinel):
         with sentinel.connect() as client:
             _, replicas = parse_reply(client.request("SENTINEL", "REPLICAS", "shop"))
         for _, parts in replicas:
             words = [payload.decode() for _, payload in parts]
             facts = dict(zip(words[::2], words[1::2]))
-            if facts["port"] == str(self.promoted.port) and facts["role-reported"] == "master":
-                return int(facts["role-reported-time"])
-        return 0
+            if facts["port"] == str(self.promoted.port):
+                return facts
+        return {}
+
+    def seen_for(self, sentinel):
+        """How long it has known the promoted one as a primary, in milliseconds."""
+        facts = self.facts_of_promoted(sentinel)
+        return int(facts["role-reported-time"]) if facts.get("role-reported") == "master" else 0
 
     def test_a_primary_that_dies_while_it_is_to_hand_over(self):
         """It is replaced, and not left in its place until another attempt: it might come back without its data."""
@@ -93,6 +97,8 @@ class PromotedByHand(Watched, unittest.TestCase):
         left = self.sentinels[-1]
         self.assertEqual(b"OK", left.ask("SENTINEL", "SET", "shop", "quorum", "1"))
         wait_until(lambda: "+try-failover" in left.log(), 30, "the sentinel's own attempt")
+        # Once the primary is down only a replica with a recent INFO is promoted, and that takes a moment to come.
+        wait_until(lambda: self.facts_of_promoted(left)["master-link-status"] == "err", 30, "the replica's word")
         with left.connect() as client:
             self.assertEqual(b"+OK\r\n", client.request("SENTINEL", "FAILOVER", "shop"))
         wait_until(lambda: self.replication(self.promoted)["role"] == "master", 5, "the promotion")
