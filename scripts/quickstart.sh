@@ -77,6 +77,13 @@ start_one() {
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
 }
 
+# Somebody may have given a node that runs a password.
+check_password() {
+  pid_of "$1" >/dev/null && [[ $(ask "$1" ping) == NOAUTH* ]] || return 0
+  echo "$host:$1 runs and wants a password: REDISCLI_AUTH=<password> scripts/quickstart.sh" >&2
+  exit 1
+}
+
 answers() { [ "$(ask "$1" ping)" = PONG ]; }
 info_says() { ask "$1" cluster info | tr -d '\r' | grep -q "^$2\$"; }
 
@@ -127,6 +134,7 @@ while [ $# -gt 0 ]; do
   esac
 done
 choose_ports "${first:-${ports[0]:-7000}}"
+for port in "${ports[@]}"; do check_password "$port"; done
 
 "$root/scripts/install-deps.sh" build
 cd "$root"

@@ -25,6 +25,22 @@ class Built(unittest.TestCase):
                 self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
 
+class Quickstart(unittest.TestCase):
+    def test_it_names_the_password_that_a_node_wants(self):
+        root = pathlib.Path(tempfile.mkdtemp(prefix="skein-quickstart-"))
+        self.addCleanup(shutil.rmtree, root)
+        (root / "scripts").mkdir()
+        script = shutil.copy(pathlib.Path(__file__).resolve().parents[2] / "scripts/quickstart.sh", root / "scripts")
+        server = Server(bind="127.0.0.1").start()
+        self.addCleanup(server.stop)
+        (root / f"quickstart/{server.port}").mkdir(parents=True)
+        (root / f"quickstart/{server.port}/server.pid").write_text(server.info("server")["process_id"])
+        server.ask("CONFIG", "SET", "requirepass", "secret")
+        done = subprocess.run([script], capture_output=True, text=True, check=False)
+        self.assertEqual(1, done.returncode)
+        self.assertIn(f"{server.port} runs and wants a password: REDISCLI_AUTH=", done.stderr)
+
+
 class Installed(unittest.TestCase):
     def setUp(self):
         self.prefix = pathlib.Path(tempfile.mkdtemp(prefix="skein-install-"))
