@@ -69,7 +69,7 @@ void xinfo_groups(Call& call) {
     field(call, "pending", group.pending().size());
     field(call, "last-delivered-id", group.last_id);
     known_field(call, "entries-read", group.entries_read);
-    known_field(call, "lag", stream.lag_of(group));
+    field(call, "lag", stream.lag_of(group));
   }
 }
 
@@ -77,7 +77,8 @@ constexpr HistoryEntry kXinfoGroupsHistory[] = {{"7.0.0", "The fields `entries-r
 constexpr CommandSpec kXinfoGroups{
     .name = "GROUPS",
     .summary = "Lists the groups of a stream.",
-    .complexity = "O(N), N being their number",
+    .complexity =
+        "O(N*M), N being their number and M a hundredth of the entries between a group and the nearer end",
     .since = "5.0.0",
     .group = Group::kStream,
     .arity = exactly(3),
@@ -116,7 +117,7 @@ void reply_group(Call& call, const Stream& stream, std::string_view name, const 
   call.reply.bulk(name);
   field(call, "last-delivered-id", group.last_id);
   known_field(call, "entries-read", group.entries_read);
-  known_field(call, "lag", stream.lag_of(group));
+  field(call, "lag", stream.lag_of(group));
   field(call, "pel-count", group.pending().size());
   call.reply.bulk("pending");
   std::size_t left = std::min(group.pending().size(), most);

@@ -143,12 +143,21 @@ void Stream::advance(StreamGroup& group, StreamId id) const {
   group.last_id = id;
 }
 
-std::optional<std::int64_t> Stream::lag_of(const StreamGroup& group) const {
-  if (entries_added_ == 0) return 0;
-  const auto read =
-      group.entries_read && !has_gap_from(group.last_id) ? group.entries_read : count_up_to(group.last_id);
-  if (!read) return std::nullopt;
-  return static_cast<std::int64_t>(entries_added_ - *read);
+// Not by `entries_read`: that misses entries which went before the group got them, in files of redis-server
+// too.
+std::size_t Stream::lag_of(const StreamGroup& group) const {
+  if (nodes_.empty() || group.last_id >= last_id_) return 0;
+  const std::size_t node = node_of(group.last_id);
+  std::size_t read_here = 0;
+  for (Cursor cursor(nodes_[node]); cursor.next() && cursor.entry().id() <= group.last_id;)
+    read_here += cursor.is_deleted() ? 0 : 1;
+  const auto live_in = [&](std::size_t from, std::size_t until) {
+    std::size_t live = 0;
+    for (std::size_t i = from; i < until; ++i) live += live_of(Listpack(nodes_[i].bytes()));
+    return live;
+  };
+  const bool is_near_front = node < nodes_.size() / 2;
+  return (is_near_front ? size_ - live_in(0, node) : live_in(node, nodes_.size())) - read_here;
 }
 
 std::size_t Stream::node_of(StreamId id) const {

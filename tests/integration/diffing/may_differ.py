@@ -57,7 +57,8 @@ MAY_DIFFER = {
     "TIME": "same_kind",
     "TTL": "near_seconds",
     "XINFO CONSUMERS": "near_numbers",           # idle times
-    "XINFO STREAM": "near_numbers",              # times, and the nodes of a tree that only redis has
+    "XINFO GROUPS": "without_lag",               # redis's lag is wrong, or unknown, where entries have gone
+    "XINFO STREAM": "stream_facts",              # the same; times, and the nodes of a tree that only redis has
     "XPENDING": "near_numbers",                  # idle times
     "ZRANDMEMBER": "same_number",                # chance
     "ZSCAN": "scan_reply",
@@ -164,6 +165,21 @@ def near_numbers(ours, theirs):
     if isinstance(ours[1], int) and isinstance(theirs[1], int):
         return abs(ours[1] - theirs[1]) <= 10_000
     return ours[1] == theirs[1]
+
+
+def blank_lag(reply):
+    kind, payload = reply
+    if not isinstance(payload, list):
+        return reply
+    return kind, [("_", None) if at > 0 and payload[at - 1][1] == b"lag" else blank_lag(part) for at, part in enumerate(payload)]
+
+
+def without_lag(ours, theirs):
+    return blank_lag(ours) == blank_lag(theirs)
+
+
+def stream_facts(ours, theirs):
+    return near_numbers(blank_lag(ours), blank_lag(theirs))
 
 
 def help_text(ours, theirs):

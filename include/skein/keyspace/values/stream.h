@@ -85,8 +85,8 @@ class Stream final : public ValueObject {
   [[nodiscard]] std::optional<std::uint64_t> count_up_to(StreamId id) const;
   // The group has got an entry more, behind all that it had.
   void advance(StreamGroup& group, StreamId id) const;
-  // How many entries the group has still to get, or nothing where that is not known.
-  [[nodiscard]] std::optional<std::int64_t> lag_of(const StreamGroup& group) const;
+  // How many entries the group has still to get. Counts the listpacks between it and the nearer end.
+  [[nodiscard]] std::size_t lag_of(const StreamGroup& group) const;
 
   // `id` is greater than the last one. Fields and values in turn.
   void append(StreamId id, std::span<const std::string_view> pairs, const Limits& limits);

@@ -217,5 +217,25 @@ TEST(Stream, KeepsLittleBesideItsEntries) {
   EXPECT_LT(stream.memory() / 100000, 28U);
 }
 
+TEST(Stream, LagIsWhatTheGroupHasStillToGet) {
+  Random random(41);
+  Stream stream;
+  StreamGroup group;
+  std::uint64_t last = 0;
+  for (int step = 0; step < 3000; ++step) {
+    const std::uint64_t what = random.below(20);
+    if (what < 14) {
+      last += 1 + random.below(2);
+      append(stream, {last, 0}, {"field", "value"}, {.entries = 5});
+    } else if (what < 19) {
+      stream.erase({last - std::min(last, random.below(60)), 0});
+    } else {
+      stream.trim({.length = random.below(80)});
+    }
+    group.last_id = {last + 2 - std::min(last, random.below(120)), 0};
+    ASSERT_EQ(stream.lag_of(group), content_of(stream, {group.last_id.ms, 1}).size()) << step;
+  }
+}
+
 }  // namespace
 }  // namespace skein
