@@ -131,6 +131,11 @@ TEST(FailoverBounds, AfterAPowerCutNobodyWritesBesideAnHeirThatIsNotHeardYet) {
     EXPECT_FALSE(writes_beside_an_unheard_heir(seed)) << "seed " << seed;
 }
 
+TEST(FailoverBounds, AnEmptyPrimaryDoesNotTireOfHoldingBack) {
+  for (std::uint64_t seed = 1; seed <= kRuns; ++seed)
+    EXPECT_FALSE(serves_empty_beside_its_data(seed)) << "seed " << seed;
+}
+
 TEST(FailoverBounds, APausedPrimaryThatWakesAcknowledgesNothing) {
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     const auto timeout = timeout_of(seed);

@@ -51,29 +51,28 @@ TEST_P(PlantedBug, IsFound) {
 
 INSTANTIATE_TEST_SUITE_P(
     Each, PlantedBug,
-    testing::Values(
-        Planted{"vote_twice", &PlantedBugs::vote_twice},
-        Planted{"act_before_saving", &PlantedBugs::act_before_saving},
-        Planted{"forget_epoch_on_restart", &PlantedBugs::forget_epoch_on_restart},
-        Planted{"ignore_newer_config_epoch", &PlantedBugs::ignore_newer_config_epoch},
-        Planted{"believe_unknown_sender", &PlantedBugs::believe_unknown_sender},
-        Planted{"no_quorum_for_fail", &PlantedBugs::no_quorum_for_fail},
-        Planted{"keep_equal_config_epochs", &PlantedBugs::keep_equal_config_epochs},
-        Planted{"fail_is_forever", &PlantedBugs::fail_is_forever},
-        Planted{"serve_in_minority", &PlantedBugs::serve_in_minority},
-        Planted{"lose_slots_on_restart", &PlantedBugs::lose_slots_on_restart},
-        Planted{"ignore_update", &PlantedBugs::ignore_update},
-        Planted{"lower_current_epoch", &PlantedBugs::lower_current_epoch},
-        Planted{"ignore_lease", &PlantedBugs::ignore_lease},
-        Planted{"lease_by_gossip", &PlantedBugs::lease_by_gossip},
-        Planted{"vote_for_the_living", &PlantedBugs::vote_for_the_living},
-        Planted{"elect_without_majority", &PlantedBugs::elect_without_majority},
-        Planted{"claim_before_saving", &PlantedBugs::claim_before_saving},
-        Planted{"stand_without_data", &PlantedBugs::stand_without_data},
-        Planted{"keep_data_of_others", &PlantedBugs::keep_data_of_others, Trouble::Mixture::kHeirs},
-        Planted{"empty_primary_serves", &PlantedBugs::empty_primary_serves},
-        Planted{"empty_primary_tires", &PlantedBugs::empty_primary_tires, Trouble::Mixture::kLostData},
-        Planted{"reuse_election_epoch", &PlantedBugs::reuse_election_epoch}),
+    testing::Values(Planted{"vote_twice", &PlantedBugs::vote_twice},
+                    Planted{"act_before_saving", &PlantedBugs::act_before_saving},
+                    Planted{"forget_epoch_on_restart", &PlantedBugs::forget_epoch_on_restart},
+                    Planted{"ignore_newer_config_epoch", &PlantedBugs::ignore_newer_config_epoch},
+                    Planted{"believe_unknown_sender", &PlantedBugs::believe_unknown_sender},
+                    Planted{"no_quorum_for_fail", &PlantedBugs::no_quorum_for_fail},
+                    Planted{"keep_equal_config_epochs", &PlantedBugs::keep_equal_config_epochs},
+                    Planted{"fail_is_forever", &PlantedBugs::fail_is_forever},
+                    Planted{"serve_in_minority", &PlantedBugs::serve_in_minority},
+                    Planted{"lose_slots_on_restart", &PlantedBugs::lose_slots_on_restart},
+                    Planted{"ignore_update", &PlantedBugs::ignore_update},
+                    Planted{"lower_current_epoch", &PlantedBugs::lower_current_epoch},
+                    Planted{"ignore_lease", &PlantedBugs::ignore_lease},
+                    Planted{"lease_by_gossip", &PlantedBugs::lease_by_gossip},
+                    Planted{"vote_for_the_living", &PlantedBugs::vote_for_the_living},
+                    Planted{"elect_without_majority", &PlantedBugs::elect_without_majority},
+                    Planted{"claim_before_saving", &PlantedBugs::claim_before_saving},
+                    Planted{"stand_without_data", &PlantedBugs::stand_without_data},
+                    Planted{"keep_data_of_others", &PlantedBugs::keep_data_of_others,
+                            Trouble::Mixture::kHeirs},
+                    Planted{"empty_primary_serves", &PlantedBugs::empty_primary_serves},
+                    Planted{"reuse_election_epoch", &PlantedBugs::reuse_election_epoch}),
     [](const auto& test) { return std::string(test.param.name); });
 
 TEST(PlantedBug, TheVoteOfOneThatWasReplacedElectsAnother) {
@@ -87,6 +86,13 @@ TEST(PlantedBug, AReplicaThatIsNotHeardIsTakenForOneThatWasNotElected) {
   const Planting mistake(&PlantedBugs::trust_the_silent);
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     EXPECT_TRUE(writes_beside_an_unheard_heir(seed)) << "seed " << seed << ": the story shows nothing";
+  }
+}
+
+TEST(PlantedBug, AnEmptyPrimaryTiresOfHoldingBack) {
+  const Planting mistake(&PlantedBugs::empty_primary_tires);
+  for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
+    EXPECT_TRUE(serves_empty_beside_its_data(seed)) << "seed " << seed << ": the story shows nothing";
   }
 }
 

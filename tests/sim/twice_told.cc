@@ -62,6 +62,21 @@ bool writes_beside_an_unheard_heir(std::uint64_t seed) {
   return false;
 }
 
+bool serves_empty_beside_its_data(std::uint64_t seed) {
+  constexpr milliseconds kTimeout = 1s;
+  Stage stage(seed, {.primaries = 3, .node_timeout = kTimeout});
+  EXPECT_TRUE(stage.clients.put_to_rest(20)) << "seed " << seed;
+  stage.sim.run_for(3s);
+  for (const std::uint32_t voter : {1u, 2u}) stage.sim.cut(HostId{3}, HostId{voter});
+  Host& primary = stage.sim.host(HostId{0});
+  primary.kill();
+  stage.sim.run_for(200ms);
+  primary.lose_data();
+  primary.start();
+  stage.sim.run_for(30 * kTimeout);
+  return stage.sim.take_violation() || !primary.node().is_holding_back();
+}
+
 namespace {
 
 // The primary of shard 0, and others by chance but none of its replicas.

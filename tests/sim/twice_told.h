@@ -18,6 +18,10 @@ namespace skein::sim {
 // others are back before it. Whether 0 writes beside its heir.
 [[nodiscard]] bool writes_beside_an_unheard_heir(std::uint64_t seed);
 
+// Host 0 comes back without its data, which its replica has; that one reaches no voter, however long it
+// takes. Whether host 0 serves.
+[[nodiscard]] bool serves_empty_beside_its_data(std::uint64_t seed);
+
 // The network splits around the moment at which a replica wins: its primary and some voters on one side, some
 // of which restart, and the replica on the other. The rule that is broken meanwhile, if any.
 [[nodiscard]] std::optional<std::string> split_amid_an_election(std::uint64_t seed);
