@@ -118,6 +118,8 @@ for ((slot = 0; slot <= slots; ++slot)); do
   # shellcheck disable=SC2016
   sed -i 's/^    if {\[gets $fp count\] == -1} return ""/    while {[gets $fp count] != -1 \&\& [string match "#SKEIN*" $count]} {}\n    if {$count eq ""} {return ""}/' \
     "$own/tests/support/util.tcl"
+  # The Sentinels' tests stop a primary by TERM to have it fail, which a handover would forestall.
+  sed -i 's/^\( *\)"enable-debug-command yes"/&\n\1"shutdown-timeout 0"/' "$own/tests/sentinel/run.tcl"
   # A rewrite begins when the sync under way has ended: whoever wants its child waits for it.
   cat >>"$own/tests/support/util.tcl" <<'END'
 rename get_child_pid child_pid_now

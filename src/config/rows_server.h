@@ -116,6 +116,9 @@ inline constexpr std::array kProcessRows{
     integer<&S::shutdown_timeout>("shutdown-timeout", "10", 0, kIntMax)
         .acts()
         .noted("seconds; 0: neither replicas nor a handover are waited for"),
+    boolean<&S::sentinel_handover_on_shutdown>("sentinel-handover-on-shutdown", "yes")
+        .acts()
+        .noted("not redis's: a primary that ends asks a Sentinel that watches it for a failover first"),
     shutdown_bits("shutdown-on-sigint", number_field<&S::shutdown_on_sigint>()).acts(),
     shutdown_bits("shutdown-on-sigterm", number_field<&S::shutdown_on_sigterm>()).acts(),
     boolean<&S::crash_log_enabled>("crash-log-enabled", "yes").acts(),

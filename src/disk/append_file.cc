@@ -11,12 +11,18 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "descriptor.h"
 #include "system_error.h"
 
 namespace skein {
 
 Result<AppendFile> AppendFile::create(const std::string& path) { return open(path, O_CREAT | O_TRUNC); }
 Result<AppendFile> AppendFile::open(const std::string& path) { return open(path, 0); }
+
+bool AppendFile::is_held(const std::string& path) {
+  const Descriptor file(open_retrying(path, O_RDONLY));
+  return file.is_open() && ::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
 
 Result<AppendFile> AppendFile::open(const std::string& path, int flags) {
   int descriptor = -1;

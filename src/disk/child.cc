@@ -22,6 +22,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
+#include <skein/base/system_filter.h>
 
 namespace skein {
 
@@ -69,24 +70,11 @@ std::uint64_t private_bytes() {
   return line == nullptr ? 0 : std::strtoull(line + std::strlen("Private_Dirty:"), nullptr, 10) * 1024;
 }
 
-void close_all_but(std::span<const int> keeps) {
-  std::vector<int> kept(keeps.begin(), keeps.end());
-  std::sort(kept.begin(), kept.end());
-  unsigned next = 3;
-  for (const int descriptor : kept) {
-    const auto number = static_cast<unsigned>(descriptor);
-    if (number < next) continue;
-    if (number > next) ::close_range(next, number - 1, 0);
-    next = number + 1;
-  }
-  ::close_range(next, ~0U, 0);
-}
-
-// A terminal sends INT, QUIT and HUP to the whole group: what becomes of the child is then
-// its parent's decision. TERM is meant for it alone and ends it.
+// A terminal sends INT, QUIT and HUP to the whole group, and systemd sends TERM: what becomes of the child is
+// then its parent's decision. A save that ended by it would count as failed, and writes would be refused.
 void take_own_signals() {
   for (int signal = 1; signal < NSIG; ++signal) ::signal(signal, SIG_DFL);
-  for (const int signal : {SIGINT, SIGQUIT, SIGHUP, SIGPIPE}) ::signal(signal, SIG_IGN);
+  for (const int signal : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGPIPE}) ::signal(signal, SIG_IGN);
 }
 
 [[noreturn]] void be_child(std::span<const int> keeps, int report_descriptor, const Child::Work& work) {
@@ -221,6 +209,7 @@ class Child::State : public std::enable_shared_from_this<State> {
 
 Result<std::unique_ptr<Child>> Child::start(asio::io_context& loop, std::span<const int> keeps,
                                             const Work& work, Hooks hooks) {
+  (void)may_call(RiskyCall::kCloseRange);  // the child is to know, and not to fork for it
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return Error(fmt::format("pipe: {}", std::strerror(errno)));
   // No handler of ours may run in the child, not even before its first line.

@@ -36,4 +36,12 @@ Result<std::size_t> FileReader::read_at(std::uint64_t offset, std::span<char> in
   }
 }
 
+Result<std::size_t> FileReader::read_next(std::span<char> into) const {
+  for (;;) {
+    const ssize_t count = ::read(descriptor_, into.data(), into.size());
+    if (count >= 0) return static_cast<std::size_t>(count);
+    if (errno != EINTR) return Error(std::strerror(errno));
+  }
+}
+
 }  // namespace skein

@@ -59,6 +59,15 @@ void for_each_part(const std::string& path, Act&& act) {
   }
 }
 
+// A file that is mounted alone gets no other name.
+Result<void> copy_mounted(const std::string& path, const std::string& copy) {
+  std::error_code failed;
+  fs::copy_file(path, copy, failed);
+  Result<void> done = failed ? Error(failed.message()) : sync_content(copy);
+  if (!done) fs::remove(copy, failed);
+  return done;
+}
+
 }  // namespace
 
 bool is_fuller(const DataSize& one, const DataSize& other) {
@@ -135,8 +144,10 @@ Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis
     if (fs::equivalent(folder / copy.name, path, gone)) return std::optional((folder / copy.name).string());
   }
   const std::string copy = (folder / new_copy_name(path, now)).string();
-  if (::link(path.c_str(), copy.c_str()) != 0 && ::rename(path.c_str(), copy.c_str()) != 0)
-    return system_error("rename").within(copy);
+  if (::link(path.c_str(), copy.c_str()) != 0 && ::rename(path.c_str(), copy.c_str()) != 0) {
+    const auto copied = errno == EBUSY ? copy_mounted(path, copy) : system_error("rename");
+    if (!copied) return copied.error().within(copy);
+  }
   // Of two names that change at about the same time a power cut may bring back any.
   if (auto synced = sync_folder_of(path); !synced) return synced.error();
   limit_copies(path);

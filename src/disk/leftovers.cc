@@ -85,7 +85,7 @@ bool is_half_a_snapshot(int descriptor, off_t size) {
 }
 
 // How long it was. What it is, is asked of the opened file, and that it still has the name right before it
-// goes.
+// goes. A shared lock shows that no writer has it; on NFS an exclusive one needs a descriptor that may write.
 std::optional<std::uint64_t> remove_one(int folder, const char* name, bool whole_ones_too) {
   struct stat by_name {};
   if (::fstatat(folder, name, &by_name, AT_SYMLINK_NOFOLLOW) != 0 || !is_ours(by_name)) return std::nullopt;
@@ -95,7 +95,7 @@ std::optional<std::uint64_t> remove_one(int folder, const char* name, bool whole
   struct stat again {};
   const bool removed = ::fstat(descriptor, &opened) == 0 && is_ours(opened) &&
                        (whole_ones_too || is_half_a_snapshot(descriptor, opened.st_size)) &&
-                       ::flock(descriptor, LOCK_EX | LOCK_NB) == 0 &&
+                       ::flock(descriptor, LOCK_SH | LOCK_NB) == 0 &&
                        ::fstatat(folder, name, &again, AT_SYMLINK_NOFOLLOW) == 0 &&
                        again.st_dev == opened.st_dev && again.st_ino == opened.st_ino &&
                        ::unlinkat(folder, name, 0) == 0;

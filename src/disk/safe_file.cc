@@ -13,60 +13,31 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/system_filter.h>
 #include <skein/disk/folder_sync.h>
 #include <skein/disk/leftovers.h>
 
+#include "descriptor.h"
 #include "system_error.h"
 
 namespace skein {
 
 namespace {
 
-// Closes what it holds, which also gives up the lock.
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  [[nodiscard]] int get() const { return fd_; }
-  [[nodiscard]] bool is_open() const { return fd_ >= 0; }
-  [[nodiscard]] int release() { return std::exchange(fd_, -1); }
-
- private:
-  int fd_;
-};
-
-int open_retrying(const std::string& path, int flags) {
-  int fd = -1;
-  do fd = ::open(path.c_str(), flags | O_CLOEXEC, 0666);
-  while (fd < 0 && errno == EINTR);
-  return fd;
-}
-
-Result<void> write_all(int fd, std::string_view bytes, off_t at) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::pwrite(fd, bytes.data(), bytes.size(), at);
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return system_error("write");
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-    at += written;
-  }
-  return {};
-}
-
-Result<void> sync_file(int fd) {
-  if (::fsync(fd) != 0) return system_error("fsync");
-  return {};
-}
-
 bool is_same_file(int fd, const std::string& path) {
   struct stat by_fd {};
   struct stat by_name {};
   return ::fstat(fd, &by_fd) == 0 && ::stat(path.c_str(), &by_name) == 0 && by_fd.st_dev == by_name.st_dev &&
          by_fd.st_ino == by_name.st_ino;
+}
+
+void copy_rights(int from, int to) {
+  struct stat old {};
+  struct stat fresh {};
+  if (::fstat(from, &old) != 0 || ::fstat(to, &fresh) != 0) return;
+  (void)!::fchmod(to, old.st_mode & 07777);
+  const bool has_other_owner = old.st_uid != fresh.st_uid || old.st_gid != fresh.st_gid;
+  if (has_other_owner && may_call(RiskyCall::kChangeOwner)) (void)!::fchown(to, old.st_uid, old.st_gid);
 }
 
 // The directory or the name does not allow what replacing needs, while the file itself may
@@ -109,8 +80,12 @@ Result<LockedFile> LockedFile::open(std::string path) {
     Descriptor fd(open_retrying(path, O_RDWR | O_CREAT));
     if (!fd.is_open()) return system_error("cannot open").within(path);
     if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
-      if (errno == EWOULDBLOCK)
-        return Error("already used by another process; give each node a file of its own").within(path);
+      if (errno == EWOULDBLOCK) {
+        return Error(
+                   "already used by another process; give each node a file of its own. If a file server keeps "
+                   "the lock of a machine that is off, put a copy in the file's place")
+            .within(path);
+      }
       return system_error("cannot lock").within(path);
     }
     // Whoever held it may have replaced it between the two calls; the lock is then on a
@@ -118,7 +93,7 @@ Result<LockedFile> LockedFile::open(std::string path) {
     if (!is_same_file(fd.get(), path)) continue;
     // What is read will be acted on, so first it is made certain: the process that wrote it
     // may have been killed before it had synced.
-    if (auto synced = sync_file(fd.get()); !synced) return synced.error().within(path);
+    if (auto synced = sync_descriptor(fd.get()); !synced) return synced.error().within(path);
     if (auto synced = sync_folder_of(path); !synced) return synced.error().within(path);
     remove_unfinished_replacements(path);
     return LockedFile(std::move(path), fd.release());
@@ -169,13 +144,9 @@ Result<void> LockedFile::replace_by_rename(std::string_view content, bool& may_w
   };
   // Before it has the name: nobody may find the new file unlocked.
   if (::flock(fresh.get(), LOCK_EX | LOCK_NB) != 0) return give_up(system_error("cannot lock"));
-  struct stat old {};
-  if (::fstat(descriptor_, &old) == 0) {
-    (void)!::fchmod(fresh.get(), old.st_mode & 07777);
-    (void)!::fchown(fresh.get(), old.st_uid, old.st_gid);
-  }
-  if (auto written = write_all(fresh.get(), content, 0); !written) return give_up(written.error());
-  if (auto synced = sync_file(fresh.get()); !synced) return give_up(synced.error());
+  copy_rights(descriptor_, fresh.get());
+  if (auto written = write_at(fresh.get(), content, 0); !written) return give_up(written.error());
+  if (auto synced = sync_descriptor(fresh.get()); !synced) return give_up(synced.error());
   if (::rename(temporary.c_str(), path_.c_str()) != 0) {
     may_write_in_place = is_about_the_name(errno);
     return give_up(system_error("cannot rename"));
@@ -192,11 +163,11 @@ Result<void> LockedFile::overwrite(std::string_view content) {
   if (::fstat(descriptor_, &old) != 0) return system_error("stat");
   std::string text(content);
   text.resize(std::max(text.size(), static_cast<std::size_t>(old.st_size)), '\n');
-  if (auto written = write_all(descriptor_, text, 0); !written) return written;
-  if (auto synced = sync_file(descriptor_); !synced) return synced;
+  if (auto written = write_at(descriptor_, text, 0); !written) return written;
+  if (auto synced = sync_descriptor(descriptor_); !synced) return synced;
   if (text.size() == content.size()) return {};
   if (::ftruncate(descriptor_, static_cast<off_t>(content.size())) != 0) return system_error("truncate");
-  return sync_file(descriptor_);
+  return sync_descriptor(descriptor_);
 }
 
 }  // namespace skein

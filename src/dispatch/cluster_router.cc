@@ -10,22 +10,26 @@ namespace skein {
 void ClusterRouter::update(const Topology& topology, bool cluster_ok) {
   const bool same_slots = topology_ && topology_->slots_revision() == topology.slots_revision();
   const bool same_state = topology_ && cluster_ok_ == cluster_ok;
-  if (topology_ && !same_slots) note_left_slots(topology);
+  const std::vector<Slot> changed =
+      topology_ && !same_slots ? topology.slots_unlike(*topology_) : std::vector<Slot>{};
+  if (!changed.empty()) note_left_slots(topology, changed);
   if (!topology_ || topology_->revision() != topology.revision()) topology_ = topology;
   cluster_ok_ = cluster_ok;
-  if (!same_slots || !same_state) fill_served_slots(served_, *topology_, cluster_ok_);
+  if (!same_state) return fill_served_slots(served_, *topology_, cluster_ok_);
+  for (const Slot slot : changed)
+    served_[slot.value] = cluster_ok_ && topology_->owner(slot) == kSelf && !is_moving(slot) ? 1 : 0;
 }
 
-void ClusterRouter::note_left_slots(const Topology& next) {
+void ClusterRouter::note_left_slots(const Topology& next, std::span<const Slot> changed) {
   const Node& self = topology_->self();
   const NodeIndex primary = self.is_replica() ? self.primary : kSelf;
-  for (std::uint16_t s = 0; s < kSlotCount; ++s) {
-    const NodeIndex before = topology_->owner({s});
-    const NodeIndex now = next.owner({s});
+  for (const Slot slot : changed) {
+    const NodeIndex before = topology_->owner(slot);
+    const NodeIndex now = next.owner(slot);
     // Who takes its primary's place still serves those who listen here.
     if (before.is_none() || before != primary || now == before || now == kSelf) continue;
-    moved_.push_back({s});
-    if (before == kSelf) left_.push_back({s});
+    moved_.push_back(slot);
+    if (before == kSelf) left_.push_back(slot);
   }
 }
 
@@ -49,6 +53,10 @@ std::optional<std::string> ClusterRouter::refuse_transaction(const Transaction& 
       return std::string(call.command->unroutable);
   }
   return judge(session);
+}
+
+bool ClusterRouter::is_moving(Slot slot) const {
+  return topology_ && !(topology_->migrating_to(slot).is_none() && topology_->importing_from(slot).is_none());
 }
 
 void ClusterRouter::begin() {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <skein/base/memory.h>
+#include <skein/base/wire_words.h>
 
 namespace skein {
 
@@ -115,6 +116,9 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   }
   if (session.is_monitor && command.is(flag::kWrite | flag::kReadOnly | flag::kMayReplicate)) [[unlikely]]
     return refuse("ERR Replica can't interact with the keyspace");
+  // Behind a Sentinel's hello comes what it has to say to a primary whose writers wait for it.
+  if (command.traits.carries_hello && request.arguments[1] == wire_words::kHelloChannel)
+    shut &= ~std::uint32_t{gate::kPauseWrite};
   if ((shut & (gate::kPauseAll | gate::kPauseWrite)) != 0) {
     node_->waiting.admit(session, SuspendReason::kPaused, command, request.arguments);
     return Passed::kSuspended;

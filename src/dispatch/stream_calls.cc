@@ -6,6 +6,13 @@
 
 namespace skein {
 
+bool is_passed_over(std::span<const std::string_view> words) {
+  const auto is = [&](std::string_view first, std::string_view second) {
+    return words.size() >= 2 && equals_ignore_case(words[0], first) && equals_ignore_case(words[1], second);
+  };
+  return is("script", "load") || is("script", "flush") || is("cluster", "setslot");
+}
+
 std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
   const Command* command = request.command;
   if (command == nullptr) return fmt::format("unknown command {}", quote(request.arguments[0].substr(0, 64)));

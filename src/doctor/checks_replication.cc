@@ -18,6 +18,15 @@ std::optional<Complaint> too_few_replicas(const NodeCondition& node) {
       "min-replicas-to-write 0 serves writes meanwhile"};
 }
 
+std::optional<Complaint> resigned(const NodeCondition& node) {
+  if (!node.resigned_for) return std::nullopt;
+  return Complaint{
+      fmt::format(
+          "writes are refused (READONLY) for {} ms at most: this primary has asked a Sentinel for a failover",
+          node.resigned_for->count()),
+      "none: the Sentinels make it a replica. If they name it as the primary, REPLICAOF NO ONE serves writes at once"};
+}
+
 std::optional<Complaint> stale_reads_refused(const NodeCondition& node) {
   if (!node.lost_primary || !node.lost_primary->refuses_reads) return std::nullopt;
   return Complaint{fmt::format("clients are refused (MASTERDOWN): this replica has no link to its primary {}",
@@ -47,14 +56,16 @@ std::optional<Complaint> primary_lost(const NodeCondition& node) {
 }
 
 std::optional<Complaint> replicas_not_in_sync(const NodeCondition& node) {
-  if (node.in_cluster || node.is_replica || node.replicas_in_sync >= node.replicas) return std::nullopt;
+  if (node.in_cluster || node.is_replica || node.replicas_in_sync + node.replicas_copying >= node.replicas)
+    return std::nullopt;
   return Complaint{fmt::format("{} of {} replicas are in sync{}", node.replicas_in_sync, node.replicas,
                                node.replicas_in_sync == 0 ? ", so what is written is here alone" : ""),
-                   "INFO replication has their states, their logs say more. A copy under way ends it"};
+                   "INFO replication has their states, their logs say more"};
 }
 
 constexpr Check kReplicationChecks[] = {
     {"kTooFewReplicas", Severity::kCritical, too_few_replicas},
+    {"kResigned", Severity::kWarning, resigned},
     {"kStaleReadsRefused", Severity::kCritical, stale_reads_refused},
     {"kPrimaryLinkDown", Severity::kWarning, primary_lost},
     {"kReplicasNotInSync", Severity::kWarning, replicas_not_in_sync},

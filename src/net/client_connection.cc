@@ -14,7 +14,7 @@ namespace skein {
 
 namespace {
 // More pieces than a pipeline of ordinary replies fills.
-constexpr std::size_t kPieces = 32;
+constexpr std::size_t kPieces = 64;
 // So much of an incomplete request is carried to the front of the next receive's window, so that each receive
 // has a whole window of room. What is more stays where it is and is added to.
 constexpr std::size_t kCarried = 16 * 1024;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <asio/post.hpp>
 
@@ -25,7 +26,9 @@ class ClientNet::Front final : public LoopFront::Owner {
   Front& operator=(const Front&) = delete;
   ~Front() { front_.serve(nullptr); }
   LoopFront* operator->() { return &front_; }
-  [[nodiscard]] bool wants_turn() const override { return !net_.listed_.empty(); }
+  [[nodiscard]] bool wants_turn() const override {
+    return !net_.listed_.empty() || !net_.unwatchable_.empty();
+  }
   void turn(std::span<const epoll_event> events) override { net_.turn(events); }
 
  private:
@@ -114,6 +117,10 @@ void ClientNet::send_together(std::span<const Owed> owed) {
 }
 
 void ClientNet::turn(std::span<const epoll_event> events) {
+  if (!unwatchable_.empty()) [[unlikely]] {
+    for (ClientConnection* const connection : std::exchange(unwatchable_, {}))
+      handler_.on_broken(*connection, false);
+  }
   ready_.swap(listed_);
   receive_together(events);
   for (const epoll_event& event : events) {
@@ -183,13 +190,18 @@ void ClientNet::watch(ClientConnection& connection, bool known) {
   }
   if (connection.writing_) event.events |= EPOLLOUT;
   event.data.ptr = &connection;
-  ::epoll_ctl((*front_)->set(), known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, connection.descriptor(), &event);
+  const int what = known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
+  if (::epoll_ctl((*front_)->set(), what, connection.descriptor(), &event) == 0 || connection.is_unwatchable_)
+    return;
+  connection.is_unwatchable_ = true;
+  unwatchable_.push_back(&connection);
 }
 
 void ClientNet::unwatch(ClientConnection& connection) {
   ::epoll_ctl((*front_)->set(), EPOLL_CTL_DEL, connection.descriptor(), nullptr);
   (*front_)->forget(&connection);
   std::erase(listed_, &connection);
+  std::erase(unwatchable_, &connection);
 }
 
 void ClientNet::release_later(ClientConnection& connection) {

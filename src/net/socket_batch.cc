@@ -2,6 +2,8 @@
 
 #include <sys/socket.h>
 
+#include <skein/base/system_filter.h>
+
 namespace skein {
 
 namespace {
@@ -18,6 +20,7 @@ bool knows_sockets(io_uring& ring) {
 }  // namespace
 
 std::unique_ptr<SocketBatch> SocketBatch::make() {
+  if (!may_call(RiskyCall::kIoRing)) return nullptr;
   // Known since Linux 6.1; before that it costs a little more.
   constexpr unsigned kForOneThread = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN;
   std::unique_ptr<SocketBatch> batch(new SocketBatch);

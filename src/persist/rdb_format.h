@@ -8,6 +8,7 @@
 namespace skein::rdb {
 
 inline constexpr std::string_view kMagic = "REDIS";
+inline constexpr std::string_view kValkeyMagic = "VALKEY";
 inline constexpr std::size_t kHeaderSize = 9;  // magic and four digits
 inline constexpr int kOldestVersion = 1;
 inline constexpr int kNewestVersion = 11;

@@ -61,6 +61,7 @@ class RdbLoader::State {
   [[nodiscard]] bool cannot_hold() const { return failure_ && cannot_hold_; }
   [[nodiscard]] bool is_complete() const { return phase_ == Phase::kComplete && !failure_; }
   [[nodiscard]] std::uint64_t offset() const { return taken_ + waiting_.size(); }
+  [[nodiscard]] std::uint64_t scraps() const { return scraps_; }
   [[nodiscard]] std::uint64_t loaded() const { return intake_.loaded(); }
   [[nodiscard]] std::uint64_t expired() const { return intake_.expired(); }
   [[nodiscard]] std::uint64_t expiring() const { return expiring_; }
@@ -76,7 +77,7 @@ class RdbLoader::State {
     return *failure_;
   }
 
-  // What follows is not the data set's.
+  // The data set is complete; bytes behind it belong to the append-only file.
   [[nodiscard]] bool is_over() const { return phase_ == Phase::kComplete && options_.may_go_on; }
 
   // Part of a record or of a value's part waits in a buffer of its own, to which just as much is added as its
@@ -137,7 +138,7 @@ class RdbLoader::State {
     switch (phase_) {
       case Phase::kHeader: return take_fixed(bytes, rdb::kHeaderSize, &State::on_header);
       case Phase::kChecksum: return take_fixed(bytes, rdb::kChecksumSize, &State::on_checksum);
-      case Phase::kComplete: fail_at(taken_, "there are bytes behind the end"); return 0;
+      case Phase::kComplete: return take_scraps(bytes.size());
       case Phase::kValue: return take_value(bytes);
       case Phase::kRecords: break;
     }
@@ -156,6 +157,19 @@ class RdbLoader::State {
     if (type != nullptr) return take_key(*type, bytes, size);
     on_opcode(static_cast<std::uint8_t>(bytes[0]), bytes.substr(1, size - 1), size);
     return failure_ ? 0 : size;
+  }
+
+  std::size_t take_scraps(std::size_t size) {
+    if (options_.allows_scraps && (has_checksum_ || scraps_ + size <= RdbLoadOptions::kFewScraps)) {
+      scraps_ += size;
+      return size;
+    }
+    fail_at(
+        taken_ - scraps_,
+        options_.allows_scraps
+            ? "there are bytes behind the end, and no checksum shows that it is the end. If it is, cut a copy there"
+            : "there are bytes behind the end");
+    return 0;
   }
 
   std::size_t take_fixed(std::string_view bytes, std::size_t size, void (State::*act)(std::string_view)) {
@@ -187,10 +201,9 @@ class RdbLoader::State {
       return;
     }
     phase_ = Phase::kComplete;
-    if (options_.tell) {
-      options_.tell(taken_ + bytes.size(),
-                    stored == 0 || !wants_checksum() ? "The file has no checksum" : "Checksum OK");
-    }
+    has_checksum_ = stored != 0 && wants_checksum();
+    if (options_.tell)
+      options_.tell(taken_ + bytes.size(), has_checksum_ ? "Checksum OK" : "The file has no checksum");
   }
 
   void on_end(std::size_t size) {
@@ -460,6 +473,8 @@ class RdbLoader::State {
   std::uint64_t slice_at_ = 0;  // its place in the file
   std::size_t summed_ = 0;      // of the slice
   std::uint64_t checksum_ = 0;
+  bool has_checksum_ = false;  // and it agrees
+  std::uint64_t scraps_ = 0;
 
   int db_ = 0;
   std::optional<UnixMillis> expiry_;
@@ -473,6 +488,10 @@ class RdbLoader::State {
   std::uint64_t expiring_ = 0;
 };
 
+bool begins_as_snapshot(std::string_view first_bytes) {
+  return first_bytes.starts_with(rdb::kMagic) || first_bytes.starts_with(rdb::kValkeyMagic);
+}
+
 RdbLoader::RdbLoader(Keyspace* into, RdbLoadOptions options)
     : state_(std::make_unique<State>(into, std::move(options))) {}
 RdbLoader::~RdbLoader() = default;
@@ -482,6 +501,7 @@ bool RdbLoader::is_complete() const { return state_->is_complete(); }
 bool RdbLoader::cannot_hold() const { return state_->cannot_hold(); }
 Result<void> RdbLoader::finish() { return state_->finish(); }
 std::uint64_t RdbLoader::offset() const { return state_->offset(); }
+std::uint64_t RdbLoader::scraps() const { return state_->scraps(); }
 std::uint64_t RdbLoader::loaded() const { return state_->loaded(); }
 std::uint64_t RdbLoader::expired() const { return state_->expired(); }
 std::uint64_t RdbLoader::expiring() const { return state_->expiring(); }

@@ -10,8 +10,6 @@ namespace skein::rdb {
 
 namespace {
 
-constexpr std::string_view kValkeyMagic = "VALKEY";
-
 std::string refuse_unbuilt(const Framer& framer, std::string_view record, std::uint64_t offset) {
   Scratch scratch;
   Reader reader(record.substr(1, framer.extent().at - 1), scratch);

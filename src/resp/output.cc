@@ -1,6 +1,7 @@
 #include <skein/resp/output.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <new>
 #include <utility>
@@ -13,6 +14,20 @@ constexpr std::size_t kFirstBlock = 1024;
 constexpr std::size_t kLargestBlock = 16 * 1024;
 // Whether there is memory for more is asked once for so much.
 constexpr std::size_t kProbed = 1024 * 1024;
+
+// The kernel's copy of a cold value stalls at each new page, where the processor's own prefetching begins
+// anew.
+void fetch_page_heads(std::string_view bytes) {
+  constexpr std::size_t kPage = 4096;
+  constexpr std::size_t kLine = 64;
+  const std::size_t end = std::min(bytes.size(), 16 * kPage);
+  const std::size_t offset = reinterpret_cast<std::uintptr_t>(bytes.data()) % kPage;
+  for (std::size_t head = 0; head < end; head += kPage - (offset + head) % kPage) {
+    for (std::size_t at = head; at < std::min(head + 4 * kLine, end); at += kLine)
+      __builtin_prefetch(bytes.data() + at, 0, 2);
+  }
+}
+
 }  // namespace
 
 Output::Block* Output::make_block(std::size_t size) {
@@ -124,6 +139,7 @@ void Output::lend(std::string_view bytes) {
   lent->bytes = bytes.data();
   full_ += bytes.size();
   loans_ = true;
+  fetch_page_heads(bytes);
 }
 
 // In blocks as all other output: one that is as large as the value would waste a part of its size class. They

@@ -45,13 +45,25 @@ ByHand judge_failover_by_hand(const Shard& shard, const std::string& own_id, Mon
   for (const auto& other : shard.sentinels) {
     if (other->is_down || !other->link->is_whole()) continue;
     const bool has_answered = other->leads_heard >= shard.step_since;
+    // It has been quicker, and its hello is still to come.
+    if (has_answered && other->config_epoch > shard.config_epoch) return ByHand::kGiveWay;
     if (has_answered && other->leads == Instance::Leading::kToPromotion) {
       if (is_late || other->run_id < own_id) return ByHand::kGiveWay;
       is_clear = false;
     }
-    if (!has_answered) is_clear = false;
+    // Votes that have not come by the end of kPatience are refused, which is why somebody asks by hand.
+    if (!has_answered || other->leads == Instance::Leading::kToElection) is_clear = false;
   }
   return is_clear || is_late ? ByHand::kLead : ByHand::kWait;
+}
+
+std::uint64_t epochs_to_leave(const Shard& shard, const std::string& own_id) {
+  const auto& others = shard.sentinels;
+  if (std::all_of(others.begin(), others.end(),
+                  [&](const auto& one) { return one->leads_heard >= shard.step_since; }))
+    return 0;
+  return static_cast<std::uint64_t>(
+      std::count_if(others.begin(), others.end(), [&](const auto& one) { return one->run_id < own_id; }));
 }
 
 NextAttempt judge_next_attempt(const Shard& shard, const Periods& periods, MonoTime now) {

@@ -6,6 +6,8 @@
 
 #include <skein/sentinel/promotion.h>
 
+#include "roles.h"
+
 namespace skein::sentinel {
 
 namespace {
@@ -25,6 +27,7 @@ class Examination {
 
   std::vector<Finding> run() {
     look_for_refusals();
+    look_for_refused_commands();
     look_at_promotions_by_hand();
     if (look_at_primary()) {
       look_at_sentinels();
@@ -55,6 +58,16 @@ class Examination {
               ? fmt::format("SENTINEL SET {} auth-pass <its password>, and auth-user where it has users",
                             shard_.name)
               : "SENTINEL CONFIG SET sentinel-pass <the password of the Sentinels>");
+    }
+  }
+
+  void look_for_refused_commands() {
+    for (const auto& [command, refusal] : shard_.refusals) {
+      if (refusal.sent_as != shard_.name_there(command)) continue;  // it has been told since
+      // Without the others a failover leaves a file as it was, or clients connected.
+      const bool is_needed = command == "SLAVEOF" || command == "INFO" || command == "PING";
+      add("kCommandRefused", is_needed, describe_refusal(command, refusal),
+          cure_refusal(shard_, command, refusal));
     }
   }
 

@@ -147,6 +147,10 @@ void Failovers::wait_for_votes(Shard& shard) {
       give_up(shard, "-failover-abort-not-elected");
     }
     if (verdict != ByHand::kLead) return;
+    if (const std::uint64_t left = epochs_to_leave(shard, state_.run_id); left > 0) {
+      shard.failover_epoch = {shard.failover_epoch.value + left};
+      elections_.learn_epoch(shard.failover_epoch, shard);
+    }
   }
   state_.tell(Level::kWarning, "+elected-leader", *shard.primary);
   if (state_.crashes_when_elected) state_.effects.emplace_back(Crash{});
@@ -197,6 +201,8 @@ void Failovers::promote(Shard& shard) {
                     state_.describe(*shard.promoted)));
   }
   shard.is_handed_over ? ask_to_hand_over(shard) : send_role(*shard.promoted, nullptr);
+  // Clients are led to it once it says that it is a primary.
+  if (!shard.is_handed_over) links_.ask(*shard.promoted, AnswerUse::kInfo, {"INFO"});
   state_.tell(Level::kNotice, "+failover-state-wait-promotion", *shard.promoted);
   enter(shard, FailoverStep::kWaitPromotion);
 }
@@ -213,7 +219,7 @@ void Failovers::ask_to_hand_over(Shard& shard) {
 // reason: it serves, and whoever took over from it now would lose what it has acknowledged.
 void Failovers::on_not_handed_over(Shard& shard, std::string_view why) {
   if (shard.step != FailoverStep::kWaitPromotion || !std::exchange(shard.is_handed_over, false)) return;
-  const bool can_be_asked = !why.starts_with("NOPERM") && !why.starts_with("ERR unknown command");
+  const bool can_be_asked = !why.starts_with("NOPERM") && !is_unknown_command(why);
   if (!can_be_asked && !shard.promoted->lacks_data) {
     state_.say(fmt::format(
         "The primary of '{}' cannot be asked to hand over ({}): the replica is promoted without it, and "
@@ -247,8 +253,8 @@ void Failovers::wait_for_promotion(Shard& shard) {
 void Failovers::on_promoted(Instance& replica) {
   Shard& shard = replica.shard;
   if (std::exchange(shard.is_handed_over, false)) {
-    settle_role(replica);
-    settle_role(*shard.primary);
+    roles_.settle(replica);
+    roles_.settle(*shard.primary);
   }
   // The others follow whoever shows the newest one.
   shard.config_epoch = shard.failover_epoch;
@@ -320,31 +326,7 @@ void Failovers::end(Shard& shard) {
   members_.switch_primary(shard, to);
 }
 
-void Failovers::send_role(Instance& server, const Address* primary) {
-  tell(server, {"MULTI"});
-  if (primary == nullptr) {
-    tell(server, {"SLAVEOF", "NO", "ONE"});
-  } else {
-    tell(server, {"SLAVEOF", state_.shown(*primary), fmt::format("{}", primary->port)});
-  }
-  end_role(server);
-}
-
-void Failovers::settle_role(Instance& server) {
-  tell(server, {"MULTI"});
-  end_role(server);
-}
-
-void Failovers::end_role(Instance& server) {
-  tell(server, {"CONFIG", "REWRITE"});
-  tell(server, {"CLIENT", "KILL", "TYPE", "normal"});
-  tell(server, {"CLIENT", "KILL", "TYPE", "pubsub"});
-  tell(server, {"EXEC"});
-}
-
-void Failovers::tell(Instance& server, std::vector<std::string> words) {
-  links_.ask(server, AnswerUse::kNone, std::move(words));
-}
+void Failovers::send_role(Instance& server, const Address* primary) { roles_.send(server, primary); }
 
 void Failovers::call_clients_script(const Shard& shard, std::string_view role, const Address& from,
                                     const Address& to) {

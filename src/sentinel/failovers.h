@@ -8,14 +8,15 @@
 #include "judges.h"
 #include "links.h"
 #include "members.h"
+#include "roles.h"
 #include "state.h"
 
 namespace skein::sentinel {
 
 class Failovers {
  public:
-  Failovers(State& state, Links& links, Members& members, Elections& elections)
-      : state_(state), links_(links), members_(members), elections_(elections) {}
+  Failovers(State& state, Links& links, Roles& roles, Members& members, Elections& elections)
+      : state_(state), links_(links), roles_(roles), members_(members), elections_(elections) {}
 
   // Whether one was begun: a quorum says the primary is down, and the last attempt is long enough ago.
   bool begin_if_needed(Shard& shard);
@@ -44,15 +45,12 @@ class Failovers {
   void promote(Shard& shard);
   void ask_to_hand_over(Shard& shard);
   void wait_for_promotion(Shard& shard);
-  // A server keeps its role over a restart, and its clients ask anew where to go.
-  void settle_role(Instance& server);
-  void end_role(Instance& server);
-  void tell(Instance& server, std::vector<std::string> words);
   void lead_replicas(Shard& shard);
   void end_if_done(Shard& shard);
 
   State& state_;
   Links& links_;
+  Roles& roles_;
   Members& members_;
   Elections& elections_;
 };

@@ -11,6 +11,13 @@ namespace skein::sentinel {
 
 namespace {
 
+constexpr std::string_view kGoodbye = "skein-goodbye,";
+constexpr std::string_view kStay = "skein-stay,";
+
+std::string_view behind(std::string_view word, std::string_view text) {
+  return text.starts_with(word) ? text.substr(word.size()) : std::string_view();
+}
+
 std::optional<int> read_port(std::string_view text) {
   const auto port = parse_int64(text);
   if (!port || *port < 0 || *port > 65535) return std::nullopt;
@@ -26,6 +33,14 @@ std::string write_hello(const Hello& hello) {
                      hello.current_epoch.value, hello.shard, hello.primary_host, hello.primary_port,
                      hello.config_epoch.value);
 }
+
+std::string write_goodbye(std::string_view run_id) { return fmt::format("{}{}", kGoodbye, run_id); }
+
+std::string_view read_goodbye(std::string_view text) { return behind(kGoodbye, text); }
+
+std::string write_stay(std::string_view run_id) { return fmt::format("{}{}", kStay, run_id); }
+
+std::string_view read_stay(std::string_view text) { return behind(kStay, text); }
 
 std::optional<Hello> read_hello(std::string_view text) {
   std::array<std::string_view, 8> words;

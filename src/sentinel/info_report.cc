@@ -110,6 +110,7 @@ InfoReport read_info(std::string_view info) {
     info.remove_prefix(std::min(end + 2, info.size()));
     if (line == "# Keyspace") report.has_keys = false;
     if (line == "loading:1") report.is_loading = true;
+    if (line == "aof_last_write_status:err" || line == "rdb_last_bgsave_status:err") report.disk_fails = true;
     if (line == "aof_enabled:1") report.logs_writes = true;
     if (line == "rdb_changes_since_last_save:0" || line == "rdb_saves:0") ++unwritten;
     if (const std::size_t colon = line.find(':'); colon != std::string_view::npos) {

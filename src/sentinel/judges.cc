@@ -9,16 +9,62 @@
 
 namespace skein::sentinel {
 
-bool Judges::seems_down(const Instance& instance) const {
+namespace {
+
+// A primary waits five seconds for the failover that it has asked for. One that answers later has not ended.
+constexpr milliseconds kGoodbyeTime{5500};
+// By then it has been asked again.
+constexpr seconds kGoodbyeOver{8};
+
+}  // namespace
+
+bool Judges::is_silent(const Instance& instance) const {
   const Link& link = *instance.link;
-  const ShardSettings& settings = instance.shard.settings;
   nanoseconds silent{0};
   if (link.ping_since) {
     silent = state_.since(*link.ping_since);
   } else if (!link.is_whole()) {
     silent = state_.since(link.last_good);
   }
-  if (silent > settings.down_after) return true;
+  return silent > instance.shard.settings.down_after;
+}
+
+void Judges::on_goodbye(std::string_view run_id) {
+  for (const auto& shard : state_.shards) {
+    Instance& primary = *shard->primary;
+    if (primary.run_id != run_id || primary.goodbye || state_.tilts()) continue;
+    primary.goodbye = state_.now.mono;
+    state_.say(fmt::format("{} says that it ends", state_.describe(primary)));
+    judge(primary);
+    for (const auto& replica : shard->replicas) {
+      if (replica->link->is_whole()) links_.ask(*replica, AnswerUse::kInfo, {"INFO"});
+    }
+  }
+}
+
+void Judges::on_stay(std::string_view run_id) {
+  for (const auto& shard : state_.shards) {
+    Instance& primary = *shard->primary;
+    if (primary.run_id != run_id || !primary.goodbye) continue;
+    primary.goodbye.reset();
+    judge(primary);
+  }
+}
+
+void Judges::on_pong(Instance& instance) const {
+  if (!instance.goodbye) return;
+  if (instance.link->requests.since > *instance.goodbye || state_.since(*instance.goodbye) > kGoodbyeTime)
+    instance.goodbye.reset();
+}
+
+bool Judges::leaves_it_to_primary(const Shard& shard) const {
+  const Instance& primary = *shard.primary;
+  return primary.goodbye && state_.since(*primary.goodbye) < kGoodbyeOver && !is_silent(primary);
+}
+
+bool Judges::seems_down(const Instance& instance) const {
+  const ShardSettings& settings = instance.shard.settings;
+  if (is_silent(instance) || instance.goodbye) return true;
   if (instance.kind != Instance::Kind::kPrimary) return false;
   if (instance.lost_data && state_.since(*instance.lost_data) < settings.failover_timeout) return true;
   // What says for long that it is a replica is of no use as a primary. Where another has taken over by the
@@ -107,22 +153,19 @@ void Judges::ask_for_leaders(Shard& shard) {
 
 // [name, value, name, value...], as redis-sentinel answers, too.
 void Judges::on_facts(Instance& sentinel, const Reply& reply) {
-  const auto& parts = reply.parts;
-  const auto value_of = [&](std::string_view name) -> std::string_view {
-    for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
-      if (parts[i].is_text(name)) return parts[i + 1].text;
-    }
-    return {};
-  };
-  const std::string_view flags = value_of("flags");
+  const std::string_view flags = reply.field("flags");
   if (flags.empty()) return;
-  const std::string_view step = value_of("failover-state");
+  const std::string_view step = reply.field("failover-state");
   const bool has_promoted =
       step == step_name(FailoverStep::kReconfigureReplicas) || step == step_name(FailoverStep::kUpdateConfig);
+  const bool needs_votes =
+      step == step_name(FailoverStep::kWaitStart) && flags.find("force_failover") == std::string_view::npos;
   using enum Instance::Leading;
   sentinel.leads_heard = state_.now.mono;
+  sentinel.config_epoch = {parse_uint64(reply.field("config-epoch")).value_or(0)};
   sentinel.leads = flags.find("failover_in_progress") == std::string_view::npos ? kNothing
                    : has_promoted                                               ? kPromoted
+                   : needs_votes                                                ? kToElection
                                                                                 : kToPromotion;
 }
 

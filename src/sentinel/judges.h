@@ -21,7 +21,15 @@ class Judges {
   void ask_for_leaders(Shard& shard);
   void on_facts(Instance& sentinel, const Reply& reply);
 
+  // A primary that ends is down from its goodbye on, and asks one Sentinel for the failover. The others begin
+  // none of their own meanwhile: its end may still be called off.
+  void on_goodbye(std::string_view run_id);
+  void on_stay(std::string_view run_id);
+  void on_pong(Instance& instance) const;
+  [[nodiscard]] bool leaves_it_to_primary(const Shard& shard) const;
+
  private:
+  [[nodiscard]] bool is_silent(const Instance& instance) const;
   [[nodiscard]] bool seems_down(const Instance& instance) const;
 
   State& state_;

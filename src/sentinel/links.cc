@@ -122,11 +122,8 @@ void Links::introduce(Instance& instance, Channel channel) {
 }
 
 void Links::send(Instance& instance, Channel channel, AnswerUse use, std::vector<std::string> words) {
-  if (instance.is_server()) {
-    const auto& renamed = instance.shard.settings.renamed_commands;
-    if (const auto other = renamed.find(words[0]); other != renamed.end()) words[0] = other->second;
-  }
-  connection_of(*instance.link, channel).awaited.push_back({use, instance.weak_from_this()});
+  connection_of(*instance.link, channel).awaited.push_back({use, instance.weak_from_this(), words[0]});
+  if (instance.is_server()) words[0] = instance.shard.name_there(words[0]);
   state_.effects.emplace_back(Send{instance.link->id, channel, std::move(words)});
 }
 

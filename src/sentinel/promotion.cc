@@ -12,9 +12,12 @@ namespace skein::sentinel {
 
 namespace {
 
+// A primary that hands over lets its heir catch up, so that offsets matter less than a disk that takes
+// writes.
 auto rank(const Instance& replica) {
-  return std::tuple(replica.priority, UINT64_MAX - replica.offset, replica.run_id.empty(),
-                    to_lower(replica.run_id));
+  const bool catches_up = !replica.shard.primary->is_down;
+  return std::tuple(replica.priority, catches_up && replica.disk_fails, UINT64_MAX - replica.offset,
+                    replica.disk_fails, replica.run_id.empty(), to_lower(replica.run_id));
 }
 
 std::shared_ptr<Instance> best_of(const Shard& shard, const Periods& periods, MonoTime now, Fitness fitness) {
@@ -59,7 +62,7 @@ Fitness judge_fitness(const Instance& replica, const Periods& periods, MonoTime 
   if (now - replica.link->last_good > 5 * periods.ping) return Fitness::kSilent;
   if (replica.priority == 0) return Fitness::kNeverPromoted;
   if (replica.rivalry == Rivalry::kBothWrote && !shard.is_forced) return Fitness::kUndecided;
-  const nanoseconds fresh = primary.is_down ? 5 * periods.ping : 3 * periods.info;
+  const nanoseconds fresh = primary.is_down && !primary.goodbye ? 5 * periods.ping : 3 * periods.info;
   if (!replica.info_at || now - *replica.info_at > fresh) return Fitness::kInfoTooOld;
   nanoseconds most_cut_off = 10 * shard.settings.down_after;
   if (primary.is_down) most_cut_off += now - primary.went_down;

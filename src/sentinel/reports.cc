@@ -63,6 +63,7 @@ void Reports::note(Instance& server, const InfoReport& report) {
     }
   }
   server.link_down = report.link_down;
+  server.disk_fails = report.disk_fails;
   if ((report.primary_host && *report.primary_host != server.primary_host) ||
       (report.primary_port && *report.primary_port != server.primary_port))
     server.primary_since = state_.now.mono;

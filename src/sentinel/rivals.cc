@@ -149,6 +149,9 @@ void Rivals::compare(Shard& shard) {
       replica.role == Role::kPrimary && (shard.is_forced || replica.rivalry == Rivalry::kHasAll);
   if (!is_decided || shard.primary->role != Role::kPrimary)
     return give_up(shard, "it has been written to, or one of them has changed its role");
+  // Writers go on behind it, so it has to act whether or not the server takes the transaction.
+  links_.ask(*shard.primary, AnswerUse::kNone,
+             {"SLAVEOF", state_.shown(replica.address), fmt::format("{}", replica.address.port)});
   failovers_.send_role(*shard.primary, &replica.address);
   links_.ask(*shard.primary, AnswerUse::kNone, {"CLIENT", "UNPAUSE"});
   shard.handback.phase = Phase::kFollowing;

@@ -19,6 +19,7 @@
 #include "members.h"
 #include "reports.h"
 #include "rivals.h"
+#include "roles.h"
 #include "state.h"
 #include "statements.h"
 
@@ -27,17 +28,19 @@ namespace skein::sentinel {
 struct Sentinel::Parts {
   explicit Parts(State& state)
       : links(state),
+        roles(state, links),
         members(state, links),
         aliases(state, links),
         elections(state),
         judges(state, links),
-        failovers(state, links, members, elections),
+        failovers(state, links, roles, members, elections),
         rivals(state, links, failovers),
         reports(state, members, aliases, failovers, rivals),
         greetings(state, members, elections, failovers),
         statements(state, members) {}
 
   Links links;
+  Roles roles;
   Members members;
   Aliases aliases;
   Elections elections;
@@ -127,9 +130,16 @@ void Sentinel::watch(Shard& shard) {
   if (!state_->tilts()) {
     parts_->judges.judge_with_others(shard);
     parts_->rivals.judge(shard);
-    if (parts_->failovers.begin_if_needed(shard) || parts_->rivals.begin_if_needed(shard))
+    if (!parts_->judges.leaves_it_to_primary(shard) &&
+        (parts_->failovers.begin_if_needed(shard) || parts_->rivals.begin_if_needed(shard)))
       parts_->judges.ask_others(shard, true);
-    parts_->failovers.go_on(shard);
+    // The primary's writers may be waiting: a step that needs no answer does not wait for the next tick.
+    for (FailoverStep step = FailoverStep::kNone; step != shard.step;) {
+      step = shard.step;
+      parts_->failovers.go_on(shard);
+      // The choice waits for the INFO that was just asked for.
+      if (!shard.is_forced || shard.step == FailoverStep::kSelectReplica) break;
+    }
     parts_->rivals.go_on(shard);
     parts_->judges.ask_others(shard, false);
     parts_->judges.ask_for_leaders(shard);
@@ -154,8 +164,12 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
     link->last_message = now.mono;
     const auto& parts = reply.parts;
     if (reply.kind == Reply::Kind::kList && parts.size() == 3 && parts[0].is_text("message") &&
-        parts[2].kind == Reply::Kind::kText)
-      parts_->greetings.on_hello(parts[2].text);
+        parts[2].kind == Reply::Kind::kText) {
+      const std::string& text = parts[2].text;
+      if (const auto leaving = read_goodbye(text); !leaving.empty()) parts_->judges.on_goodbye(leaving);
+      if (const auto staying = read_stay(text); !staying.empty()) parts_->judges.on_stay(staying);
+      parts_->greetings.on_hello(text);
+    }
     return take_effects();
   }
   auto& waiting = link->requests.awaited;
@@ -168,8 +182,13 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
 }
 
 void Sentinel::on_answer(const Awaited& awaited, Instance& instance, const Reply& reply) {
+  // A primary that cannot hand over is passed by.
+  if (instance.is_server() && awaited.use != AnswerUse::kHandover)
+    parts_->roles.note_refusal(instance, awaited, reply);
   switch (awaited.use) {
     case AnswerUse::kNone: return;
+    case AnswerUse::kRole: return parts_->roles.on_role(instance, reply);
+    case AnswerUse::kExec: return parts_->roles.on_exec(instance, reply);
     case AnswerUse::kPing: return on_ping_answered(instance, reply);
     case AnswerUse::kInfo:
       if (reply.kind == Reply::Kind::kText) parts_->reports.on_info(instance, reply.text);
@@ -199,6 +218,7 @@ void Sentinel::on_ping_answered(Instance& instance, const Reply& reply) {
     link.last_good = state_->now.mono;
     link.ping_since.reset();
     link.refusal.clear();
+    parts_->judges.on_pong(instance);
     if (word == "PONG") instance.restarted.reset();
   } else if (word == "BUSY" && instance.is_down && !std::exchange(instance.has_killed_script, true)) {
     parts_->links.ask(instance, AnswerUse::kNone, {"SCRIPT", "KILL"});
@@ -311,6 +331,8 @@ Result<void> Sentinel::fail_over(Shard& shard, Now now, Effects& effects) {
   }
   state_->say(fmt::format("Executing user requested FAILOVER of '{}'", shard.name));
   parts_->failovers.begin(shard, true);
+  parts_->judges.ask_others(shard, true);
+  parts_->judges.ask_for_leaders(shard);
   effects = take_effects();
   return {};
 }

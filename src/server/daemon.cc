@@ -13,6 +13,7 @@
 #include <skein/base/redis_version.h>
 #include <skein/commands/renaming.h>
 #include <skein/commands/table.h>
+#include <skein/disk/dump_place.h>
 #include <skein/disk/leftovers.h>
 #include <skein/server/clients/client_room.h>
 #include <skein/server/process/cpu_list.h>
@@ -110,6 +111,7 @@ Daemon::Daemon(LoadedConfig loaded, ProcessFacts process, Log& log)
       cron_timer_(loop_),
       signals_(loop_),
       takeover_timer_(loop_),
+      sentinel_handover_(loop_, config_.settings(), log_),
       services_({config_.settings(), front_.facts, front_.watch, front_.waiting},
                 {.config = config_,
                  .commands = front_.commands,
@@ -191,10 +193,10 @@ Result<void> Daemon::start() {
   cron_later();
   log_.notice("Server initialized");
   if (!process_.config_file.empty()) remove_unfinished_replacements(process_.config_file);
-  for (const Leftover& file : remove_leftovers(settings.dir, settings.dbfilename)) {
-    log_.notice(fmt::format("Removed {}, {} bytes, which a process that was killed had not finished",
-                            file.name, file.bytes));
-  }
+  remove_unfinished_dumps(settings.dir, settings.dbfilename);
+  if (const DumpPlace place(snapshots_.path()); place.kind() == DumpPlace::Kind::kOwnLink)
+    remove_unfinished_dumps(place.folder(), place.file().substr(place.folder().size()));
+  if (!is_sentinel()) snapshots_.look_at_place();
   process_.startup_memory = allocated_bytes();  // with all tables, and no data yet
   return {};
 }
@@ -215,6 +217,7 @@ void Daemon::become_ready() {
   } else {
     follow_cluster_role();
   }
+  serve_resigned();
 }
 
 Result<void> Daemon::start_cluster() {

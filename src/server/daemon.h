@@ -29,6 +29,7 @@
 #include <skein/server/process/watchdog.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/replication/takeover_request.h>
+#include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/sentinel/sentinel_runner.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
@@ -83,6 +84,8 @@ class Daemon final : public ConfigActions, public ProcessActions {
   Result<void> shut_down(const ShutdownRequest& request) override;
   [[nodiscard]] bool waits_to_shut_down() const override { return ending_.is_under_way(); }
   bool abort_shutdown() override;
+  void on_sentinel_hello(std::string_view text) override;
+  void on_told_to_be_primary() override;
   void free_later(std::vector<DetachedTables> tables) override;
   [[nodiscard]] InfoFacts info_facts() override;
   void reset_statistics() override;
@@ -129,6 +132,12 @@ class Daemon final : public ConfigActions, public ProcessActions {
   void take_step_later(Ending::Step step);
   void judge_ending();
   void hand_over();
+  [[nodiscard]] bool can_ask_sentinel(std::span<const ReplicationFacts::Replica> replicas);
+  void ask_sentinel();
+  void on_sentinel_answered(const Result<sentinel::Address>& heir);
+  void serve_resigned();
+  void judge_resignation();
+  void end_behind_writers();
   void ask_to_take_over(const HandoverEnded::AskAsClient& whom);
   void on_handover_ended(const HandoverEnded& outcome);
   void on_handed_over();
@@ -149,8 +158,9 @@ class Daemon final : public ConfigActions, public ProcessActions {
   void load_data();
   void on_append_only_loaded(const AppendOnly::Loaded& loaded, MonoTime begun);
   void load_dump();
-  void on_loaded(const Loading::Loaded& loaded, MonoTime begun);
-  void settle_data(const std::string& dump);
+  void remove_unfinished_dumps(const std::string& folder, std::string_view dump);
+  void on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun);
+  void settle_data(const std::string& dump, bool can_be_base = true);
   void tell_unloaded_data(const std::string& dump);
   void tell_unloaded_dump();
   [[nodiscard]] bool starts_as_replica() const;
@@ -231,6 +241,9 @@ class Daemon final : public ConfigActions, public ProcessActions {
   std::uint8_t writers_held_by_ = 0;  // bits of Holder
   asio::steady_timer takeover_timer_;
   Ending ending_;
+  SentinelHandover sentinel_handover_;
+  std::optional<sentinel::Address> named_heir_;  // while it ends: by a Sentinel
+  bool has_said_goodbye_ = false;
   bool handover_begun_ = false;
   bool handed_over_ = false;                // while it ends: another node owns its slots
   ReplOffset last_offset_;                  // that replicas must have acknowledged before it ends

@@ -75,6 +75,9 @@ void Daemon::note_replication(NodeCondition& node) {
   node.replicas = facts.replicas.size();
   // Without a limit of their lag nobody says who is in sync.
   node.replicas_in_sync = replication_.replicas_in_sync(now).value_or(node.replicas);
+  if (const auto& until = sentinel_handover_.resignation().refuses_until())
+    node.resigned_for = at_least_none(*until - now.mono);
+  node.replicas_copying = replication_.replicas_copying();
   if (!node.is_replica && !replication_.has_enough_replicas(now))
     node.replicas_wanted = static_cast<std::uint64_t>(config_->min_replicas_to_write);
   if (!node.is_replica || !facts.primary || replication_.is_link_up()) return;

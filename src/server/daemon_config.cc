@@ -10,6 +10,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
+#include <skein/base/system_filter.h>
 #include <skein/config/rewrite.h>
 #include <skein/disk/safe_file.h>
 #include <skein/server/process/cpu_list.h>
@@ -115,6 +116,10 @@ Result<void> Daemon::apply(const Directive& directive, const SettingsChange& cha
 // What of the process itself follows the configuration, once before anything else and then by `name`.
 void Daemon::settle_process() {
   const Settings& settings = config_.settings();
+  // Asking may fork, which is cheap while there is no data.
+  for (const RiskyCall call : {RiskyCall::kCloseRange, RiskyCall::kIoRing}) (void)may_call(call);
+  if (!settings.bgsave_cpulist.empty() || !settings.aof_rewrite_cpulist.empty())
+    (void)may_call(RiskyCall::kChooseProcessors);
   if (settings.disable_thp) warn_unless(refuse_huge_pages());
   warn_unless(run_on(settings.server_cpulist));
   jobs_.submit([list = settings.bio_cpulist] { (void)run_on(list); });
@@ -142,6 +147,11 @@ std::optional<ConfigActions::ApplyFailure> Daemon::apply_config(const SettingsCh
       return ApplyFailure{directive, result.error().message()};
   }
   apply_limits();
+  const auto changed = change.changed();
+  const auto is_about_dump = [](const Directive* d) {
+    return d->name == "dir" || d->name == "dbfilename" || d->name == "save";
+  };
+  if (std::any_of(changed.begin(), changed.end(), is_about_dump)) snapshots_.look_at_place();
   refresh_gates();
   if (cluster_ != nullptr) cluster_->apply_settings();
   replication_.apply_settings();

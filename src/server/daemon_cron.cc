@@ -3,6 +3,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
+#include <skein/server/process/orphans.h>
 
 namespace skein {
 
@@ -50,6 +51,9 @@ void Daemon::cron() {
     front_.facts.ticks_per_micro = tick_clock_.per_micro();
     apply_limits();
     log_.tell_left_out();
+    collect_orphans([this](pid_t child) {
+      return snapshots_.is_child(child) || (sentinel_ != nullptr && sentinel_->runs_script(child));
+    });
   }
   front_.on_cron(now);
   if (active_expire_ && !loading_.is_loading() && keyspace_.context().delete_expired) expire_keys();
@@ -57,6 +61,7 @@ void Daemon::cron() {
   replication_.on_cron(front_.facts.now);
   append_only_.on_cron(now);
   judge_ending();
+  judge_resignation();
   if (front_.waiting.has(SuspendReason::kNoLease)) follow_lease();
   refresh_gates();
   end_turn();

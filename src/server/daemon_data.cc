@@ -10,14 +10,25 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
+#include <skein/disk/leftovers.h>
 #include <skein/server/append_only/unloaded_data.h>
 #include <skein/server/process/process.h>
 
 namespace skein {
 
+void Daemon::remove_unfinished_dumps(const std::string& folder, std::string_view dump) {
+  for (const Leftover& file : remove_leftovers(folder, dump)) {
+    log_.notice(fmt::format("Removed {}, {} bytes, which a process that was killed had not finished",
+                            file.name, file.bytes));
+  }
+}
+
 void Daemon::load_data() {
   if (is_sentinel()) return become_ready();
+  sentinel_handover_.resignation().load();
   if (!config_->appendonly) return load_dump();
+  // A mounted dump that a kill has cut is mended, though nothing is loaded from it.
+  if (!config_->dbfilename.empty()) (void)snapshots_.find_dump();
   const MonoTime begun = read_boot_clock();
   append_only_.load(
       [this, begun](const AppendOnly::Loaded& loaded) { on_append_only_loaded(loaded, begun); });
@@ -42,11 +53,11 @@ void Daemon::on_append_only_loaded(const AppendOnly::Loaded& loaded, MonoTime be
 }
 
 // The data are there, from `dump` if that is a file: what is written from now on is kept.
-void Daemon::settle_data(const std::string& dump) {
+void Daemon::settle_data(const std::string& dump, bool can_be_base) {
   if (keyspace_.total_keys() == 0) tell_unloaded_data(dump);
   Result<void> settled = cluster_ != nullptr ? claim_held_slots() : Result<void>{};
   if (settled && config_->appendonly) {
-    if (auto begun = append_only_.begin(dump); !begun)
+    if (auto begun = append_only_.begin(can_be_base ? dump : ""); !begun)
       settled = Error(
           fmt::format("Fatal error beginning the append-only file: {}. Exiting.", begun.error().message()));
   }
@@ -79,7 +90,7 @@ bool Daemon::starts_as_replica() const {
 
 void Daemon::load_dump() {
   if (config_->dbfilename.empty()) return settle_data({});
-  const std::string path = snapshots_.path();
+  const std::string path = snapshots_.find_dump();
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT) return settle_data({});
   const MonoTime begun = read_boot_clock();
@@ -87,11 +98,12 @@ void Daemon::load_dump() {
                      {.now = read_wall_clock(),
                       .drop_expired = keyspace_.context().delete_expired,
                       .owed_removals = keyspace_.context().delete_expired ? config_->repl_backlog_size : 0,
-                      .verify_checksum = config_->rdbchecksum},
-                     [this, begun](const Loading::Loaded& loaded) { on_loaded(loaded, begun); });
+                      .verify_checksum = config_->rdbchecksum,
+                      .allows_scraps = true},
+                     [this, path, begun](const Loading::Loaded& loaded) { on_loaded(path, loaded, begun); });
 }
 
-void Daemon::on_loaded(const Loading::Loaded& loaded, MonoTime begun) {
+void Daemon::on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun) {
   begin_turn();
   if (!loaded.outcome) {
     // The file stays as it is: whoever runs us decides what becomes of it.
@@ -111,8 +123,11 @@ void Daemon::on_loaded(const Loading::Loaded& loaded, MonoTime begun) {
   }
   log_.notice(
       fmt::format("Done loading RDB, keys loaded: {}, keys expired: {}.", loaded.keys, loaded.expired));
-  // Where everything in it had expired, it may be what somebody wants to look into.
-  if (loaded.keys > 0 || loaded.expired == 0) snapshots_.dumps().note(snapshots_.path(), loaded.keys);
+  if (loaded.scraps > 0)
+    log_.warning(fmt::format("{} has {} bytes behind its end, which are passed over", dump, loaded.scraps));
+  // A dump whose keys had all expired, or with much behind its end, may be what somebody wants to look into.
+  if ((loaded.keys > 0 || loaded.expired == 0) && loaded.scraps <= RdbLoadOptions::kFewScraps)
+    snapshots_.dumps().note(dump, loaded.keys);
   functions_ = loaded.facts.functions;
   auto& owed = keyspace_.context().owed_removals;
   const bool as_replica = starts_as_replica();
@@ -122,7 +137,8 @@ void Daemon::on_loaded(const Loading::Loaded& loaded, MonoTime begun) {
   as_replica ? owed.clear() : replication_.tell_owed_removals();
   log_.notice(fmt::format("DB loaded from disk: {:.3f} seconds",
                           std::chrono::duration<double>(read_boot_clock() - begun).count()));
-  settle_data(snapshots_.path());
+  // Bytes behind the end of a base would be read as commands.
+  settle_data(dump, loaded.scraps == 0);
 }
 
 // A cluster's primary whose data are gone, or older than its replicas', must not make them copy that.
@@ -240,7 +256,9 @@ Result<void> Daemon::finish_append_only(const ShutdownRequest& request) {
 }
 
 // Another node has all that this one has.
-bool Daemon::is_data_elsewhere() const { return handed_over_ || (is_replica() && replication_.is_link_up()); }
+bool Daemon::is_data_elsewhere() const {
+  return handed_over_ || named_heir_ || (is_replica() && replication_.is_link_up());
+}
 
 // Nothing has changed since it was loaded or saved: who cannot write there, as in a folder that is mounted
 // read-only, loses nothing.

@@ -36,6 +36,8 @@ Result<void> Daemon::shut_down(const ShutdownRequest& request) {
 
 bool Daemon::abort_shutdown() {
   if (!ending_.is_under_way() || handed_over_ || stopping_) return false;
+  // A replica may be taking over, and would lack what is written here from now on.
+  if (named_heir_ || sentinel_handover_.may_be_granted()) return false;
   call_off_ending();
   log_.notice("Shutdown manually aborted.");
   return true;
@@ -59,7 +61,47 @@ EndingFacts Daemon::ending_facts() {
   facts.can_hand_over = config_->cluster_handover_on_shutdown && in_sync && cluster_ != nullptr &&
                         cluster_->node().state() == ClusterState::kOk &&
                         cluster_->node().topology().self().is_voter();
+  facts.can_ask_sentinel = sentinel_handover_.is_under_way() || can_ask_sentinel(replicas);
   return facts;
+}
+
+void Daemon::on_sentinel_hello(std::string_view text) {
+  sentinel_handover_.watchers().on_hello(text, front_.facts.now.mono);
+}
+
+// A redis-sentinel promotes any replica that answers, and waits for none to catch up.
+bool Daemon::can_ask_sentinel(std::span<const ReplicationFacts::Replica> replicas) {
+  if (cluster_ != nullptr || is_replica() || !config_->sentinel_handover_on_shutdown) return false;
+  // It has been replaced already, for all it knows.
+  if (sentinel_handover_.resignation().is_signed()) return false;
+  const auto has_all = [&](const auto& replica) { return replica.has_data_set && !lacks_data(replica); };
+  const auto is_behind = [&](const auto& replica) {
+    return lacks_data(replica) && replica.lag_seconds <= kFreshSeconds;
+  };
+  return std::any_of(replicas.begin(), replicas.end(), has_all) &&
+         std::none_of(replicas.begin(), replicas.end(), is_behind) &&
+         !sentinel_handover_.watchers().recent(front_.facts.now.mono).empty();
+}
+
+void Daemon::ask_sentinel() {
+  hold_writers(kEnding, true);
+  (void)front_.channels.publish(sentinel::kHelloChannel, sentinel::write_goodbye(run_id_));
+  has_said_goodbye_ = true;
+  sentinel::FailoverWish::Primary self{run_id_, config_->requirepass, {}};
+  for (const auto& replica : replication_.replication_facts().replicas) {
+    if (replica.has_data_set && !lacks_data(replica)) self.complete.push_back({replica.ip, {}, replica.port});
+  }
+  sentinel_handover_.begin(std::move(self), front_.facts.now.mono,
+                           [this](const Result<sentinel::Address>& heir) { on_sentinel_answered(heir); });
+}
+
+void Daemon::on_sentinel_answered(const Result<sentinel::Address>& heir) {
+  if (!heir) return on_not_handed_over(heir.error().message());
+  log_.notice(fmt::format("The Sentinel names {}:{} as the primary now.", heir->host, heir->port));
+  named_heir_ = *heir;
+  // Mostly this node is a primary still: then its writers wait until it has gone, and ask the Sentinel.
+  if (is_replica()) hold_writers(kEnding, false);
+  end_behind_writers();
 }
 
 Result<void> Daemon::take_step(Ending::Step step) {
@@ -83,7 +125,7 @@ void Daemon::take_step_later(Ending::Step step) {
 }
 
 void Daemon::judge_ending() {
-  if (!ending_.is_under_way() || handed_over_) return;
+  if (!ending_.is_under_way() || handed_over_ || named_heir_) return;
   const bool hands_over = ending_.stage() == Ending::Stage::kHandingOver;
   const Ending::Step step = ending_.judge(ending_facts(), read_boot_clock());
   if (hands_over && step != Ending::Step::kNothing) log_.warning("No replica has taken over in time.");
@@ -93,6 +135,7 @@ void Daemon::judge_ending() {
 // With the end of this turn everything is in the stream that a replica has to have.
 void Daemon::hand_over() {
   log_.notice("A replica is to take over before this node ends.");
+  if (cluster_ == nullptr) return ask_sentinel();
   asio::post(loop_, [this] {
     if (ending_.stage() != Ending::Stage::kHandingOver) return;
     handover_begun_ = true;
@@ -143,6 +186,10 @@ void Daemon::on_handed_over() {
   log_.notice("A replica owns the slots of this node now.");
   hold_writers(kTakeover, false);
   hold_writers(kEnding, false);  // where it waited for replicas first
+  end_behind_writers();
+}
+
+void Daemon::end_behind_writers() {
   front_.resume_later(SuspendReason::kPaused);
   asio::post(loop_, [this] {
     asio::post(loop_, [this] {
@@ -158,6 +205,7 @@ void Daemon::on_not_handed_over(std::string_view why) {
 }
 
 void Daemon::abandon_handover() {
+  sentinel_handover_.drop();
   takeover_request_.reset();
   if (!std::exchange(handover_begun_, false)) return;
   cluster_->node().abandon_handover(read_clocks());
@@ -233,6 +281,11 @@ void Daemon::call_off_ending(std::string_view answer) {
     follow_cluster_role();
     refresh_gates();
   }
+  if (const auto heir = std::exchange(named_heir_, std::nullopt); heir && !is_replica())
+    (void)replication_.follow(heir->host, static_cast<std::uint16_t>(heir->port));
+  if (std::exchange(has_said_goodbye_, false) && !sentinel_handover_.resignation().is_signed())
+    (void)front_.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(run_id_));
+  serve_resigned();
   hold_writers(kEnding, false);
   front_.waiting.each(SuspendReason::kHandover, [answer](SuspendedCall& wait) {
     WaitingRoom::answer(wait, [answer](ReplyWriter& reply) { reply.error(answer); });

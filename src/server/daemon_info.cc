@@ -55,6 +55,9 @@ InfoFacts Daemon::info_facts() {
   facts.build_id = build_id(process_.build);
   facts.config_file = process_.config_file;
   facts.run_id = run_id_;
+  if (const auto& until = sentinel_handover_.resignation().refuses_until())
+    facts.resigned_seconds =
+        std::max<std::int64_t>(std::chrono::ceil<seconds>(*until - read_boot_clock()).count(), 1);
   static const std::string kSystem = system_name();
   facts.os = kSystem;
   facts.multiplexing_api = "epoll";

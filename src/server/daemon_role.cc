@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
@@ -71,6 +72,35 @@ bool Daemon::is_being_promoted() const {
   return cluster_ != nullptr && !cluster_->is_replica() && replication_.is_replica();
 }
 
+void Daemon::serve_resigned() {
+  Resignation& resignation = sentinel_handover_.resignation();
+  if (!resignation.is_signed()) return;
+  if (is_replica() || cluster_ != nullptr) return resignation.withdraw();
+  resignation.take_effect(read_boot_clock());
+  refresh_gates();
+  log_.warning(fmt::format(
+      "This server has asked a Sentinel for a failover a moment ago. It refuses writes until it is told its role, for {} "
+      "seconds at most. REPLICAOF NO ONE ends that.",
+      Resignation::kRefusesFor.count()));
+}
+
+void Daemon::judge_resignation() {
+  Resignation& resignation = sentinel_handover_.resignation();
+  if (!resignation.refuses_until() || ending_.is_under_way()) return;
+  if (is_replica()) return resignation.withdraw();
+  std::vector<sentinel::Address> replicas;
+  for (const auto& replica : replication_.replication_facts().replicas)
+    replicas.push_back({replica.ip, {}, replica.port});
+  if (resignation.is_over(replicas, front_.facts.now.mono)) on_told_to_be_primary();
+}
+
+void Daemon::on_told_to_be_primary() {
+  if (!sentinel_handover_.resignation().refuses_until()) return;
+  sentinel_handover_.resignation().withdraw();
+  refresh_gates();
+  log_.notice("This server takes writes again.");
+}
+
 std::uint32_t Daemon::role_gates() const {
   const Settings& settings = config_.settings();
   std::uint32_t gates = 0;
@@ -82,6 +112,8 @@ std::uint32_t Daemon::role_gates() const {
   if (is_replica()) {
     if (settings.replica_read_only) gates |= gate::kReadOnly;
     if (!settings.replica_serve_stale_data && !replication_.is_link_up()) gates |= gate::kStale;
+  } else if (sentinel_handover_.resignation().refuses_until()) {
+    gates |= gate::kReadOnly;
   } else if (!replication_.has_enough_replicas(front_.facts.now)) {
     gates |= gate::kFewReplicas;
   }
@@ -183,7 +215,9 @@ DataFacts Daemon::data_facts() const {
                   .is_awaiting_copy = replication_.is_awaiting_data(),
                   .sync_trouble = replication_.sync_trouble(),
                   .is_whole = !loading_.shuts_gate() && !replication_.is_data_lost(),
-                  .replicas_in_sync = replication_.replicas_in_sync(front_.facts.now)};
+                  .replicas_in_sync = replication_.replicas_in_sync(front_.facts.now),
+                  .replicas_copying = replication_.replicas_copying(),
+                  .disk_fails = (front_.facts.gates & gate::kDisk) != 0};
   // Data without a place in a history (still being loaded, or from a dump that names none) is more
   // than no data: a primary that has lost its own must not take this replica for an empty one.
   const bool has_place = facts.offset != ReplOffset{} || facts.primary_link_up;

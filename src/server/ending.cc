@@ -12,7 +12,7 @@ Ending::Step Ending::begin(const ShutdownRequest& request, const EndingFacts& fa
   request_ = request;
   if (request.now || facts.timeout.count() == 0) return Step::kEnd;
   deadline_ = now + facts.timeout;
-  if (facts.can_hand_over && !request.force) return hand_over(now);
+  if ((facts.can_hand_over || facts.can_ask_sentinel) && !request.force) return hand_over(now);
   return wait_or_end(facts, now);
 }
 
@@ -32,13 +32,14 @@ Ending::Step Ending::judge(const EndingFacts& facts, MonoTime now) {
   switch (stage_) {
     case Stage::kNone: return Step::kNothing;
     case Stage::kHandingOver:
-      if (!facts.can_hand_over && !replica_has_left_) {
+      if (!facts.can_hand_over && !facts.can_ask_sentinel && !replica_has_left_) {
         replica_has_left_ = true;
         handover_until_ = std::min(handover_until_, now + kClaimTime);
       }
       return now < handover_until_ ? Step::kNothing : wait_or_end(facts, now);
     case Stage::kWaitingForReplicas:
       if (now >= deadline_) return Step::kEnd;
+      if (facts.can_ask_sentinel && !has_handed_over_ && !request_.force) return hand_over(now);
       if (facts.replicas_lag) return Step::kNothing;
       return facts.can_hand_over && !has_handed_over_ && !request_.force ? hand_over(now) : Step::kEnd;
   }

@@ -1,11 +1,12 @@
 // How a node comes to its end: from the wish to the moment in which it may save and stop.
 //
-//   none --begin--> handing over --a replica owns the slots--> over
+//   none --begin--> handing over --a replica has taken over--> over
 //     |                  | nobody takes over
 //     |                  v
 //     +--------> waiting for replicas --all have everything, or shutdown-timeout--> over
 //     |                  |
-//     |                  +-- a replica got its data only now --> handing over, once
+//     |                  +-- a replica got its data only now, or a Sentinel can be asked --> handing over,
+//     once
 //     |
 //     +--> over, when it is to end now or there is nobody to wait for
 //
@@ -22,8 +23,10 @@ namespace skein {
 // What the daemon knows at the moment.
 struct EndingFacts {
   bool can_hand_over = false;  // a primary with slots in a cluster that serves, and a replica in sync
-  bool replicas_lag = false;   // one of them lacks something
-  milliseconds timeout{};      // shutdown-timeout; zero: wait for nobody
+  // Outside a cluster: a Sentinel watches this primary, and each replica that it might choose has everything.
+  bool can_ask_sentinel = false;
+  bool replicas_lag = false;  // one of them lacks something
+  milliseconds timeout{};     // shutdown-timeout; zero: wait for nobody
 };
 
 // Whether the node may end though the disk has not taken all of its data: whoever asked for the end said so,

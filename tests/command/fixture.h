@@ -107,6 +107,7 @@ class RecordedEffects : public EffectSink {
 // Refuses with what the test has set, else nothing.
 class ScriptedRouter : public Router {
  public:
+  [[nodiscard]] bool is_moving(Slot) const override { return false; }
   std::optional<std::string> refusal;
   std::optional<std::string> transaction_refusal;
   int asked = 0;

@@ -37,6 +37,32 @@ class Ends(unittest.TestCase):
                         self.assertEqual(b"+OK\r\n" * count, client.read_until_closed())
                         client.close()
 
+    @beyond_redis
+    def test_also_with_more_than_a_socket_takes_at_once(self):
+        with Server() as server:
+            for size in (8, 31, 40):
+                value = os.urandom(size * MEBIBYTE)
+                server.ask("SET", "large", value)
+                for more in (b"", request_bytes("BLPOP", "list", 0)):
+                    with self.subTest(size=size, more=more), server.connect() as client:
+                        client.send(request_bytes("GET", "large") + more)
+                        client.half_close()
+                        wait_until(lambda: b"cmd=get" in (listed := server.ask("CLIENT", "LIST")) or b"cmd=blpop" in listed)
+                        self.assertTrue(client.read_until_closed() == b"$%d\r\n%s\r\n" % (len(value), value))
+            server.ask("RPUSH", "list", "nobody's")
+            self.assertEqual(1, server.ask("LLEN", "list"))
+
+    @beyond_redis
+    def test_one_that_does_not_read_is_listed_and_can_be_killed(self):
+        with Server() as server, server.connect() as client:
+            server.ask("SET", "large", b"x" * 20 * MEBIBYTE)
+            number = client.ask("CLIENT", "ID")
+            client.send(request_bytes("GET", "large"))
+            client.half_close()
+            wait_until(lambda: b"flags=c" in server.ask("CLIENT", "LIST", "ID", number), 10, "its end to be seen")
+            self.assertEqual(1, server.ask("CLIENT", "KILL", "ID", number))
+            self.assertEqual(b"", server.ask("CLIENT", "LIST", "ID", number))
+
 
 class Pipelines(unittest.TestCase):
     """The same pipeline to both, with something in its middle that changes the connection."""
@@ -149,6 +175,18 @@ class Pipelines(unittest.TestCase):
             requests += [request_bytes("SET", f"size:{number}", bytes([97 + number % 26]) * size),
                          request_bytes("STRLEN", f"size:{number}"), request_bytes("GETRANGE", f"size:{number}", -5, -1)]
         self.same(self.servers, requests)
+
+    def test_values_that_are_sent_from_where_they_lie_and_then_changed(self):
+        """Far more than a socket takes: what is not sent yet has to be copied before the value changes."""
+        source = random.Random(5)
+        names = [f"lent:{number}" for number in range(8)]
+        for server in self.servers:
+            for name in names:
+                server.ask("SET", name, name * 3000)
+        for reads in (1, 2, 15, 17, 600):
+            requests = [request_bytes("GET", source.choice(names)) for _ in range(reads)]
+            requests += [request_bytes("SETRANGE", name, 0, f"{reads:04}" * 5000) for name in names]
+            self.same(self.servers, requests)
 
     def test_inline_and_arrays_mixed(self):
         requests = [b"SET inline 1\r\n", request_bytes("INCR", "inline"), b"INCR inline\n", b"GET   inline\r\n",

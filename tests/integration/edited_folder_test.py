@@ -101,7 +101,8 @@ class EditedFolderTest(unittest.TestCase):
                 client.ask(*words)
         server.terminate()
         folder = self.folder_of(server)
-        whole = {path.name: path.read_bytes() for path in folder.iterdir()}
+        # The lock file names the last process that has started.
+        whole = {path.name: path.read_bytes() for path in folder.iterdir() if path.suffix != ".lock"}
         increment, base = self.increment(server).name, max(folder.glob("*.base.aof")).name
         manifest = "appendonly.aof.manifest"
         lines = whole[manifest].splitlines(True)

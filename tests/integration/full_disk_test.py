@@ -102,6 +102,23 @@ class FullDiskTest(unittest.TestCase):
                 self.goes_on_with(server, *(key for writer in writers for key in writer.acknowledged))
 
     @beyond_redis
+    def test_nothing_is_on_the_disk_before_the_first_base(self):
+        primary, replica = (Server(repl_diskless_sync_delay=0).start() for _ in range(2))
+        for server in (primary, replica):
+            self.addCleanup(server.stop)
+        with primary.connect() as client:
+            client.ask("SET", "key", "1")
+            follow(replica, primary)
+            self.assertEqual(client.request("WAITAOF", 0, 1, 200), b"*2\r\n:0\r\n:0\r\n", "a replica without the file")
+            for server in (primary, replica):
+                server.ask("CONFIG", "SET", "rdb-key-save-delay", 1_500_000, "appendonly", "yes")
+            kept = client.ask("WAITAOF", 1, 1, 100)
+            for server, (_, count) in zip((primary, replica), kept):
+                self.assertTrue(count == 0 or "AOF rewrite finished" in server.log())
+            self.assertEqual(client.request("WAITAOF", 1, 1, 0), b"*2\r\n:1\r\n:1\r\n")
+            self.assertIn("AOF rewrite finished", primary.log())
+
+    @beyond_redis
     def test_always_acknowledges_nothing_and_keeps_nobody_for_ever(self):
         server, writer = self.full("always")
         with server.connect() as other:

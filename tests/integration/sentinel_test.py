@@ -21,7 +21,7 @@ import redis.sentinel  # noqa: E402
 
 from testbed import Server, server_binary, wait_until  # noqa: E402
 from testbed.packages import node_packages  # noqa: E402
-from testbed.resp import Closed, Connection, parse_reply  # noqa: E402
+from testbed.resp import Closed, parse_reply  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
 
 STOCK = "redis-server"
@@ -81,6 +81,17 @@ class Watched:
     def link(self, server):
         return self.replication(server).get("master_link_status", "up")
 
+    def count(self):
+        """Counts on the primary for as long as it takes it; what was acknowledged last."""
+        count = 0
+        try:
+            with self.primary.connect() as client:
+                while (reply := client.request("INCR", "count")).startswith(b":"):
+                    count = int(reply[1:])
+        except (OSError, Closed):  # it closes its clients when it has handed over
+            pass
+        return count
+
     def all_say(self, **expected):
         return all_say(self.sentinels, **expected)
 
@@ -100,17 +111,6 @@ class DeadPrimary(Watched):
 
 class LivingPrimary(Watched, unittest.TestCase):
     sentinels_of = [OURS] * 3
-
-    def count(self):
-        """Counts on the primary for as long as it takes it; what was acknowledged last."""
-        count = 0
-        try:
-            with Connection(self.primary.port) as client:
-                while (reply := client.request("INCR", "count")).startswith(b":"):
-                    count = int(reply[1:])
-        except (OSError, Closed):  # it closes its clients when it has handed over
-            pass
-        return count
 
     def test_it_hands_over_with_all_it_has_acknowledged(self):
         wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
@@ -246,6 +246,14 @@ class OnlyDataSetOfRedis(OnlyDataSet):
 
     servers = STOCK
     sentinels_of = [OURS, STOCK, OURS]
+
+    def test_a_failover_by_hand_is_not_left_to_it(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+        self.primary.kill()
+        wait_until(lambda: "+try-failover" in self.sentinels[1].log(), 20, "redis-sentinel to ask for votes")
+        self.await_wait()
+        self.assertEqual(b"+OK\r\n", self.fail_over())
+        wait_until(self.heir, 20, "a new primary")
 
 
 # What is in $P is the port of the primary; an empty word is "".

@@ -169,7 +169,8 @@ class InAHurry(FirstTutorial):
                         shows='(?s)"num-slaves"\n[^\n]*"2".*"num-other-sentinels"\n[^\n]*"2"')
         self.assertEqual("OK\n", master.cli(6379, "set", "k1", "123"))
         os.kill(master.pid("redis_6379.pid"), signal.SIGTERM)
-        wait_until(lambda: "+odown master mymaster 192.168.56.11 6379" in "".join(host.log() for host in self.hosts), 100, "its end")
+        wait_until(lambda: "+switch-master mymaster 192.168.56.11 6379" in "".join(host.log() for host in self.hosts), 100, "an heir")
+        wait_until(lambda: not (master.folder / "run" / "redis_6379.pid").exists(), 20, "its end")
         self.assertEqual("", master.run("redis-server", master.folder / "redis.conf"))
         for host in self.hosts:
             self.wait_shown(host, 6379, "get", "k1", shows='^"123"$', timeout=60)
@@ -235,7 +236,7 @@ class OnThreeHosts(FirstTutorial):
         heir, follower = f"slave {new}:6379 {new} 6379", f"slave {other}:6379 {other} 6379"
         here = "@ mymaster 192.168.56.11 6379"
         self.assert_lines(
-            leaders[0].log(), f"# +sdown {old}", re.compile(rf"# \+odown {old} #quorum [23]/2"), "# +new-epoch 1",
+            leaders[0].log(), f"# +sdown {old}", "# +new-epoch 1",
             f"# +try-failover {old}", re.compile(f"# \\+vote-for-leader {ID} 1"), f"# +elected-leader {old}",
             f"# +failover-state-select-slave {old}", f"# +selected-slave {heir} {here}",
             f"* +failover-state-send-slaveof-noone {heir} {here}", f"* +failover-state-wait-promotion {heir} {here}",

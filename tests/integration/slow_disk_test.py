@@ -64,6 +64,20 @@ class SlowDiskTest(unittest.TestCase):
         replica.start()
         self.assertEqual(replica.ask("DBSIZE"), 1001)
 
+    def test_a_transaction_that_reads_what_is_on_the_disk_does_not_wait(self):
+        server = self.server("always", 1)
+        server.ask("SET", "old", "1")
+        with server.connect() as writer, server.connect() as reader, server.connect() as other:
+            writer.send(request_bytes("SET", "new", "1"))
+            wait_until(lambda: self.facts(server)[1] > 0, 10, "the write to be on its way")
+            other.send(b"".join(request_bytes(*words) for words in (["MULTI"], ["GET", "new"], ["EXEC"])))
+            reader.ask("MULTI")
+            reader.ask("GET", "old")
+            self.assertEqual(reader.ask("EXEC"), [("$", b"1")])
+            self.assertGreater(self.facts(server)[1], 0)
+            self.assertEqual([other.read_reply() for _ in range(3)][2], b"*1\r\n$1\r\n1\r\n")
+            self.assertEqual(self.facts(server)[1], 0, "one that reads the change waits for it")
+
     def facts(self, server):
         found = server.info("persistence")
         return found["aof_pending_bio_fsync"] == "1", int(found["aof_buffer_length"])

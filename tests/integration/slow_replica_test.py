@@ -261,6 +261,21 @@ class SlowReplicas(unittest.TestCase):
         self.assertIn("Disconnecting timedout replica (full sync)", server.log())
         self.assertEqual(server.info("stats")["sync_full"], "2")
 
+    def test_one_that_hangs_keeps_neither_a_later_one_nor_a_save_out(self):
+        servers = [self.primary(rdbcompression="no") for _ in range(3)]
+        for server in servers:
+            write(server, 40, keys=10000)
+        for server in servers:
+            self.attach(server, "capa", "eof").full_sync_begins()
+        alone, saving, copied = servers
+        later = self.attach(copied, "capa", "eof")
+        later.full_sync_begins()
+        self.assertGreater(later.read_snapshot(), 39 * MIB)
+        with saving.connect() as client:
+            wait_until(lambda: client.request("BGSAVE").startswith(b"+"), 10, "a save to begin")
+        self.assertIn("other replicas or a save wait for it", saving.log())
+        self.assertEqual(alone.info("replication")["connected_slaves"], "1", "who keeps nobody out has all of repl-timeout")
+
     def test_the_child_ends_with_its_last_replica(self):
         server = self.primary(rdbcompression="no")
         write(server, 40, keys=10000)

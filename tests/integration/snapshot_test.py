@@ -594,7 +594,7 @@ class Loading(SnapshotTest):
         for name, damaged in (("empty", b""), ("cut", data[:half]), ("a byte short", data[:-1]),
                               ("another byte", data[:half] + bytes([data[half] ^ 0x20]) + data[half + 1:]),
                               ("no RDB", b"nothing of ours" * 10), ("too new", b"REDIS9999" + data[9:]),
-                              ("more behind it", data + b"x")):
+                              ("no checksum, and much behind it", data[:-8] + bytes(8) + b"x" * 65)):
             with self.subTest(name):
                 log = self.refuses(damaged)
                 self.assertIn("Fatal error loading the DB", log)

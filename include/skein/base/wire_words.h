@@ -14,4 +14,7 @@ inline constexpr std::string_view kReplica = "slave";
 // As newer commands answer.
 inline constexpr std::string_view kNewReplica = "replica";
 
+// Where Sentinels greet each other on the servers they watch.
+inline constexpr std::string_view kHelloChannel = "__sentinel__:hello";
+
 }  // namespace skein::wire_words

@@ -43,6 +43,8 @@ struct CommandTraits {
   bool said_by_replicas = false;
   // In a primary's stream it changes no data: whoever keeps the stream leaves it out (PING, PUBLISH).
   bool is_for_replicas = false;
+  // Its first argument may be the channel on which Sentinels greet each other (PUBLISH).
+  bool carries_hello = false;
   // What follows on the connection must not be parsed before this has run (AUTH, SELECT, HELLO...).
   bool changes_connection = false;
   // Executed at once inside MULTI instead of being queued (EXEC, DISCARD, WATCH...).

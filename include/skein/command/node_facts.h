@@ -25,6 +25,8 @@ class Router {
   // The same for all calls of a transaction together.
   [[nodiscard]] virtual std::optional<std::string> refuse_transaction(const Transaction& transaction,
                                                                       const Session& session) = 0;
+  // Whether some keys of the slot may be here and others elsewhere.
+  [[nodiscard]] virtual bool is_moving(Slot slot) const = 0;
 };
 
 struct NodeFacts {

@@ -14,6 +14,10 @@
 
 namespace skein {
 
+// How far an append-only file is on the disk before it has a base. 0 would say that it has all that was
+// written before the stream began.
+inline constexpr ReplOffset kNothingKept{-1};
+
 struct ReplicaSession {
   // By REPLCONF, before PSYNC.
   std::uint16_t listening_port = 0;
@@ -37,7 +41,8 @@ struct ReplicaSession {
   // snapshot it was sent.
   bool has_told_place = false;
   ReplOffset acknowledged;
-  ReplOffset kept;  // up to there it is in an append-only file of the replica's, on the disk
+  // Up to there the stream is in an append-only file of the replica's, on the disk.
+  ReplOffset kept = kNothingKept;
   MonoTime acknowledged_at{};
   // Bytes it has still to be sent, as of the last attempt. They are the log's, not a copy of its own.
   std::size_t owed = 0;

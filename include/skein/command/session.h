@@ -44,6 +44,8 @@ class Peer {
   [[nodiscard]] virtual InputFigures input_figures() const = 0;
   // Whether its socket takes nothing more for now.
   [[nodiscard]] virtual bool waits_to_send() const { return false; }
+  // Of one whose session is closing: it stays until it has read what it is owed.
+  [[nodiscard]] virtual bool lingers() const { return false; }
   // The memory of an argument of the call under way if it lies in an allocation of its own, or nothing.
   // Whoever takes it keeps the bytes where they are until the call has ended.
   [[nodiscard]] virtual OwnedBytes take_argument(std::string_view) { return {}; }
@@ -120,6 +122,8 @@ class Session {
 
   [[nodiscard]] std::uint64_t id() const { return id_; }
   [[nodiscard]] Peer* peer() const { return peer_; }
+  // For CLIENT LIST and KILL.
+  [[nodiscard]] bool is_gone() const { return closing && (peer_ == nullptr || !peer_->lingers()); }
   [[nodiscard]] Output& output() { return output_; }
   [[nodiscard]] const Output& output() const { return output_; }
   [[nodiscard]] ReplyWriter& writer() { return writer_; }

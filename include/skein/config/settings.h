@@ -145,8 +145,9 @@ struct Settings {
   std::string aof_rewrite_cpulist;
   std::string bgsave_cpulist;
   seconds shutdown_timeout{};
-  std::uint8_t shutdown_on_sigint{};   // ShutdownBits
-  std::uint8_t shutdown_on_sigterm{};  // ShutdownBits
+  bool sentinel_handover_on_shutdown{};  // our own
+  std::uint8_t shutdown_on_sigint{};     // ShutdownBits
+  std::uint8_t shutdown_on_sigterm{};    // ShutdownBits
   milliseconds watchdog_period{};
 
   // Who may do what.

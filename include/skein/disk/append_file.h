@@ -18,6 +18,8 @@ class AppendFile {
   static Result<AppendFile> create(const std::string& path);
   // One that is there. Refuses while another process has it.
   static Result<AppendFile> open(const std::string& path);
+  // Whether it is locked, so that `open` would refuse.
+  [[nodiscard]] static bool is_held(const std::string& path);
 
   AppendFile(AppendFile&& other) noexcept;
   AppendFile& operator=(AppendFile&& other) = delete;

@@ -22,6 +22,8 @@ class FileReader {
   [[nodiscard]] std::uint64_t size() const { return size_; }
   // As many bytes as there are from `offset` on, or fit.
   Result<std::size_t> read_at(std::uint64_t offset, std::span<char> into) const;
+  // The same behind what this function gave last, also of a pipe.
+  Result<std::size_t> read_next(std::span<char> into) const;
 
  private:
   FileReader(int descriptor, std::uint64_t size) : descriptor_(descriptor), size_(size) {}

@@ -44,9 +44,9 @@ struct KeptCopy {
 void limit_copies(const std::string& path);
 
 // Gives the file at `path` a second name, which it has on the disk when this returns; then it may be
-// replaced. Where the file system knows no second names it gets the new one alone. Returns the copy's path,
-// the one of before where the file was kept already, and nothing where there is no file, or one without a
-// byte, or a link to elsewhere.
+// replaced. Where the file system knows no second names it gets the new one alone; a mounted file is copied.
+// Returns the copy's path, the one of before where the file was kept already, and nothing where there is no
+// file, or one without a byte, or a link to elsewhere.
 [[nodiscard]] Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis now);
 
 }  // namespace skein

@@ -29,6 +29,7 @@ class NewFile {
   Result<void> sync();
   // Synced, and named `name`. Replaces what had the name; nobody ever sees half of either.
   Result<void> commit(const std::string& name);
+  [[nodiscard]] const std::string& path() const { return path_; }  // until it is committed
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
  private:

@@ -25,10 +25,20 @@ class NoteFile {
   NoteFile& operator=(const NoteFile&) = delete;
   ~NoteFile();
 
+  // Each kind has a mark of its own in the file: a release that knows only the first passes the second over.
+  enum class Kind : std::uint8_t {
+    kWhole,   // all that the file is to hold
+    kChanges  // lines that say what is to change in it; empty ones may follow
+  };
+  struct Note {
+    Kind kind = Kind::kWhole;
+    std::string text;
+  };
+
   // The last note that follows this content of the file, if there is one.
-  [[nodiscard]] std::optional<std::string> read(std::string_view content) const;
+  [[nodiscard]] std::optional<Note> read(std::string_view content) const;
   // `follows` are fingerprints: of what the file holds, and of what it is just being replaced with.
-  Result<void> write(std::string_view text, std::span<const std::uint64_t> follows);
+  Result<void> write(const Note& note, std::span<const std::uint64_t> follows);
   // Also of what was written before this start.
   void clear();
 
@@ -38,12 +48,13 @@ class NoteFile {
   struct Place {
     std::string path;
     int descriptor = -1;
+    std::size_t size = 0;  // that the file may have
   };
-  struct Note {
+  struct Numbered {
     std::uint64_t number = 0;
-    std::string text;
+    Note note;
   };
-  static std::optional<Note> read(const Place& place, std::uint64_t content);
+  static std::optional<Numbered> read(const Place& place, std::uint64_t content);
 
   std::array<Place, 2> places_;
   std::uint64_t written_ = 0;

@@ -47,12 +47,13 @@ class ClusterRouter final : public Router {
 
   // For NodeFacts: kSlotCount bytes at one address, 1 where every call is served at once.
   [[nodiscard]] const std::uint8_t* served_slots() const { return served_.data(); }
+  [[nodiscard]] bool is_moving(Slot slot) const override;
 
  private:
   // False when the keys of the call cannot be found.
   [[nodiscard]] bool gather(const Command& command, std::span<const std::string_view> arguments);
   void begin();
-  void note_left_slots(const Topology& next);
+  void note_left_slots(const Topology& next, std::span<const Slot> changed);
   [[nodiscard]] std::optional<std::string> judge(const Session& session);
   [[nodiscard]] KeyPresence count_keys() const;
 

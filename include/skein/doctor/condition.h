@@ -57,8 +57,11 @@ struct NodeCondition {
 
   // Replicas of this primary.
   std::uint64_t replicas_in_sync = 0;  // with a whole data set, and heard lately
+  std::uint64_t replicas_copying = 0;  // whose full sync is under way
   std::uint64_t replicas_wanted =
       0;  // min-replicas-to-write; set while there are fewer and writes are refused
+
+  std::optional<milliseconds> resigned_for;  // it has asked a Sentinel for a failover, and refuses writes
 
   // The primary of this replica.
   struct LostPrimary {

@@ -56,6 +56,8 @@ class ClientConnection {
   [[nodiscard]] bool is_read_out() const { return read_out_; }
   // Whether it broke, or could not settle, for lack of memory.
   [[nodiscard]] bool lacks_memory() const { return lacks_memory_; }
+  // Whether it broke because the system would not watch its socket.
+  [[nodiscard]] bool is_unwatchable() const { return is_unwatchable_; }
   // Bytes received and not consumed, all in all.
   [[nodiscard]] std::size_t unread() const;
   // Memory that holds them, and what the owner has beside it because of them.
@@ -128,6 +130,7 @@ class ClientConnection {
   bool read_out_ : 1 = false;
   bool writing_ : 1 = false;  // waits until the socket takes more
   bool lacks_memory_ : 1 = false;
+  bool is_unwatchable_ : 1 = false;
   bool listed_ : 1 = false;  // in ClientNet's list for the next turn
   Watched watched_ = Watched::kNothing;
   char* data_ = nullptr;  // in a shared block, or of its own

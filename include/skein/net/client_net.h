@@ -95,6 +95,8 @@ class ClientNet {
   std::size_t input_memory_ = 0;
   std::vector<ClientConnection*> listed_;  // for the next turn
   std::vector<ClientConnection*> ready_;   // of the turn under way
+  // The readiness set has refused them, so they would never be served: the next turn calls them broken.
+  std::vector<ClientConnection*> unwatchable_;
 };
 
 }  // namespace skein

@@ -33,6 +33,10 @@ struct RdbLoadOptions {
   // Something else follows in the file, as in an append-only file of before redis 7: nobody's fault, and not
   // read. `offset` says where it begins.
   bool may_go_on = false;
+  // Bytes behind the end are passed over, as scripts leave them that write down what SYNC sends. Without a
+  // checksum only kFewScraps of them: a changed byte may look like the end.
+  bool allows_scraps = false;
+  static constexpr std::uint64_t kFewScraps = 64;
   // How many databases there are, for a dry run; otherwise the keyspace knows. A cluster's node has one.
   int databases = INT32_MAX;
   // Of the hashes by which a dry run knows a key again. Nobody outside may know it: two keys made for a seed
@@ -41,6 +45,9 @@ struct RdbLoadOptions {
   // For who looks into a file: what stands beside the keys, and where the next record begins.
   std::function<void(std::uint64_t offset, std::string_view what)> tell;
 };
+
+// Whether a file begins as a snapshot does, also as one of a version or a server that is not supported.
+[[nodiscard]] bool begins_as_snapshot(std::string_view first_bytes);
 
 class RdbLoader {
  public:
@@ -52,7 +59,7 @@ class RdbLoader {
   RdbLoader& operator=(const RdbLoader&) = delete;
 
   // Takes all of `bytes`. After an error nothing more may be fed, and the keyspace holds what
-  // came before it. Bytes behind the end are an error.
+  // came before it. Bytes behind the end are an error, unless the options say otherwise.
   [[nodiscard]] Result<void> feed(std::string_view bytes);
   // The file is complete and sound. Its checksum has been seen and agrees.
   [[nodiscard]] bool is_complete() const;
@@ -64,6 +71,7 @@ class RdbLoader {
   [[nodiscard]] bool cannot_hold() const;
 
   [[nodiscard]] std::uint64_t offset() const;    // bytes taken
+  [[nodiscard]] std::uint64_t scraps() const;    // of them, those behind the end
   [[nodiscard]] std::uint64_t loaded() const;    // keys kept (or that would be)
   [[nodiscard]] std::uint64_t expired() const;   // keys left out
   [[nodiscard]] std::uint64_t expiring() const;  // keys with an expiry, those among them

@@ -90,7 +90,7 @@ class Output {
     append_in_pieces(bytes);
   }
   // Values from this size on are lent, while `set_lending` allows it.
-  static constexpr std::size_t kLent = 64 * 1024;
+  static constexpr std::size_t kLent = 16 * 1024;
   void set_lending(bool on) { lending_ = on; }
   // As append; `bytes` stay valid and unchanged until `settle_loans`.
   void append_stored(std::string_view bytes) {

@@ -22,6 +22,13 @@ struct Reply {
   [[nodiscard]] bool is_text(std::string_view expected) const {
     return kind == Kind::kText && text == expected;
   }
+  // Of a list of names and values in turn; empty where there is no such name.
+  [[nodiscard]] std::string_view field(std::string_view name) const {
+    for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
+      if (parts[i].is_text(name)) return parts[i + 1].text;
+    }
+    return {};
+  }
 };
 
 // Takes bytes as they come and gives whole replies. After an error the connection is of no more use.

@@ -41,6 +41,9 @@ enum class ByHand : std::uint8_t {
   kGiveWay,  // another leads
 };
 [[nodiscard]] ByHand judge_failover_by_hand(const Shard& shard, const std::string& own_id, MonoTime now);
+// A Sentinel that has not answered may lead, too, and of two failovers with one epoch neither ever gives way.
+// So one epoch is left out for each Sentinel with a lower id.
+[[nodiscard]] std::uint64_t epochs_to_leave(const Shard& shard, const std::string& own_id);
 
 // Since the last attempt began: from the first time on a next one begins if it can succeed, from the second
 // on in any case.

@@ -7,10 +7,11 @@
 #include <string_view>
 
 #include <skein/base/ids.h>
+#include <skein/base/wire_words.h>
 
 namespace skein::sentinel {
 
-inline constexpr std::string_view kHelloChannel = "__sentinel__:hello";
+using wire_words::kHelloChannel;
 inline constexpr std::size_t kRunIdSize = 40;  // hex digits, of servers and Sentinels
 // Whether others' word for a Sentinel may go into the log, the configuration and messages.
 [[nodiscard]] bool is_run_id(std::string_view text);
@@ -28,5 +29,14 @@ struct Hello {
 
 [[nodiscard]] std::string write_hello(const Hello& hello);
 [[nodiscard]] std::optional<Hello> read_hello(std::string_view text);
+
+// What a Skein primary says on the same channel when its writers wait for its end. A redis-sentinel passes it
+// over.
+[[nodiscard]] std::string write_goodbye(std::string_view run_id);
+// The run id in it; empty: the text is no goodbye.
+[[nodiscard]] std::string_view read_goodbye(std::string_view text);
+// Its end is called off, and no Sentinel has taken on a failover.
+[[nodiscard]] std::string write_stay(std::string_view run_id);
+[[nodiscard]] std::string_view read_stay(std::string_view text);
 
 }  // namespace skein::sentinel

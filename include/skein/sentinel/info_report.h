@@ -30,6 +30,7 @@ struct InfoReport {
   std::optional<History> history;  // nothing: it does not say, or still loads its data
   bool is_loading = false;
   bool logs_writes = false;
+  bool disk_fails = false;  // the last snapshot, or the last write to its log
   seconds uptime{0};
 
   // Of a replica. What is not there has not changed.

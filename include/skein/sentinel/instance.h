@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
@@ -28,11 +29,14 @@ enum class AnswerUse : std::uint8_t {
   kLeads,
   kHandover,
   kPause,
-  kComparison
+  kComparison,
+  kRole,
+  kExec
 };
 struct Awaited {
   AnswerUse use = AnswerUse::kNone;
   std::weak_ptr<Instance> asker;  // it may be forgotten before the answer comes
+  std::string command{};          // by its original name
 };
 
 // Shared by those who stand for the same Sentinel beside several primaries: one connection, one PING.
@@ -84,7 +88,9 @@ struct Instance : std::enable_shared_from_this<Instance> {
   bool has_keys = false;
   bool has_come_back = false;  // and has not said yet what data it has
   bool is_loading = false;
+  bool disk_fails = false;
   std::optional<MonoTime> lost_data;  // a primary that came back without what its replicas have
+  std::optional<MonoTime> goodbye;    // a primary that has said that it ends: it counts as down
   std::optional<History> history;
   MonoTime started{};      // by its own word
   MonoTime last_silent{};  // it had not answered for some seconds then
@@ -100,6 +106,15 @@ struct Instance : std::enable_shared_from_this<Instance> {
   std::uint64_t offset = 0;
   bool is_announced = true;
   MonoTime last_listed{};  // by the primary, as a replica
+
+  // The last transaction that was to give it its role.
+  struct RoleOrder {
+    std::vector<std::string> slaveof;  // empty: it has its role
+    MonoTime sent{};
+    bool is_refused = false;  // SLAVEOF itself
+  };
+  RoleOrder order;
+  bool lacks_exec = false;
 
   // Of a replica that says it is a primary.
   ReplicaPast past;
@@ -118,10 +133,11 @@ struct Instance : std::enable_shared_from_this<Instance> {
   std::string vote;        // the run id of whom it wants to lead; empty: nobody
   Epoch vote_epoch;
   // Whether it leads a failover, by its own word.
-  enum class Leading : std::uint8_t { kNothing, kToPromotion, kPromoted };
+  enum class Leading : std::uint8_t { kNothing, kToElection, kToPromotion, kPromoted };
   Leading leads = Leading::kNothing;
   MonoTime leads_asked{};
   MonoTime leads_heard{};
+  Epoch config_epoch;  // of the last failover that it knew of then
 
   // As its INFO said.
   [[nodiscard]] bool follows(const Address& other) const {

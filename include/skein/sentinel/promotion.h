@@ -41,8 +41,9 @@ enum class Fitness : std::uint8_t {
                                                          MonoTime now);
 
 // Whom a person has promoted, or the successor, if there is one. Of the fit ones that with the lowest
-// priority, then the most data, then the lowest run id. Where the primary's data are awaited no longer, one
-// that was cut off long ago, then one without any, unless another that runs has them. Null: there is none.
+// priority, then the most data, then a disk that works, then the lowest run id. Where the primary's data are
+// awaited no longer, one that was cut off long ago, then one without any, unless another that runs has them.
+// Null: there is none.
 [[nodiscard]] std::shared_ptr<Instance> choose_replica(const Shard& shard, const Periods& periods,
                                                        MonoTime now);
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -39,6 +40,14 @@ struct Shard {
 
   std::vector<std::string> histories;  // the last ones that its primaries have shown
 
+  // A command that a server does not know by the name it was sent, or does not allow.
+  struct Refusal {
+    std::string server;  // host and port
+    std::string sent_as;
+    bool is_unknown = false;
+  };
+  std::map<std::string, Refusal> refusals;  // by the command's original name
+
   bool is_objectively_down = false;  // ODOWN: a quorum says so
   MonoTime objectively_down_since{};
   Epoch config_epoch;
@@ -62,6 +71,11 @@ struct Shard {
   [[nodiscard]] const Address& current_address() const {
     return promoted != nullptr && step >= FailoverStep::kReconfigureReplicas ? promoted->address
                                                                              : primary->address;
+  }
+  // What its servers call a command (rename-command).
+  [[nodiscard]] std::string name_there(const std::string& command) const {
+    const auto other = settings.renamed_commands.find(command);
+    return other != settings.renamed_commands.end() ? other->second : command;
   }
   [[nodiscard]] std::size_t voters() const { return sentinels.size() + 1; }
   // Most of all known Sentinels, and a quorum.

@@ -68,6 +68,8 @@ struct InfoFacts {
   std::uint64_t reads = 0;
   std::uint64_t writes = 0;
   std::uint64_t unexpected_errors = 0;
+  std::int64_t resigned_seconds =
+      0;  // for so long yet a primary that has asked for a failover refuses writes
   // CPU, seconds.
   double cpu_system = 0;
   double cpu_user = 0;

@@ -36,6 +36,12 @@ class ProcessActions {
   // SHUTDOWN ABORT; false when none was under way.
   virtual bool abort_shutdown() = 0;
 
+  // A Sentinel that watches this server can be asked for a failover when it ends.
+  virtual void on_sentinel_hello(std::string_view /*text*/) {}
+
+  // REPLICAOF NO ONE, also where it is one already.
+  virtual void on_told_to_be_primary() {}
+
   // Freed on another thread.
   virtual void free_later(std::vector<DetachedTables> tables) = 0;
 

@@ -58,6 +58,8 @@ class SnapshotActions {
   virtual Result<void> save() = 0;
   [[nodiscard]] virtual bool is_saving() const = 0;  // a child writes to disk
   [[nodiscard]] virtual bool has_child() const = 0;  // of any kind
+  // Somebody wants a child: one that only waits for replicas which hang is ended.
+  virtual void end_stalled_child() {}
   // BGSAVE; there is no child.
   virtual Result<void> save_in_background() = 0;
   // BGSAVE SCHEDULE: as soon as there is no child.

@@ -310,8 +310,9 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   Packet packet;
   packet.type = static_cast<MessageType>(type);
   packet.marked = wire::text(header.mark) == wire::kSkeinMark;
-  packet.hears_key_events =
-      packet.marked && (static_cast<std::uint8_t>(header.own_flags[0]) & wire::kHearsKeyEvents) != 0;
+  const auto own_flags = static_cast<std::uint8_t>(packet.marked ? header.own_flags[0] : 0);
+  packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
+  packet.disk_fails = (own_flags & wire::kDiskFails) != 0;
   if (packet.marked && !is_checksum_right(bytes, header)) return PacketFault::kChecksum;
   if (const auto fault = check_header(header, packet)) return *fault;
   if (is_heartbeat(packet.type)) packet.gossip_count = wire::number(header.count);

@@ -48,7 +48,8 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   if (from.forced) flags |= wire::kForceAck;
   if (from.understands_extensions) flags |= wire::kExtensionData;
   header.message_flags[0] = static_cast<char>(flags);
-  header.own_flags[0] = from.hears_key_events ? wire::kHearsKeyEvents : 0;
+  header.own_flags[0] = static_cast<char>((from.hears_key_events ? wire::kHearsKeyEvents : 0) |
+                                          (from.disk_fails ? wire::kDiskFails : 0));
   return bytes;
 }
 

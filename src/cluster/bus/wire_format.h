@@ -184,6 +184,7 @@ inline constexpr std::uint8_t kExtensionData = 4;
 
 // Bits of Skein's own flags.
 inline constexpr std::uint8_t kHearsKeyEvents = 1;
+inline constexpr std::uint8_t kDiskFails = 2;
 
 // Bits of HeldData's flags.
 inline constexpr std::uint8_t kDataIsLost = 1;

@@ -82,13 +82,14 @@ std::vector<NodeIndex> rival_replicas(const Topology& topology) {
   return rivals;
 }
 
-int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, ReplOffset own,
-               const OffsetOf& offset_of) {
-  const auto is_better = [&](NodeIndex rival) {
-    const ReplOffset offset = offset_of(rival);
-    return offset > own || (offset == own && topology.node(rival).id < topology.self().id);
-  };
-  return static_cast<int>(std::count_if(rivals.begin(), rivals.end(), is_better));
+int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, Merit own,
+               const MeritOf& merit_of) {
+  return static_cast<int>(std::count_if(rivals.begin(), rivals.end(), [&](NodeIndex rival) {
+    const Merit other = merit_of(rival);
+    if (other.offset != own.offset) return other.offset > own.offset;
+    if (other.disk_fails != own.disk_fails) return own.disk_fails;
+    return topology.node(rival).id < topology.self().id;
+  }));
 }
 
 Election::Step Election::step(const Situation& situation, MonoTime now, Random& random) {

@@ -101,6 +101,7 @@ HandoverChoice choose_successor(const Topology& topology, const std::vector<Repl
     choice.verdict = HandoverVerdict::kNoData;
     if (facts.offset.value <= 0) continue;
     const auto is_better = [&](const ReplicaFacts& other) {
+      if (facts.disk_fails != other.disk_fails) return other.disk_fails;
       if (facts.offset != other.offset) return facts.offset > other.offset;
       if (facts.is_skein != other.is_skein) return facts.is_skein;
       return node.id < topology.node(other.index).id;

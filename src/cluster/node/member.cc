@@ -21,6 +21,7 @@
 #include "parts/inquiries.h"
 #include "parts/links.h"
 #include "parts/messages.h"
+#include "parts/name_search.h"
 #include "parts/newcomers.h"
 #include "parts/open_slots.h"
 #include "parts/open_votes.h"
@@ -74,6 +75,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
       inquiries(std::make_unique<Inquiries>(*this, owned)),
       bus_links(std::make_unique<Links>(*this, owned)),
       messages(std::make_unique<Messages>(*this, owned)),
+      name_search(std::make_unique<NameSearch>(*this, owned)),
       newcomers(std::make_unique<Newcomers>(*this, owned)),
       open_slots(std::make_unique<OpenSlots>(*this, owned)),
       open_votes(std::make_unique<OpenVotes>(*this, owned)),
@@ -155,6 +157,7 @@ void Member::on_tick(Now now) {
   watch->forgive_own_standstill(now.mono);
   news->repeat_suspicions();
   watch->ping_members(now);
+  name_search->on_tick(now.mono);
   lease->keep_lease(now);
   takeovers->run_takeover(now);
   elections->run_election(now);
@@ -169,8 +172,11 @@ void Member::on_tick(Now now) {
 
 void Member::on_data(DataFacts facts, Now now) {
   const bool wanted = takeovers->wants_data();
+  const bool has_got_copy = data_.is_awaiting_copy && facts.primary_link_up && self().is_replica();
   data_ = std::move(facts);
   note_data(now.mono);
+  // Else the others take it for empty, or far behind, until its next heartbeat.
+  if (has_got_copy && !data_.is_awaiting_copy) heartbeats->broadcast_pong(now);
   if (!wanted) return;
   takeovers->on_data(now);
   settle(now);

@@ -26,6 +26,7 @@ class Heartbeats;
 class Inquiries;
 class Links;
 class Messages;
+class NameSearch;
 class Newcomers;
 class OpenSlots;
 class OpenVotes;
@@ -83,6 +84,7 @@ class Member final : private KnowledgeOwner, public Part {
   const std::unique_ptr<Inquiries> inquiries;
   const std::unique_ptr<Links> bus_links;
   const std::unique_ptr<Messages> messages;
+  const std::unique_ptr<NameSearch> name_search;
   const std::unique_ptr<Newcomers> newcomers;
   const std::unique_ptr<OpenSlots> open_slots;
   const std::unique_ptr<OpenVotes> open_votes;

@@ -36,6 +36,10 @@ struct NodeLinks {
   std::string in_at;   // at which address of this node it ends
   NodeAddress not_at;  // another node has answered there
   MonoTime not_at_since{};
+  MonoTime searched{};  // last, by its host name
+  // The last links in each direction by which a packet with Skein's checksum came.
+  LinkId marked_in;
+  LinkId marked_out;
   // The claim that changed nothing when it was last compared, with what it was compared to.
   SlotRuns claim;
   Epoch claim_epoch;

@@ -116,6 +116,30 @@ std::vector<std::pair<Slot, Slot>> Topology::slot_ranges_of(NodeIndex index) con
 NodeIndex Topology::migrating_to(Slot slot) const { return other_side(*migrating_, slot); }
 NodeIndex Topology::importing_from(Slot slot) const { return other_side(*importing_, slot); }
 
+std::vector<Slot> Topology::slots_unlike(const Topology& other) const {
+  std::vector<Slot> slots;
+  for (std::size_t p = 0; p < slot_pages_.size(); ++p) {
+    if (slot_pages_[p] == other.slot_pages_[p]) continue;
+    for (std::size_t i = 0; i < kPageSlots; ++i) {
+      if (slot_pages_[p]->owners[i] != other.slot_pages_[p]->owners[i])
+        slots.push_back({static_cast<std::uint16_t>(p * kPageSlots + i)});
+    }
+  }
+  const auto add_open = [&](const std::vector<OpenSlot>& ours, const std::vector<OpenSlot>& theirs) {
+    for (const OpenSlot& open : ours) {
+      if (other_side(theirs, open.slot) != open.other) slots.push_back(open.slot);
+    }
+  };
+  for (const auto list : {&Topology::migrating_, &Topology::importing_}) {
+    if (this->*list == other.*list) continue;
+    add_open(*(this->*list), *(other.*list));
+    add_open(*(other.*list), *(this->*list));
+  }
+  std::sort(slots.begin(), slots.end());
+  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  return slots;
+}
+
 std::optional<NodeIndex> Topology::add(Node node) {
   SKEIN_ASSERT(nodes_->by_id.empty() || find(node.id).is_none());
   if (nodes_->count >= kMaxNodes) return std::nullopt;

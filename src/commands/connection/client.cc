@@ -105,7 +105,7 @@ std::optional<std::string> lines_by_id(Call& call) {
     if (!id) return std::nullopt;
     const Session* session =
         *id > 0 ? services_of(call).sessions.find(static_cast<std::uint64_t>(*id)) : nullptr;
-    if (session != nullptr && !session->closing) lines += line_of(call, *session);
+    if (session != nullptr && !session->is_gone()) lines += line_of(call, *session);
   }
   return lines;
 }
@@ -127,7 +127,7 @@ void client_list(Call& call) {
   }
   std::string lines;
   for (const Session* session : services_of(call).sessions.all()) {
-    const bool listed = !session->closing && (!wanted || class_of(*session) == *wanted);
+    const bool listed = !session->is_gone() && (!wanted || class_of(*session) == *wanted);
     if (listed) lines += line_of(call, *session);
   }
   call.reply.verbatim("txt", lines);

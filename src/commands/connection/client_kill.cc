@@ -92,7 +92,7 @@ void client_kill(Call& call) {
   std::int64_t killed = 0;
   bool own = false;
   for (Session* session : services_of(call).sessions.all()) {
-    if (session->closing || !filter->means(*session)) continue;
+    if (session->is_gone() || !filter->means(*session)) continue;
     if (session == &call.session) {
       if (filter->skip_self) continue;
       own = true;

@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/checksums.h>
 #include <skein/command/grammar.h>
+#include <skein/command/node_view.h>
 #include <skein/command/typed_key.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
@@ -26,11 +28,16 @@ struct SortWish {
   std::optional<std::string_view> by;  // a pattern with a star in it
   bool keeps_order = false;            // BY a word without one
   std::vector<std::string_view> gets;
+  bool has_patterns = false;  // any GET, or a BY with a star, also one that a later BY has replaced
   bool is_descending = false;
   bool by_text = false;  // ALPHA
   std::int64_t offset = 0;
   std::int64_t count = -1;
   std::size_t target_at = 0;  // position of the key to store at; 0: they are returned
+
+  [[nodiscard]] bool reads_other_keys() const {
+    return by || std::any_of(gets.begin(), gets.end(), [](std::string_view get) { return get != "#"; });
+  }
 };
 
 struct SortElement {
@@ -69,6 +76,12 @@ struct SortElements {
   std::vector<std::optional<std::string>> words;  // what BY led to, with ALPHA, by place
 };
 
+// Whether all keys that a pattern may name lie in the slot of `key`: a hash tag in front of the star says so.
+bool stays_in_slot(std::string_view pattern, std::string_view key) {
+  const std::string_view fixed = pattern.substr(0, pattern.find('*'));
+  return hash_tag(fixed).size() < fixed.size() && slot_of_key(fixed) == slot_of_key(key);
+}
+
 std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
   const auto refuse = [&](std::string_view error) {
     call.reply.error(error);
@@ -94,12 +107,16 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
     } else if (more >= 1 && call.is_word(i, "by")) {
       const std::string_view pattern = call.arg(++i);
       wish.keeps_order = pattern.find('*') == std::string_view::npos;
-      // Nobody knows in which slots the keys lie that it names.
-      if (!wish.keeps_order && is_cluster) return refuse("ERR BY option of SORT denied in Cluster mode.");
+      if (!wish.keeps_order && is_cluster && !stays_in_slot(pattern, call.arg(1)))
+        return refuse("ERR BY option of SORT denied in Cluster mode.");
       wish.by = wish.keeps_order ? std::nullopt : std::optional(pattern);
+      wish.has_patterns = wish.has_patterns || !wish.keeps_order;
     } else if (more >= 1 && call.is_word(i, "get")) {
-      if (is_cluster) return refuse("ERR GET option of SORT denied in Cluster mode.");
-      wish.gets.push_back(call.arg(++i));
+      const std::string_view pattern = call.arg(++i);
+      if (is_cluster && pattern != "#" && !stays_in_slot(pattern, call.arg(1)))
+        return refuse("ERR GET option of SORT denied in Cluster mode.");
+      wish.gets.push_back(pattern);
+      wish.has_patterns = true;
     } else {
       return refuse(errors::kSyntax);
     }
@@ -250,22 +267,47 @@ void reply_sorted(Call& call, const SortWish& wish, const std::vector<SortElemen
   }
 }
 
+// A replica that is redis-server 7.0 refuses patterns in a cluster, so it is told the list itself.
+void propagate_list(Call& call, std::string_view target, const std::vector<std::string>& values) {
+  constexpr std::size_t kAtOnce = 1024;
+  call.effects->begin_unit();
+  call.propagate({"DEL", target});
+  for (std::size_t from = 0; from < values.size(); from += kAtOnce) {
+    std::vector<std::string_view> push{"RPUSH", target};
+    for (std::size_t i = from; i < std::min(from + kAtOnce, values.size()); ++i) push.emplace_back(values[i]);
+    call.propagate(push);
+  }
+  call.effects->end_unit();
+}
+
 void store_sorted(Call& call, const SortWish& wish, const std::vector<SortElement>& elements) {
   const KeyRef target = call.key(wish.target_at);
   ListEditor list(target.bytes, nullptr, call.db().value_rules());
+  const bool tells_list =
+      call.effects != nullptr && call.keyspace.context().cluster_mode && wish.has_patterns;
+  std::vector<std::string> told;
+  const auto push = [&](std::string_view value) {
+    list.push(List::End::kTail, value);
+    if (tells_list) told.emplace_back(value);
+  };
   for (const SortElement& element : elements) {
-    if (wish.gets.empty()) list.push(List::End::kTail, element.text);
-    for (const std::string_view pattern : wish.gets)
-      list.push(List::End::kTail, look_up(call, pattern, element.text).value_or(""));
+    if (wish.gets.empty()) push(element.text);
+    for (const std::string_view pattern : wish.gets) push(look_up(call, pattern, element.text).value_or(""));
   }
   const std::size_t size = list.size();
   store_value(call, target, OwnedEntry(list.entry()), KeyEvent::kSortstore, size);
+  if (tells_list) propagate_list(call, target.bytes, told);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 
 void sort(Call& call, bool may_store) {
   auto wish = read_sort_options(call, may_store);
   if (!wish) return;
+  // Keys that have gone ahead would count as missing.
+  const Router* const router = call.node.facts.router;
+  if (router != nullptr && call.origin != CallOrigin::kPrimary && wish->reads_other_keys() &&
+      router->is_moving(slot_of_key(call.arg(1))))
+    return call.reply.error(errors::kTryAgain);
   const Entry* entry = call.db().read(call.key(1));
   SortElements elements;
   if (entry != nullptr) {

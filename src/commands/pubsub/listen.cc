@@ -1,8 +1,10 @@
 // Listening to channels and leaving them, and publishing. What PUBSUB tells of it is in pubsub.cc.
+#include <skein/base/wire_words.h>
 #include <skein/command/grammar.h>
 #include <skein/commands/pubsub/specs.h>
 #include <skein/listening/channels.h>
 #include <skein/services/cluster_actions.h>
+#include <skein/services/process_actions.h>
 #include <skein/services/services.h>
 
 #include "family.h"
@@ -84,7 +86,10 @@ void tell_others(Call& call, bool to_shard) {
 
 void publish(Call& call) {
   const std::size_t reached = services_of(call).channels.publish(call.arg(1), call.arg(2));
-  tell_others(call, false);
+  const bool is_hello = call.arg(1) == wire_words::kHelloChannel && call.origin != CallOrigin::kPrimary;
+  if (is_hello) services_of(call).process.on_sentinel_hello(call.arg(2));
+  // A hello is not paused, and nothing enters the stream meanwhile. Sentinels greet replicas themselves.
+  if (!is_hello || (call.node.facts.gates & gate::kPauseWrite) == 0) tell_others(call, false);
   call.reply.integer(static_cast<std::int64_t>(reached));
 }
 
@@ -194,7 +199,7 @@ constexpr CommandSpec kPublish{
     .group = Group::kPubsub,
     .arity = exactly(3),
     .flags = kPublishFlags,
-    .traits = {.is_for_replicas = true},
+    .traits = {.is_for_replicas = true, .carries_hello = true},
     .args = kPublishArgs,
     .handler = publish,
 };

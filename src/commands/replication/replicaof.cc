@@ -23,6 +23,7 @@ std::string asked_by(const Call& call) {
 
 void become_primary(Call& call) {
   ReplicationActions& replication = services_of(call).replication;
+  services_of(call).process.on_told_to_be_primary();
   if (!replication.is_replica()) return;
   replication.stop_following();
   services_of(call).process.log_notice(

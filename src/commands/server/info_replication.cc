@@ -67,6 +67,8 @@ void write_replication_section(const InfoSource& from, InfoText& to) {
     write_primary(from, *primary, to);
   } else {
     to.field("role", wire_words::kPrimary);
+    if (from.facts.resigned_seconds > 0)
+      to.field("master_resigned_seconds_left", from.facts.resigned_seconds);
   }
   write_replicas(from, facts, to);
   to.field("master_failover_state", facts.failover_state);

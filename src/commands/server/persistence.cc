@@ -16,6 +16,7 @@ void save(Call& call) {
   // Nothing in the data changes, though the count of changes does.
   call.propagate_nothing();
   SnapshotActions& snapshots = services_of(call).snapshots;
+  snapshots.end_stalled_child();
   if (snapshots.has_child()) {
     call.reply.error(kUnderWay);
   } else if (snapshots.save()) {
@@ -43,6 +44,7 @@ void bgsave(Call& call) {
     return;
   }
   SnapshotActions& snapshots = services_of(call).snapshots;
+  snapshots.end_stalled_child();
   if (snapshots.has_child()) {
     call.reply.error(kUnderWay);
   } else if (call.origin == CallOrigin::kTransaction) {

@@ -10,6 +10,7 @@
 
 #include <skein/append_only/rewrite_pace.h>
 #include <skein/base/clock.h>
+#include <skein/command/replica_session.h>
 #include <skein/disk/folder_sync.h>
 #include <skein/disk/leftovers.h>
 #include <skein/server/process/process.h>
@@ -44,7 +45,9 @@ constexpr seconds kTryEvery{5};
 Result<void> share_file(const std::string& from, const std::string& to) {
   std::error_code failed;
   fs::remove(to, failed);
-  fs::create_hard_link(from, to, failed);
+  // A link would lead to whatever is saved there later.
+  const fs::path file = fs::canonical(from, failed);
+  if (!failed) fs::create_hard_link(file, to, failed);
   if (failed) fs::copy_file(from, to, failed);
   if (failed) return Error(failed.message()).within(to);
   // The person who put the dump there may not have waited for the disk.
@@ -198,6 +201,7 @@ class AppendOnly::State {
     if (phase_ != Phase::kOff)
       stream_.on_cron(now, !settings.no_appendfsync_on_rewrite || !parts_.snapshots.has_child());
     if (phase_ != Phase::kOff && !awaits_data_) keeper_.note_dump();
+    if (is_due_ || scheduled_ || has_grown()) parts_.snapshots.end_stalled_child();
     if (is_busy() || awaits_quiet_) return;
     // The new data set could not be loaded, and nobody waits for another one.
     if (awaits_data_ && !parts_.replication.is_replica()) begin_anew_later();
@@ -206,10 +210,7 @@ class AppendOnly::State {
       if (now >= retry_at_) begin_again(now);
     } else if (std::exchange(scheduled_, false)) {
       (void)rewrite_when_quiet();
-    } else if (phase_ == Phase::kOn &&
-               append_only::RewritePace::has_grown({.percentage = settings.auto_aof_rewrite_percentage,
-                                                    .least = settings.auto_aof_rewrite_min_size},
-                                                   size(), base_size_)) {
+    } else if (has_grown()) {
       rewrite_grown(now);
     }
   }
@@ -274,6 +275,14 @@ class AppendOnly::State {
     bool is_snapshot = true;
     std::size_t increments_before = 0;  // that it takes the place of
   };
+
+  [[nodiscard]] bool has_grown() const {
+    const Settings& settings = parts_.config.settings();
+    return phase_ == Phase::kOn &&
+           append_only::RewritePace::has_grown({.percentage = settings.auto_aof_rewrite_percentage,
+                                                .least = settings.auto_aof_rewrite_min_size},
+                                               size(), base_size_);
+  }
 
   void rewrite_grown(MonoTime now) {
     const auto wait = std::chrono::ceil<std::chrono::minutes>(pace_.delay(now)).count();
@@ -369,9 +378,21 @@ class AppendOnly::State {
   // Where the last process has stopped.
   Result<void> go_on() {
     Manifest next = *manifest_;
-    const bool is_new = next.increments().empty();
-    if (is_new) (void)next.add_increment();
+    // The folder's lock is ours, so somebody has removed that of a machine that is off; its lock on the last
+    // file has stayed. A process of this machine that holds one is alive.
     const bool is_new_boot = next.boot() != boot_id();
+    const bool is_left_locked = is_new_boot && !next.increments().empty() &&
+                                AppendFile::is_held(folder_->path_of(next.increments().back()));
+    if (is_left_locked) {
+      parts_.logger.warning(
+          fmt::format("{} is locked by another machine, which is taken to be off: a new file is begun",
+                      folder_->path_of(next.increments().back())));
+    }
+    const bool is_new = next.increments().empty() || is_left_locked;
+    if (is_new) {
+      (void)next.add_increment();
+      next.set_closed_size(0);
+    }
     const std::string path = folder_->path_of(next.increments().back());
     auto file = is_new ? AppendFile::create(path) : AppendFile::open(path);
     if (!file) return file.error();
@@ -426,6 +447,7 @@ class AppendOnly::State {
     // What a transaction under way has done is not in the stream yet.
     if (is_busy() || parts_.dispatcher.runs_transaction()) {
       is_due_ = true;
+      parts_.replication.on_file_kept(kNothingKept);
       parts_.logger.notice("AOF is on; an AOF background was scheduled to write its first base.");
       return {};
     }
@@ -462,6 +484,7 @@ class AppendOnly::State {
       stream_.end();
       parts_.replication.on_stream_left();
     }
+    parts_.replication.on_file_kept(std::nullopt);
     phase_ = Phase::kOff;
     left_ = manifest_ && has_had_base_ && !keeper_.owes_copy() ? folder_->fingerprint(*manifest_) : 0;
     keeper_.release();

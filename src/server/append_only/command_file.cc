@@ -1,9 +1,12 @@
 #include <skein/server/append_only/command_file.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <span>
 #include <utility>
+
+#include <skein/persist/rdb_loader.h>
 
 namespace skein {
 
@@ -42,6 +45,12 @@ bool CommandFile::ends_blank() const {
   const std::string_view rest(bytes_.data() + used_, filled_ - used_);
   return reader_.offset() == reader_.whole_until() &&
          rest.find_first_not_of("\r\n") == std::string_view::npos;
+}
+
+bool begins_with_snapshot(const std::string& path) {
+  std::array<char, 16> head{};
+  const auto file = FileReader::open(path);
+  return file && file->read_at(0, head) && begins_as_snapshot({head.data(), head.size()});
 }
 
 std::optional<std::uint64_t> find_in_file(const FileReader& file, std::uint64_t from, std::uint64_t until,

@@ -99,9 +99,21 @@ bool StreamToFile::shows_unsafe(const Session& session, const Prepared* request)
 // A write that changes nothing tells of what is there, too.
 bool StreamToFile::may_tell_unsafe(const Session& session, const Prepared& request) const {
   const Command& command = *request.command;
-  if (command.traits.executes) return true;
+  if (command.traits.executes) return may_transaction_tell_unsafe(session);
   if (request.hinted && command.single_key) return unsafe_.has(request.hash);
   return command.is(flag::kReadOnly | flag::kWrite) && shows_change(session.db, command, request.arguments);
+}
+
+// One that is broken off tells that a watched key has changed.
+bool StreamToFile::may_transaction_tell_unsafe(const Session& session) const {
+  if (session.transaction == nullptr) return false;
+  if (session.dirty_watch) return true;
+  std::vector<std::string_view> words;
+  const auto& calls = session.transaction->calls;
+  return std::any_of(calls.begin(), calls.end(), [&](const OwnedCall& call) {
+    words.assign(call.arguments.begin(), call.arguments.end());
+    return call.command->is(flag::kReadOnly | flag::kWrite) && shows_change(session.db, *call.command, words);
+  });
 }
 
 bool StreamToFile::hides_changes() const {

@@ -14,6 +14,8 @@
 #include <skein/disk/new_file.h>
 #include <skein/server/process/process.h>
 
+#include "folder_note.h"
+
 namespace skein {
 
 namespace {
@@ -59,9 +61,14 @@ Result<LockFile> AppendFolder::lock() const {
   auto lock = LockFile::take(path);
   if (!lock) return lock.error();
   if (*lock) return std::move(**lock);
+  const auto text = read_text(path);
+  const std::string holder = text ? holder_in(*text) : "";
+  // The file's text says which data and which dump are the folder's own, so it is not just deleted.
   return Error(fmt::format(
-      "{}: another server has it. Each server needs a `dir`, an `appenddirname` or an `appendfilename` of its own",
-      path));
+      "{0}: another server has it{1}. Each server needs a `dir`, an `appenddirname` or an `appendfilename` of its own. "
+      "Only if that server's machine is off, and a file server still keeps its lock, remove the lock: "
+      "cp -p '{0}' '{0}.new' && mv '{0}.new' '{0}'",
+      path, holder.empty() ? "" : fmt::format(" ({})", holder)));
 }
 
 std::uint64_t AppendFolder::size_of(const ListedFile& file) const {

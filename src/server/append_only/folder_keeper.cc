@@ -3,9 +3,12 @@
 #include <filesystem>
 #include <utility>
 
+#include <unistd.h>
+
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/server/process/process.h>
 
 namespace skein {
 
@@ -22,6 +25,10 @@ Result<void> FolderKeeper::take(const AppendFolder& folder) {
   has_note_ = note.has_value();
   note_ = note.value_or(FolderNote{});
   if (note_.replaced && is_dump_newer()) note_.replaced->is_in_dump = true;
+  // The lock is good without its holder's name, for which a full disk may have no room.
+  (void)lock_->write(text_of_lock_file(has_note_ ? std::optional(note_) : std::nullopt, host_name(),
+                                       ::getpid()),
+                     note_.replaced.has_value());
   kept_ = folder.kept();
   return {};
 }
@@ -42,7 +49,7 @@ void FolderKeeper::release() {
 
 void FolderKeeper::write(bool sync) {
   if (!lock_) return;
-  if (auto written = lock_->write(note_.text(), sync); !written)
+  if (auto written = lock_->write(text_of_lock_file(note_, host_name(), ::getpid()), sync); !written)
     logger_.warning(
         fmt::format("Can't note in {} what its files hold: {}", folder_->path(), written.error().message()));
 }

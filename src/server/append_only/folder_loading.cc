@@ -1,9 +1,7 @@
 #include "folder_loading.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include <fmt/format.h>
@@ -19,14 +17,6 @@ namespace skein {
 namespace {
 
 constexpr std::chrono::milliseconds kSlice{2};
-
-// Of before redis 7 an append-only file may begin with a snapshot.
-bool begins_with_snapshot(const std::string& path) {
-  constexpr std::string_view kMagic = "REDIS";
-  std::array<char, kMagic.size()> head{};
-  std::ifstream(path, std::ios::binary).read(head.data(), head.size());
-  return std::string_view(head.data(), head.size()) == kMagic;
-}
 
 }  // namespace
 

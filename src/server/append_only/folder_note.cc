@@ -1,5 +1,7 @@
 #include "folder_note.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
@@ -12,6 +14,7 @@ namespace {
 // A disk writes a sector or does not; and nothing longer is ever left behind a shorter note.
 constexpr std::size_t kSize = 256;
 constexpr std::string_view kMark = "skein-folder";
+constexpr std::string_view kHolderMark = "\nheld by ";
 
 std::string sum_of(std::string_view words) { return fmt::format("{:016x}", crc64(0, words)); }
 
@@ -42,6 +45,21 @@ std::optional<FolderNote> FolderNote::parse(std::string_view text) {
     note.replaced = Replaced{.files = *files, .is_in_dump = (*words)[6] == "1"};
   }
   return note;
+}
+
+std::string text_of_lock_file(const std::optional<FolderNote>& note, std::string_view host, int process) {
+  std::string text = note ? note->text() : std::string(kSize, ' ');
+  text.pop_back();
+  text += fmt::format("{}process {} on host {}", kHolderMark, process, host);
+  text.resize(2 * kSize - 1, ' ');
+  return text + '\n';
+}
+
+std::string holder_in(std::string_view lock_file) {
+  const std::size_t mark = lock_file.find(kHolderMark);
+  if (mark == std::string_view::npos) return {};
+  const std::string_view line = lock_file.substr(mark + kHolderMark.size(), kSize);
+  return std::string(line.substr(0, std::min(line.find('\n'), line.find("  "))));
 }
 
 }  // namespace skein

@@ -29,4 +29,10 @@ struct FolderNote {
   friend bool operator==(const FolderNote&, const FolderNote&) = default;
 };
 
+// All that a lock file holds: the note, or blanks in its place, and a line that names the lock's holder.
+[[nodiscard]] std::string text_of_lock_file(const std::optional<FolderNote>& note, std::string_view host,
+                                            int process);
+// "process 12 on host a"; empty: the text does not say.
+[[nodiscard]] std::string holder_in(std::string_view lock_file);
+
 }  // namespace skein

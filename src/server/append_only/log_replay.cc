@@ -49,7 +49,7 @@ void LogReplay::take(const Arguments& command) {
           : refuse_in_stream(request, "which no server writes");
   if (!why.empty()) {
     batch_.drop_last();
-    refusal_ = at_offset(why).message();
+    if (!is_passed_over(command)) refusal_ = at_offset(why).message();
     return;
   }
   if (batch_.is_full()) run_batch();

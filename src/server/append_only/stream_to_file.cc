@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/command/replica_session.h>
 
 namespace skein {
 
@@ -39,8 +40,8 @@ void StreamToFile::begin(Source from, std::unique_ptr<Increment> file, bool wait
   take_file(std::move(file));
   safe_ = written_;
   judge_guard();
-  told_kept_ = synced_;
-  hooks_.kept(synced_);
+  told_kept_ = waits_for_base ? kNothingKept : synced_;
+  hooks_.kept(told_kept_);
 }
 
 void StreamToFile::take_file(std::unique_ptr<Increment> file) {

@@ -151,6 +151,7 @@ class StreamToFile final : public FileGuard {
   [[nodiscard]] std::string describe_wait() const;
   void let_go_waiting(MonoTime now);
   [[nodiscard]] bool may_tell_unsafe(const Session& session, const Prepared& request) const;
+  [[nodiscard]] bool may_transaction_tell_unsafe(const Session& session) const;
 
   Parts parts_;
   Hooks hooks_;

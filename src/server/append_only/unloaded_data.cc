@@ -20,7 +20,6 @@ namespace fs = std::filesystem;
 // too: looking on would keep the start waiting.
 constexpr std::size_t kMostFound = 5;
 constexpr int kMostNames = 5000;
-constexpr std::string_view kSnapshot = "REDIS";
 
 // By its first part: keys come right behind what the file says of itself.
 bool snapshot_has_data(const std::string& path) {
@@ -29,7 +28,7 @@ bool snapshot_has_data(const std::string& path) {
   std::string bytes(kFirst, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   bytes.resize(static_cast<std::size_t>(file.gcount()));
-  if (!bytes.starts_with(kSnapshot)) return false;
+  if (!begins_as_snapshot(bytes)) return false;
   RdbLoader loader(nullptr, {.drop_expired = false, .verify_checksum = false, .may_go_on = true});
   const bool is_sound = loader.feed(bytes).has_value();
   return !is_sound || !loader.is_complete() || loader.loaded() > 0 || loader.offset() < bytes.size();
@@ -45,12 +44,8 @@ bool log_has_data(const std::string& path) {
   return found;
 }
 
-// An append-only file may begin with a snapshot.
 bool has_data(const std::string& path) {
-  std::string beginning(kSnapshot.size(), '\0');
-  std::ifstream(path, std::ios::binary)
-      .read(beginning.data(), static_cast<std::streamsize>(beginning.size()));
-  return beginning == kSnapshot ? snapshot_has_data(path) : log_has_data(path);
+  return begins_with_snapshot(path) ? snapshot_has_data(path) : log_has_data(path);
 }
 
 bool manifest_has_data(const fs::path& path) {

@@ -41,8 +41,6 @@ std::string read_head(const std::string& path, std::size_t size) {
   return head;
 }
 
-bool is_snapshot(const std::string& path) { return read_head(path, 5) == "REDIS"; }
-
 // Comments may stand in front of what it names.
 bool is_manifest(const std::string& path) {
   std::istringstream lines(read_head(path, 4096));
@@ -71,7 +69,7 @@ class PartCheck {
       fmt::print("{} {} is empty\n", part_.role, part_.shown);
       return std::nullopt;
     }
-    if (is_snapshot(part_.path)) {
+    if (begins_with_snapshot(part_.path)) {
       const auto end = check_rdb_file(part_.path, part_.shown, true);
       if (!end) return "RDB preamble of AOF file is not sane, aborting.";
       fmt::print("RDB preamble is OK, proceeding with AOF tail...\n");
@@ -216,7 +214,8 @@ int check_folder(const AofCheckWish& wish) {
   const std::string folder = fs::path(wish.path).parent_path() / "";
   const auto& increments = manifest->increments();
   if (const auto& base = manifest->base()) {
-    fmt::print("Start to check BASE AOF ({} format).\n", is_snapshot(folder + base->name) ? "RDB" : "RESP");
+    fmt::print("Start to check BASE AOF ({} format).\n",
+               begins_with_snapshot(folder + base->name) ? "RDB" : "RESP");
     const Part part{folder + base->name, base->name, "BASE AOF", increments.empty()};
     if (const auto trouble = PartCheck(wish, part).run()) return give_up(*trouble);
   }
@@ -235,6 +234,9 @@ int check_aof(const AofCheckWish& wish) {
   std::error_code failed;
   if (!fs::exists(wish.path, failed))
     return give_up(fmt::format("Cannot open file {}: No such file or directory", wish.path));
+  // It is read more than once.
+  if (!fs::is_regular_file(wish.path, failed))
+    return give_up(fmt::format("Cannot check {}: it is no plain file. Write it to one first", wish.path));
   if (is_manifest(wish.path)) return check_folder(wish);
   fmt::print("Start checking Old-Style AOF\n");
   const Part part{wish.path, wish.path, "AOF", true};

@@ -198,12 +198,16 @@ void ClientTurns::refuse_input(Client& client) {
   // What waited may have been served in between: what came behind it still comes after what was left out.
   if (client.batch.left_out || !may_execute(client)) {
     client.batch.left_out = true;
+    if (client.session.output().has_loans()) outputs_.flush_early(client, false);
     return;
   }
   Output& output = client.session.output();
   const Command* command = item.request.command;
   client.turn.only_read = client.turn.only_read && command != nullptr && command->is(flag::kReadOnly) &&
                           !command->traits.keeps_notes;
+  // The calls of a transaction are gone once it has run.
+  if (guard_ != nullptr && command != nullptr && command->traits.executes) [[unlikely]]
+    note_unsafe(client, item.request);
   output.set_lending(client.turn.only_read);
   parts_.dispatcher.dispatch(client.session, item.request);
   output.set_lending(false);
@@ -211,9 +215,8 @@ void ClientTurns::refuse_input(Client& client) {
   if (parts_.waiting.keys().has_ready()) [[unlikely]]
     serve_key_waits();
   if (guard_ != nullptr) [[unlikely]]
-    client.turn.shows_unsafe =
-        client.turn.shows_unsafe || guard_->shows_unsafe(client.session, &item.request);
-  if (output.size() < ClientOutputs::kLarge || !client.turn.only_read) [[likely]]
+    note_unsafe(client, item.request);
+  if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
     return;
   // It leaves when the disk has what it shows; by then what was lent for it may be another value's.
   if (client.turn.shows_unsafe) {
@@ -221,7 +224,13 @@ void ClientTurns::refuse_input(Client& client) {
     return;
   }
   const bool is_last = index + 1 == batch_.size() || batch_[index + 1].session != &client.session;
+  // More calls of one command that only reads change no value that was lent, as more keys of one MGET do not.
+  if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
   outputs_.flush_early(client, is_last && client.batch.parsed == client.connection.input().size());
+}
+
+void ClientTurns::note_unsafe(Client& client, const Prepared& request) const {
+  client.turn.shows_unsafe = client.turn.shows_unsafe || guard_->shows_unsafe(client.session, &request);
 }
 
 void ClientTurns::run_batch() {
@@ -354,10 +363,17 @@ void ClientTurns::on_broken(ClientConnection& connection, bool ended) {
   if (ended && !connection.is_read_out() && has_more(client)) return;
   if (connection.lacks_memory()) [[unlikely]]
     return cut_for_input(client);
+  if (connection.is_unwatchable()) [[unlikely]] {
+    hooks_.log(
+        "sockets that are not watched", LogLevel::kWarning,
+        fmt::format("The system watches no more sockets (it lacks memory, or fs.epoll.max_user_watches is "
+                    "reached), closing a client: {}",
+                    Clients::describe(client.session)));
+  }
   if (ended && (has_more(client) || (client.held_for & (ReplyGate::kReplica | ReplyGate::kFile)) != 0)) {
     client.life = Client::Life::kEnded;
   } else {
-    clients_.close(client, false);
+    clients_.close(client, ended);
   }
 }
 

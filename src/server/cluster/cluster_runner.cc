@@ -1,11 +1,13 @@
 #include <skein/server/cluster/cluster_runner.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/cluster/node/slot_changes.h>
 #include <skein/server/process/process.h>
 
 #include "cluster_start.h"
@@ -107,6 +109,7 @@ void ClusterRunner::apply_settings() {
 Result<void> ClusterRunner::follow_directory() {
   // No older save may come behind this one.
   carry_out_effects(true);
+  saved_state_.reset();
   return file_->move_to(config_->cluster_config_file, node_->unsaved_state(read_clocks()).text());
 }
 
@@ -170,9 +173,15 @@ void ClusterRunner::carry_out_slot_move() {
   // A new epoch is saved, and so told, before the answer: the operator goes on to other nodes, and our first
   // claim with it, made before what he does next and heard after it, would undo that there.
   const bool epoch_is_told = node_->topology().self().config_epoch == saved_epoch_;
-  if (epoch_is_told) save_->pending->announce();
-  const bool noted = epoch_is_told && file_->note(node_->unsaved_state(read_clocks()).text());
-  if (!noted) carry_out_effects(true);
+  if (!epoch_is_told || !note_state()) carry_out_effects(true);
+}
+
+Result<void> ClusterRunner::note_state() {
+  const UnsavedState state = node_->unsaved_state(read_clocks());
+  const std::array<const UnsavedState*, 2> in_file{saved_state_.get(), save_->what.state.get()};
+  if (auto changes = encode_slot_changes(state, in_file))
+    return file_->note({NoteFile::Kind::kChanges, std::move(*changes)});
+  return file_->note({NoteFile::Kind::kWhole, state.text()});
 }
 
 // Leaves at the end of the turn, with all others.
@@ -360,6 +369,7 @@ bool ClusterRunner::conclude_save(const Result<void>& outcome) {
     hooks_.log(EventLevel::kNotice, "The cluster configuration is saved again");
   const auto saved = std::exchange(save_, nullptr);
   saved_epoch_ = saved->epoch;
+  saved_state_ = saved->what.state;
   node_->on_saved(saved->what.ticket, read_clocks());
   return true;
 }

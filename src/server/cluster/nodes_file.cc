@@ -2,10 +2,13 @@
 
 #include <sys/stat.h>
 #include <unistd.h>
+#include <array>
 #include <cerrno>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include <skein/cluster/node/slot_changes.h>
 
 namespace skein {
 
@@ -49,13 +52,15 @@ Result<NodesFile::Loaded> NodesFile::load(const std::string& path) {
   if (!text) return text.error();
   // What was promised last, and could not be saved any more.
   NoteFile note_file((*file).path());
-  const auto noted = note_file.read(*text);
-  if (noted) {
+  Result<std::string> noted = *text;
+  if (const auto note = note_file.read(*text)) {
+    noted = note->kind == NoteFile::Kind::kWhole ? note->text : apply_slot_changes(*text, note->text);
+    if (!noted) return noted.error().within("damaged note beside " + (*file).path());
     if (auto replaced = (*file).replace(*noted); !replaced) return replaced.error();
   }
   // An operator may bring back the very content that an old one follows.
   note_file.clear();
-  const std::string& content = noted ? *noted : *text;
+  const std::string& content = *noted;
   Loaded loaded;
   if (!content.empty()) {
     auto saved = parse_nodes_conf(content);
@@ -76,6 +81,7 @@ NodesFile::NodesFile(LockedFile file, const std::string& content)
 
 Result<void> NodesFile::save(const std::string& text, std::uint64_t notes) {
   const std::lock_guard hold(mutex_);
+  announce(text, notes);
   if (of_start_) {
     struct stat there {};
     if (::stat(of_start_->path().c_str(), &there) != 0 && errno == ENOENT) {
@@ -117,6 +123,7 @@ Result<void> NodesFile::move_to(const std::string& path, const std::string& text
   note_ = std::make_unique<NoteFile>(file_.path());
   note_->clear();
   content_ = announced_ = NoteFile::fingerprint(text);
+  last_noted_ = 0;
   keeps_two_ = of_start_.has_value();
   return {};
 }
@@ -133,31 +140,26 @@ std::uint64_t NodesFile::notes() {
   return notes_;
 }
 
-void NodesFile::announce(const std::string& text) {
+// A note that is newer than this text has to follow it, too, before the text is in the file.
+void NodesFile::announce(const std::string& text, std::uint64_t notes) {
   const std::uint64_t fingerprint = NoteFile::fingerprint(text);
   const std::lock_guard hold(note_mutex_);
   announced_ = fingerprint;
+  // Where it cannot be written the next save has what it says.
+  if (last_noted_ > notes) (void)note_->write(last_note_, std::array{content_, announced_});
 }
 
-Result<void> NodesFile::note(const std::string& text) {
+Result<void> NodesFile::note(NoteFile::Note note) {
   const std::lock_guard hold(note_mutex_);
   if (keeps_two_) return Error("another file is kept as well");
-  ++notes_;
-  const std::uint64_t follows[] = {content_, announced_};
-  return note_->write(text, follows);
-}
-
-const std::string& PendingSave::text() {
-  std::call_once(worded_, [this] {
-    text_ = state_->text();
-    file_.announce(text_);
-  });
-  return text_;
+  last_noted_ = ++notes_;
+  last_note_ = std::move(note);
+  return note_->write(last_note_, std::array{content_, announced_});
 }
 
 const Result<void>& PendingSave::finish() {
   const std::lock_guard hold(mutex_);
-  if (!outcome_) outcome_ = file_.save(text(), notes_);
+  if (!outcome_) outcome_ = file_.save(state_->text(), notes_);
   return *outcome_;
 }
 

@@ -11,6 +11,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/system_filter.h>
+
 namespace skein {
 
 namespace {
@@ -61,7 +63,7 @@ void tell(int descriptor, std::string_view text) {
 
 }  // namespace
 
-void close_inherited_descriptors() { ::close_range(3, ~0U, 0); }
+void close_inherited_descriptors() { close_all_but({}); }
 
 Starter::~Starter() {
   if (descriptor_ >= 0) ::close(descriptor_);

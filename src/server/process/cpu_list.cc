@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/system_filter.h>
 #include <skein/base/text.h>
 
 namespace skein {
@@ -49,6 +50,12 @@ Result<void> run_on(std::string_view list, pid_t whom) {
   if (list.empty()) return {};
   const auto set = parse_cpu_list(list);
   if (!set) return Error(fmt::format("'{}' is no list of processors, as 0-3,8-14:2 is one", list));
+  if (!may_call(RiskyCall::kChooseProcessors)) {
+    return Error(fmt::format(
+        "Cannot run on the processors {}: the service's filter of system calls forbids it. Its unit may have "
+        "CPUAffinity, or SystemCallFilter=sched_setaffinity",
+        list));
+  }
   if (::sched_setaffinity(whom, sizeof *set, &*set) == 0) return {};
   return Error(fmt::format("Cannot run on the processors {}: {}", list, std::strerror(errno)));
 }

@@ -112,8 +112,14 @@ bool PrimaryStream::gather() {
       parts_.dispatcher.prepare_original(request, session_->db);
       damage_ = refuse_in_stream(request, "which no primary sends");
       if (!damage_.empty()) {
+        const bool is_harmless = is_passed_over(request.arguments);
         batch_.drop_last();
-        return false;
+        if (!is_harmless) return false;
+        damage_.clear();
+        // Asides are noted in their order, so the batch runs first and this request is parsed again.
+        if (!batch_.empty()) return has_work_ = true;
+        batch_begins_at_ = parsed_ + parser_.consumed();
+        if (parts_.log.asides() != nullptr) note_aside(parsed_, batch_begins_at_);
       }
     } else if (input.substr(0, parser_.consumed()).find_first_not_of("\r\n") != std::string_view::npos) {
       // An empty array: passed over it would count in the offset.

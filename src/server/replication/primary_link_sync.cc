@@ -24,6 +24,10 @@ constexpr std::uint64_t kFlushEvery = 8ULL * 1024 * 1024;
 
 Error system_error(std::string_view what) { return Error(fmt::format("{}: {}", what, std::strerror(errno))); }
 
+FullSync::Way way_without_file(const Keyspace& keyspace) {
+  return keyspace.total_keys() == 0 ? FullSync::Way::kEmpty : FullSync::Way::kBeside;
+}
+
 FullSync::Way choose_way(DisklessLoad load, const Keyspace& keyspace) {
   switch (load) {
     case DisklessLoad::kSwapdb: return FullSync::Way::kBeside;
@@ -34,6 +38,15 @@ FullSync::Way choose_way(DisklessLoad load, const Keyspace& keyspace) {
   return FullSync::Way::kFile;
 }
 
+// Why no received file can become the dump; empty: one can. A full disk is no such reason: it may have room
+// again soon, and memory may have none for two data sets.
+std::string refuse_file(const DumpPlace& place) {
+  if (place.kind() == DumpPlace::Kind::kMounted)
+    return fmt::format("{} is mounted as a single file", place.file());
+  if (can_write_folder(place.folder())) return {};
+  return fmt::format("{} cannot be written", place.folder());
+}
+
 }  // namespace
 
 FullSync::FullSync(Parts parts, const Source& source, UnixMillis now)
@@ -41,6 +54,7 @@ FullSync::FullSync(Parts parts, const Source& source, UnixMillis now)
       source_(source),
       same_history_(source.ours && source.ours->id == source.id),
       now_(now),
+      place_(parts_.snapshots.path()),
       way_(choose_way(parts_.config->repl_diskless_load, parts_.keyspace)) {}
 
 FullSync::~FullSync() {
@@ -56,6 +70,12 @@ FullSync::~FullSync() {
 }
 
 Result<void> FullSync::begin() {
+  if (const std::string why = way_ == Way::kFile ? refuse_file(place_) : ""; !why.empty()) {
+    way_ = way_without_file(parts_.keyspace);
+    parts_.logger.warning(
+        fmt::format("{}: the data set is loaded from the link, as with 'repl-diskless-load {}'", why,
+                    way_ == Way::kEmpty ? "on-empty-db" : "swapdb"));
+  }
   parts_.logger.notice(
       source_.length ? fmt::format("MASTER <-> REPLICA sync: receiving {} bytes from master {}",
                                    *source_.length, way_ == Way::kFile ? "to disk" : "to parser")
@@ -119,7 +139,7 @@ void FullSync::complete(std::function<void(Installed)> done) {
   // A dump that is newer than the append-only folder's note counts as one of the new data.
   end_snapshot();
   // Saved over later, the old dump would be known as this server's own.
-  if (auto kept = keep_old_files(parts_.snapshots.path()); !kept)
+  if (auto kept = keep_old_files(DumpPlace(parts_.snapshots.path()).file()); !kept)
     parts_.logger.warning(kept.error().message());
   parts_.before_new_data({.is_in_dump = false, .is_emptier = is_emptier_});
   if (way_ == Way::kBeside) swap_in();
@@ -149,11 +169,11 @@ void FullSync::end_snapshot() {
 
 Result<void> FullSync::open_file() {
   // Whole paths: `dir` may change meanwhile.
-  directory_ = parts_.config->dir.empty() ? "." : parts_.config->dir;
-  dump_ = fmt::format("{}/{}", directory_, parts_.config->dbfilename);
+  directory_ = place_.folder();
+  dump_ = place_.file();
   const std::int64_t unix_seconds = now_.value / 1000;
   for (int attempt = 0; attempt < 5; ++attempt) {
-    temporary_ = fmt::format("{}/temp-{}.{}.rdb", directory_, unix_seconds + attempt, ::getpid());
+    temporary_ = fmt::format("{}temp-{}.{}.rdb", directory_, unix_seconds + attempt, ::getpid());
     file_ = ::open(temporary_.c_str(), O_CREAT | O_WRONLY | O_EXCL | O_CLOEXEC, 0666);
     if (file_ >= 0) {
       hold_unfinished(file_);
@@ -251,6 +271,7 @@ Result<void> FullSync::rename_file() {
   if (dump_ == temporary_) return {};
   // While it is open its blocks are not freed: that can take long, and waits for the thread.
   const int old = ::open(dump_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  place_.note_as_own(temporary_);
   const bool renamed = ::rename(temporary_.c_str(), dump_.c_str()) == 0;
   const Error error = system_error(
       fmt::format("Failed trying to rename the temp DB into {} in MASTER <-> REPLICA synchronization",

@@ -19,6 +19,7 @@
 
 #include <skein/base/result.h>
 #include <skein/config/config.h>
+#include <skein/disk/dump_place.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/replication/history.h>
@@ -101,6 +102,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   // The old data is an earlier state of what comes, and is served meanwhile.
   bool same_history_;
   UnixMillis now_;
+  DumpPlace place_;
   Way way_;
   Stage stage_ = Stage::kReceiving;
   SyncTrouble trouble_ = SyncTrouble::kInterrupted;

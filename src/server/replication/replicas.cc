@@ -260,6 +260,14 @@ std::size_t Replicas::State::count() const {
                                                 [](const auto& follower) { return !follower->doomed; }));
 }
 
+// A replica whose next full sync is held back has had one in vain.
+std::size_t Replicas::State::copying_count() const {
+  return static_cast<std::size_t>(
+      std::count_if(followers_.begin(), followers_.end(), [](const auto& follower) {
+        return !follower->doomed && !follower->facts().has_data_set() && follower->held_until == MonoTime{};
+      }));
+}
+
 std::uint64_t Replicas::State::good_count(Now now) const {
   std::uint64_t good = 0;
   for (const auto& follower : followers_) {
@@ -363,6 +371,7 @@ void Replicas::break_off_waits() {
   state_->release_all_replies();
 }
 std::size_t Replicas::count() const { return state_->count(); }
+std::size_t Replicas::copying_count() const { return state_->copying_count(); }
 std::uint64_t Replicas::bytes_out() const { return state_->bytes_sent_; }
 std::uint64_t Replicas::good_count(Now now) const { return state_->good_count(now); }
 void Replicas::fill(ReplicationFacts& facts, Now now) const { state_->fill(facts, now); }

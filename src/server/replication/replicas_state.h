@@ -37,7 +37,8 @@ struct SyncSnapshot {
   bool joinable = true;   // its history is still ours
   bool complete = false;  // everything is in `file`, or in `payload` with the mark behind it
   std::optional<FileReader> file;
-  std::string mark;  // kStream: ends the payload
+  bool is_temporary = false;  // `file` is no dump, and loses its name once it is open
+  std::string mark;           // kStream: ends the payload
   ReplicationLog payload{0};
 };
 
@@ -82,6 +83,7 @@ class Replicas::State {
   void disconnect_all(std::string_view why);
   void fill(ReplicationFacts& facts, Now now) const;
   [[nodiscard]] std::size_t count() const;
+  [[nodiscard]] std::size_t copying_count() const;
   [[nodiscard]] std::uint64_t good_count(Now now) const;
   void hurry_full_syncs(bool on);  // replicas_sync.cc
   [[nodiscard]] std::uint64_t acknowledged_by(ReplOffset written) const {
@@ -183,6 +185,9 @@ class Replicas::State {
   void keep_alive(MonoTime now);
   [[nodiscard]] std::string_view overdue(Follower& follower, MonoTime now) const;
   void cut_silent(MonoTime now);
+  [[nodiscard]] bool is_hung(const Follower& follower, MonoTime now) const;
+  [[nodiscard]] bool others_wait_for_hung(MonoTime now) const;
+  void cut_hung(MonoTime now);
   void free_backlog(MonoTime now);
 
   // Of a file, at a time.

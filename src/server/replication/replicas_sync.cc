@@ -9,6 +9,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/disk/dump_place.h>
 #include <skein/server/replication/effect_feed.h>
 
 namespace skein {
@@ -115,8 +116,9 @@ void Replicas::State::start_later() {
 }
 
 void Replicas::State::start_due() {
+  if (plan_.waiting() == 0) return;
   const Settings& settings = parts_.config.settings();
-  const FullSyncPolicy policy{.diskless = settings.repl_diskless_sync,
+  const FullSyncPolicy policy{.diskless = settings.repl_diskless_sync || !can_write_folder(settings.dir),
                               .delay = is_hurried_ ? seconds{0} : settings.repl_diskless_sync_delay,
                               .max_replicas =
                                   static_cast<std::size_t>(settings.repl_diskless_sync_max_replicas)};
@@ -135,6 +137,8 @@ void Replicas::State::start_due() {
 bool Replicas::State::removes_sync_files() const {
   const Settings& settings = parts_.config.settings();
   if (settings.dbfilename.empty()) return true;  // there is no name under which it could stay
+  // The next save would write into it while it is sent.
+  if (DumpPlace(parts_.snapshots.path()).kind() == DumpPlace::Kind::kMounted) return true;
   return settings.rdb_del_sync_files && settings.save.empty() && !settings.appendonly;
 }
 
@@ -183,7 +187,8 @@ Result<void> Replicas::State::begin_child(const FullSyncPlan::Start& start,
                                 .progress = {}};
   const std::weak_ptr alive(alive_);
   if (start.kind == Kind::kFile) {
-    return parts_.snapshots.snapshot_to_file(options, removes_sync_files(),
+    snapshot->is_temporary = removes_sync_files();
+    return parts_.snapshots.snapshot_to_file(options, snapshot->is_temporary,
                                              [=, this](const Snapshots::FileOutcome& outcome) {
                                                if (!alive.expired()) on_file_written(snapshot, outcome);
                                              });
@@ -197,6 +202,12 @@ Result<void> Replicas::State::begin_child(const FullSyncPlan::Start& start,
                 .on_end =
                     [=, this](const Result<void>& outcome) {
                       if (!alive.expired()) on_stream_ended(snapshot, outcome);
+                    },
+                .drop_hung =
+                    [=, this] {
+                      if (alive.expired()) return;
+                      cut_hung(read_boot_clock());
+                      settle();
                     }});
 }
 
@@ -227,7 +238,7 @@ void Replicas::State::on_file_written(const std::shared_ptr<SyncSnapshot>& snaps
     } else {
       warning(fmt::format("SYNC failed. Can't open/stat DB after BGSAVE: {}", file.error().message()));
     }
-    if (removes_sync_files()) (void)::unlink(outcome.path.c_str());
+    if (snapshot->is_temporary) (void)::unlink(outcome.path.c_str());
   }
   for (const auto& follower : followers_) {
     if (follower->doomed || follower->snapshot != snapshot) continue;

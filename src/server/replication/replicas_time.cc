@@ -16,6 +16,8 @@ using Phase = ReplicaSession::Phase;
 namespace {
 // Between two rounds of the cron: more, and it was us who could not listen.
 constexpr seconds kStandstill{2};
+// A replica that is busy with its old data says so each second.
+constexpr seconds kHungAfter{5};
 }  // namespace
 
 void Replicas::State::on_cron(Now now) {
@@ -26,6 +28,7 @@ void Replicas::State::on_cron(Now now) {
   if (parts_.log.backlog_limit() != backlog) parts_.log.set_backlog(backlog);
   keep_alive(now_);
   if (now_ >= judges_silence_from_) cut_silent(now_);
+  if (others_wait_for_hung(now_)) cut_hung(now_);
   plan_for_held(now_);
   start_due();
   flush();
@@ -86,6 +89,34 @@ void Replicas::State::cut_silent(MonoTime now) {
     if (during.empty()) continue;
     warning(
         fmt::format("Disconnecting timedout replica ({}): {}", during, name_of_replica(follower->session)));
+    doom(*follower);
+  }
+}
+
+// There is one child, and a stream goes no faster than its slowest replica.
+bool Replicas::State::is_hung(const Follower& follower, MonoTime now) const {
+  if (follower.doomed || current_ == nullptr || follower.snapshot != current_ || !follower.payload)
+    return false;
+  const MonoTime last_sign = std::max(follower.progress_at, follower.session.last_active);
+  return follower.payload->behind() > 0 && now - last_sign > kHungAfter && now - now_ <= kStandstill &&
+         now >= judges_silence_from_;
+}
+
+bool Replicas::State::others_wait_for_hung(MonoTime now) const {
+  return plan_.waiting() > 0 || std::any_of(followers_.begin(), followers_.end(), [&](const auto& follower) {
+           return current_ != nullptr && follower->snapshot == current_ && !is_hung(*follower, now);
+         });
+}
+
+// Where it keeps nobody waiting it has all of repl-timeout.
+void Replicas::State::cut_hung(MonoTime now) {
+  if (current_ == nullptr || wants_more(*current_)) return;
+  for (const auto& follower : followers_) {
+    if (!is_hung(*follower, now)) continue;
+    warning(fmt::format(
+        "Disconnecting replica {}: for {} seconds it has taken nothing of its full sync, and other replicas or a save "
+        "wait for it",
+        name_of_replica(follower->session), kHungAfter.count()));
     doom(*follower);
   }
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <asio/post.hpp>
 
 #include <skein/base/clock.h>
 
@@ -200,6 +201,11 @@ void Replication::serve_replica(Session& session, const SyncRequest& request) {
 void Replication::on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) {
   replicas_.on_acknowledged(session, offset, aof, parts_.facts.now.mono);
   if (hooks_.acknowledged) hooks_.acknowledged();
+  // Writers wait for it. Not from inside the replica's call, whose link a change of role may end.
+  if (handover_.state() != Handover::State::kWaitingForSync) return;
+  asio::post(parts_.loop, [this] {
+    if (handover_.state() == Handover::State::kWaitingForSync) judge_failover(read_boot_clock());
+  });
 }
 
 ReplOffset Replication::ask_for_last_acknowledgements() {

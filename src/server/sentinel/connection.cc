@@ -1,4 +1,4 @@
-#include "connection.h"
+#include <skein/server/sentinel/connection.h>
 
 #include <array>
 #include <utility>
@@ -12,16 +12,15 @@ namespace {
 
 // An INFO has a few thousand bytes.
 constexpr std::size_t kLongestReply = 1024UL * 1024;
-constexpr std::size_t kMostParts = 128;  // SENTINEL MASTER tells some 25 facts, by name
 
 }  // namespace
 
 SentinelConnection::SentinelConnection(const asio::any_io_executor& executor, Dialer::Sources sources,
-                                       Hooks hooks)
+                                       Hooks hooks, std::size_t most_parts)
     : hooks_(std::move(hooks)),
       dialer_(std::make_shared<Dialer>(executor, std::move(sources))),
       stream_(executor),
-      reader_(kLongestReply, kMostParts) {}
+      reader_(kLongestReply, most_parts) {}
 
 void SentinelConnection::open(const std::string& host, std::uint16_t port) {
   dialer_->start(host, port, [self = shared_from_this()](DialEnd end, LoopStream stream, const std::string&) {

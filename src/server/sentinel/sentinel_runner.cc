@@ -13,8 +13,8 @@
 #include <skein/base/clock.h>
 #include <skein/base/host_text.h>
 #include <skein/net/name_lookup.h>
+#include <skein/server/sentinel/connection.h>
 
-#include "connection.h"
 #include "state_store.h"
 
 namespace skein {
@@ -217,6 +217,11 @@ void SentinelRunner::start_script(const sentinel::StartScript& start) {
   if (failed == 0) scripts_[start.script] = process;
   carry_out(failed == 0 ? sentinel_.on_script_started(start.script, process, read_clocks())
                         : sentinel_.on_script_failed(start.script, read_clocks()));
+}
+
+bool SentinelRunner::runs_script(int process) const {
+  return std::any_of(scripts_.begin(), scripts_.end(),
+                     [&](const auto& one) { return one.second == process; });
 }
 
 void SentinelRunner::collect_scripts() {

@@ -220,7 +220,8 @@ class Loading::State {
     loaded.facts = job_->loader.facts();
     loaded.keys = last_loaded_ = job_->loader.loaded();
     loaded.expired = last_expired_ = job_->loader.expired();
-    loaded.end = job_->loader.offset();
+    loaded.scraps = job_->loader.scraps();
+    loaded.end = job_->loader.offset() - loaded.scraps;
     job_.reset();
     loading_ = false;
     hooks_.changed();

@@ -130,11 +130,10 @@ Result<void> write_in_child(const SnapshotPlan& plan, ByteSink& to, ChildReport&
 
 // Synced first, which takes its time: a dump that somebody puts there meanwhile is kept, too.
 Result<void> commit(NewFile& file, const SnapshotPlan& plan, const std::string& path) {
-  if (plan.keeper != nullptr) {
-    if (auto synced = file.sync(); !synced) return synced;
-    if (auto ready = plan.keeper->make_room(path); !ready) return ready;
-  }
-  return file.commit(path);
+  if (plan.place == nullptr) return file.commit(path);
+  if (auto synced = file.sync(); !synced) return synced;
+  if (auto ready = plan.keeper->make_room(path); !ready) return ready;
+  return plan.place->put(file);
 }
 
 }  // namespace

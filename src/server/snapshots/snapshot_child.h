@@ -12,6 +12,7 @@
 #include <asio/io_context.hpp>
 
 #include <skein/disk/child.h>
+#include <skein/disk/dump_place.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_writer.h>
 #include <skein/server/snapshots/dump_keeper.h>
@@ -26,9 +27,11 @@ struct SnapshotPlan {
   std::string title;           // the child's, in ps; empty: as the parent's
   std::int64_t key_delay = 0;  // microseconds a key; negative: keys a microsecond. For tests
   bool sync_on_the_way = true;
-  bool as_commands = false;            // a base of the append-only file that is no snapshot
-  bool with_time = false;              // of it: append_only::BaseOptions
-  const DumpKeeper* keeper = nullptr;  // of a dump: it may take the place of somebody else's
+  bool as_commands = false;  // a base of the append-only file that is no snapshot
+  bool with_time = false;    // of it: append_only::BaseOptions
+  // Of a dump: it may take the place of somebody else's, of a link or of a mounted file.
+  const DumpKeeper* keeper = nullptr;
+  const DumpPlace* place = nullptr;
 };
 
 // Writes the file at once, in this process: beside `path` first, then in its place.

@@ -13,7 +13,9 @@
 
 #include <skein/base/clock.h>
 #include <skein/disk/kept_copies.h>
+#include <skein/disk/name_claim.h>
 
+#include "place_warnings.h"
 #include "snapshot_child.h"
 
 namespace skein {
@@ -58,6 +60,7 @@ struct Job {
   }
   std::function<void(Snapshots::FileOutcome)> on_file;
   std::function<void(Result<void>)> on_stream_end;
+  std::function<void()> drop_hung;
 };
 
 }  // namespace
@@ -73,7 +76,8 @@ class Snapshots::State {
         log_(log),
         hooks_(std::move(hooks)) {
     last_save_ = read_clocks();
-    for (const KeptCopy& copy : find_copies(path())) kept_.push_back(folder() + copy.name);
+    const DumpPlace place(path());
+    for (const KeptCopy& copy : find_copies(place.file())) kept_.push_back(place.folder() + copy.name);
   }
 
   [[nodiscard]] DumpKeeper& dumps() { return dumps_; }
@@ -90,6 +94,28 @@ class Snapshots::State {
   [[nodiscard]] bool has_child() const { return job_.has_value(); }
   [[nodiscard]] std::string path() const { return folder() + config_->dbfilename; }
   void schedule() { scheduled_ = true; }
+  [[nodiscard]] bool is_child(pid_t process) const { return job_ && job_->child->child().pid() == process; }
+
+  void look_at_place() {
+    claim_.reset();
+    if (config_->dbfilename.empty()) return;
+    claim_.emplace(folder(), config_->dbfilename);
+    for (const std::string& warning : warn_of_dump_place(config_.settings(), path(), claim_->is_shared()))
+      log_.warning(warning);
+  }
+
+  std::string find_dump() {
+    const DumpPlace place(path());
+    if (::access(place.whole_copy().c_str(), F_OK) != 0) return path();
+    mend_mounted_dump();
+    if (Loading::check_file(path(), load_options())) {
+      if (place.kind() == DumpPlace::Kind::kMounted) ::unlink(place.whole_copy().c_str());
+      return path();
+    }
+    log_.warning(
+        fmt::format("{} was cut while it was written over: {} has its data", path(), place.whole_copy()));
+    return place.whole_copy();
+  }
 
   Result<void> save() {
     ++saves_;
@@ -100,17 +126,19 @@ class Snapshots::State {
     if (config_->dbfilename.empty()) return refuse_without_name("Write error saving DB on disk");
     const MonoTime begun = read_boot_clock();
     SnapshotPlan what = plan({}, "");
+    const DumpPlace place = place_of_next_dump();
     what.keeper = &dumps_;
-    if (auto written = write_snapshot_file(what, path()); !written) {
-      log_.warning(
-          fmt::format("Write error saving DB on disk: {}", written.error().within(path()).message()));
+    what.place = &place;
+    if (auto written = write_snapshot_file(what, place.file()); !written) {
+      log_.warning(fmt::format("Write error saving DB on disk: {}", explain_failed_save(written.error())));
+      mend_mounted_dump();
       return written;
     }
     log_.notice(fmt::format("DB saved on disk: {:.3f} seconds",
                             std::chrono::duration<double>(read_boot_clock() - begun).count()));
     keyspace_.context().dirty = 0;
     last_save_ = read_clocks();
-    note_saved(path(), keyspace_.total_keys());
+    note_saved(place.file(), keyspace_.total_keys());
     set_ok(true);
     return {};
   }
@@ -128,9 +156,14 @@ class Snapshots::State {
       return refuse_without_name("Can't save in background");
     }
     SnapshotPlan planned = plan(what, "redis-rdb-bgsave");
-    if (whole) planned.keeper = &dumps_;
-    auto child = SnapshotChild::write_file(loop_, planned, folder(),
-                                           whole ? config_->dbfilename : std::string(), child_hooks());
+    const auto place = whole ? std::optional(place_of_next_dump()) : std::nullopt;
+    if (place) {
+      planned.keeper = &dumps_;
+      planned.place = &*place;
+    }
+    const std::string in = place ? place->folder() : folder();
+    auto child = SnapshotChild::write_file(loop_, planned, in, place ? place->file().substr(in.size()) : "",
+                                           child_hooks());
     if (!child) {
       log_.warning(fmt::format("Can't save in background: {}", child.error().message()));
       if (whole) set_ok(false);
@@ -180,8 +213,14 @@ class Snapshots::State {
     }
     begin(std::move(*child));
     job_->on_stream_end = std::move(reader.on_end);
+    job_->drop_hung = std::move(reader.drop_hung);
     log_.notice(fmt::format("Background RDB transfer started by pid {}", job_->child->child().pid()));
     return {};
+  }
+
+  void end_stalled_child() {
+    // A copy, as the job may go while it runs.
+    if (const auto drop_hung = job_ ? job_->drop_hung : nullptr) drop_hung();
   }
 
   void resume_stream() {
@@ -194,11 +233,13 @@ class Snapshots::State {
                             job_->child->child().pid()));
     Job job = take_job();
     job.child.reset();
+    if (job.is_save) mend_mounted_dump();
     // Not from inside the caller: who kills it may be who is told of it.
     asio::post(loop_, [job = std::make_shared<Job>(std::move(job))] { tell(*job, Error("killed")); });
   }
 
   void on_cron(MonoTime now) {
+    if (job_ && (scheduled_ || due_point(now) != nullptr)) end_stalled_child();
     if (job_ || loading_.is_loading()) return;
     if (!last_ok_ && now - last_try_ <= kRetryDelay) return;
     if (const SavePoint* due = due_point(now)) {
@@ -297,7 +338,8 @@ class Snapshots::State {
   [[nodiscard]] RdbLoadOptions load_options() const {
     return {.now = read_wall_clock(),
             .drop_expired = keyspace_.context().delete_expired,
-            .verify_checksum = config_->rdbchecksum};
+            .verify_checksum = config_->rdbchecksum,
+            .allows_scraps = true};
   }
 
   [[nodiscard]] SnapshotPlan plan(const RdbWriteOptions& what, std::string_view title) const {
@@ -344,6 +386,27 @@ class Snapshots::State {
                             : job.to_disk ? "Background saving"
                                           : "Background RDB transfer",
                             100 * job.share(), job.keys, *left));
+  }
+
+  [[nodiscard]] DumpPlace place_of_next_dump() const {
+    DumpPlace place(path());
+    if (place.kind() == DumpPlace::Kind::kOtherLink) log_.warning(tell_of_other_link(path()));
+    return place;
+  }
+
+  [[nodiscard]] std::string explain_failed_save(const Error& error) const {
+    return error.within(path()).message() + (DumpPlace(path()).kind() == DumpPlace::Kind::kMounted
+                                                 ? fmt::format(". {}", kMountedDumpNeeds)
+                                                 : std::string());
+  }
+
+  // The folder with the whole copy may go with its container, so the mounted file is not left cut.
+  void mend_mounted_dump() {
+    const DumpPlace place(path());
+    if (!place.is_half_written()) return;
+    const auto mended = place.copy_in();
+    dumps_.note(path(), std::nullopt);
+    if (!mended) log_.warning(fmt::format("{} is cut: {}", path(), mended.error().message()));
   }
 
   void note_saved(const std::string& path, std::uint64_t keys) {
@@ -408,6 +471,8 @@ class Snapshots::State {
         dirty -= std::min(dirty, job.dirty);
         last_save_ = read_clocks();
         note_saved(job.child->path(), job.keys);
+      } else {
+        mend_mounted_dump();
       }
       set_ok(static_cast<bool>(ending.outcome));
     }
@@ -426,7 +491,7 @@ class Snapshots::State {
                                job.is_base   ? "AOF rewrite"
                                : job.to_disk ? "saving"
                                              : "transfer",
-                               (job.is_save ? error.within(path()) : error).message()));
+                               job.is_save ? explain_failed_save(error) : error.message()));
     }
   }
 
@@ -458,7 +523,8 @@ class Snapshots::State {
   Log& log_;
   Hooks hooks_;
   DumpKeeper dumps_;
-  std::vector<std::string> kept_;  // paths of copies
+  std::optional<NameClaim> claim_;  // of dbfilename
+  std::vector<std::string> kept_;   // paths of copies
   std::optional<Job> job_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Now last_save_;
@@ -503,12 +569,16 @@ bool Snapshots::base_is_snapshot() const { return state_->base_is_snapshot(); }
 Result<void> Snapshots::snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader) {
   return state_->begin_stream(what, std::move(reader));
 }
+void Snapshots::end_stalled_child() { state_->end_stalled_child(); }
 void Snapshots::resume_stream() { state_->resume_stream(); }
 void Snapshots::kill_child() { state_->kill_child(); }
 void Snapshots::on_cron(MonoTime now) { state_->on_cron(now); }
 bool Snapshots::refuses_writes() const { return state_->refuses_writes(); }
 Result<void> Snapshots::save_for_shutdown() { return state_->save_now(); }
 std::string Snapshots::path() const { return state_->path(); }
+void Snapshots::look_at_place() { state_->look_at_place(); }
+std::string Snapshots::find_dump() { return state_->find_dump(); }
+bool Snapshots::is_child(pid_t process) const { return state_->is_child(process); }
 DumpKeeper& Snapshots::dumps() { return state_->dumps(); }
 Result<void> Snapshots::make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
   return state_->make_room(path, keys, by);

@@ -85,6 +85,13 @@ def is_told_by_skein_alone(words):
     return words[0] == b"BITFIELD" and b"FAIL" in words or words[0] == b"PFDEBUG"
 
 
+def is_sort_within_slot(command):
+    """Whether it may be a SORT whose BY or GET Skein serves in a cluster, where redis-server refuses them all."""
+    words = [word.upper() if isinstance(word, bytes) else b"" for word in command]
+    return words[0] in (b"SORT", b"SORT_RO") and any(
+        option in (b"BY", b"GET") and (pattern == b"#" or b"{" in pattern) for option, pattern in zip(words, words[1:]))
+
+
 class Driver:
     def __init__(self, servers, rows, random, with_other_types=False, protocols=(2, 3), trace=False, listens=False):
         self.servers = servers
@@ -94,6 +101,7 @@ class Driver:
         self.sides = []
         self.open_sides()
         self.clients = [Client(servers, protocols[index % len(protocols)]) for index in range(CLIENTS)]
+        self.in_cluster = b"cluster_enabled:1" in self.sides[0].request("INFO", "cluster")
         self.scenes = []
         self.names = set()
         self.settings = [self._settings(side) for side in self.sides]
@@ -135,6 +143,8 @@ class Driver:
             command = random_command(rows, self.random)
         if command[0].upper() == b"ZREMRANGEBYLEX" and len(command) > 1 and self._is_unspecified(command):
             return  # each would be left with other members
+        if self.in_cluster and is_sort_within_slot(command):
+            return
         self.command(client, command)
 
     def compare_events(self):

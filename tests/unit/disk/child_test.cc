@@ -129,20 +129,21 @@ TEST_F(ChildTest, RunsNoHandlerOfItsParent) {
   struct sigaction action {};
   struct sigaction before {};
   action.sa_handler = [](int) { say(handler_pipe, "parent's handler"); };
-  ASSERT_EQ(sigaction(SIGTERM, &action, &before), 0);
+  ASSERT_EQ(sigaction(SIGUSR2, &action, &before), 0);
   const int keeps[] = {pipe.in()};
   start(
       [&](ChildReport&) -> Result<void> {
         std::raise(SIGINT);  // meant for the whole group: ignored
         std::raise(SIGTERM);
+        std::raise(SIGUSR2);
         say(pipe.in(), "still here");
         return {};
       },
       keeps);
   run();
-  sigaction(SIGTERM, &before, nullptr);
+  sigaction(SIGUSR2, &before, nullptr);
   ASSERT_TRUE(ending_);
-  EXPECT_EQ(ending_->signal, SIGTERM);
+  EXPECT_EQ(ending_->signal, SIGUSR2);
   EXPECT_FALSE(ending_->outcome);
   EXPECT_EQ(pipe.read_all(), "");
 }

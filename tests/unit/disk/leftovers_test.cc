@@ -11,11 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include <cerrno>
 #include <csignal>
 
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -23,6 +25,20 @@
 
 #include <skein/disk/new_file.h>
 #include <skein/disk/safe_file.h>
+
+namespace {
+bool is_on_nfs = false;
+}  // namespace
+
+// NFS makes a lock of a range of it, and that needs a descriptor that may write.
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
+extern "C" int flock(int descriptor, int operation) noexcept {
+  if (is_on_nfs && (operation & LOCK_EX) != 0 && (::fcntl(descriptor, F_GETFL) & O_ACCMODE) == O_RDONLY) {
+    errno = EBADF;
+    return -1;
+  }
+  return static_cast<int>(::syscall(SYS_flock, descriptor, operation));
+}
 
 namespace skein {
 namespace {
@@ -107,6 +123,13 @@ TEST_F(Leftovers, OfTheDeadGo) {
 }
 
 // A name is no proof: people call their dumps temp-2024.rdb.
+TEST_F(Leftovers, GoOnNfsToo) {
+  put(fmt::format("temp-{}.rdb", gone));
+  is_on_nfs = true;
+  EXPECT_EQ(remove_leftovers(folder_, "dump.rdb").size(), 1U);
+  is_on_nfs = false;
+}
+
 TEST_F(Leftovers, AWholeSnapshotOrWhatIsNoneStays) {
   const std::string end = std::string("\xff") + std::string(8, '\0');
   const auto name = [this](const char* form) { return fmt::format(fmt::runtime(form), gone); };

@@ -87,6 +87,7 @@ class Effects : public EffectSink {
 
 class FixedRouter : public Router {
  public:
+  [[nodiscard]] bool is_moving(Slot) const override { return false; }
   std::optional<std::string> answer;
   std::optional<std::string> refuse(const Command&, std::span<const std::string_view>,
                                     const Session&) override {

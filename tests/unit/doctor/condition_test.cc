@@ -45,6 +45,7 @@ const std::vector<Sick>& all_that_is_known() {
       {"kEnding", [](NodeCondition& node) { node.ends_within = 9s; }},
       {"kEndRefused", [](NodeCondition& node) { node.end_refused_before = 9s; }},
       {"kTooFewReplicas", [](NodeCondition& node) { node.replicas_wanted = 2; }},
+      {"kResigned", [](NodeCondition& node) { node.resigned_for = milliseconds{5}; }},
       {"kPrimaryLinkDown", [](NodeCondition& node) { node.lost_primary.emplace(); }},
       {"kReplicasNotInSync", [](NodeCondition& node) { node.replicas = 2; }},
       // In a cluster the member tells of the link.

@@ -74,7 +74,30 @@ TEST(Attempt, ByHandIsLeftToTheOneWithTheLowerId) {
   // A redis-sentinel does not give way.
   EXPECT_EQ(ByHand::kGiveWay, judge(it.one, 2004));
   it.shard.sentinels[1]->leads = Instance::Leading::kPromoted;
-  EXPECT_EQ(ByHand::kLead, judge(it.one, 2004));
+  EXPECT_EQ(ByHand::kLead, judge(it.one, 2004)) << "of a failover that is known here";
+  it.shard.sentinels[1]->config_epoch = it.shard.config_epoch.next();
+  EXPECT_EQ(ByHand::kGiveWay, judge(it.one, 2004)) << "its hello is still to come";
+  it.shard.sentinels[1]->leads = Instance::Leading::kNothing;
+  EXPECT_EQ(ByHand::kGiveWay, judge(it.one, 2004)) << "also when it is done";
+}
+
+TEST(Attempt, ByHandIsNotLeftToOneThatGetsNoVotes) {
+  Attempted it;
+  it.shard.step_since = it.at(2000);
+  it.hear(it.at(2001));
+  it.shard.sentinels[1]->leads = Instance::Leading::kToElection;
+  const std::string highest(40, 'f');
+  EXPECT_EQ(ByHand::kWait, judge_failover_by_hand(it.shard, highest, it.at(2001))) << "they may still come";
+  EXPECT_EQ(ByHand::kLead, judge_failover_by_hand(it.shard, highest, it.at(2004)));
+}
+
+TEST(Attempt, TwoThatCannotAskEachOtherLeadInDifferentEpochs) {
+  Attempted it;
+  it.shard.step_since = it.at(2000);
+  EXPECT_EQ(0U, epochs_to_leave(it.shard, std::string(40, '0')));
+  EXPECT_EQ(2U, epochs_to_leave(it.shard, std::string(40, 'c')));
+  it.hear(it.at(2001));
+  EXPECT_EQ(0U, epochs_to_leave(it.shard, std::string(40, 'c')));
 }
 
 }  // namespace

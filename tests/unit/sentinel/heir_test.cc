@@ -31,6 +31,21 @@ TEST(Heir, IsTheOneWithTheData) {
   EXPECT_EQ(&it.full, it.heir(1001));
 }
 
+TEST(Heir, HasASoundDiskUnlessThatCostsWrites) {
+  Watched it;
+  Instance& failing = *it.shard.replicas[0];
+  Instance& sound = *it.shard.replicas[1];
+  failing.disk_fails = it.shard.primary->is_down = true;
+  failing.offset = sound.offset = 100;
+  it.hear(it.at(1000));
+  const auto heir = [&] { return choose_replica(it.shard, Periods{}, it.at(1000)).get(); };
+  EXPECT_EQ(&sound, heir());
+  ++failing.offset;
+  EXPECT_EQ(&failing, heir());
+  it.shard.primary->is_down = false;
+  EXPECT_EQ(&sound, heir()) << "a primary that hands over lets it catch up";
+}
+
 TEST(Heir, IsAwaitedWithThePrimarysData) {
   Emptied it;
   it.full.lacks_data = true;

@@ -32,6 +32,17 @@ TEST(EndingTest, HandsOverToTheReplicaThatGotItsDataOnlyNow) {
   EXPECT_EQ(ending.on_not_handed_over(facts(true, false), kNow + 3s), Step::kEnd);
 }
 
+TEST(EndingTest, AsksASentinelOnceItsReplicasHaveEverything) {
+  Ending ending;
+  const EndingFacts ready{.can_ask_sentinel = true, .timeout = 10s};
+  EXPECT_EQ(ending.begin({}, facts(false, true), kNow), Step::kWait);
+  EXPECT_EQ(ending.judge(ready, kNow + 1s), Step::kHandOver);
+  EXPECT_EQ(ending.judge(ready, kNow + 2s), Step::kNothing);
+  EXPECT_EQ(ending.judge(ready, kNow + 7s), Step::kEnd) << "no Sentinel keeps it from ending";
+  ending.end();
+  EXPECT_EQ(ending.begin({.force = true}, ready, kNow), Step::kEnd);
+}
+
 TEST(EndingTest, TriesToHandOverOnce) {
   Ending ending;
   EXPECT_EQ(ending.begin({}, facts(true, true), kNow), Step::kHandOver);

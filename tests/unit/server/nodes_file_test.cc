@@ -32,6 +32,7 @@ class NodesFiles : public testing::Test {
         UnsavedState{{Topology(std::move(self)), epoch, {}}, {LineFacts{.connected = true}}});
   }
   static std::string text(Epoch epoch) { return state(epoch)->text(); }
+  static NoteFile::Note whole(Epoch epoch) { return {NoteFile::Kind::kWhole, text(epoch)}; }
 
   void open() {
     auto loaded = NodesFile::load((folder_ / "nodes.conf").string());
@@ -60,8 +61,7 @@ TEST_F(NodesFiles, ASaveIsFound) {
 TEST_F(NodesFiles, ANoteIsFoundWhetherOrNotTheSaveBeforeItWasMade) {
   for (const bool is_made : {false, true}) {
     PendingSave pending(*file_, state({2}), file_->notes());
-    pending.announce();
-    ASSERT_TRUE(file_->note(text({3})));
+    ASSERT_TRUE(file_->note(whole({3})));
     if (is_made) {
       EXPECT_TRUE(pending.finish());
     }
@@ -69,8 +69,23 @@ TEST_F(NodesFiles, ANoteIsFoundWhetherOrNotTheSaveBeforeItWasMade) {
   }
 }
 
+TEST_F(NodesFiles, ChangesAreFoundWhetherOrNotTheSaveBeforeThemWasMade) {
+  for (const bool is_made : {false, true}) {
+    ASSERT_TRUE(file_->save(text({1}), file_->notes()));
+    PendingSave pending(*file_, state({2}), file_->notes());
+    ASSERT_TRUE(file_->note({NoteFile::Kind::kChanges, "7 " + std::string(40, 'a') + " - -\n"}));
+    if (is_made) {
+      EXPECT_TRUE(pending.finish());
+    }
+    EXPECT_EQ(found(), Epoch{is_made ? 2U : 1U});
+    EXPECT_EQ(saved_->topology.owner({7}), kSelf) << is_made;
+    found();
+    EXPECT_EQ(saved_->topology.owner({7}), kSelf) << "they are in the file now";
+  }
+}
+
 TEST_F(NodesFiles, ALaterSaveIsNewerThanTheNote) {
-  ASSERT_TRUE(file_->note(text({3})));
+  ASSERT_TRUE(file_->note(whole({3})));
   PendingSave pending(*file_, state({4}), file_->notes());
   EXPECT_TRUE(pending.finish());
   EXPECT_EQ(found(), Epoch{4});
@@ -79,8 +94,7 @@ TEST_F(NodesFiles, ALaterSaveIsNewerThanTheNote) {
 // A full disk: the save is made much later than its state was taken.
 TEST_F(NodesFiles, ASaveThatIsTriedAgainIsStillOlderThanTheNote) {
   const std::uint64_t notes = file_->notes();
-  PendingSave(*file_, state({2}), notes).announce();
-  ASSERT_TRUE(file_->note(text({3})));
+  ASSERT_TRUE(file_->note(whole({3})));
   EXPECT_TRUE(PendingSave(*file_, state({2}), notes).finish());
   EXPECT_EQ(found(), Epoch{3});
 }
@@ -111,12 +125,12 @@ TEST_F(MovedNodesFiles, BothAreSavedUntilTheConfigurationNamesTheNewOne) {
   ASSERT_TRUE(file_->save(text({3}), file_->notes()));
   EXPECT_EQ(in("new"), Epoch{3});
   EXPECT_EQ(in(""), Epoch{3});
-  EXPECT_FALSE(file_->note(text({4}))) << "a note would reach one of them only";
+  EXPECT_FALSE(file_->note(whole({4}))) << "a note would reach one of them only";
   file_->settle();
   ASSERT_TRUE(file_->save(text({5}), file_->notes()));
   EXPECT_EQ(in("new"), Epoch{5});
   EXPECT_EQ(in(""), Epoch{3});
-  EXPECT_TRUE(file_->note(text({6})));
+  EXPECT_TRUE(file_->note(whole({6})));
 }
 
 TEST_F(MovedNodesFiles, BothAreLocked) {
@@ -134,7 +148,7 @@ TEST_F(MovedNodesFiles, BackAgainLeavesNothingBehind) {
   ASSERT_TRUE(file_->move_to(path(""), text({4})));
   EXPECT_FALSE(std::filesystem::exists(path("third")));
   EXPECT_EQ(in(""), Epoch{4});
-  EXPECT_TRUE(file_->note(text({5})));
+  EXPECT_TRUE(file_->note(whole({5})));
 }
 
 TEST_F(MovedNodesFiles, TheIdentityOfAnotherNodeIsNotOverwritten) {

@@ -171,6 +171,7 @@ struct PacketHeader {
   bool understands_extensions = false;
   // Clients of the sender listen to what happens to keys. Of marked packets alone.
   bool hears_key_events = false;
+  bool disk_fails = false;  // as a primary the sender would refuse writes. Of marked packets alone
 };
 
 // A view: it lives as long as the bytes it was decoded from.

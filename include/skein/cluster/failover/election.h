@@ -50,10 +50,15 @@ enum class StandVerdict {
 // The other replicas of this one's primary that could stand.
 [[nodiscard]] std::vector<NodeIndex> rival_replicas(const Topology& topology);
 
-// How many of `rivals` are better placed: more of the primary's data, or as much and a smaller id.
-using OffsetOf = std::function<ReplOffset(NodeIndex)>;
-[[nodiscard]] int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, ReplOffset own,
-                             const OffsetOf& offset_of);
+// How many of `rivals` are better placed: more of the primary's data; or as much, and a disk that takes
+// writes where ours does not; or else a smaller id. Data comes first: it may be what WAIT has promised.
+struct Merit {
+  ReplOffset offset;
+  bool disk_fails = false;
+};
+using MeritOf = std::function<Merit(NodeIndex)>;
+[[nodiscard]] int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, Merit own,
+                             const MeritOf& merit_of);
 
 // How long a vote counts without being given again: less than a primary that comes back waits before it
 // writes (rejoin_delay). A voter that has heard the primary since does not give it again, so no election is

@@ -113,6 +113,7 @@ struct ReplicaFacts {
   bool link_is_up = false;
   bool is_skein = false;
   ReplOffset offset;
+  bool disk_fails = false;  // it would refuse writes; any other catches up while they wait
 };
 [[nodiscard]] HandoverChoice choose_successor(const Topology& topology,
                                               const std::vector<ReplicaFacts>& replicas);

@@ -30,13 +30,15 @@ struct NodeHealth {
   // written a moment before, and `goal` what the primary had then.
   ReplOffset goal;
   MonoTime in_step_at{};
+  MonoTime follows_since{};         // its present primary, as far as this node has seen it begin
   Epoch current_epoch;              // in its own last packet
   std::vector<FailReport> reports;  // by the reporter's index, rising
   std::uint32_t last_gossip_round = 0;
-  // Set by a packet with Skein's checksum; from then on one without is a damaged one.
+  // Set by a packet with Skein's checksum; from then on one without by that link is a damaged one.
   bool marks_packets = false;
   std::uint8_t unmarked_in_a_row = 0;
   bool hears_key_events = false;  // as its newest heartbeat says
+  bool disk_fails = false;        // as its newest packet says
   // Others have named it, and it has not answered by this node's link yet: such a node is neither
   // believed, nor saved, nor told on.
   bool hearsay = false;

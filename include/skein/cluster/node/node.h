@@ -74,6 +74,8 @@ struct DataFacts {
   // Of a primary: how many replicas follow its stream, and were heard lately. Nothing: the owner does not
   // tell.
   std::optional<std::size_t> replicas_in_sync = std::nullopt;
+  std::size_t replicas_copying = 0;  // of a primary: whose full sync is under way
+  bool disk_fails = false;           // so that writes are refused, or would be as a primary
 };
 
 // How far a replica has acknowledged this primary's stream: newer than what its packets say. 0: it is

@@ -124,6 +124,8 @@ class Topology {
   [[nodiscard]] NodeIndex importing_from(Slot slot) const;  // kNoNode when it is not arriving
   [[nodiscard]] std::span<const OpenSlot> migrating() const { return *migrating_; }
   [[nodiscard]] std::span<const OpenSlot> importing() const { return *importing_; }
+  // Those with another owner in `other`, or open otherwise; rising. Pages that both share cost nothing.
+  [[nodiscard]] std::vector<Slot> slots_unlike(const Topology& other) const;
 
   // Grows with every edit; the second one only with edits of owners and open slots, the third
   // when a node becomes a voter or ceases to be one.

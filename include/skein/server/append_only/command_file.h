@@ -53,6 +53,9 @@ class CommandFile {
   std::uint64_t until_;
 };
 
+// A base is a snapshot or commands, and an append-only file of before redis 7 may have both.
+[[nodiscard]] bool begins_with_snapshot(const std::string& path);
+
 // Where `text` stands first between two places of a file.
 [[nodiscard]] std::optional<std::uint64_t> find_in_file(const FileReader& file, std::uint64_t from,
                                                         std::uint64_t until, std::string_view text);

@@ -22,6 +22,7 @@ class Client final : public Peer {
   void close(bool after_replies) override;
   [[nodiscard]] InputFigures input_figures() const override;
   [[nodiscard]] bool waits_to_send() const override { return connection.waits_to_send(); }
+  [[nodiscard]] bool lingers() const override { return life != Life::kClosed; }
   [[nodiscard]] OwnedBytes take_argument(std::string_view argument) override;
   void wake() override;
   void expect_push() override;

@@ -97,6 +97,7 @@ class ClientTurns final : public ClientHandler {
   [[nodiscard]] bool has_items(Client& client) const;
   void refuse_input(Client& client);
   void run_batch();
+  void note_unsafe(Client& client, const Prepared& request) const;
   // A suspended call once more. Once a write was possible `may_have_written` stays true.
   void run_again(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written);
   void serve_key_waits();

@@ -157,6 +157,7 @@ class ClusterRunner final : public ClusterActions,
   void tick();
   void publish_changes();
   void follow_source();
+  [[nodiscard]] Result<void> note_state();
   void carry_out(const OpenLink& effect);
   void carry_out(const CloseLink& effect);
   void carry_out(const TrustLink& effect);
@@ -196,7 +197,8 @@ class ClusterRunner final : public ClusterActions,
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<Save> save_;  // the one under way, or failed and waiting to be tried again
   bool save_fails_ = false;
-  Epoch saved_epoch_;  // this node's own, as of the last save
+  std::shared_ptr<const UnsavedState> saved_state_;  // of the last save; null: not known
+  Epoch saved_epoch_;                                // this node's own, as of the last save
   std::optional<ReplicationSource> source_;
   std::uint64_t inbound_links_ = 0;
   std::uint64_t published_revision_ = 0;

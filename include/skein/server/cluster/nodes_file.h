@@ -36,22 +36,25 @@ class NodesFile {
   void settle();
   // How many notes have been written.
   [[nodiscard]] std::uint64_t notes();
-  // This text is going to be saved next.
-  void announce(const std::string& text);
-  // This text is found at the next start, unless the machine itself fails before it has been saved. Waits for
-  // nobody. An error while two files are kept: only a save reaches both.
-  Result<void> note(const std::string& text);
+  // The note is found at the next start, unless the machine itself fails before the next save. Changes have
+  // to fit the file's text, and that of a save whose state was taken before. Waits for nobody. An error while
+  // two files are kept: only a save reaches both.
+  Result<void> note(NoteFile::Note note);
 
   [[nodiscard]] const std::string& path() const { return file_.path(); }
 
   NodesFile(LockedFile file, const std::string& content);
 
  private:
+  void announce(const std::string& text, std::uint64_t notes);
+
   std::mutex mutex_;
   LockedFile file_;
   std::optional<LockedFile> of_start_;  // when the node has moved on from it
   std::mutex note_mutex_;               // of what follows
   std::unique_ptr<NoteFile> note_;
+  NoteFile::Note last_note_;
+  std::uint64_t last_noted_ = 0;  // its number
   bool keeps_two_ = false;
   std::uint64_t content_ = 0;  // what the file holds, and what is saved next, as notes name them
   std::uint64_t announced_ = 0;
@@ -66,19 +69,13 @@ class PendingSave {
   PendingSave(NodesFile& file, std::shared_ptr<const UnsavedState> state, std::uint64_t notes)
       : file_(file), state_(std::move(state)), notes_(notes) {}
 
-  // Announces its text: before a note that is written while this is pending, as it may follow either content.
-  void announce() { (void)text(); }
   // Saves, or waits until the other thread has; the outcome either way.
   const Result<void>& finish();
 
  private:
-  const std::string& text();
-
   NodesFile& file_;
   std::shared_ptr<const UnsavedState> state_;
   std::uint64_t notes_;
-  std::once_flag worded_;
-  std::string text_;
   std::mutex mutex_;
   std::optional<Result<void>> outcome_;
 };

@@ -28,6 +28,7 @@ struct DescriptorRoom {
 
 // Another one after each start of the machine; empty where the system tells none.
 [[nodiscard]] std::string boot_id();
+[[nodiscard]] std::string host_name();
 
 // The memory behind argv and the environment can hold a title. Call it first in main.
 void prepare_title(int argc, char** argv);

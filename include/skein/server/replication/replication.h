@@ -134,6 +134,8 @@ class Replication final : public ReplicationActions {
   [[nodiscard]] std::string sync_trouble() const { return link_.sync_trouble(); }
   // Whom the stream reaches, and who was heard lately; nothing of a replica.
   [[nodiscard]] std::optional<std::size_t> replicas_in_sync(Now now) const;
+  // Whose full sync is under way.
+  [[nodiscard]] std::size_t replicas_copying() const { return replicas_.copying_count(); }
   // A data set of its primary's could not be loaded to its end, and what was there before is gone.
   [[nodiscard]] bool is_data_lost() const { return link_.is_data_lost(); }
   // Asks replicas how far they are, because the node ends; the offset they have to reach for that.

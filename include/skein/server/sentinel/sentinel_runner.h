@@ -41,6 +41,7 @@ class SentinelRunner final : public SentinelActions {
   bool carry_out(sentinel::Effects effects) override;
   Result<void> save_state() override;
   [[nodiscard]] bool can_run(const std::string& path) override;
+  [[nodiscard]] bool runs_script(int process) const;
 
  private:
   using Key = std::pair<sentinel::LinkId, sentinel::Channel>;

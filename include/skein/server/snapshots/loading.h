@@ -29,7 +29,8 @@ class Loading {
     RdbFacts facts;
     std::uint64_t keys = 0;
     std::uint64_t expired = 0;
-    std::uint64_t end = 0;  // of the data set in the file
+    std::uint64_t end = 0;     // of the data set in the file
+    std::uint64_t scraps = 0;  // bytes behind it that were passed over
   };
   // Begins; `done` comes once, from the event loop, with the gates open again. A file that
   // is not there is an error. The keyspace is the caller's to empty before.

@@ -40,6 +40,7 @@ class Snapshots final : public SnapshotActions {
   Result<void> save() override;
   [[nodiscard]] bool is_saving() const override;
   [[nodiscard]] bool has_child() const override;
+  void end_stalled_child() override;
   Result<void> save_in_background() override;
   void schedule_save() override;
   Result<void> reload(const Reload& how) override;
@@ -67,6 +68,7 @@ class Snapshots final : public SnapshotActions {
     std::function<void(std::string_view)> on_bytes;
     std::function<bool()> want_more;
     std::function<void(Result<void>)> on_end;
+    std::function<void()> drop_hung = {};  // others wait for the child; may lead to kill_child
   };
   Result<void> snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader);
   void resume_stream();
@@ -81,6 +83,11 @@ class Snapshots final : public SnapshotActions {
   Result<void> save_for_shutdown();
   // The file data is loaded from and saved to.
   [[nodiscard]] std::string path() const;
+  // Says in the log what stands in the way of saves there: at the start, and when the settings change.
+  void look_at_place();
+  // What a start loads: path(), or the whole copy beside a mounted file whose writer was killed.
+  [[nodiscard]] std::string find_dump();
+  [[nodiscard]] bool is_child(pid_t process) const;
   // Which dumps are this server's own.
   [[nodiscard]] DumpKeeper& dumps();
   // Before another data set takes the place of this node's `keys` keys: a dump at `path` that belongs to more

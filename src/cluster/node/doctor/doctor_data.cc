@@ -14,6 +14,13 @@ constexpr seconds kShortLag{10};
 // A slot that was on its way for so long, as all others were, is not being moved any more.
 constexpr seconds kStandingStill{10};
 
+// A new replica needs a moment to call its primary: redis-server a second.
+bool has_just_begun(const Patient& p, NodeIndex replica) {
+  constexpr seconds kToCall{3};
+  const MonoTime since = p.health.at(replica).follows_since;
+  return since != MonoTime{} && p.now - since < kToCall;
+}
+
 Findings own_primary_link(const Patient& p) {
   const Node& self = p.topology.self();
   if (!self.is_replica()) return {};
@@ -23,7 +30,7 @@ Findings own_primary_link(const Patient& p) {
   }
   if (p.data.primary_link_up) return {};
   // A copy that comes is what a new replica is to have; one that comes again and again in vain is not.
-  if (p.data.is_awaiting_copy && p.data.sync_trouble.empty()) return {};
+  if ((p.data.is_awaiting_copy || has_just_begun(p, kSelf)) && p.data.sync_trouble.empty()) return {};
   const Node& primary = p.topology.node(self.primary);
   const bool never = p.data.primary_silence == milliseconds::max();
   std::string text = fmt::format("this replica's link to its primary {} is down", name_node(primary));
@@ -65,8 +72,9 @@ Findings replicas_without_data(const Patient& p) {
   };
   const Nodes empty = nodes_that(p, [&](NodeIndex index, const Node& node) {
     return index != kSelf && node.is_replica() && is_settled(node) && !is_unreachable(node) &&
-           !node.primary.is_none() && p.health.at(index).data_received != MonoTime{} &&
-           offset(index).value == 0 && offset(node.primary).value > 0 &&
+           !node.primary.is_none() && (node.primary != kSelf || p.data.replicas_copying == 0) &&
+           p.health.at(index).data_received != MonoTime{} && offset(index).value == 0 &&
+           offset(node.primary).value > 0 &&
            p.now - p.health.at(index).in_step_at > kShortLag;  // what it says of itself may be older
   });
   if (empty.empty()) return {};
@@ -74,7 +82,8 @@ Findings replicas_without_data(const Patient& p) {
       {Ailment::kReplicaWithoutData,
        fmt::format("{} show that they have none of their primary's data: they cannot take over",
                    list_nodes(p, empty)),
-       "at each of them: INFO replication (master_link_status) and the log; masterauth must fit the primary's requirepass"}};
+       "none while a first copy is under way (INFO replication there: master_sync_in_progress); else see their logs, and "
+       "that masterauth fits the primary's requirepass"}};
 }
 
 // By what its packets and its primary's say: their offsets are those of one stream.
@@ -88,7 +97,8 @@ Findings lagging_replicas(const Patient& p) {
     const Node& primary = p.topology.node(node.primary);
     const NodeHealth& heard = p.health.at(index);
     // Without data it is another finding; without an offset of the primary nothing is known.
-    if (offset(index).value == 0 || heard.in_step_at == MonoTime{} || is_unreachable(primary)) return;
+    if (offset(index) <= DataFacts::kPlaceless || heard.in_step_at == MonoTime{} || is_unreachable(primary))
+      return;
     const std::int64_t behind = offset(node.primary) - offset(index);
     const nanoseconds lag = p.now - heard.in_step_at;
     if (behind <= 0 || lag <= std::max<nanoseconds>(kShortLag, p.settings.node_timeout)) return;
@@ -107,18 +117,18 @@ Findings lagging_replicas(const Patient& p) {
 
 // As the primary itself sees it: whose connection it has, and who is online.
 Findings missing_links(const Patient& p) {
-  if (!p.topology.self().is_voter() || !p.data.replicas_in_sync) return {};
-  const Nodes replicas = nodes_that(p, [&](NodeIndex, const Node& node) {
-    return node.primary == kSelf && is_settled(node) && !is_unreachable(node);
+  // A primary that holds back lets no replica copy from it.
+  if (!p.topology.self().is_voter() || !p.data.replicas_in_sync || p.holding_back) return {};
+  const Nodes replicas = nodes_that(p, [&](NodeIndex index, const Node& node) {
+    return node.primary == kSelf && is_settled(node) && !is_unreachable(node) && !has_just_begun(p, index);
   });
   const std::size_t in_sync = *p.data.replicas_in_sync;
-  if (in_sync >= replicas.size()) return {};
+  if (in_sync + p.data.replicas_copying >= replicas.size()) return {};
   return {
       {Ailment::kReplicasNotInSync,
        fmt::format("{} of {} replicas of this primary are in sync{}: {}", in_sync, replicas.size(),
                    in_sync == 0 ? ", so what is written is here alone" : "", list_nodes(p, replicas)),
-       "at each of them INFO replication (master_link_status) and the log; masterauth must fit this node's requirepass. A copy "
-       "under way ends it"}};
+       "at each of them INFO replication (master_link_status) and the log; masterauth must fit this node's requirepass"}};
 }
 
 Findings no_replica(const Patient& p) {

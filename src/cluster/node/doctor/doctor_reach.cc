@@ -182,8 +182,9 @@ Findings suspected(const Patient& p) {
          fmt::format("{} has not answered for {}; {} other primaries say so too, {} must agree before it is "
                      "failed",
                      name_node(node), span_text(silence(p, index)), reports, fail_quorum(p.topology)),
-         fmt::format("see whether its process runs and bus port {}:{} is open", node.address.ip,
-                     node.address.bus_port)});
+         fmt::format(
+             "see whether its process runs and bus port {}:{} is open; if it has moved: CLUSTER MEET <new ip> <port>",
+             node.address.ip, node.address.bus_port)});
   });
   return found;
 }

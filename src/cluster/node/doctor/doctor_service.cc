@@ -31,6 +31,8 @@ Findings state_fail(const Patient& p) {
     if (unowned > 0) why.push_back(fmt::format("{} slots have no owner", unowned));
     if (failed_slots > 0) why.push_back(fmt::format("{} slots belong to failed nodes", failed_slots));
   }
+  const bool lacks_slots_only = why.size() == 1 && (unowned > 0 || failed_slots > 0) && !p.holding_back;
+  if (p.holding_back) why.push_back("this primary holds back");
   if (why.empty()) {
     return {
         {Ailment::kStateFail,
@@ -38,7 +40,7 @@ Findings state_fail(const Patient& p) {
          "none: it ends by itself after 2 to 5 s"}};
   }
   std::string cure = "what the findings below say";
-  if (why.size() == 1 && (unowned > 0 || failed_slots > 0)) {
+  if (lacks_slots_only) {
     cure += "; CONFIG SET cluster-require-full-coverage no serves the other slots meanwhile";
   }
   return {{Ailment::kStateFail, fmt::format("cluster_state is fail: {}", fmt::join(why, ", ")), cure}};
@@ -51,7 +53,7 @@ Findings minority(const Patient& p) {
       {Ailment::kMinority,
        fmt::format("only {} of {} primaries with slots answer here, {} are needed; out of reach: {}",
                    gone.voters - gone.away.size(), gone.voters, gone.needed(), list_nodes(p, gone.away)),
-       "start them or mend the network; if they are gone for good, CLUSTER FAILOVER TAKEOVER at a replica of each"}};
+       "start them or mend the network; CLUSTER MEET <new ip> <port> for each that runs at another address now; if they are gone for good, CLUSTER FAILOVER TAKEOVER at a replica of each"}};
 }
 
 Findings slots_without_owner(const Patient& p) {
@@ -158,7 +160,7 @@ Findings no_majority_beside_the_voted_out(const Patient& p) {
 }
 
 Findings no_write_lease(const Patient& p) {
-  if (!p.topology.self().is_voter() || p.write_lease_end > p.now) return {};
+  if (!p.topology.self().is_voter() || p.write_lease_end > p.now || p.holding_back) return {};
   if (!p.voted_out.empty()) return no_majority_beside_the_voted_out(p);
   return {
       {Ailment::kNoWriteLease,

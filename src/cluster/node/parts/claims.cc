@@ -53,6 +53,7 @@ void Claims::set_replica_of(NodeIndex index, NodeIndex primary) {
   if (before == primary) return;
   topology_.edit(index, [&](Node& node) { node.primary = primary; });
   forget_progress(health(index));
+  health(index).follows_since = shared_.last_tick;
   if (index == kSelf) member_.moves->forget_shown_slots();
   if (primary == kSelf) member_.open_slots->show_open_slots_again();
   // What was to go to it goes to whom it follows now.
@@ -221,8 +222,20 @@ bool Claims::follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now)
   log(EventLevel::kWarning,
       fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
                   topology_.node(next).id.view()));
+  if (self().is_primary()) announce_winner(next, now);
   become_replica_of(next, heir.is_none() ? Successor::kStranger : Successor::kHeir, now);
   return true;
+}
+
+// A member that hears this node as a replica before it hears the winner has slots without an owner, and calls
+// the cluster down. A Skein that wins tells everybody before anybody can answer; redis-server may be later.
+// Sent while this node is a primary: redis-server would take a replica's header for the old owner's epoch.
+void Claims::announce_winner(NodeIndex winner, MonoTime now) {
+  each_other([&](NodeIndex index) {
+    const bool among_skeins = health(winner).marks_packets && health(index).marks_packets;
+    if (index != winner && !among_skeins && !topology_.node(index).in_handshake())
+      member_.heartbeats->send_update(index, winner, now);
+  });
 }
 
 // The primary of this replica has become a replica itself. `is_heir`: the claimant was its replica until now.

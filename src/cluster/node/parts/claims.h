@@ -29,6 +29,7 @@ class Claims final : public Part {
   [[nodiscard]] nanoseconds primary_dead_for(MonoTime now) const;
   void drop_old_claim(const Arrival& arrival);
   bool follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now);
+  void announce_winner(NodeIndex winner, MonoTime now);
   bool follow_above(const Claim& claim, bool is_heir);
   [[nodiscard]] bool is_newer(const Claim& claim, Slot slot) const;
   [[nodiscard]] bool is_disowned(const Claim& claim, Slot slot) const;

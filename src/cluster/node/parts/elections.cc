@@ -116,8 +116,9 @@ Election::Situation Elections::election_situation(Now now) {
                                 .current_epoch = voter_.current_epoch};
   if (situation.by_request) return situation;
   rivals_ = rival_replicas(topology_);
-  situation.rank =
-      rank_among(rivals_, topology_, data_.offset, [&](NodeIndex index) { return health(index).offset; });
+  situation.rank = rank_among(rivals_, topology_, {data_.offset, data_.disk_fails}, [&](NodeIndex index) {
+    return Merit{health(index).offset, health(index).disk_fails};
+  });
   situation.offsets_known = std::all_of(rivals_.begin(), rivals_.end(), [&](NodeIndex index) {
     return health(index).data_received >= rivals_asked_;
   });

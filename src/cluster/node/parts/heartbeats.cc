@@ -136,6 +136,7 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.flags = node.flags;
   header.state_ok = shared_.state == ClusterState::kOk;
   header.hears_key_events = member_.messages->hears_key_events();
+  header.disk_fails = data_.disk_fails;
   return header;
 }
 

@@ -8,6 +8,7 @@
 #include "heartbeats.h"
 #include "links.h"
 #include "member.h"
+#include "name_search.h"
 
 namespace skein::member {
 
@@ -30,9 +31,8 @@ bool Links::open_link(NodeIndex index, MonoTime now) {
     member_.addresses->lose_address(index, now);
     return false;
   }
-  // The number carries the index, so that an event finds its node without a table.
   auto& link = links(index);
-  link.out = LinkId::outbound(++last_link_ << 16 | index.value);
+  link.out = new_link(index);
   link.out_is_up = false;
   link.out_created = now;
   // Silence counts from here: an attempt that is never answered reports neither success nor
@@ -41,6 +41,9 @@ bool Links::open_link(NodeIndex index, MonoTime now) {
   outbox_.push(OpenLink{link.out, node.id, node.address.ip, node.address.bus_port});
   return true;
 }
+
+// The number carries the index, so that an event finds its node without a table.
+LinkId Links::new_link(NodeIndex index) { return LinkId::outbound(++last_link_ << 16 | index.value); }
 
 void Links::close_links(NodeIndex index) {
   auto& link = links(index);
@@ -60,6 +63,7 @@ NodeIndex Links::node_of_out_link(LinkId link) const {
 }
 
 void Links::on_link_up(LinkId id, Now now) {
+  member_.name_search->on_link_up(id);
   const NodeIndex index = node_of_out_link(id);
   if (!index.is_none() && !links(index).out_is_up) {
     links(index).out_is_up = true;
@@ -72,6 +76,7 @@ void Links::on_link_up(LinkId id, Now now) {
 }
 
 void Links::on_link_down(LinkId id, Now now) {
+  member_.name_search->on_link_down(id);
   if (const NodeIndex index = node_of_out_link(id); !index.is_none()) {
     // Two nodes with one id push each other's links off as fast as these come up.
     const bool was_up = links(index).out_is_up && now.mono - links(index).out_created >= kClusterTick;

@@ -14,6 +14,7 @@ class Links final : public Part {
   void on_link_up(LinkId link, Now now);
   void on_link_down(LinkId link, Now now);
   bool open_link(NodeIndex index, MonoTime now);  // true when one was missing and can be tried
+  [[nodiscard]] LinkId new_link(NodeIndex index);
   void close_links(NodeIndex index);
   [[nodiscard]] NodeIndex node_of_out_link(LinkId link) const;
   void note_inbound_link(const Arrival& arrival);

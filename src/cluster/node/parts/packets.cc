@@ -19,6 +19,7 @@
 #include "links.h"
 #include "member.h"
 #include "messages.h"
+#include "name_search.h"
 #include "newcomers.h"
 #include "open_slots.h"
 #include "open_votes.h"
@@ -41,8 +42,7 @@ constexpr std::uint64_t kMaxEpochLead = std::uint64_t{1} << 32;
 // by hand: that happens once, and not again at once, or a flood of forged packets would use the numbers up.
 constexpr std::uint64_t kGreatLeap = std::uint64_t{1} << 16;
 constexpr seconds kBetweenLeaps{1};
-// A member that stops marking its packets was replaced by another implementation; one
-// packet without the mark is a damaged one.
+// A packet without the mark is a damaged one where marked ones came by the same link, unless it goes on so.
 constexpr std::uint8_t kUnmarkedUntilBelieved = 3;
 // Other members' clocks may be this far ahead before their pong times are not believed.
 constexpr milliseconds kClockTolerance{500};
@@ -58,14 +58,16 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
     note_drop(origin, sender_of(bytes), packet_fault_name(std::get<PacketFault>(decoded)), now);
     return member_.settle(now);
   }
-  // A packet of a link closed meanwhile says nothing any more.
   const NodeIndex link_node = member_.bus_links->node_of_out_link(origin.link);
-  if (!origin.link.is_inbound() && link_node.is_none()) return;
-
   Arrival arrival{origin, *packet, topology_.find(packet->sender), link_node, false, now};
+  // The link is a search's, or was closed meanwhile and says nothing any more.
+  if (!origin.link.is_inbound() && link_node.is_none()) {
+    member_.name_search->on_packet(arrival);
+    return member_.settle(now);
+  }
   // An answer in a name nobody knows may be the damaged one of whom the link was opened to.
   const std::string_view fault =
-      find_fault(*packet, arrival.sender.is_none() ? link_node : arrival.sender, now.mono);
+      find_fault(*packet, origin.link, arrival.sender.is_none() ? link_node : arrival.sender, now.mono);
   if (!fault.empty()) {
     note_drop(origin, packet->sender, fault, now);
     return member_.settle(now);
@@ -102,7 +104,7 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
 }
 
 // Why a packet that is well formed is not believed; empty when it is.
-std::string_view Packets::find_fault(const Packet& packet, NodeIndex sender, MonoTime now) {
+std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeIndex sender, MonoTime now) {
   std::uint64_t greatest = std::max(packet.current_epoch.value, packet.config_epoch.value);
   if (const auto* update = std::get_if<UpdateBody>(&packet.body))
     greatest = std::max(greatest, update->config_epoch.value);
@@ -110,11 +112,15 @@ std::string_view Packets::find_fault(const Packet& packet, NodeIndex sender, Mon
   if (lead > kMaxEpochLead) return "its epoch is far ahead of the cluster's";
   if (sender.is_none() || sender == kSelf) return {};
   NodeHealth& heard = health(sender);
+  LinkId& marked_link = link.is_inbound() ? links(sender).marked_in : links(sender).marked_out;
   if (packet.marked) {
+    marked_link = link;
     heard.marks_packets = true;
     heard.unmarked_in_a_row = 0;
   } else if (heard.marks_packets) {
-    if (++heard.unmarked_in_a_row < kUnmarkedUntilBelieved) return "it has no checksum, unlike those before";
+    // By a new link it may be redis-server, started in the member's folder.
+    if (link == marked_link && ++heard.unmarked_in_a_row < kUnmarkedUntilBelieved)
+      return "it has no checksum, unlike those before";
     heard.marks_packets = false;
   }
   if (lead > kGreatLeap && !topology_.node(sender).in_handshake() && !heard.hearsay) {
@@ -157,6 +163,7 @@ void Packets::learn_epochs(const Arrival& arrival) {
     save_first();
   }
   health(arrival.sender).offset = packet.offset;
+  health(arrival.sender).disk_fails = packet.disk_fails;
   if (const NodeIndex primary = topology_.node(arrival.sender).primary; !primary.is_none()) {
     note_progress(health(arrival.sender), packet.offset, member_.views->shown_offset(primary),
                   arrival.now.mono);
@@ -277,6 +284,7 @@ bool Packets::finish_handshake(Arrival& arrival) {
   member_.forgetting->bans.erase(arrival.packet.sender);
   health(met).data_received = arrival.now.mono;
   health(met).marks_packets = arrival.packet.marked;
+  if (arrival.packet.marked) links(met).marked_out = arrival.origin.link;
   member_.bus_links->trust_caller(met);
   log(EventLevel::kDebug, fmt::format("Handshake with node {} completed.", arrival.packet.sender.view()));
   member_.newcomers->introduce_members_to(met, arrival.now);

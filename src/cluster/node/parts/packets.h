@@ -16,7 +16,8 @@ class Packets final : public Part {
   [[nodiscard]] std::uint64_t refused() const { return refused_packets_; }
 
  private:
-  [[nodiscard]] std::string_view find_fault(const Packet& packet, NodeIndex sender, MonoTime now);
+  [[nodiscard]] std::string_view find_fault(const Packet& packet, LinkId link, NodeIndex sender,
+                                            MonoTime now);
   void note_drop(const PacketOrigin& origin, const NodeId& named, std::string_view reason, Now now);
   void learn_epochs(const Arrival& arrival);
   void learn_config_epoch(const Arrival& arrival);

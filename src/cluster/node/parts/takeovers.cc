@@ -178,13 +178,14 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
       // Without our data set what its packets say is a place in another history.
       offset = known.offset.value == 0 ? known.offset : std::max(offset, known.offset);
     }
-    replicas.push_back({index, links(index).out_is_up, health(index).marks_packets, offset});
+    replicas.push_back(
+        {index, links(index).out_is_up, health(index).marks_packets, offset, health(index).disk_fails});
   }
   const auto choice = choose_successor(topology_, replicas);
-  const auto end = [&](std::string why, std::optional<HandoverEnded::AskAsClient> ask = {}) {
+  const auto end = [&](std::string why) {
     member_.decisions->decide(EventLevel::kNotice, name_of(choice.verdict),
                               fmt::format("This node hands over to nobody: {}", why), now);
-    outbox_.push(HandoverEnded{false, std::move(why), std::move(ask)});
+    outbox_.push(HandoverEnded{false, std::move(why), {}});
   };
   switch (choice.verdict) {
     case HandoverVerdict::kNoSlots: return end("it owns no slots");
@@ -195,8 +196,13 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
       const Node& node = topology_.node(choice.replica);
       is_leaving_ = true;
       const std::uint16_t port = node.address.plain_port != 0 ? node.address.plain_port : node.address.port;
-      return end(fmt::format("replica {} is no Skein and has to be asked as a client is", node.id.view()),
-                 HandoverEnded::AskAsClient{node.id, node.address.ip, port});
+      member_.decisions->decide(
+          EventLevel::kNotice, name_of(choice.verdict),
+          fmt::format("Handing over to replica {}, which is no Skein and is asked as a client asks it",
+                      node.id.view()),
+          now);
+      return outbox_.push(HandoverEnded{false, "the replica is no Skein and has to be asked as a client is",
+                                        HandoverEnded::AskAsClient{node.id, node.address.ip, port}});
     }
     case HandoverVerdict::kHandOver: break;
   }

@@ -116,6 +116,9 @@ TEST(Successor, IsTheMostAdvancedOneThatCanBeReached) {
   facts[1].offset = {101};
   EXPECT_EQ(choose_successor(topology, facts).replica, c);
   EXPECT_EQ(choose_successor(topology, facts).verdict, HandoverVerdict::kAskAsClient);
+  facts[1].disk_fails = true;
+  EXPECT_EQ(choose_successor(topology, facts).replica, d) << "it catches up, and then takes writes";
+  facts[1].disk_fails = false;
   facts[1].link_is_up = false;
   EXPECT_EQ(choose_successor(topology, facts).replica, d);
   EXPECT_EQ(choose_successor(topology, facts).verdict, HandoverVerdict::kHandOver);

@@ -155,6 +155,9 @@ TEST_F(Doctor, HoldingBackAndNoLease) {
   health_.at(at('d')).offset = {};
   EXPECT_THAT(found(Ailment::kHoldingBack).cure,
               HasSubstr("EMPTY once most primaries have been in reach for 14 s"));
+  EXPECT_THAT(names(), testing::Not(testing::Contains("kNoWriteLease")))
+      << "its writes are refused, and do not wait";
+  holding_back_ = false;
   EXPECT_THAT(found(Ailment::kNoWriteLease).text, HasSubstr("writes to this primary wait"));
 }
 

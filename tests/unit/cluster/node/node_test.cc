@@ -323,12 +323,15 @@ TEST(ClusterNode, ADamagedPacketChangesNothing) {
   SlotBitmap all;
   for (std::uint16_t s = 0; s < kSlotCount; ++s) all.set({s});
   header.slots = all.wire();
-  header.config_epoch = {90};
-  header.current_epoch = {90};
   header.port = 7001;
   header.bus_port = 17001;
   header.flags = NodeFlag::kPrimary;
-  // Without the mark its sender is known for, and with an epoch out of reach.
+  PacketHeader sound = header;
+  sound.type = MessageType::kAuthAck;
+  net.node(0).on_packet({LinkId::inbound(99), "127.0.0.1", "127.0.0.1"}, encode_bare(sound), net.now());
+  header.config_epoch = {90};
+  header.current_epoch = {90};
+  // Without the mark that this link has brought, and with an epoch out of reach.
   net.node(0).on_packet({LinkId::inbound(99), "127.0.0.1", "127.0.0.1"},
                         encode_heartbeat(header, {}, {}, false), net.now());
   header.current_epoch = {std::uint64_t{1} << 40};

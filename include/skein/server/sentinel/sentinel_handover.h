@@ -1,0 +1,64 @@
+// A primary that ends asks its Sentinels for a failover, one after the other until one takes it on.
+//
+// Has the connection and the time; what is said is skein/sentinel/failover_wish.h's. This node promotes
+// nobody itself.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+#include <skein/base/result.h>
+#include <skein/config/settings.h>
+#include <skein/sentinel/failover_wish.h>
+#include <skein/server/log/log.h>
+#include <skein/server/sentinel/connection.h>
+#include <skein/server/sentinel/resignation.h>
+
+namespace skein {
+
+class SentinelHandover {
+ public:
+  // Whom a Sentinel names as the primary now, or why nobody does. Once, and not from inside `begin`.
+  using Done = std::function<void(const Result<sentinel::Address>&)>;
+
+  SentinelHandover(asio::io_context& loop, const Settings& settings, Log& logger)
+      : loop_(loop), settings_(settings), log_(logger), timer_(loop), resignation_(settings) {}
+  ~SentinelHandover() { drop(); }
+
+  [[nodiscard]] sentinel::Watchers& watchers() { return watchers_; }
+  [[nodiscard]] Resignation& resignation() { return resignation_; }
+  [[nodiscard]] const Resignation& resignation() const { return resignation_; }
+  void begin(sentinel::FailoverWish::Primary primary, MonoTime now, Done done);
+  // Nothing is asked or told any more.
+  void drop();
+  [[nodiscard]] bool is_under_way() const { return static_cast<bool>(done_); }
+  [[nodiscard]] bool may_be_granted() const { return wish_ && wish_->may_be_granted(); }
+
+ private:
+  void ask_next();
+  void take(sentinel::FailoverWish::Step step);
+  void pass_over(const std::string& why);
+  void later(milliseconds delay, std::function<void()> act);
+  void end(const Result<sentinel::Address>& outcome);
+
+  asio::io_context& loop_;
+  const Settings& settings_;
+  Log& log_;
+  asio::steady_timer timer_;
+  std::uint64_t timer_round_ = 0;  // a wait that has ended cannot be cancelled any more
+  sentinel::Watchers watchers_;
+  std::vector<sentinel::Hello> left_;  // to be asked, the present one first
+  sentinel::FailoverWish::Primary primary_;
+  Resignation resignation_;
+  std::optional<sentinel::FailoverWish> wish_;
+  std::shared_ptr<SentinelConnection> connection_;
+  Done done_;
+};
+
+}  // namespace skein

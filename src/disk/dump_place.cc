@@ -1,0 +1,191 @@
+#include <skein/disk/dump_place.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <fmt/format.h>
+
+#include <skein/base/checksums.h>
+#include <skein/disk/file_reader.h>
+#include <skein/disk/file_stamp.h>
+#include <skein/disk/folder_sync.h>
+
+#include "descriptor.h"
+#include "system_error.h"
+
+namespace skein {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// "REDIS" and a version.
+constexpr std::array<char, 9> kBlankHead{};
+constexpr std::string_view kBlank(kBlankHead.data(), kBlankHead.size());
+
+std::string parent_of(const std::string& path) {
+  const fs::path parent = fs::path(path).parent_path();
+  return parent.empty() ? "." : parent.string();
+}
+
+// Devices do not tell: a file may be mounted from the folder's own, and an overlay's files have another.
+std::string mount_of(const std::string& path) {
+  const Descriptor opened(open_retrying(path, O_PATH));
+  std::ifstream facts(fmt::format("/proc/self/fdinfo/{}", opened.get()));
+  for (std::string line; std::getline(facts, line);) {
+    if (line.starts_with("mnt_id:")) return line;
+  }
+  return {};
+}
+
+// Where links lead in the end, also if no file is there. Nothing for a link of another user: whoever may
+// write to the folder must not have this process make files elsewhere.
+std::optional<std::string> follow_links(fs::path path) {
+  constexpr int kMostLinks = 40;
+  for (int i = 0; i < kMostLinks; ++i) {
+    struct stat facts {};
+    if (::lstat(path.c_str(), &facts) != 0)
+      return errno == ENOENT ? std::optional(path.string()) : std::nullopt;
+    if (S_ISREG(facts.st_mode)) return path.string();
+    if (!S_ISLNK(facts.st_mode) || (facts.st_uid != 0 && facts.st_uid != ::geteuid())) return std::nullopt;
+    std::error_code failed;
+    path = path.parent_path() / fs::read_symlink(path, failed);
+    if (failed) return std::nullopt;
+  }
+  return std::nullopt;
+}
+
+// With the inode, as a backup may have the same size and time. Where a file system makes up inodes a link is
+// replaced, and nothing is lost.
+std::string stamp_of(const std::string& path) {
+  struct stat facts {};
+  if (::stat(path.c_str(), &facts) != 0) return {};
+  return fmt::format("({} {} {}.{})", facts.st_ino, facts.st_size, facts.st_mtim.tv_sec,
+                     facts.st_mtim.tv_nsec);
+}
+
+Result<void> copy_from(const FileReader& source, std::uint64_t from, std::uint64_t until, int descriptor) {
+  std::vector<char> bytes(1024UL * 1024);
+  while (from < until) {
+    const auto got =
+        source.read_at(from, {bytes.data(), std::min<std::uint64_t>(bytes.size(), until - from)});
+    if (!got) return got.error();
+    if (*got == 0) return Error("the copy ends too early");
+    if (auto written = write_at(descriptor, {bytes.data(), *got}, from); !written) return written;
+    from += *got;
+  }
+  return {};
+}
+
+// The head comes last, so that a mix of two dumps never passes for one, whether or not they have checksums.
+Result<void> overwrite(const std::string& path, const FileReader& source) {
+  const Descriptor file(open_retrying(path, O_WRONLY));
+  if (!file.is_open()) return system_error("open");
+  const auto size = static_cast<off_t>(source.size());
+  if (::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, size) != 0 && (errno == ENOSPC || errno == EDQUOT))
+    return system_error("fallocate");
+  Result<void> done = write_at(file.get(), kBlank, 0);
+  if (done) done = sync_descriptor(file.get());
+  if (done) done = copy_from(source, kBlank.size(), source.size(), file.get());
+  if (done && ::ftruncate(file.get(), size) != 0) done = system_error("truncate");
+  if (done) done = sync_descriptor(file.get());
+  if (done) done = copy_from(source, 0, kBlank.size(), file.get());
+  return done ? sync_descriptor(file.get()) : done;
+}
+
+}  // namespace
+
+bool can_write_folder(const std::string& folder) {
+  return ::access(folder.empty() ? "." : folder.c_str(), W_OK) == 0 || errno == ENOENT;
+}
+
+DumpPlace::DumpPlace(std::string name) : name_(std::move(name)), file_(name_) {
+  struct stat facts {};
+  if (::lstat(name_.c_str(), &facts) != 0) return;
+  if (S_ISREG(facts.st_mode) && mount_of(name_) != mount_of(parent_of(name_))) kind_ = Kind::kMounted;
+  if (!S_ISLNK(facts.st_mode)) return;
+  kind_ = Kind::kOtherLink;
+  const auto target = follow_links(name_);
+  if (!target || ::access(parent_of(*target).c_str(), W_OK) != 0) return;
+  const auto there = FileStamp::of(*target);
+  if (there && there->size > 0 && !is_noted(*target)) return;
+  if (there && mount_of(*target) != mount_of(parent_of(*target))) return;
+  kind_ = Kind::kOwnLink;
+  file_ = *target;
+}
+
+std::string DumpPlace::folder() const { return file_.substr(0, file_.rfind('/') + 1); }
+
+Result<void> DumpPlace::put(NewFile& fresh) const {
+  if (kind_ != Kind::kMounted) {
+    note_as_own(fresh.path());
+    return fresh.commit(file_);
+  }
+  if (auto named = fresh.commit(whole_copy()); !named) return named;
+  return copy_in();
+}
+
+bool DumpPlace::is_half_written() const {
+  std::array<char, kBlank.size()> head{};
+  std::error_code unknown;
+  const auto file = FileReader::open(file_);
+  return fs::exists(whole_copy(), unknown) && file && file->read_at(0, head) && head == kBlankHead;
+}
+
+Result<void> DumpPlace::copy_in() const {
+  const auto copy = FileReader::open(whole_copy());
+  if (!copy) return copy.error();
+  auto done = overwrite(file_, *copy);
+  if (!done && is_half_written()) return done.error().within("the data is whole in " + whole_copy());
+  if (done) note_as_own(file_);
+  ::unlink(whole_copy().c_str());
+  return done ? sync_folder_of(name_) : done;
+}
+
+std::string DumpPlace::note_attribute() const { return "user.skein." + fs::path(name_).filename().string(); }
+
+// Servers of other folders may have links to the same target.
+std::string DumpPlace::note_beside(const std::string& target) const {
+  return fmt::format("{}/.{}.{:08x}.saved", parent_of(target), fs::path(target).filename().string(),
+                     crc32c(0, name_));
+}
+
+// The note is an attribute of the folder, which clutters nobody's; where that cannot be set it is a file
+// beside the link's target. It names the target's old dump, too: a kill may come before the rename. Without
+// the note a link is replaced, and nothing is lost.
+void DumpPlace::note_as_own(const std::string& path) const {
+  const bool is_linked = kind_ == Kind::kOwnLink;
+  const std::string note = stamp_of(path) + (is_linked ? stamp_of(file_) : "");
+  if (::setxattr(parent_of(name_).c_str(), note_attribute().c_str(), note.data(), note.size(), 0) == 0)
+    return;
+  if (!is_linked && kind_ != Kind::kMounted) return;
+  auto file = NewFile::create(note_beside(file_) + ".new", false);
+  if (file && file->write(note)) (void)file->commit(note_beside(file_));
+}
+
+bool DumpPlace::is_noted(const std::string& target) const {
+  std::array<char, 256> bytes{};
+  const ssize_t size =
+      ::getxattr(parent_of(name_).c_str(), note_attribute().c_str(), bytes.data(), bytes.size());
+  std::string notes(bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  // The target may have been mounted in the link's place before.
+  for (const std::string& beside : {target, name_}) {
+    const auto file = FileReader::open(note_beside(beside));
+    if (!file) continue;
+    if (const auto got = file->read_at(0, bytes)) notes.append(bytes.data(), *got);
+  }
+  const std::string stamp = stamp_of(target);
+  return !stamp.empty() && notes.find(stamp) != std::string::npos;
+}
+
+}  // namespace skein

@@ -1,0 +1,39 @@
+#include <skein/disk/name_claim.h>
+
+#include <skein/base/checksums.h>
+
+#include "descriptor.h"
+
+namespace skein {
+
+namespace {
+
+struct flock lock_of_byte(short type, long place) {
+  struct flock lock {};
+  lock.l_type = type;
+  lock.l_whence = SEEK_SET;
+  lock.l_start = place;
+  lock.l_len = 1;
+  return lock;
+}
+
+}  // namespace
+
+// A folder can only be opened for reading, and so only be locked for reading: any number may hold that lock.
+NameClaim::NameClaim(const std::string& folder, std::string_view name)
+    : descriptor_(open_retrying(folder.empty() ? "." : folder, O_RDONLY | O_DIRECTORY)),
+      place_(static_cast<long>(crc64(0, name) >> 2)) {
+  struct flock lock = lock_of_byte(F_RDLCK, place_);
+  (void)::fcntl(descriptor_, F_OFD_SETLK, &lock);
+}
+
+NameClaim::~NameClaim() {
+  if (descriptor_ >= 0) ::close(descriptor_);
+}
+
+bool NameClaim::is_shared() const {
+  struct flock lock = lock_of_byte(F_WRLCK, place_);
+  return ::fcntl(descriptor_, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+}  // namespace skein

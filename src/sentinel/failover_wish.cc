@@ -1,0 +1,130 @@
+#include <skein/sentinel/failover_wish.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/base/host_text.h>
+
+namespace skein::sentinel {
+
+namespace {
+
+// Any client may publish a hello.
+constexpr std::size_t kMostWatchers = 16;
+constexpr std::size_t kLongestHello = 1024;
+// Each says hello every two seconds.
+constexpr seconds kHeardLately{7};
+// A replica is pinged each second, and not promoted after five without an answer: that is worth waiting for.
+constexpr milliseconds kSilentAfter{1500};
+constexpr seconds kUnfitAfter{5};
+
+Address address_of(std::string_view host, std::string_view port) {
+  const auto number = parse_int64(port).value_or(0);
+  return {std::string(host), {}, number > 0 && number <= UINT16_MAX ? static_cast<int>(number) : 0};
+}
+
+}  // namespace
+
+void Watchers::on_hello(std::string_view text, MonoTime now) {
+  auto hello = text.size() <= kLongestHello ? read_hello(text) : std::nullopt;
+  if (!hello) return;
+  std::erase_if(heard_, [&](const Heard& one) {
+    return one.hello.run_id == hello->run_id && one.hello.shard == hello->shard;
+  });
+  if (heard_.size() == kMostWatchers) heard_.erase(heard_.begin());
+  heard_.push_back({std::move(*hello), now});
+}
+
+std::vector<Hello> Watchers::recent(MonoTime now) const {
+  std::vector<Hello> found;
+  for (auto one = heard_.rbegin(); one != heard_.rend() && now - one->at < kHeardLately; ++one)
+    found.push_back(one->hello);
+  return found;
+}
+
+FailoverWish::Step FailoverWish::begin() {
+  return ask(primary_.password.empty() ? Question::kWho : Question::kAuth);
+}
+
+FailoverWish::Step FailoverWish::ask(Question question) {
+  const Question before = std::exchange(question_, question);
+  switch (question) {
+    case Question::kAuth: return {.request = {"AUTH", primary_.password}};
+    case Question::kQuorum: return {.request = {"SENTINEL", "CKQUORUM", shard_}};
+    case Question::kReplicas:
+      return {.request = {"SENTINEL", "SLAVES", shard_}, .is_repeated = before == Question::kReplicas};
+    case Question::kFailover: return {.request = {"SENTINEL", "FAILOVER", shard_}};
+    case Question::kWhere:
+      return {.request = {"SENTINEL", "GET-MASTER-ADDR-BY-NAME", shard_},
+              .is_repeated = before == Question::kLeads};
+    case Question::kWho:
+    case Question::kLeads: break;
+  }
+  return {.request = {"SENTINEL", "MASTER", shard_}};
+}
+
+FailoverWish::Step FailoverWish::refuse(std::string why) {
+  is_refused_ = true;
+  return {.refusal = std::move(why)};
+}
+
+FailoverWish::Step FailoverWish::on_reply(const Reply& reply) {
+  // One without a password refuses it, and serves all the same.
+  if (question_ == Question::kAuth) return ask(Question::kWho);
+  const bool is_under_way = question_ == Question::kFailover && reply.text.starts_with("INPROG");
+  if (reply.kind == Reply::Kind::kError && !is_under_way) return refuse(reply.text);
+  switch (question_) {
+    case Question::kQuorum: return ask(Question::kReplicas);
+    case Question::kReplicas: return on_replicas(reply);
+    case Question::kFailover: return ask(Question::kWhere);
+    case Question::kWhere: return on_address(reply);
+    default: return on_facts(reply);
+  }
+}
+
+FailoverWish::Step FailoverWish::on_facts(const Reply& reply) {
+  const Address named = address_of(reply.field("ip"), reply.field("port"));
+  if (question_ == Question::kWho) {
+    // A former primary that has come back is greeted, too.
+    if (reply.field("runid") != primary_.run_id) return refuse("it takes another server for the primary");
+    own_ = named;
+    return ask(Question::kQuorum);
+  }
+  const bool leads = reply.field("flags").find("failover_in_progress") != std::string_view::npos;
+  if (!leads && named.is_same_place(own_)) return refuse("it has given the failover up; its log says why");
+  return ask(Question::kWhere);
+}
+
+// A Sentinel chooses by priority first, and by offsets that may be seconds old: each that it could choose
+// must have everything.
+FailoverWish::Step FailoverWish::on_replicas(const Reply& reply) {
+  for (const Reply& replica : reply.parts) {
+    const auto has_flag = [&](std::string_view flag) {
+      return replica.field("flags").find(flag) != std::string_view::npos;
+    };
+    const milliseconds silence{parse_int64(replica.field("last-ok-ping-reply")).value_or(0)};
+    if (has_flag("s_down") || has_flag("disconnected") || replica.field("slave-priority") == "0" ||
+        silence > kUnfitAfter)
+      continue;
+    const Address place = address_of(replica.field("ip"), replica.field("port"));
+    const auto& complete = primary_.complete;
+    if (std::any_of(complete.begin(), complete.end(),
+                    [&](const Address& one) { return one.is_same_place(place); }))
+      continue;
+    if (silence > kSilentAfter) return ask(Question::kReplicas);
+    return refuse(
+        fmt::format("it might promote {}:{}, which has not got everything", place.host, place.port));
+  }
+  return ask(Question::kFailover);
+}
+
+FailoverWish::Step FailoverWish::on_address(const Reply& reply) {
+  const Address named =
+      reply.parts.size() == 2 ? address_of(reply.parts[0].text, reply.parts[1].text) : Address{};
+  if (named.port == 0 || !is_host_text(named.host)) return refuse("it names no primary any more");
+  return named.is_same_place(own_) ? ask(Question::kLeads) : Step{.heir = named};
+}
+
+}  // namespace skein::sentinel
