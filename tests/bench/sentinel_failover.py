@@ -3,6 +3,7 @@
 
   sentinel_failover.py               ten trials each at down-after-milliseconds 2000
   sentinel_failover.py --trials 3    a first impression
+  sentinel_failover.py --signal TERM the primary is stopped in order
 
 Three servers of Skein, or of redis, under three Sentinels. Somebody counts on the primary, which is killed; from then on each
 replica is asked to take a write every few milliseconds. What counts is how much longer than down-after it
@@ -11,6 +12,7 @@ took until one did. What the primary had acknowledged and the new one has not go
 
 import argparse
 import random
+import signal
 import statistics
 import sys
 import threading
@@ -64,7 +66,7 @@ class Probe:
             return False
 
 
-def trial(sentinels_of, servers_of, down_after):
+def trial(sentinels_of, servers_of, down_after, end):
     """(seconds from the kill to the first write, acknowledged, lost)"""
     processes = []
     try:
@@ -81,7 +83,7 @@ def trial(sentinels_of, servers_of, down_after):
         counter = Counter(primary)
         moment = random.randint(2000, 10000)
         wait_until(lambda: counter.count >= moment, 30, "writes")
-        primary.kill()
+        primary.signal(end)
         killed = time.monotonic()
         probes = [Probe(replica) for replica in replicas]
         while True:
@@ -104,6 +106,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--trials", type=int, default=10)
     parser.add_argument("--down-after", type=int, default=2000, help="milliseconds")
+    parser.add_argument("--signal", choices=("KILL", "TERM"), default="KILL")
     args = parser.parse_args()
     ours, theirs = skein_binary(), reference_binary()
     kinds = {"redis's Sentinels, redis": (theirs, theirs), "redis's Sentinels, Skein": (theirs, ours),
@@ -111,11 +114,12 @@ def main():
     results = {kind: [] for kind in kinds}
     for number in range(args.trials):
         for kind, binaries in kinds.items():
-            results[kind].append(trial(*binaries, args.down_after))
+            results[kind].append(trial(*binaries, args.down_after, signal.Signals[f"SIG{args.signal}"]))
             print(f"{number + 1}: {kind}: {results[kind][-1][0]:.2f} s", file=sys.stderr, flush=True)
-    print(f"seconds beyond down-after ({args.down_after} ms) until a write succeeds, {args.trials} trials each")
+    unavoidable = args.down_after if args.signal == "KILL" else 0
+    print(f"seconds beyond {unavoidable} ms from the {args.signal} until a write succeeds, {args.trials} trials each")
     for kind, rows in results.items():
-        beyond = sorted(took - args.down_after / 1000 for took, _, _ in rows)
+        beyond = sorted(took - unavoidable / 1000 for took, _, _ in rows)
         print(f"{kind:26} median {statistics.median(beyond):5.2f}  best {beyond[0]:5.2f}  worst {beyond[-1]:5.2f}"
               f"  lost {sum(lost for _, _, lost in rows)} of {sum(count for _, count, _ in rows)} acknowledged writes")
 
