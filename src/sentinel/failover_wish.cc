@@ -66,7 +66,8 @@ FailoverWish::Step FailoverWish::ask(Question question) {
 }
 
 FailoverWish::Step FailoverWish::refuse(std::string why) {
-  is_refused_ = true;
+  // A Sentinel that gives up may have given way to another one.
+  is_refused_ = question_ <= Question::kFailover;
   return {.refusal = std::move(why)};
 }
 
@@ -90,6 +91,7 @@ FailoverWish::Step FailoverWish::on_facts(const Reply& reply) {
     // A former primary that has come back is greeted, too.
     if (reply.field("runid") != primary_.run_id) return refuse("it takes another server for the primary");
     own_ = named;
+    known_replicas_ = parse_uint64(reply.field("num-slaves")).value_or(0);
     return ask(Question::kQuorum);
   }
   const bool leads = reply.field("flags").find("failover_in_progress") != std::string_view::npos;
@@ -100,7 +102,10 @@ FailoverWish::Step FailoverWish::on_facts(const Reply& reply) {
 // A Sentinel chooses by priority first, and by offsets that may be seconds old: each that it could choose
 // must have everything.
 FailoverWish::Step FailoverWish::on_replicas(const Reply& reply) {
+  auto unlisted = primary_.complete;
   for (const Reply& replica : reply.parts) {
+    const Address place = address_of(replica.field("ip"), replica.field("port"));
+    if (std::erase_if(unlisted, [&](const Address& one) { return one.is_same_place(place); }) > 0) continue;
     const auto has_flag = [&](std::string_view flag) {
       return replica.field("flags").find(flag) != std::string_view::npos;
     };
@@ -108,15 +113,12 @@ FailoverWish::Step FailoverWish::on_replicas(const Reply& reply) {
     if (has_flag("s_down") || has_flag("disconnected") || replica.field("slave-priority") == "0" ||
         silence > kUnfitAfter)
       continue;
-    const Address place = address_of(replica.field("ip"), replica.field("port"));
-    const auto& complete = primary_.complete;
-    if (std::any_of(complete.begin(), complete.end(),
-                    [&](const Address& one) { return one.is_same_place(place); }))
-      continue;
     if (silence > kSilentAfter) return ask(Question::kReplicas);
     return refuse(
         fmt::format("it might promote {}:{}, which has not got everything", place.host, place.port));
   }
+  if (known_replicas_ > reply.parts.size() + unlisted.size())
+    return refuse("it might promote a replica with 'replica-announced no', which has not got everything");
   return ask(Question::kFailover);
 }
 

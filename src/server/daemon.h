@@ -135,6 +135,7 @@ class Daemon final : public ConfigActions, public ProcessActions {
   [[nodiscard]] bool can_ask_sentinel(std::span<const ReplicationFacts::Replica> replicas);
   void ask_sentinel();
   void on_sentinel_answered(const Result<sentinel::Address>& heir);
+  void take_goodbye_back();
   void serve_resigned();
   void judge_resignation();
   void end_behind_writers();

@@ -37,7 +37,7 @@ Result<void> Daemon::shut_down(const ShutdownRequest& request) {
 bool Daemon::abort_shutdown() {
   if (!ending_.is_under_way() || handed_over_ || stopping_) return false;
   // A replica may be taking over, and would lack what is written here from now on.
-  if (named_heir_ || sentinel_handover_.may_be_granted()) return false;
+  if (has_said_goodbye_ && sentinel_handover_.resignation().is_signed()) return false;
   call_off_ending();
   log_.notice("Shutdown manually aborted.");
   return true;
@@ -93,6 +93,13 @@ void Daemon::ask_sentinel() {
   }
   sentinel_handover_.begin(std::move(self), front_.facts.now.mono,
                            [this](const Result<sentinel::Address>& heir) { on_sentinel_answered(heir); });
+}
+
+// Else Sentinels would soon make the failover that none was asked for, perhaps to a replica that lacks data.
+void Daemon::take_goodbye_back() {
+  if (!has_said_goodbye_ || sentinel_handover_.resignation().is_signed()) return;
+  has_said_goodbye_ = false;
+  (void)front_.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(run_id_));
 }
 
 void Daemon::on_sentinel_answered(const Result<sentinel::Address>& heir) {
@@ -201,11 +208,13 @@ void Daemon::end_behind_writers() {
 
 void Daemon::on_not_handed_over(std::string_view why) {
   log_.warning(fmt::format("No replica takes over: {}", why));
+  take_goodbye_back();
   take_step_later(ending_.on_not_handed_over(ending_facts(), read_boot_clock()));
 }
 
 void Daemon::abandon_handover() {
   sentinel_handover_.drop();
+  take_goodbye_back();
   takeover_request_.reset();
   if (!std::exchange(handover_begun_, false)) return;
   cluster_->node().abandon_handover(read_clocks());
@@ -260,6 +269,7 @@ Result<void> Daemon::end(const ShutdownRequest& request) {
     call_off_ending(saved.error().message());
     return saved;
   }
+  sentinel_handover_.resignation().renew();
   stop_for_good();
   stopping_ = true;
   exit_code_ = 0;
@@ -283,8 +293,7 @@ void Daemon::call_off_ending(std::string_view answer) {
   }
   if (const auto heir = std::exchange(named_heir_, std::nullopt); heir && !is_replica())
     (void)replication_.follow(heir->host, static_cast<std::uint16_t>(heir->port));
-  if (std::exchange(has_said_goodbye_, false) && !sentinel_handover_.resignation().is_signed())
-    (void)front_.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(run_id_));
+  has_said_goodbye_ = false;
   serve_resigned();
   hold_writers(kEnding, false);
   front_.waiting.each(SuspendReason::kHandover, [answer](SuspendedCall& wait) {

@@ -57,6 +57,8 @@ class HandsOver(Stopped):
         self.assertEqual(0, self.primary.terminate())
         self.assertIn(f"{stale.port}, which has not got everything", self.primary.log())
         self.assertEqual(["slave", "slave"], self.roles())
+        for sentinel in self.sentinels:
+            wait_until(lambda: "says that it ends" not in sentinel.log() or "-sdown master" in sentinel.log(), 1, "no haste")
         self.assertEqual(b"OK", self.primary.start().ask("SET", "key", "as before"))
 
 
@@ -85,6 +87,13 @@ class UnderOurs(HandsOver, unittest.TestCase):
         self.primary.ask("CONFIG", "SET", "sentinel-handover-on-shutdown", "no")
         self.assertEqual(0, self.primary.terminate())
         self.assertEqual(["slave", "slave"], self.roles())
+
+    def test_nor_is_one_promoted_that_was_cut_off_and_is_not_listed(self):
+        self.replicas[0].ask("CONFIG", "SET", "replica-announced", "no", "masterauth", "wrong", "masteruser", "nobody")
+        self.replicas[0].ask("CLIENT", "KILL", "TYPE", "master")
+        wait_until(lambda: all(len(each.ask("SENTINEL", "REPLICAS", "shop")) == 1 for each in self.sentinels), 20, "it to hide")
+        self.assertEqual(0, self.primary.terminate())
+        self.assertIn("replica-announced no", self.primary.log())
 
     def spoil_the_disk(self):
         (self.primary.folder / "dump.rdb").mkdir()

@@ -69,7 +69,8 @@ class FailoverWish {
   std::string shard_;
   Primary primary_;
   Question question_ = Question::kAuth;
-  Address own_;  // as that Sentinel writes it
+  Address own_;                       // as that Sentinel writes it
+  std::uint64_t known_replicas_ = 0;  // to it, also those that it does not list
   bool is_refused_ = false;
 };
 

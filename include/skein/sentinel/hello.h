@@ -35,7 +35,7 @@ struct Hello {
 [[nodiscard]] std::string write_goodbye(std::string_view run_id);
 // The run id in it; empty: the text is no goodbye.
 [[nodiscard]] std::string_view read_goodbye(std::string_view text);
-// Its end is called off, and no Sentinel has taken on a failover.
+// No Sentinel has taken on a failover: the primary is judged by its answers again.
 [[nodiscard]] std::string write_stay(std::string_view run_id);
 [[nodiscard]] std::string_view read_stay(std::string_view text);
 

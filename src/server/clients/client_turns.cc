@@ -212,8 +212,11 @@ void ClientTurns::refuse_input(Client& client) {
   parts_.dispatcher.dispatch(client.session, item.request);
   output.set_lending(false);
   client.batch.executed = item.end;
-  if (parts_.waiting.keys().has_ready()) [[unlikely]]
+  if (parts_.waiting.keys().has_ready()) [[unlikely]] {
+    // Serving may begin a new turn, in which what was lent expires or is evicted.
+    if (output.has_loans()) output.settle_loans();
     serve_key_waits();
+  }
   if (guard_ != nullptr) [[unlikely]]
     note_unsafe(client, item.request);
   if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]

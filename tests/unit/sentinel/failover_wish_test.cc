@@ -73,6 +73,9 @@ TEST(FailoverWish, EndsWhenTheSentinelGivesUp) {
   EXPECT_FALSE(wish.on_reply(ok()).request.empty());
   EXPECT_FALSE(wish.on_reply(list({"10.0.0.1", "6379"})).request.empty());
   EXPECT_FALSE(wish.on_reply(facts("own")).refusal.empty());
+  EXPECT_TRUE(wish.may_be_granted()) << "it may have given way to another";
+  wish = uttered();
+  EXPECT_FALSE(wish.on_reply(error("NOGOODSLAVE")).refusal.empty());
   EXPECT_FALSE(wish.may_be_granted());
 }
 

@@ -27,6 +27,10 @@ class Resignation {
   // A failover may be under way from now on; later again, with the heir. Without room for the file the next
   // start is as one after a crash.
   void sign(const sentinel::Address& heir = {});
+  // The last save has taken its time.
+  void renew() {
+    if (is_signed()) sign(heir_);
+  }
   // No failover has come of it, or this node's role is settled.
   void withdraw();
   // At the start: one that was signed a moment ago counts as signed.

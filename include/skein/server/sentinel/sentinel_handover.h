@@ -38,9 +38,9 @@ class SentinelHandover {
   // Nothing is asked or told any more.
   void drop();
   [[nodiscard]] bool is_under_way() const { return static_cast<bool>(done_); }
-  [[nodiscard]] bool may_be_granted() const { return wish_ && wish_->may_be_granted(); }
 
  private:
+  [[nodiscard]] bool may_be_granted() const { return wish_ && wish_->may_be_granted(); }
   void ask_next();
   void take(sentinel::FailoverWish::Step step);
   void pass_over(const std::string& why);
