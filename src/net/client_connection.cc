@@ -13,8 +13,6 @@
 namespace skein {
 
 namespace {
-// More pieces than a pipeline of ordinary replies fills.
-constexpr std::size_t kPieces = 64;
 // So much of an incomplete request is carried to the front of the next receive's window, so that each receive
 // has a whole window of room. What is more stays where it is and is added to.
 constexpr std::size_t kCarried = 16 * 1024;
@@ -284,9 +282,9 @@ std::size_t ClientConnection::write_pieces(const Output& output, asio::error_cod
     output.for_each_piece(1, [&](std::string_view piece) { only = piece; });
     return stream_.write({&only, 1}, error);
   }
-  std::array<std::string_view, kPieces> pieces;
+  std::array<std::string_view, ByteStream::kMostPieces> pieces;
   std::size_t count = 0;
-  output.for_each_piece(kPieces, [&](std::string_view piece) { pieces[count++] = piece; });
+  output.for_each_piece(ByteStream::kMostPieces, [&](std::string_view piece) { pieces[count++] = piece; });
   return stream_.write({pieces.data(), count}, error);
 }
 

@@ -18,7 +18,6 @@
 namespace skein {
 
 namespace {
-constexpr std::size_t kMaxPieces = 32;
 
 // Receives and sends of one piece, which nearly all are, go past the library: there each is a point where a
 // thread may be cancelled, which no thread of ours is, and that costs two atomic instructions a call.
@@ -83,8 +82,8 @@ std::size_t ByteStream::write(std::span<const std::string_view> pieces, asio::er
   if (pieces.size() == 1) {
     count = ::syscall(SYS_sendto, descriptor_, pieces[0].data(), pieces[0].size(), MSG_NOSIGNAL, nullptr, 0);
   } else {
-    std::array<iovec, kMaxPieces> vectors;
-    const std::size_t used = std::min(pieces.size(), kMaxPieces);
+    std::array<iovec, kMostPieces> vectors;
+    const std::size_t used = std::min(pieces.size(), kMostPieces);
     for (std::size_t i = 0; i < used; ++i)
       vectors[i] = {const_cast<char*>(pieces[i].data()), pieces[i].size()};
     msghdr message{};

@@ -18,6 +18,10 @@ inline const asio::error_code kNoError;
 
 class ByteStream {
  public:
+  // A batch of 16 lent values is 33 pieces with the lengths between them. A second send for the last line end
+  // would wake the client a second time.
+  static constexpr std::size_t kMostPieces = 64;
+
   // A closed one.
   ByteStream() = default;
   // Takes the descriptor over.
@@ -30,7 +34,7 @@ class ByteStream {
   std::size_t read(std::span<char> into, asio::error_code& error) { return read(into, {}, error); }
   // What does not fit into `first` goes to `second`.
   std::size_t read(std::span<char> first, std::span<char> second, asio::error_code& error);
-  // How many bytes left. Pieces beyond the system's limit wait for the next call.
+  // How many bytes left. Pieces beyond kMostPieces wait for the next call.
   std::size_t write(std::span<const std::string_view> pieces, asio::error_code& error);
   void close();
 

@@ -12,6 +12,9 @@ namespace skein {
 namespace {
 // A turn executes this long before replies leave and everybody else gets their turn.
 constexpr double kTurnMicros = 1000;
+// After a batch that has sent so many bytes the next client is served. Megabytes in a row into one socket
+// fight with its reader for the socket's lock, which costs a sixth more processor time.
+constexpr std::uint64_t kSentInARow = 256 * 1024;
 }  // namespace
 
 ClientTurns::ClientTurns(Parts parts, Hooks hooks)
@@ -111,8 +114,8 @@ void ClientTurns::flush_pushes() {
 }
 
 std::size_t ClientTurns::serve_batches(std::span<ClientConnection* const> ready) {
-  // Each round fills batches from one client after the other; who stopped at a request that
-  // must run before more is parsed comes round again.
+  // Each round fills batches from one client after the other. A client comes round again when it stopped at a
+  // request that must run before more is parsed, or has been sent its share.
   bool again = true;
   while (again) {
     again = false;
@@ -123,8 +126,13 @@ std::size_t ClientTurns::serve_batches(std::span<ClientConnection* const> ready)
           again = true;
           break;
         }
+        const std::uint64_t sent_before = net_.bytes_out;
         run_batch();
         if (parts_.dispatcher.ticks() >= turn_ends_) return i + 1;
+        if (net_.bytes_out - sent_before >= kSentInARow) {
+          again = true;
+          break;
+        }
       }
     }
     if (!batch_.empty()) run_batch();
