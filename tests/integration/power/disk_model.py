@@ -34,7 +34,7 @@ class Disk:
                 process, descriptor, *words = rest.split(" ", 3 if what == "O" else -1)
                 who = process, descriptor
             if what == "O":
-                is_new, path = words
+                path = words[1].rstrip("/")  # a folder is the same one with a slash behind it
                 if path not in self.names:
                     # Nobody makes a folder by opening it; what was there before has been synced.
                     self._name(place, {path: File(is_folder=pathlib.Path(path).is_dir())})
