@@ -6,6 +6,9 @@
 //
 // Beside the same figures for redis-server that tells how low a ratio can be on a machine.
 //
+// A large value is sent from where it lies, one of as many as sizes.py stores, as reading it from memory that
+// no cache holds is most of the work. With SKEIN_SERVER naming this program it stands beside any peer.
+//
 // It publishes, too, to whoever has subscribed to anything (listeners.py): by one send to each of them for
 // all the calls that came with one receive.
 
@@ -13,10 +16,14 @@
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <map>
+#include <random>
 #include <span>
 #include <string>
 #include <string_view>
@@ -42,6 +49,7 @@ class Replies {
     }
     return replies_;
   }
+  [[nodiscard]] std::size_t value_size() const { return size_; }
 
  private:
   string_view reply_to(string_view input) {
@@ -63,6 +71,55 @@ class Replies {
   std::size_t size_ = 0;
   std::string value_ = "$-1\r\n";
   std::string replies_;
+};
+
+// Replies to GETs of large values: no copy but the kernel's, and no wait for a socket that is full.
+class LargeValues {
+ public:
+  static constexpr std::size_t kFrom = std::size_t{16} * 1024;
+
+  void answer(int descriptor, string_view input, std::size_t size) {
+    if (replies_.empty()) store(size);
+    std::vector<iovec>& owed = owed_[descriptor];
+    for (auto count = std::count(input.begin(), input.end(), '*'); count > 0; --count)
+      owed.push_back({replies_.data() + random_() % (replies_.size() / length_) * length_, length_});
+  }
+  // True when all has left.
+  bool send(int descriptor) {
+    std::vector<iovec>& owed = owed_[descriptor];
+    while (!owed.empty()) {
+      msghdr message{};
+      message.msg_iov = owed.data();
+      message.msg_iovlen = std::min(owed.size(), kInOneSend);
+      const ssize_t sent = ::sendmsg(descriptor, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+      if (sent < 0) return false;
+      auto left = static_cast<std::size_t>(sent);
+      std::size_t whole = 0;
+      while (whole < owed.size() && left >= owed[whole].iov_len) left -= owed[whole++].iov_len;
+      owed.erase(owed.begin(), owed.begin() + static_cast<std::ptrdiff_t>(whole));
+      if (whole == message.msg_iovlen) continue;
+      owed.front() = {static_cast<char*>(owed.front().iov_base) + left, owed.front().iov_len - left};
+      return false;
+    }
+    return true;
+  }
+  void forget(int descriptor) { owed_.erase(descriptor); }
+
+ private:
+  static constexpr std::size_t kDataSet = 800'000'000;
+  static constexpr std::size_t kInOneSend = 16;
+
+  void store(std::size_t size) {
+    const std::string reply = "$" + std::to_string(size) + "\r\n" + std::string(size, 'v') + "\r\n";
+    length_ = reply.size();
+    replies_.reserve(kDataSet + length_);
+    while (replies_.size() < kDataSet) replies_ += reply;
+  }
+
+  std::string replies_;
+  std::size_t length_ = 0;  // of one reply
+  std::minstd_rand random_{std::random_device{}()};
+  std::map<int, std::vector<iovec>> owed_;
 };
 
 class Listeners {
@@ -113,7 +170,13 @@ int main(int argc, char** argv) {
   std::array<epoll_event, 512> ready{};
   std::array<char, 64 * 1024> input{};
   Replies replies;
+  LargeValues large;
   Listeners listeners;
+  const auto send_large = [&](int descriptor, bool waits_for_room) {
+    if (large.send(descriptor) != waits_for_room) return;
+    epoll_event wanted{.events = waits_for_room ? EPOLLIN : EPOLLOUT, .data = {.fd = descriptor}};
+    ::epoll_ctl(set, EPOLL_CTL_MOD, descriptor, &wanted);
+  };
   while (true) {
     const int count = ::epoll_wait(set, ready.data(), static_cast<int>(ready.size()), -1);
     for (int i = 0; i < count; ++i) {
@@ -125,14 +188,25 @@ int main(int argc, char** argv) {
         ::epoll_ctl(set, EPOLL_CTL_ADD, event.data.fd, &event);
         continue;
       }
+      if (ready[static_cast<std::size_t>(i)].events == EPOLLOUT) {
+        send_large(descriptor, true);
+        continue;
+      }
       const ssize_t size = ::recv(descriptor, input.data(), input.size() - 1, 0);
       if (size <= 0) {
         listeners.forget(descriptor);
+        large.forget(descriptor);
         ::close(descriptor);
         continue;
       }
       input[static_cast<std::size_t>(size)] = '\0';
-      const string_view reply = replies.to({input.data(), static_cast<std::size_t>(size)});
+      const string_view request(input.data(), static_cast<std::size_t>(size));
+      if (replies.value_size() >= LargeValues::kFrom && request.find("GET") != string_view::npos) {
+        large.answer(descriptor, request, replies.value_size());
+        send_large(descriptor, false);
+        continue;
+      }
+      const string_view reply = replies.to(request);
       ::send(descriptor, reply.data(), reply.size(), MSG_NOSIGNAL);
       listeners.hear(descriptor, {input.data(), static_cast<std::size_t>(size)});
     }

@@ -54,12 +54,14 @@ def window(server, mode, size, pipeline, connections, seconds):
     return result["cpu_ns"] / result["ops"] / 1000, result["ops"] / result["seconds"]
 
 
-def measure_case(servers, case, args):
-    samples = {name: [] for name in servers}
+def measure_case(servers, case, args, samples):
     for number in range(args.rounds):
         order = list(servers.items())
         for name, server in order if number % 2 == 0 else reversed(order):
             samples[name].append(window(server, *case, args.seconds))
+
+
+def figure_of(samples):
     figure = {name: {"us": statistics.median(each[0] for each in values), "samples": [round(each[0], 3) for each in values]}
               for name, values in samples.items()}
     pairs = list(zip(samples["skein"], samples["peer"]))
@@ -70,16 +72,22 @@ def measure_case(servers, case, args):
 
 def measure_size(size, cases, args, figures):
     """Cases are (mode, size, pipeline, connections)."""
-    servers = {"skein": start("skein"), "peer": start("peer", binary=args.peer)}
-    try:
-        for server in servers.values():
-            load(server, "-m", "prefill", "-d", size, "-P", min(100, 1 + 200_000 // size), "-c", 10, "-r", keys_of(size))
-        for case in cases:
-            figures[" ".join(str(part) for part in case)] = measure_case(servers, case, args)
-            print(line_of(case, figures), flush=True)
-    finally:
-        for server in servers.values():
-            server.stop()
+    samples = {case: {"skein": [], "peer": []} for case in cases}
+    for number in range(args.starts):
+        servers = {}
+        try:
+            # The memory that the first one gets is not like the second one's.
+            for name in ("skein", "peer") if number % 2 == 0 else ("peer", "skein"):
+                servers[name] = start(name, binary=args.peer)
+                load(servers[name], "-m", "prefill", "-d", size, "-P", min(100, 1 + 200_000 // size), "-c", 10, "-r",
+                     keys_of(size))
+            for case in cases:
+                measure_case(servers, case, args, samples[case])
+                figures[" ".join(str(part) for part in case)] = figure_of(samples[case])
+                print(line_of(case, figures), flush=True)
+        finally:
+            for server in servers.values():
+                server.stop()
 
 
 def ratios(case, figures):
@@ -156,6 +164,7 @@ def main():
     parser.add_argument("--connections", type=numbers, help="only these numbers of connections, unpipelined")
     parser.add_argument("--modes", default=",".join(MODES))
     parser.add_argument("--rounds", type=int, default=9, help="windows of each server")
+    parser.add_argument("--starts", type=int, default=1, help="start both so often, and judge the windows of all starts")
     parser.add_argument("--seconds", type=float, default=0.3, help="how long a window is")
     parser.add_argument("--json", metavar="FILE", help="keep the figures there")
     parser.add_argument("--report", metavar="FILE", help="print tables of figures that were kept")
