@@ -20,6 +20,10 @@ function(skein_sim_test name program)
   target_precompile_headers(${program} REUSE_FROM skein_test_pch)
   add_test(NAME ${name} COMMAND ${program})
   set_tests_properties(${name} PROPERTIES TIMEOUT 1500)
+  if(SKEIN_SANITIZE)
+    # Sanitized runs share their core with the other long tests.
+    set_tests_properties(${name} PROPERTIES TIMEOUT 4500)
+  endif()
 endfunction()
 
 skein_sim_test(sim sim_tests ${sim_test_sources})
