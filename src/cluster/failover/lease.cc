@@ -245,6 +245,7 @@ LeaseVerdict Lease::judge(const Topology& topology, Epoch current_epoch, millise
   judged_epoch_ = current_epoch;
   was_replaceable_ = is_replaceable;
   find_voted_out(now);
+  const Epoch sure_at_start = std::exchange(sure_at_start_, {}).value_or(current_epoch);
 
   // That the others have lost their slots may be half of the news: whoever has this node's is told of next.
   const bool doubts = is_needed() && verdict_ != LeaseVerdict::kHeld;
@@ -260,7 +261,7 @@ LeaseVerdict Lease::judge(const Topology& topology, Epoch current_epoch, millise
   if (verdict_ == LeaseVerdict::kNotNeeded) {
     // It has just started, or is being given its first slots: nobody has promised anything yet.
     lapse(now);
-    held_epoch_ = explained(current_epoch);
+    held_epoch_ = std::min(explained(current_epoch), sure_at_start);
   }
   if (verdict_ == LeaseVerdict::kAlone || verdict_ == LeaseVerdict::kHeld) {
     hold(majority_answered(), current_epoch);
@@ -292,7 +293,7 @@ void Lease::judge_renewal(const Topology& topology, Epoch current_epoch, MonoTim
   const bool is_out = is_voted_out(kSelf);
   const MonoTime of_others = is_out ? majority_answered(false) : basis;
   lacks_others_ = of_others < fresh_after_ || now >= of_others + period_;
-  // A vote that was given weighs more than the epochs, which a restart makes look explained.
+  // A vote that was given weighs more than the epochs, which a restart may make look explained.
   const bool may_have_heir =
       !is_recent(chosen_at_, now) && (is_out || !claims_explain(topology, current_epoch));
   if ((waits || is_confirmable_) && (may_have_heir || lacks_others_)) {

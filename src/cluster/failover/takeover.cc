@@ -57,12 +57,14 @@ bool TakeoverBid::expire(MonoTime now) {
   return true;
 }
 
-void TakeoverYield::begin(NodeIndex replica, bool before_end, MonoTime now) {
+void TakeoverYield::begin(NodeIndex replica, bool before_end, Epoch current_epoch, MonoTime now) {
+  // The replica of a yield that is replaced by this one may still win.
+  if (!is_under_way()) begun_in_ = current_epoch;
   phase_ = Phase::kPausing;
   replica_ = replica;
   until_ = now + kTakeoverLimit;
   before_end_ = before_end;
-  asked_in_.reset();
+  has_asked_ = false;
 }
 
 bool TakeoverYield::on_data() {

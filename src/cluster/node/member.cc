@@ -107,6 +107,7 @@ void Member::start_identity(std::optional<SavedState> saved, Now now) {
     voter_.current_epoch = saved->current_epoch;
     voter_.last_vote_epoch = saved->last_vote_epoch;
     for (const OpenVote& vote : saved->open_votes) open_votes->open(vote, now.mono);
+    if (saved->sure_epoch) lease_.on_start_in_doubt(*saved->sure_epoch);
     log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
     each_other([&](NodeIndex index) {
       if (topology_.node(index).has_failed()) health(index).failed_at = now.mono;
@@ -296,7 +297,9 @@ void Member::refresh_replication() {
 }
 
 UnsavedState Member::unsaved_state(Now now) const {
-  UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes->all()}, {}};
+  UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes->all(),
+                        lease->sure_epoch()},
+                       {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.in_handshake() && !newcomers->is_only_said(index))

@@ -99,6 +99,7 @@ std::string UnsavedState::text() const {
   std::string text = format_node_lines(state.topology, line_of, true);
   text += fmt::format("vars currentEpoch {} lastVoteEpoch {}", state.current_epoch.value,
                       state.last_vote_epoch.value);
+  if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);
   for (const OpenVote& vote : state.open_votes) {
     text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
                         state.topology.node(vote.candidate).id.view());

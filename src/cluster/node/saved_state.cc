@@ -169,6 +169,7 @@ Result<NodeLine> parse_node_line(const std::vector<std::string_view>& fields) {
 struct Vars {
   Epoch current_epoch;
   Epoch last_vote_epoch;
+  std::optional<Epoch> sure_epoch;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
 };
 
@@ -191,11 +192,14 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       vars.open_votes.push_back(*vote);
       continue;
     }
-    const bool current = fields[i] == "currentEpoch";
-    if (!current && fields[i] != "lastVoteEpoch") continue;  // of a later version
+    Epoch* named = nullptr;
+    if (fields[i] == "currentEpoch") named = &vars.current_epoch;
+    if (fields[i] == "lastVoteEpoch") named = &vars.last_vote_epoch;
+    if (fields[i] == "sureEpoch") named = &vars.sure_epoch.emplace();
+    if (named == nullptr) continue;  // of a later version
     const auto epoch = parse_epoch(fields[i + 1]);
     if (!epoch) return Error(fmt::format("malformed epoch '{}'", fields[i + 1]));
-    (current ? vars.current_epoch : vars.last_vote_epoch) = *epoch;
+    *named = *epoch;
   }
   return vars;
 }
@@ -294,6 +298,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   const Vars vars = parsed->vars.value_or(Vars{});
   state.current_epoch = vars.current_epoch;
   state.last_vote_epoch = vars.last_vote_epoch;
+  state.sure_epoch = vars.sure_epoch;
   for (const auto& [primary, candidate] : vars.open_votes) {
     const OpenVote vote{state.topology.find(primary), state.topology.find(candidate)};
     // A line that was taken out of the file is a node that was forgotten.

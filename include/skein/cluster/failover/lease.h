@@ -101,6 +101,13 @@ class Lease {
   // on its way: as after a lapse, until every epoch's owner is known or the rejoin delay is over.
   void on_possible_heir(Epoch epoch, MonoTime now);
 
+  // Before the first judgement: the process that ended did not know who had won the epochs after this one.
+  void on_start_in_doubt(Epoch sure_in) { sure_at_start_ = sure_in; }
+  // The current epoch when the lease was last held, while it is not.
+  [[nodiscard]] std::optional<Epoch> lapsed_in() const {
+    return is_needed() && verdict_ != LeaseVerdict::kHeld ? std::optional(held_epoch_) : std::nullopt;
+  }
+
   // It was elected by voters that have heard it since then: for a node timeout they elect nobody in its
   // place, whatever other epochs are about.
   void on_elected(MonoTime heard_since) { chosen_at_ = sure_at_ = heard_since; }
@@ -211,6 +218,7 @@ class Lease {
   milliseconds period_{0};
   // The current epoch when the lease was last known to be held.
   Epoch held_epoch_;
+  std::optional<Epoch> sure_at_start_;
   std::optional<Epoch> unheard_epoch_;
   MonoTime chosen_at_{};  // voters that have heard it since let nobody else into its place
   MonoTime sure_at_{};    // the same, and it has no heir from before

@@ -10,7 +10,6 @@
 // are the offer. Neither end knows sockets or votes; cluster/node carries the steps out.
 #pragma once
 
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -62,19 +61,18 @@ class TakeoverYield {
     kPausing,  // the offset shown is not yet that of the last write
     kPaused
   };
-  void begin(NodeIndex replica, bool before_end, MonoTime now);
+  void begin(NodeIndex replica, bool before_end, Epoch current_epoch, MonoTime now);
   // The owner has told the offset anew. True when it is now that of the last write.
   bool on_data();
-  // It asks for votes, in this epoch: from now on it may have won.
-  void on_asked(NodeIndex replica, Epoch epoch) {
-    if (is_under_way() && replica == replica_ && !asked_in_) asked_in_ = epoch;
-  }
+  void on_asked(NodeIndex replica) { has_asked_ = has_asked_ || (is_under_way() && replica == replica_); }
   // True when time has just run out.
   bool expire(MonoTime now);
   void end() { phase_ = Phase::kNone; }
 
-  // The first epoch the replica has asked in; also after the end, until the next begins.
-  [[nodiscard]] std::optional<Epoch> asked_in() const { return asked_in_; }
+  // Both also after the end, until the next begins. The replica may win any later epoch than this one,
+  // whether or not its request for votes is heard here.
+  [[nodiscard]] Epoch begun_in() const { return begun_in_; }
+  [[nodiscard]] bool has_asked() const { return has_asked_; }
 
   [[nodiscard]] bool is_under_way() const { return phase_ != Phase::kNone; }
   [[nodiscard]] bool is_pausing() const { return phase_ == Phase::kPausing; }
@@ -90,7 +88,8 @@ class TakeoverYield {
   NodeIndex replica_ = kNoNode;
   MonoTime until_{};
   bool before_end_ = false;
-  std::optional<Epoch> asked_in_;
+  Epoch begun_in_;
+  bool has_asked_ = false;
 };
 
 // Whom a primary hands over to: of its replicas that can be reached and whose data is known

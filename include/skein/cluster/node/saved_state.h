@@ -29,6 +29,8 @@ struct SavedState {
   Epoch current_epoch;
   Epoch last_vote_epoch;
   std::vector<OpenVote> open_votes{};
+  // Of a primary that does not know whether a later epoch was won in its place.
+  std::optional<Epoch> sure_epoch{};
 };
 
 // What a node's line shows that the topology does not hold.

@@ -33,6 +33,10 @@ class Caution final : public Part {
   [[nodiscard]] bool has_lost_data() const;
   // And its primary says that it has lost it, and may copy it.
   [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && has_lost_data(); }
+  // While it holds back this primary chooses its heir itself.
+  [[nodiscard]] bool may_yield_to(NodeIndex replica) const {
+    return !is_holding_back() || topology_.node(replica).id == offered_to_;
+  }
   // Whom this primary copies its data from; none: nobody.
   [[nodiscard]] NodeIndex copies_from() const;
 

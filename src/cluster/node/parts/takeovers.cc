@@ -89,10 +89,10 @@ void Takeovers::run_takeover(Now now) {
   }
 }
 
-// A replica that has asked for votes may have won, and its claim wait for its disk: writers go on when that
-// has had its time.
+// The replica may have won unheard, or its claim wait for its disk. Fresh answers of the voters show its
+// epoch, if it has asked for one.
 void Takeovers::doubt_after_yield(Now now) {
-  if (const auto asked = yield_.asked_in()) lease_.on_possible_heir(*asked, now.mono);
+  lease_.on_possible_heir(yield_.begun_in().next(), now.mono);
   member_.lease->judge_lease(now);
 }
 
@@ -112,11 +112,20 @@ void Takeovers::on_takeover_wish(const Arrival& arrival) {
   member_.claims->learn_role(arrival);
   // While it hands over it has chosen already.
   if (!self().is_primary() || topology_.node(replica).primary != kSelf || yield_.is_handover()) return;
+  if (!member_.caution->may_yield_to(replica)) {
+    return member_.decisions->decide(
+        EventLevel::kWarning, "kNotOffered",
+        fmt::format(
+            "{} asks to take over, but this node has lost data: it offers its place by itself, to the "
+            "replica that has most of them. CLUSTER FAILOVER FORCE there does not wait for that",
+            name_node(topology_.node(replica))),
+        arrival.now);
+  }
   member_.decisions->decide(EventLevel::kWarning, "kYield",
                             fmt::format("Manual failover requested by replica {}.",
                                         topology_.node(replica).id.view()),
                             arrival.now);
-  yield_.begin(replica, is_leaving_, arrival.now.mono);
+  yield_.begin(replica, is_leaving_, voter_.current_epoch, arrival.now.mono);
   outbox_.push(PauseWriters{arrival.now.mono + kTakeoverPause});
 }
 
@@ -129,10 +138,11 @@ void Takeovers::show_pause(MonoTime now) {
 
 void Takeovers::on_paused_primary(const Arrival& arrival) {
   if (!self().is_replica() || self().primary != arrival.sender) return;
-  // Redis shows its pause to everybody; of a Skein it is meant for whom it is sent to.
   const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
-  const bool offered = arrival.packet.marked && !settings_.replica_no_failover &&
-                       (!has_no_data || member_.caution->has_lost_data());
+  // A primary without data has no stream by which this replica could catch up with another.
+  if (has_no_data && !member_.caution->has_lost_data()) return;
+  // Redis shows its pause to everybody; of a Skein it is meant for whom it is sent to.
+  const bool offered = arrival.packet.marked && !settings_.replica_no_failover;
   const bool asked = bid_.is_under_way();
   const ReplOffset goal = has_no_data ? ReplOffset{} : arrival.packet.offset;
   if (!bid_.on_paused(goal, offered, arrival.now.mono)) return;
@@ -210,11 +220,13 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
                             fmt::format("Handing over to replica {}",
                                         topology_.node(choice.replica).id.view()),
                             now);
-  yield_.begin(choice.replica, true, now.mono);
+  yield_.begin(choice.replica, true, voter_.current_epoch, now.mono);
   outbox_.push(PauseWriters{now.mono + kTakeoverPause});
 }
 
-void Takeovers::offer_place(NodeIndex replica, Now now) { yield_.begin(replica, false, now.mono); }
+void Takeovers::offer_place(NodeIndex replica, Now now) {
+  yield_.begin(replica, false, voter_.current_epoch, now.mono);
+}
 
 void Takeovers::abandon_handover(Now now) {
   is_leaving_ = false;

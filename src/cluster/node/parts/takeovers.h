@@ -23,7 +23,7 @@ class Takeovers final : public Part {
   void on_takeover_wish(const Arrival& arrival);     // MFSTART, from one of our replicas
   void on_paused_primary(const Arrival& arrival);    // a heartbeat of our primary that says PAUSED
   void on_unpaused_primary(const Arrival& arrival);  // a PING of our primary that does not
-  void on_asked(NodeIndex candidate, Epoch epoch) { yield_.on_asked(candidate, epoch); }
+  void on_asked(NodeIndex candidate) { yield_.on_asked(candidate); }
   void on_all_slots_lost_to(NodeIndex claimant);  // while it hands over
   void end_takeovers();                           // the role has changed
 
@@ -32,7 +32,11 @@ class Takeovers final : public Part {
   [[nodiscard]] bool is_paused_towards(NodeIndex to) const { return yield_.is_paused_towards(to); }
   [[nodiscard]] bool is_yielding() const { return yield_.is_under_way() || !gone_to_.is_none(); }
   // The replica that was yielded to last has asked for votes.
-  [[nodiscard]] bool has_asked_for_votes() const { return yield_.asked_in().has_value(); }
+  [[nodiscard]] bool has_asked_for_votes() const { return yield_.has_asked(); }
+  // A replica has this primary's consent to be elected in a later epoch than this.
+  [[nodiscard]] std::optional<Epoch> yields_since() const {
+    return yield_.is_under_way() ? std::optional(yield_.begun_in()) : std::nullopt;
+  }
   [[nodiscard]] bool is_handing_over() const { return yield_.is_handover(); }
   // Whom this node has handed over to: nothing leaves any more.
   [[nodiscard]] const NodeId& gone_to() const { return gone_to_; }

@@ -41,7 +41,7 @@ Result<Epoch> Votes::take_new_epoch() {
 }
 
 void Votes::on_vote_request(const Arrival& arrival) {
-  member_.takeovers->on_asked(arrival.sender, arrival.packet.current_epoch);
+  member_.takeovers->on_asked(arrival.sender);
   // A vote that cannot be sent would be spent for nothing.
   if (!links(arrival.sender).out_is_up || member_.caution->is_silent()) return;
   const Packet& packet = arrival.packet;

@@ -1,6 +1,9 @@
 // The right of a primary to acknowledge writes, from the pings that voters have answered.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "caution.h"
 #include "confirmations.h"
 #include "decisions.h"
@@ -92,7 +95,15 @@ void WriteLease::judge_lease(Now now) {
   // Who was called FAIL may not have been told: its links are closed by then.
   if (before == LeaseVerdict::kHeld && verdict == LeaseVerdict::kTooFewAnswers) expect_election(now);
   if (verdict != before) tell_lease(before, now);
+  if (const bool has = sure_epoch().has_value(); std::exchange(had_sure_epoch_, has) && !has) save_lazily();
   if (lease_.is_needed() && verdict != LeaseVerdict::kHeld) ping_for_lease(now, milliseconds{0});
+}
+
+std::optional<Epoch> WriteLease::sure_epoch() const {
+  const Epoch current = voter_.current_epoch;
+  const Epoch sure =
+      std::min(lease_.lapsed_in().value_or(current), member_.takeovers->yields_since().value_or(current));
+  return sure < current ? std::optional(sure) : std::nullopt;
 }
 
 void WriteLease::tell_lease(LeaseVerdict before, Now now) {

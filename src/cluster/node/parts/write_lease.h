@@ -18,6 +18,9 @@ class WriteLease final : public Part {
   void note_own_epoch();
   void forget_own_epoch();  // it was voted for after all
   [[nodiscard]] const std::optional<Epoch>& unheard_epoch() const { return unheard_epoch_; }
+  // Where one of the epochs after this may have been won in this node's place. It is saved with them, or a
+  // restart would make them look explained.
+  [[nodiscard]] std::optional<Epoch> sure_epoch() const;
 
   [[nodiscard]] MonoTime write_lease_end() const;
   [[nodiscard]] bool may_assign_slots(bool holds_lease, MonoTime now) const;
@@ -29,6 +32,7 @@ class WriteLease final : public Part {
   void tell_lease(LeaseVerdict before, Now now);
 
   std::optional<Epoch> unheard_epoch_;
+  bool had_sure_epoch_ = false;
   bool writers_were_told_ = false;  // that they wait
 };
 

@@ -91,7 +91,7 @@ TEST(Bid, ForceWaitsForNothing) {
 TEST(Yield, ShowsThePauseOnlyWithAnOffsetOfAfterIt) {
   TakeoverYield yield;
   EXPECT_FALSE(yield.on_data());
-  yield.begin({4}, false, kStart);
+  yield.begin({4}, false, Epoch{7}, kStart);
   EXPECT_FALSE(yield.is_paused_towards({4}));
   EXPECT_TRUE(yield.on_data());
   EXPECT_FALSE(yield.on_data());
@@ -100,6 +100,16 @@ TEST(Yield, ShowsThePauseOnlyWithAnOffsetOfAfterIt) {
   EXPECT_FALSE(yield.is_handover());
   EXPECT_TRUE(yield.expire(kStart + 5s));
   EXPECT_TRUE(yield.replica().is_none());
+}
+
+TEST(Yield, KeepsItsFirstEpochUntilItEnds) {
+  TakeoverYield yield;
+  yield.begin({4}, false, Epoch{7}, kStart);
+  yield.begin({5}, false, Epoch{8}, kStart);
+  EXPECT_EQ(yield.begun_in(), Epoch{7});
+  yield.end();
+  yield.begin({5}, false, Epoch{9}, kStart);
+  EXPECT_EQ(yield.begun_in(), Epoch{9});
 }
 
 TEST(Successor, IsTheMostAdvancedOneThatCanBeReached) {

@@ -226,6 +226,32 @@ TEST(LostPlaces, AreOfferedToReplicasWithTheData) {
   }
 }
 
+// CLUSTER FAILOVER without an option promises to lose nothing.
+TEST(LostPlaces, DoNotGoToAnEmptierReplicaThatAsks) {
+  for (const std::int64_t offset : {0, 50}) {
+    Loopback net(5);
+    net.form(3);
+    for (const std::size_t replica : {3, 4}) ASSERT_TRUE(net.node(replica).replicate(net.id(0), net.now()));
+    net.run_for(4000ms);
+    net.host(3).data = DataFacts{.offset = ReplOffset{100}};
+    net.host(3).keys.counts[0] = 5;
+    net.host(4).data = DataFacts{.offset = ReplOffset{offset}};
+    net.host(4).keys.counts[0] = offset == 0 ? 0 : 2;
+    net.host(0).data = DataFacts{};
+    net.run_for(1500ms);
+    net.crash(0);
+    net.restart(0);
+    net.node(0).hold_back_without_data(net.now());
+    const auto is_replaced = [&] { return net.node(0).topology().self().is_replica(); };
+    for (int asked = 0; asked < 40 && !is_replaced(); ++asked) {
+      (void)net.node(4).failover({}, net.now());  // refused while the primary is called failed
+      net.run_finely(500ms, is_replaced);
+    }
+    EXPECT_TRUE(net.node(3).topology().self().is_voter()) << offset;
+    EXPECT_TRUE(net.node(4).topology().self().is_replica()) << offset;
+  }
+}
+
 // Killed, and back with its last save before anybody called it FAIL.
 TEST_F(Caution, OffersItsPlaceToAReplicaWithNewerData) {
   net.host(kReplica).keys.counts[0] = 5;

@@ -153,6 +153,13 @@ TEST(NodesConf, OpenVotesOfNodesThatAreKnownAreKept) {
   EXPECT_EQ(error_of(before + " openVote " + kB + "\n"), "line 4: malformed open vote '" + kB + "'");
 }
 
+TEST(NodesConf, ADoubtAboutEpochsIsKept) {
+  const std::string before = own_line(" 0-16383") + "vars currentEpoch 6 lastVoteEpoch 5";
+  EXPECT_FALSE(parse_nodes_conf(before + "\n").value().sure_epoch) << "as redis-server and earlier versions";
+  EXPECT_EQ(parse_nodes_conf(before + " sureEpoch 4\n").value().sure_epoch, Epoch{4});
+  EXPECT_EQ(error_of(before + " sureEpoch x\n"), "line 2: malformed epoch 'x'");
+}
+
 TEST(NodesConf, NoDamageCrashesOrLosesSlotsSilently) {
   const std::string good =
       own_line(" 0-5000 [9->-" + kC + "]") +

@@ -1,4 +1,5 @@
 // CLUSTER FAILOVER in its three forms, handing over, and replicas that move to orphans.
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -306,6 +307,64 @@ TEST(Handover, InVainWritersGoOnAtOnce) {
   net.node(0).begin_handover(net.now());
   ASSERT_TRUE(net.run_finely(6s, [&] { return !net.seen<ResumeWriters>(0).empty(); }));
   EXPECT_TRUE(net.run_finely(500ms, [&] { return net.serves(0, 0); }));
+}
+
+// Node 3 wins the place of node 0, which is told the epoch by voters; nobody hears the winner's claim.
+class UnheardWinner : public testing::Test {
+ protected:
+  UnheardWinner() { net_.set_lag(10ms, 1ms); }
+
+  void wins() {
+    ASSERT_TRUE(net_.run_finely(1s, [&] { return has_sent(net_, 3, MessageType::kAuthRequest); }));
+    net_.host(3).saves = false;
+    ASSERT_TRUE(net_.run_finely(1s, [&] { return net_.node(3).topology().self().is_primary(); }));
+    won_ = net_.node(3).topology().self().config_epoch;
+    net_.crash(3);
+  }
+  void primary_saves_the_epoch() {
+    const std::string epoch = fmt::format("currentEpoch {} ", won_.value);
+    ASSERT_TRUE(net_.run_finely(2s, [&] { return net_.host(0).saved.find(epoch) != std::string::npos; }));
+  }
+  // A write under an older epoch than the winner's is lost when that one is heard.
+  void expect_writes_only_in_a_later_epoch() {
+    ASSERT_TRUE(net_.run_finely(15s, [&] { return net_.serves(0, 0); }));
+    EXPECT_GT(net_.node(0).topology().self().config_epoch, won_);
+    net_.run_finely(200ms);
+    EXPECT_EQ(net_.host(0).saved.find("sureEpoch"), std::string::npos);
+  }
+  void restart_primary() {
+    net_.crash(0);
+    net_.restart(0);
+  }
+
+  Shards net_{3, 1};
+  Epoch won_;
+};
+
+TEST_F(UnheardWinner, IsNotForgottenByARestartDuringTheHandover) {
+  net_.node(0).begin_handover(net_.now());
+  wins();
+  primary_saves_the_epoch();
+  restart_primary();
+  expect_writes_only_in_a_later_epoch();
+}
+
+TEST_F(UnheardWinner, IsNotForgottenByASecondRestart) {
+  net_.kill(0);
+  ASSERT_TRUE(ask(net_, 3, {"FORCE"}));
+  wins();
+  net_.restart(0);
+  primary_saves_the_epoch();
+  restart_primary();
+  expect_writes_only_in_a_later_epoch();
+}
+
+TEST_F(UnheardWinner, NeedNotHaveBeenHeardAskingForVotes) {
+  net_.host(3).mute_to = 0;
+  net_.node(0).begin_handover(net_.now());
+  wins();
+  ASSERT_TRUE(net_.run_finely(6s, [&] { return !net_.seen<ResumeWriters>(0).empty(); }));
+  expect_writes_only_in_a_later_epoch();
 }
 
 TEST(Handover, ToNobodyEndsAtOnce) {
