@@ -81,19 +81,12 @@ void Takeovers::run_takeover(Now now) {
     end_takeovers();
   } else if (yield_.expire(now.mono)) {
     member_.decisions->decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
-    doubt_after_yield(now);
+    member_.lease->doubt_after_yield(yield_.begun_in(), now);
     outbox_.push(ResumeWriters{});
     if (was_handover) outbox_.push(HandoverEnded{false, "the replica has not taken over in time", {}});
   } else {
     show_pause(now.mono);
   }
-}
-
-// The replica may have won unheard, or its claim wait for its disk. Fresh answers of the voters show its
-// epoch, if it has asked for one.
-void Takeovers::doubt_after_yield(Now now) {
-  lease_.on_possible_heir(yield_.begun_in().next(), now.mono);
-  member_.lease->judge_lease(now);
 }
 
 // The replica's end, as far as the data allow.
@@ -180,6 +173,7 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
   if (yield_.is_handover() || !gone_to_.is_none()) return;
   std::vector<ReplicaFacts> replicas;
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
+    if (!member_.caution->may_yield_to(index)) continue;
     const NodeAddress& address = topology_.node(index).address;
     ReplOffset offset = health(index).offset;
     for (const AcknowledgedOffset& known : acknowledged) {
@@ -199,7 +193,10 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
   };
   switch (choice.verdict) {
     case HandoverVerdict::kNoSlots: return end("it owns no slots");
-    case HandoverVerdict::kNoReplica: return end("it has no replica that may stand");
+    case HandoverVerdict::kNoReplica:
+      return end(member_.caution->is_holding_back()
+                     ? "it has lost data, and has offered its place to no replica yet"
+                     : "it has no replica that may stand");
     case HandoverVerdict::kNotReachable: return end("no replica can be reached");
     case HandoverVerdict::kNoData: return end("no replica is known to have data");
     case HandoverVerdict::kAskAsClient: {
@@ -244,7 +241,7 @@ void Takeovers::abandon_handover(Now now) {
   yield_.end();
   // Without the mark: it is not to stand any more.
   if (links(replica).out_is_up) member_.heartbeats->ping(replica, now);
-  doubt_after_yield(now);
+  member_.lease->doubt_after_yield(yield_.begun_in(), now);
   outbox_.push(ResumeWriters{});
   outbox_.push(HandoverEnded{false, "it was abandoned", {}});
 }

@@ -43,7 +43,6 @@ class Takeovers final : public Part {
 
  private:
   void pursue_bid(Now now);
-  void doubt_after_yield(Now now);
   void show_pause(MonoTime now);
 
   TakeoverBid bid_;

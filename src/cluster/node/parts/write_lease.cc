@@ -78,9 +78,29 @@ void WriteLease::watch_own_epoch() {
   if (all_know) forget_own_epoch();
 }
 
+// The replica may have won unheard, or its claim wait for its disk. Fresh answers of the voters show its
+// epoch, if it has asked for one.
+void WriteLease::doubt_after_yield(Epoch begun_in, Now now) {
+  if (lease_.verdict() == LeaseVerdict::kHeld) given_up_end_ = lease_.end();
+  lease_.on_possible_heir(begun_in.next(), now.mono);
+  judge_lease(now);
+}
+
+// A lease that was given up says nothing of the voters before its time is over. Then their silence is that
+// of any lapse.
+void WriteLease::watch_given_up_end(Now now) {
+  if (!given_up_end_) return;
+  if (!lease_.lapsed_in()) return given_up_end_.reset();
+  if (lease_.verdict() != LeaseVerdict::kTooFewAnswers || now.mono < *given_up_end_) return;
+  given_up_end_.reset();
+  expect_election(now);
+  tell_lease(LeaseVerdict::kHeld, now);
+}
+
 // After each input. What has lapsed is asked for again at once.
 void WriteLease::judge_lease(Now now) {
   watch_own_epoch();
+  watch_given_up_end(now);
   const LeaseVerdict before = lease_.verdict();
   if (lease_.is_needed() && before != LeaseVerdict::kHeld)
     lease_.set_confirmable(member_.confirmations->can_be_confirmed());

@@ -50,6 +50,16 @@ TEST_F(Caution, SaysNothingAndServesNothing) {
   EXPECT_TRUE(net.view(kOther, kPrimary).has_failed());
 }
 
+// The offsets by which a handover chooses say nothing of who has the lost data.
+TEST_F(Caution, ToldToEndItHandsOverToNoReplicaThatItHasNotChosen) {
+  start_empty();
+  net.run_for(500ms);
+  net.node(kPrimary).begin_handover(net.now());
+  net.pump();
+  ASSERT_EQ(net.seen<HandoverEnded>(kPrimary).size(), 1u);
+  EXPECT_TRUE(net.seen<PauseWriters>(kPrimary).empty());
+}
+
 TEST_F(Caution, JoinsANewOwnerOfItsSlots) {
   start_empty();
   net.run_for(200ms);

@@ -367,6 +367,25 @@ TEST_F(UnheardWinner, NeedNotHaveBeenHeardAskingForVotes) {
   expect_writes_only_in_a_later_epoch();
 }
 
+// Voters that are redis-servers elect a replica also when they hear its primary again.
+TEST(Handover, InVainAndUnheardForTheNodeTimeoutItMayHaveBeenCalledFailed) {
+  Shards net(3, 1, 8s);
+  net.crash(1);
+  net.host(1).settings.mark_packets = false;
+  net.restart(1);
+  net.run_for(9s);
+  net.host(0).is_mute = true;
+  net.node(0).begin_handover(net.now());
+  net.run_finely(5200ms);
+  ASSERT_EQ(net.seen<ResumeWriters>(0).size(), 1u);
+  net.run_finely(2900ms);
+  EXPECT_TRUE(net.logged(0, "Writes wait"));
+  net.host(0).is_mute = false;
+  const auto verdict = [&] { return net.node(0).lease_figures().verdict; };
+  ASSERT_TRUE(net.run_finely(9s, [&] { return verdict() != LeaseVerdict::kTooFewAnswers; }));
+  EXPECT_EQ(verdict(), LeaseVerdict::kCalledFailed);
+}
+
 TEST(Handover, ToNobodyEndsAtOnce) {
   Shards net(3, 1);
   net.kill(3);
