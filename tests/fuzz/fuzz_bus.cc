@@ -85,11 +85,7 @@ void check_marked(const std::string& marked) {
     std::string damaged = marked;
     const std::size_t bit = random.below(marked.size() * 8);
     damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
-    // Without the mark itself it is a packet of another implementation; a member that
-    // has seen its sender mark packets knows better.
-    const bool lost_mark = bit / 8 >= kMarkAt && bit / 8 < kMarkAt + 4;
-    expect(lost_mark || std::holds_alternative<PacketFault>(decode_packet(damaged)),
-           "a damaged packet is refused");
+    expect(std::holds_alternative<PacketFault>(decode_packet(damaged)), "a damaged packet is refused");
   }
 }
 

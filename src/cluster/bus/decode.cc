@@ -1,5 +1,6 @@
 // Bytes from a link to a checked packet.
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <utility>
 
@@ -36,6 +37,16 @@ std::optional<std::string_view> parse_host(std::string_view field) {
   const auto host = terminated(field);
   if (!host || (!host->empty() && !is_host(*host))) return std::nullopt;
   return host;
+}
+
+// Other programs leave zeros in the mark's place. Taken for one of theirs, a packet would be believed with
+// whatever else is damaged in it.
+bool has_damaged_mark(const wire::Header& header) {
+  constexpr int kMostBits = 4;
+  int differing = 0;
+  for (std::size_t i = 0; i < wire::kSkeinMark.size(); ++i)
+    differing += std::popcount(static_cast<std::uint8_t>(header.mark[i] ^ wire::kSkeinMark[i]));
+  return differing <= kMostBits;
 }
 
 bool is_checksum_right(std::string_view bytes, const wire::Header& header) {
@@ -313,7 +324,8 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   const auto own_flags = static_cast<std::uint8_t>(packet.marked ? header.own_flags[0] : 0);
   packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
   packet.disk_fails = (own_flags & wire::kDiskFails) != 0;
-  if (packet.marked && !is_checksum_right(bytes, header)) return PacketFault::kChecksum;
+  if (packet.marked ? !is_checksum_right(bytes, header) : has_damaged_mark(header))
+    return PacketFault::kChecksum;
   if (const auto fault = check_header(header, packet)) return *fault;
   if (is_heartbeat(packet.type)) packet.gossip_count = wire::number(header.count);
   // Without the flag there are none, whatever the number says.

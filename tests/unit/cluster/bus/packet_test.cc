@@ -388,12 +388,24 @@ TEST(Packet, AMarkedPacketIsDroppedWhenOneBitChanged) {
   for (int i = 0; i < 2000; ++i) {
     auto bytes = good;
     const auto at = random.below(bytes.size());
-    // A hit on the mark itself makes an unmarked packet; whoever knows the sender drops it.
-    if (at >= 2216 && at < 2220) continue;
     bytes[at] = static_cast<char>(bytes[at] ^ (1 << random.below(8)));
     EXPECT_TRUE(fault_of(bytes)) << "byte " << at;
   }
   EXPECT_FALSE(fault_of(ping_bytes(false)));
+}
+
+TEST(Packet, ADamagedMarkDoesNotMakeItAnotherProgramsPacket) {
+  for (std::size_t first = 0; first < 32; ++first) {
+    for (std::size_t second = 0; second < 32; ++second) {
+      auto bytes = ping_bytes();
+      const auto flip = [&](std::size_t bit) {
+        bytes[2216 + bit / 8] = static_cast<char>(bytes[2216 + bit / 8] ^ (1 << bit % 8));
+      };
+      flip(first);
+      if (second != first) flip(second);
+      EXPECT_EQ(fault_of(bytes), PacketFault::kChecksum) << first << " " << second;
+    }
+  }
 }
 
 // A container's name, as redis takes it in place of an address.
