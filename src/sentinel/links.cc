@@ -145,9 +145,12 @@ void Links::send_due(Instance& instance) {
     return;
 
   // Replicas are watched closely while one may have to take over, or has done so by another's hand.
-  const bool closely = instance.kind == Instance::Kind::kReplica &&
-                       (shard.is_objectively_down || shard.fails_over() || instance.link_down.count() != 0 ||
-                        instance.lacks_data || instance.role == Role::kPrimary);
+  // So is a primary that loads: its replicas copy what it has found a few seconds later.
+  const bool closely = instance.kind == Instance::Kind::kReplica
+                           ? shard.is_objectively_down || shard.fails_over() ||
+                                 instance.link_down.count() != 0 || instance.lacks_data ||
+                                 instance.role == Role::kPrimary
+                           : instance.is_loading;
   // After a handover clients are led to nobody who takes writes until we know of it.
   const milliseconds info_period = shard.is_handed_over ? milliseconds{100}
                                    : closely            ? milliseconds{1000}

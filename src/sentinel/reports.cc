@@ -28,6 +28,19 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
          std::find(histories.begin(), histories.end(), report.history->id) == histories.end();
 }
 
+// `had_keys`: the primary may have had some before its start.
+bool has_more(const Instance& replica, const Instance& primary, bool had_keys) {
+  if (replica.is_down || replica.lacks_data) return false;
+  const bool has_what_is_gone = had_keys && !primary.has_keys && replica.has_keys;
+  return has_what_is_gone || (primary.end_of_data && *primary.end_of_data < replica.offset);
+}
+
+// INFO counts both times in whole seconds.
+bool has_lost_link_before_start(const Instance& replica, const Instance& primary) {
+  return replica.was_in_sync && !replica.link_is_up && replica.follows(primary.address) &&
+         *replica.info_at - replica.link_down <= primary.started + seconds{1};
+}
+
 }  // namespace
 
 void Reports::on_info(Instance& server, const std::string& text) {
@@ -38,6 +51,7 @@ void Reports::on_info(Instance& server, const std::string& text) {
   rivals_.note(server, report);
   note(server, report);
   if (report.role) note_role(server, *report.role);
+  note_unseen_restart(server.shard);
   if (state_.tilts() || !report.role) return;
   rivals_.on_info(server);
   if (server.kind != Kind::kReplica) return;
@@ -84,6 +98,7 @@ bool Reports::note_run_id(Instance& server, const std::string& run_id) {
       server.restarted = state_.now.mono;
   }
   server.run_id = run_id;
+  server.is_first_seen = !has_restarted;
   return has_restarted;
 }
 
@@ -123,20 +138,40 @@ void Reports::note_data(Instance& server, const InfoReport& report) {
   const bool has_restarted = std::exchange(server.has_come_back, false);
   const bool had_keys = std::exchange(server.has_keys, *report.has_keys);
   if (server.kind != Kind::kPrimary) return;
-  const auto has_more = [&](const auto& replica) {
-    if (replica->is_down || replica->lacks_data) return false;
-    const bool has_what_is_gone = had_keys && !server.has_keys && replica->has_keys;
-    return has_what_is_gone || (report.end_of_data && *report.end_of_data < replica->offset);
-  };
+  server.end_of_data = report.end_of_data;
   const auto& replicas = server.shard.replicas;
-  const bool has_lost = std::any_of(replicas.begin(), replicas.end(), has_more);
+  const bool has_lost = std::any_of(replicas.begin(), replicas.end(), [&](const auto& replica) {
+    return has_more(*replica, server, had_keys);
+  });
   if (!has_lost) server.lost_data.reset();
-  if (!has_restarted || !has_lost) return;
-  server.lost_data = state_.now.mono;
+  if (has_restarted && has_lost) note_loss(server);
+}
+
+// A Sentinel that has started with the primary, or just before its end, knows no former run id of it. A
+// replica shows the restart: its link is down for longer than the primary runs. Later on the primary has
+// writes of its own, and such a replica may be one that was cut off long ago.
+void Reports::note_unseen_restart(Shard& shard) {
+  constexpr seconds kJustStarted{10};
+  Instance& primary = *shard.primary;
+  if (!primary.is_first_seen || primary.is_loading || primary.role != Role::kPrimary) return;
+  // A replica that a person has promoted meanwhile is for Rivals to judge: a failover would pass it over.
+  const auto is_rival = [](const auto& replica) { return replica->role == Role::kPrimary; };
+  if (!shard.fails_over() && std::any_of(shard.replicas.begin(), shard.replicas.end(), is_rival))
+    return primary.lost_data.reset();
+  if (primary.lost_data || state_.since(primary.started) > kJustStarted) return;
+  if (!primary.history) return;  // it has not said what data it has
+  const auto shows_loss = [&](const auto& replica) {
+    return has_lost_link_before_start(*replica, primary) && has_more(*replica, primary, true);
+  };
+  if (std::any_of(shard.replicas.begin(), shard.replicas.end(), shows_loss)) note_loss(primary);
+}
+
+void Reports::note_loss(Instance& primary) {
+  primary.lost_data = state_.now.mono;
   state_.say(fmt::format(
       "{} has come back with less data than its replicas have: it counts as down until one of them has "
       "taken over",
-      state_.describe(server)));
+      state_.describe(primary)));
 }
 
 void Reports::note_role(Instance& server, Role role) {

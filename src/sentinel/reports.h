@@ -26,6 +26,8 @@ class Reports {
   void note_history(Shard& shard, const std::string& id);
   void note_sync(Instance& server, const InfoReport& report);
   void note_data(Instance& server, const InfoReport& report);
+  void note_unseen_restart(Shard& shard);
+  void note_loss(Instance& primary);
   void note_role(Instance& server, Role role);
   void on_false_primary(Instance& replica);
   void on_false_allegiance(Instance& replica);

@@ -86,7 +86,9 @@ struct Instance : std::enable_shared_from_this<Instance> {
   MonoTime role_since{};
   std::optional<MonoTime> restarted;  // and not answered since
   bool has_keys = false;
-  bool has_come_back = false;  // and has not said yet what data it has
+  bool has_come_back = false;                // and has not said yet what data it has
+  bool is_first_seen = false;                // no process is known to have been there before this one
+  std::optional<std::uint64_t> end_of_data;  // of a primary, as InfoReport has it
   bool is_loading = false;
   bool disk_fails = false;
   std::optional<MonoTime> lost_data;  // a primary that came back without what its replicas have

@@ -93,6 +93,50 @@ TEST(Sentinels, KeepAnEmptyPrimaryFromItsReplicas) {
     EXPECT_FALSE(world.server(i).data().is_empty()) << i << "\n" << world.last_lines();
 }
 
+// Only one of them has seen the process that was there before, and one is no quorum.
+TEST(Sentinels, KeepAnEmptyPrimaryFromItsReplicasThoughTheyHaveJustStarted) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SentinelWorld world(seed, {});
+    world.run_for(seconds{30});
+    for (const std::size_t machine : {0U, 3U, 4U}) world.kill(machine);
+    world.run_for(milliseconds{200 * seed});
+    world.start(0, seed % 2 == 0 ? Server::Left::kNothing : Server::Left::kWhatWasSaved);
+    for (const std::size_t sentinel : {3U, 4U}) world.start(sentinel);
+    world.run_for(seconds{40});
+    EXPECT_EQ(world.failovers(), 1U) << "seed " << seed << "\n" << world.last_lines();
+  }
+}
+
+TEST(Sentinels, ThatHaveJustStartedLeaveAPrimaryThatHasItsData) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SentinelWorld world(seed, {});
+    world.run_for(seconds{30});
+    for (const std::size_t machine : {0U, 3U, 4U, 5U}) world.kill(machine);
+    world.run_for(milliseconds{200 * seed});
+    for (const std::size_t machine : {0U, 3U, 4U, 5U}) world.start(machine);
+    world.run_for(seconds{40});
+    EXPECT_EQ(world.failovers(), 0U) << "seed " << seed << "\n" << world.last_lines();
+  }
+}
+
+// It is back at any moment of a failover, and says only later that it has found nothing.
+TEST(Sentinels, KeepAnEmptyPrimaryFromItsReplicasAfterItHasLoaded) {
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    SentinelWorld world(seed, {.failover_timeout = seconds{60}});
+    world.run_for(seconds{30});
+    world.kill(0);
+    world.run_for(milliseconds{1500 + 30 * seed});
+    world.start(0, Server::Left::kNothing);
+    world.server(0).is_loading = true;
+    world.server(0).has_clients = false;  // so that a copy of its data counts as a loss
+    world.run_for(seconds{2});
+    world.server(0).is_loading = false;
+    world.run_for(seconds{40});
+    EXPECT_EQ(world.server(1).losses + world.server(2).losses, 0U) << "seed " << seed << "\n"
+                                                                   << world.last_lines();
+  }
+}
+
 // Stopped before any replica has copied from it: it gets failover-timeout to come back with the data.
 TEST(Sentinels, WaitForTheOnlyDataSet) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {

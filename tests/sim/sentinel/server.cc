@@ -39,7 +39,7 @@ void Server::take_over_from(const Server& primary) {
 }
 
 void Server::write() {
-  if (has_clients && now_ >= paused_until_) data_.write();
+  if (has_clients && !is_loading && now_ >= paused_until_) data_.write();
 }
 
 std::string Server::info() const {
@@ -57,6 +57,7 @@ std::string Server::info() const {
     }
     text += "slave_priority:100\r\nreplica_announced:1\r\n";
   }
+  if (is_loading) text += "loading:1\r\n";
   text += data_.info();
   for (std::size_t i = 0; i < replicas.size(); ++i)
     text += fmt::format("slave{}:ip={},port={},state=online,offset=0,lag=0\r\n", i, replicas[i], kPort);
@@ -121,7 +122,8 @@ Reply Server::execute(const Words& words) {
 void Server::copy_from(const Server* primary, WorldTime now) {
   now_ = now;
   if (!runs || is_primary()) return;
-  bool copies = primary != nullptr && primary->runs && (primary->is_primary() || primary->link_is_up);
+  bool copies = primary != nullptr && primary->runs && !primary->is_loading &&
+                (primary->is_primary() || primary->link_is_up);
   // A full copy begins when a few seconds have shown who wants one.
   if (copies && !data_.can_go_on(primary->data_)) {
     if (!copying_since_) copying_since_ = now;
