@@ -207,6 +207,7 @@ void Members::switch_primary(Shard& shard, Address to) {
   add(*shard.primary);
   reset(shard, false);
   give_primary(shard, std::move(to));
+  shard.primary->is_first_seen = false;
   for (const Address& address : replicas) {
     if (const Instance* replica = add_replica(shard, address))
       state_.tell(Level::kNotice, "+slave", *replica);

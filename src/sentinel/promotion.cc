@@ -65,7 +65,9 @@ Fitness judge_fitness(const Instance& replica, const Periods& periods, MonoTime 
   const nanoseconds fresh = primary.is_down && !primary.goodbye ? 5 * periods.ping : 3 * periods.info;
   if (!replica.info_at || now - *replica.info_at > fresh) return Fitness::kInfoTooOld;
   nanoseconds most_cut_off = 10 * shard.settings.down_after;
-  if (primary.is_down) most_cut_off += now - primary.went_down;
+  const bool was_away_unseen =
+      primary.away_since && primary.lost_data && *primary.lost_data + shard.settings.failover_timeout > now;
+  if (primary.is_down) most_cut_off += now - (was_away_unseen ? *primary.away_since : primary.went_down);
   if (replica.link_down > most_cut_off) return Fitness::kCutOffTooLong;
   if (replica.is_loading) return Fitness::kLoading;
   if (replica.lacks_data) return Fitness::kLacksData;

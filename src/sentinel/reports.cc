@@ -35,10 +35,27 @@ bool has_more(const Instance& replica, const Instance& primary, bool had_keys) {
   return has_what_is_gone || (primary.end_of_data && *primary.end_of_data < replica.offset);
 }
 
-// INFO counts both times in whole seconds.
-bool has_lost_link_before_start(const Instance& replica, const Instance& primary) {
-  return replica.was_in_sync && !replica.link_is_up && replica.follows(primary.address) &&
-         *replica.info_at - replica.link_down <= primary.started + seconds{1};
+// When the primary had its last replica, if that was before its start and one of the last ones has more than
+// it. A replica that was cut off long before the others says nothing of what the primary had at its end.
+std::optional<MonoTime> find_unseen_loss(const Shard& shard) {
+  constexpr seconds kRounding{1};  // INFO counts whole seconds
+  const Instance& primary = *shard.primary;
+  const auto cut_off_at = [&](const Instance& replica) -> std::optional<MonoTime> {
+    if (!replica.was_in_sync || !replica.follows(primary.address)) return std::nullopt;
+    return *replica.info_at - replica.link_down;
+  };
+  std::optional<MonoTime> last;
+  for (const auto& replica : shard.replicas) {
+    // A replica that a person has promoted is for Rivals to judge: a failover would pass it over.
+    if (replica->role == Role::kPrimary || replica->link_is_up) return std::nullopt;
+    last = std::max(last, cut_off_at(*replica));
+  }
+  if (!primary.history || !last || *last > primary.started + kRounding) return std::nullopt;
+  const bool is_lost = std::any_of(shard.replicas.begin(), shard.replicas.end(), [&](const auto& replica) {
+    return cut_off_at(*replica) >= *last - 2 * kRounding &&
+           has_more(*replica, primary, primary.history->is_blank());
+  });
+  return is_lost ? last : std::nullopt;
 }
 
 }  // namespace
@@ -94,11 +111,12 @@ bool Reports::note_run_id(Instance& server, const std::string& run_id) {
   const bool has_restarted = !server.run_id.empty();
   if (has_restarted) {
     state_.tell(Level::kNotice, "+reboot", server);
+    server.is_first_seen = false;
+    server.away_since.reset();
     if (server.kind == Kind::kPrimary && server.shard.settings.reboot_down_after.count() != 0)
       server.restarted = state_.now.mono;
   }
   server.run_id = run_id;
-  server.is_first_seen = !has_restarted;
   return has_restarted;
 }
 
@@ -137,8 +155,8 @@ void Reports::note_sync(Instance& server, const InfoReport& report) {
 void Reports::note_data(Instance& server, const InfoReport& report) {
   const bool has_restarted = std::exchange(server.has_come_back, false);
   const bool had_keys = std::exchange(server.has_keys, *report.has_keys);
-  if (server.kind != Kind::kPrimary) return;
   server.end_of_data = report.end_of_data;
+  if (server.kind != Kind::kPrimary || server.is_first_seen) return;
   const auto& replicas = server.shard.replicas;
   const bool has_lost = std::any_of(replicas.begin(), replicas.end(), [&](const auto& replica) {
     return has_more(*replica, server, had_keys);
@@ -147,23 +165,22 @@ void Reports::note_data(Instance& server, const InfoReport& report) {
   if (has_restarted && has_lost) note_loss(server);
 }
 
-// A Sentinel that has started with the primary, or just before its end, knows no former run id of it. A
-// replica shows the restart: its link is down for longer than the primary runs. Later on the primary has
-// writes of its own, and such a replica may be one that was cut off long ago.
+// A Sentinel that has started with the primary, or just before its end, knows no former run id of it. The
+// replicas show the restart: their links are down for longer than the primary runs. That is judged anew with
+// each INFO, as they answer one after the other.
 void Reports::note_unseen_restart(Shard& shard) {
-  constexpr seconds kJustStarted{10};
+  constexpr seconds kJustStarted{10};  // later on the primary has writes of its own to lose
   Instance& primary = *shard.primary;
-  if (!primary.is_first_seen || primary.is_loading || primary.role != Role::kPrimary) return;
-  // A replica that a person has promoted meanwhile is for Rivals to judge: a failover would pass it over.
-  const auto is_rival = [](const auto& replica) { return replica->role == Role::kPrimary; };
-  if (!shard.fails_over() && std::any_of(shard.replicas.begin(), shard.replicas.end(), is_rival))
-    return primary.lost_data.reset();
-  if (primary.lost_data || state_.since(primary.started) > kJustStarted) return;
-  if (!primary.history) return;  // it has not said what data it has
-  const auto shows_loss = [&](const auto& replica) {
-    return has_lost_link_before_start(*replica, primary) && has_more(*replica, primary, true);
-  };
-  if (std::any_of(shard.replicas.begin(), shard.replicas.end(), shows_loss)) note_loss(primary);
+  if (!primary.is_first_seen || primary.role != Role::kPrimary || shard.fails_over()) return;
+  const auto away_since = find_unseen_loss(shard);
+  if (!away_since) {
+    primary.lost_data.reset();
+    primary.away_since.reset();
+  } else if (!primary.lost_data && state_.since(primary.started) <= kJustStarted) {
+    // A primary with data of its own is not to be replaced by a replica that was cut off for long.
+    if (primary.history->is_blank()) primary.away_since = away_since;
+    note_loss(primary);
+  }
 }
 
 void Reports::note_loss(Instance& primary) {

@@ -86,13 +86,14 @@ struct Instance : std::enable_shared_from_this<Instance> {
   MonoTime role_since{};
   std::optional<MonoTime> restarted;  // and not answered since
   bool has_keys = false;
-  bool has_come_back = false;                // and has not said yet what data it has
-  bool is_first_seen = false;                // no process is known to have been there before this one
+  bool has_come_back = false;  // and has not said yet what data it has
+  bool is_first_seen = true;   // this Sentinel knows of no process before it, nor of a failover to it
   std::optional<std::uint64_t> end_of_data;  // of a primary, as InfoReport has it
   bool is_loading = false;
   bool disk_fails = false;
-  std::optional<MonoTime> lost_data;  // a primary that came back without what its replicas have
-  std::optional<MonoTime> goodbye;    // a primary that has said that it ends: it counts as down
+  std::optional<MonoTime> lost_data;   // a primary that came back without what its replicas have
+  std::optional<MonoTime> away_since;  // of such a one, as its replicas tell: we did not watch it then
+  std::optional<MonoTime> goodbye;     // a primary that has said that it ends: it counts as down
   std::optional<History> history;
   MonoTime started{};      // by its own word
   MonoTime last_silent{};  // it had not answered for some seconds then

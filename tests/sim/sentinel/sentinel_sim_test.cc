@@ -107,6 +107,36 @@ TEST(Sentinels, KeepAnEmptyPrimaryFromItsReplicasThoughTheyHaveJustStarted) {
   }
 }
 
+// One machine has the primary and the Sentinels, and takes longer to come back than a replica may be cut off.
+TEST(Sentinels, KeepAnEmptyPrimaryFromItsReplicasAfterALongOutage) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SentinelWorld world(seed, {});
+    world.run_for(seconds{30});
+    for (const std::size_t machine : {0U, 3U, 4U, 5U}) world.kill(machine);
+    world.run_for(seconds{60});
+    world.start(0, Server::Left::kNothing);
+    for (const std::size_t sentinel : {3U, 4U, 5U}) world.start(sentinel);
+    world.run_for(seconds{40});
+    EXPECT_EQ(world.failovers(), 1U) << "seed " << seed << "\n" << world.last_lines();
+  }
+}
+
+// The heir has just started and is chosen for its priority, though the other replica is ahead.
+TEST(Sentinels, TakeNoHeirForAPrimaryThatHasLostData) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SentinelWorld world(seed, {});
+    world.run_for(seconds{25});
+    world.server(1).save();
+    world.run_for(seconds{5});
+    for (const std::size_t server : {0U, 1U}) world.kill(server);
+    world.start(1, Server::Left::kWhatWasSaved);
+    world.server(2).priority = 200;
+    world.run_for(seconds{40});
+    EXPECT_EQ(world.failovers(), 1U) << "seed " << seed << "\n" << world.last_lines();
+    EXPECT_EQ(world.primary(), 1U) << "seed " << seed;
+  }
+}
+
 TEST(Sentinels, ThatHaveJustStartedLeaveAPrimaryThatHasItsData) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     SentinelWorld world(seed, {});

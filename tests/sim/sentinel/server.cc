@@ -55,7 +55,7 @@ std::string Server::info() const {
       text += fmt::format("master_link_down_since_seconds:{}\r\n",
                           was_linked_ ? std::chrono::duration_cast<seconds>(now_ - lost_at_).count() : -1);
     }
-    text += "slave_priority:100\r\nreplica_announced:1\r\n";
+    text += fmt::format("slave_priority:{}\r\nreplica_announced:1\r\n", priority);
   }
   if (is_loading) text += "loading:1\r\n";
   text += data_.info();
@@ -101,8 +101,9 @@ Reply Server::execute(const Words& words) {
     }
     if (!to.empty() && on_told_to_follow) on_told_to_follow(to);
     if (to != primary_ip) {
+      // A link that is down already stays so since then, whoever is to be at its other end.
+      if (link_is_up || is_primary()) lost_at_ = now_;
       link_is_up = false;
-      lost_at_ = now_;
     }
     primary_ip = to;
   }

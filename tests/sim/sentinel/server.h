@@ -53,9 +53,10 @@ class Server {
   std::uint64_t handovers = 0;   // as a primary
   std::uint64_t questions = 0;   // INFO
   std::string heir;              // whom FAILOVER has named
-  bool has_clients = true;       // that write where it is a primary
-  bool is_loading = false;       // it answers, and does not say what data it has
-  bool may_be_paused = true;     // by CLIENT PAUSE
+  int priority = 100;
+  bool has_clients = true;    // that write where it is a primary
+  bool is_loading = false;    // it answers, and does not say what data it has
+  bool may_be_paused = true;  // by CLIENT PAUSE
 
   [[nodiscard]] const DataSet& data() const { return data_; }
   // FAILOVER has waited until the heir had everything.
