@@ -85,7 +85,7 @@ endfunction()
 
 skein_precompiled(skein_pch)
 # For those that see commands: what a call and its keyspace are took up to a third of what a small family costs.
-skein_precompiled(skein_command_pch <memory> <skein/command/typed_key.h>)
+skein_precompiled(skein_command_pch <memory> <skein/command/handling/typed_key.h>)
 # For the layers that see the network. Something of the standard library's comes first: asio asks its macros how to
 # allocate, and all sources must get one answer.
 skein_precompiled(skein_net_pch <memory> <asio/io_context.hpp> <asio/posix/stream_descriptor.hpp> <asio/post.hpp>

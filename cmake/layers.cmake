@@ -7,17 +7,17 @@ skein_layer(keyspace/packed SEES base)
 skein_layer(keyspace/table SEES base)
 skein_layer(keyspace/values SEES base keyspace/packed keyspace/table LIBS lzf)
 skein_layer(keyspace SEES base keyspace/packed keyspace/table keyspace/values)
-skein_layer(persist SEES base keyspace keyspace/packed LIBS lzf)
+skein_layer(persist SEES base keyspace keyspace/packed LIBS lzf FOLDERS values)
 skein_layer(append_only SEES base resp keyspace persist)
 skein_layer(replication SEES base resp)
-skein_layer(sentinel SEES base resp)
+skein_layer(sentinel SEES base resp FOLDERS parts)
 skein_layer(doctor SEES base)
 skein_layer(cluster/topology SEES base)
 skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
 skein_layer(cluster/failover SEES base cluster/topology cluster/bus)
 skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/failover
-            FOLDERS parts doctor)
+            FOLDERS members failure failure/lost_data slots shown doctor)
 skein_layer(cluster/router SEES base cluster/topology)
 skein_layer(command SEES base resp config keyspace)
 skein_layer(dispatch SEES base resp config stats keyspace command cluster/topology cluster/router)
@@ -43,12 +43,14 @@ skein_layer(commands/introspection SELDOM SEES base resp command services)
 skein_layer(commands/replication SELDOM SEES base resp command services cluster/topology cluster/node)
 skein_layer(commands/cluster SELDOM SEES base doctor resp keyspace command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
-skein_layer(commands/server SELDOM SEES base doctor resp config stats keyspace persist command listening services sentinel cluster/node LIBS crypto)
+skein_layer(commands/server SELDOM SEES base resp config stats keyspace command listening services)
+skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command services LIBS crypto)
+skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command listening services sentinel cluster/node)
 skein_layer(commands/sentinel SELDOM SEES base resp command services sentinel)
 skein_layer(commands SEES base config command commands/strings commands/hashes commands/sets commands/lists commands/zsets
                           commands/streams commands/bitmaps commands/hyperloglogs commands/geo commands/keys commands/transfer commands/transactions
                           commands/pubsub commands/connection commands/introspection commands/replication commands/cluster
-                          commands/server commands/sentinel)
+                          commands/server commands/debug commands/reports commands/sentinel)
 
 skein_layer(net SEES base resp cluster/bus LIBS uring)
 skein_layer(disk SEES base)
@@ -59,15 +61,18 @@ skein_layer(server/process SEES base config)
 skein_layer(server/clients SEES base resp config command dispatch net)
 skein_layer(server/snapshots SEES base config keyspace persist append_only services disk server/log server/process)
 skein_layer(server/replication SEES base resp config stats keyspace persist replication command dispatch services net disk
-                                    server/log server/process server/clients server/snapshots)
+                                    server/log server/process server/clients server/snapshots
+            FOLDERS primary replica)
 skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication command dispatch services disk
-                                    server/log server/process server/clients server/snapshots server/replication)
+                                    server/log server/process server/clients server/snapshots server/replication
+            FOLDERS life)
 skein_layer(server/checking SEES base keyspace persist append_only disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening cluster/node dispatch services net disk server/process)
-skein_layer(server/sentinel SEES base resp config disk sentinel services net server/log)
+skein_layer(server/sentinel SEES base resp config command disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace command listening dispatch services commands net disk server/log server/process server/clients
-                        server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel)
+                        server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
+            FOLDERS node life owners reports)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/main.cc)
   set(build_info ${CMAKE_BINARY_DIR}/build_info.cc)

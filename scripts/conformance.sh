@@ -8,6 +8,7 @@
 # become fewer (tests/conformance/passed.txt; SKEIN_WRITE_PASSED=1 writes it anew), and none may fail but those of
 # tests/conformance/failing.txt. SKEIN_SERVER may be another server.
 # Needs apt's sources, tcl and stock redis-cli.
+# shellcheck disable=SC2317  # functions that the inner shells call
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD

@@ -13,4 +13,4 @@ case ${1:-} in
 esac
 # The version of Debian 12: others lay out some lines differently.
 formatter=$(command -v clang-format-14 || command -v clang-format)
-find src include tests -name '*.cc' -o -name '*.h' | xargs -P "$(nproc)" -n 64 "$formatter" "${mode[@]}"
+find src include tests \( -name '*.cc' -o -name '*.h' \) -print0 | xargs -0 -P "$(nproc)" -n 64 "$formatter" "${mode[@]}"

@@ -12,6 +12,7 @@ server=$root/build/release/bin/skein-server
 host=127.0.0.1
 nodes=6
 # Where they were put the last time, if they have not been stopped since.
+# shellcheck disable=SC2012  # the names are numbers
 mapfile -t ports < <(cd "$folder" 2>/dev/null && ls -d [0-9]* 2>/dev/null | sort -n)
 
 usage() {
@@ -22,7 +23,7 @@ usage() {
 # Each node has a bus port too, 10000 above its own.
 choose_ports() {
   local first=$1
-  [[ $first =~ ^[1-9][0-9]{0,4}$ ]] && ((first + nodes - 1 + 10000 <= 65535)) || {
+  { [[ $first =~ ^[1-9][0-9]{0,4}$ ]] && ((first + nodes - 1 + 10000 <= 65535)); } || {
     echo "--port $first: six ports from there on, each plus 10000, must be at most 65535" >&2
     exit 2
   }

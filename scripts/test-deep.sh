@@ -69,14 +69,15 @@ deep_fuzz() {
 deep_sim() {
   local cores share first core status=0
   local -a runs=()
-  build release --target sim_tests sentinel_sim_tests
+  build release --target sim_tests sentinel_sim_tests sim_rewrite
   cores=$(nproc)
   share=$(((${SKEIN_DEEP_SEEDS:-1000} + cores - 1) / cores))
   first=$((RANDOM * 1000))
   for ((core = 0; core < cores; ++core)); do
     # shellcheck disable=SC2016  # expanded by the inner shell
     SKEIN_SIM_SEEDS=$share SKEIN_SIM_FIRST_SEED=$((first + core * share)) bash -c '
-      build/release/bin/sim_tests && SKEIN_SIM_SEEDS=$((10 * SKEIN_SIM_SEEDS)) build/release/bin/sentinel_sim_tests' \
+      build/release/bin/sim_tests && SKEIN_SIM_SEEDS=$((10 * SKEIN_SIM_SEEDS)) build/release/bin/sentinel_sim_tests &&
+      build/release/bin/sim_rewrite' \
       >"build/release/sim-$core.log" 2>&1 &
     runs+=($!)
   done

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What every change has to pass, in well under 25 minutes on two cores: everything in a
-# release build (asserts are on in it), under ASan and UBSan the layers below net with
-# their tests, the simulator and the fuzz corpora, and what the last commit changed under clang-tidy.
+# release build (asserts are on in it), under ASan and UBSan all layers with
+# their unit tests, the simulator and the fuzz corpora, and what the last commit changed under clang-tidy.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root"
@@ -17,11 +17,11 @@ build() {
 
 build release
 
-# Only what needs no sockets: the end-to-end tests run with the release server.
-sanitized='^(unit_(base|layers|resp|config|stats|keyspace(_packed|_values)?|persist|append_only|listening|replication|cluster_.*|command|dispatch|sentinel)|command_tests|sim|sim_sentinel|fuzz_corpora)$'
+# The end-to-end tests run with the release server.
+sanitized='^(unit_.*|command_tests|sim|sim_sentinel|sim_rewrite|fuzz_corpora)$'
 cmake --preset asan >/dev/null
 mapfile -t programs < <(ninja -C build/asan -t targets all | sed -n 's/: phony$//p' |
-  grep -E '^(unit_(base|layers|resp|config|stats|keyspace(_packed|_values)?|persist|append_only|listening|replication|cluster_[a-z_]*|command|dispatch|sentinel)|command_tests|sim_tests|sentinel_sim_tests|fuzz_corpora)$' | sort -u)
+  grep -E '^(unit_[a-z_]*|command_tests|sim_tests|sentinel_sim_tests|sim_rewrite|fuzz_corpora)$' | sort -u)
 build asan --target "${programs[@]}"
 
 failed=0

@@ -1,4 +1,4 @@
-#include <skein/command/blocking.h>
+#include <skein/command/handling/blocking.h>
 
 #include <cmath>
 
@@ -21,7 +21,7 @@ std::optional<MonoTime> read_timeout(Call& call, std::size_t position) {
     return std::nullopt;
   }
   const long double wanted = std::ceil(*given * 1000);
-  // What 64 bits cannot hold is refused by redis as if it were below zero.
+  // A timeout that 64 bits cannot hold is refused by redis as if it were below zero.
   if (!(wanted >= 0 && wanted < 0x1p63L)) {
     call.reply.error(errors::kNegativeTimeout);
     return std::nullopt;
@@ -42,7 +42,7 @@ std::optional<MonoTime> read_timeout_millis(Call& call, std::size_t position) {
 }
 
 std::optional<const Entry*> find_wanted(Call& call, const KeyRef& key, ValueType type) {
-  const Entry* entry = call.db().find_to_change(key);
+  const Entry* entry = call.db().find(key, Use::kChange);
   if (entry == nullptr || entry->type() == type) return entry;
   if (call.ready_key != nullptr) return nullptr;
   call.reply.error(errors::kWrongType);

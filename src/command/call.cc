@@ -5,7 +5,7 @@
 namespace skein {
 
 void tell_owed_removals(KeyspaceContext& context, EffectSink& effects) {
-  auto& owed = context.owed_removals;
+  auto& owed = context.owed.removals;
   if (owed.empty()) [[likely]]
     return;
   for (const auto& [db, key] : owed) {

@@ -92,4 +92,14 @@ bool is_without_slot(const Command& command, std::span<const std::string_view> a
 
 bool may_have_keys(const Command& command) { return !command.spec->keys.empty(); }
 
+FoundChannels find_channels(const Command& command, std::span<const std::string_view> arguments) {
+  switch (command.traits.channels) {
+    case NamedChannels::kNone: break;
+    case NamedChannels::kFirst: return {arguments.subspan(1, 1)};
+    case NamedChannels::kAll: return {arguments.subspan(1)};
+    case NamedChannels::kAllPatterns: return {arguments.subspan(1), true};
+  }
+  return {};
+}
+
 }  // namespace skein

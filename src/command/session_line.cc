@@ -9,7 +9,7 @@ namespace skein {
 
 namespace {
 
-// What redis gives a reply buffer before it begins a list of them.
+// The size that redis gives a reply buffer before it begins a list of them.
 constexpr std::size_t kReplyBlock = 16 * 1024;
 
 // Bytes that a replica has still to be sent. They are in the replication log.
@@ -94,7 +94,8 @@ std::string describe_session(const Session& session, MonoTime now, std::size_t a
       queue_memory(session), output.memory(), output.memory(), output.size(),
       (output.size() + owed) / kReplyBlock, output.memory() + owed,
       sizeof session + memory_of(session) + owed + argument_bytes, waits_to_send ? "rw" : "r",
-      session.last_command != nullptr ? std::string_view(session.last_command->name) : "NULL", session.user,
+      session.last_command != nullptr ? std::string_view(session.last_command->name) : "NULL",
+      session.user->name,
       session.tracking != nullptr ? static_cast<std::int64_t>(session.tracking->redirect) : -1,
       session.protocol());
 }

@@ -7,7 +7,7 @@
 namespace skein {
 
 KeyPlaceView WatchTable::place_of(int db, std::string_view key) const {
-  return {db, key, hash_key(key, keyspace_.context().hash_seed)};
+  return {db, key, hash_key(key, keyspace_.context().rules.hash_seed)};
 }
 
 void WatchTable::watch(Session& session, int db, const KeyRef& key) {

@@ -7,6 +7,7 @@
 #include <skein/commands/bitmaps/specs.h>
 #include <skein/commands/cluster/specs.h>
 #include <skein/commands/connection/specs.h>
+#include <skein/commands/debug/specs.h>
 #include <skein/commands/geo/specs.h>
 #include <skein/commands/hashes/specs.h>
 #include <skein/commands/hyperloglogs/specs.h>
@@ -15,6 +16,7 @@
 #include <skein/commands/lists/specs.h>
 #include <skein/commands/pubsub/specs.h>
 #include <skein/commands/replication/specs.h>
+#include <skein/commands/reports/specs.h>
 #include <skein/commands/sentinel/specs.h>
 #include <skein/commands/server/specs.h>
 #include <skein/commands/sets/specs.h>
@@ -27,13 +29,18 @@
 namespace skein {
 
 std::span<const CommandSpec* const> all_command_specs() {
-  static const auto all = joined(
-      {string_commands(),        hash_commands(),        set_commands(),       list_commands(),
-       zset_commands(),          stream_commands(),      bitmap_commands(),    hyperloglog_commands(),
-       geo_commands(),           key_commands(),         dump_commands(),      migrate_commands(),
-       connection_commands(),    transaction_commands(), pubsub_commands(),    server_commands(),
-       introspection_commands(), cluster_commands(),     replicaof_commands(), replication_stream_commands(),
-       role_commands(),          persistence_commands()});
+  static const auto all = joined({string_commands(),        hash_commands(),
+                                  set_commands(),           list_commands(),
+                                  zset_commands(),          stream_commands(),
+                                  bitmap_commands(),        hyperloglog_commands(),
+                                  geo_commands(),           key_commands(),
+                                  dump_commands(),          migrate_commands(),
+                                  connection_commands(),    transaction_commands(),
+                                  pubsub_commands(),        server_commands(),
+                                  debug_commands(),         report_commands(),
+                                  introspection_commands(), cluster_commands(),
+                                  replicaof_commands(),     replication_stream_commands(),
+                                  role_commands(),          persistence_commands()});
   return all;
 }
 

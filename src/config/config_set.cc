@@ -51,9 +51,9 @@ std::string SetRefusal::message() const {
   return reason.empty() ? head : head + " - " + reason;
 }
 
-bool SettingsChange::changes(std::string_view name) const {
+bool SettingsChange::asks_for(SettingAction action) const {
   return std::any_of(changed_.begin(), changed_.end(),
-                     [&](const Directive* row) { return row->name == name; });
+                     [&](const Directive* row) { return row->action == action; });
 }
 
 std::variant<SettingsChange, SetRefusal> set_all(Config& config,
@@ -72,7 +72,7 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
     const std::string before = config.text(*item.row);
     if (auto result = config.set(*item.row, item.value); !result)
       return refuse(item, result.error().message());
-    // What would stop the next start must not get in by the back door.
+    // A value that would stop the next start must not get in through CONFIG SET.
     if (item.row->standing == Standing::kRefused && !config.is_default(*item.row)) {
       return refuse(item, "Unable to update TLS configuration. Check server logs.");
     }
@@ -91,7 +91,7 @@ std::vector<std::size_t> sensitive_positions(std::span<const std::string_view> n
   std::vector<std::size_t> positions;
   for (std::size_t i = 0; i + 1 < names_and_values.size(); i += 2) {
     const Directive* row = find_directive(names_and_values[i]);
-    // What is nearly the name of one was meant as one.
+    // A word that is nearly the name of a directive was meant as that directive.
     if (row == nullptr) row = find_directive(nearest_directive(names_and_values[i]));
     if (row != nullptr && row->is(kSensitive)) positions.push_back(i + 1);
   }

@@ -39,8 +39,9 @@ constexpr NumberField number_field() {
 
 // A Directive that is being described: each word changes it and hands it on.
 struct Row : Directive {
-  constexpr Row acts() {
+  constexpr Row acts(SettingAction on_change = SettingAction::kNone) {
     standing = Standing::kActs;
+    action = on_change;
     return *this;
   }
   constexpr Row at_start() {

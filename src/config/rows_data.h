@@ -34,7 +34,7 @@ inline constexpr std::array kKeyspaceRows{
 };
 
 inline constexpr std::array kMemoryRows{
-    memory<&S::maxmemory>("maxmemory", "0", 0, UINT64_MAX).acts(),
+    memory<&S::maxmemory>("maxmemory", "0", 0, UINT64_MAX).acts(SettingAction::kMemoryLimit),
     choice<&S::maxmemory_policy>("maxmemory-policy", "noeviction", kPolicyWords).acts(),
     integer<&S::maxmemory_samples>("maxmemory-samples", "5", 1, kIntMax).acts(),
     integer<&S::maxmemory_eviction_tenacity>("maxmemory-eviction-tenacity", "10", 0, 100).acts(),
@@ -53,7 +53,7 @@ inline constexpr std::array kMemoryRows{
         .noted(kNoDefrag),
     memory<&S::active_defrag_ignore_bytes>("active-defrag-ignore-bytes", "104857600", 1, kLongMax)
         .noted(kNoDefrag),
-    boolean<&S::jemalloc_bg_thread>("jemalloc-bg-thread", "yes").acts(),
+    boolean<&S::jemalloc_bg_thread>("jemalloc-bg-thread", "yes").acts(SettingAction::kAllocatorThread),
 };
 
 inline constexpr std::array kEncodingRows{
@@ -85,11 +85,13 @@ inline constexpr std::array kScriptRows{
 };
 
 inline constexpr std::array kPersistenceRows{
-    special("save", "3600 1 300 100 60 10000", kSaveField).trait(kManyWords | kRepeats).acts(),
+    special("save", "3600 1 300 100 60 10000", kSaveField)
+        .trait(kManyWords | kRepeats)
+        .acts(SettingAction::kLookAtDump),
     text<&S::dbfilename>("dbfilename", "dump.rdb")
         .trait(kProtected | kEmptyIsValue)
         .checked(check_dbfilename)
-        .acts(),
+        .acts(SettingAction::kLookAtDump),
     boolean<&S::rdbcompression>("rdbcompression", "yes").acts(),
     boolean<&S::rdbchecksum>("rdbchecksum", "yes").at_start().acts(),
     boolean<&S::rdb_del_sync_files>("rdb-del-sync-files", "no").acts(),
@@ -102,13 +104,13 @@ inline constexpr std::array kPersistenceRows{
         .trait(kHidden)
         .acts()
         .noted("others are served after two milliseconds at the latest"),
-    boolean<&S::appendonly>("appendonly", "no").trait(kNotWhileLoading).acts(),
+    boolean<&S::appendonly>("appendonly", "no").trait(kNotWhileLoading).acts(SettingAction::kAppendOnly),
     text<&S::appendfilename>("appendfilename", "appendonly.aof")
         .at_start()
         .checked(check_appendfilename)
         .acts(),
     text<&S::appenddirname>("appenddirname", "appendonlydir").at_start().checked(check_appenddirname).acts(),
-    choice<&S::appendfsync>("appendfsync", "everysec", kFsyncWords).acts(),
+    choice<&S::appendfsync>("appendfsync", "everysec", kFsyncWords).acts(SettingAction::kAppendOnly),
     boolean<&S::no_appendfsync_on_rewrite>("no-appendfsync-on-rewrite", "no").acts(),
     integer<&S::auto_aof_rewrite_percentage>("auto-aof-rewrite-percentage", "100", 0, kIntMax).acts(),
     memory<&S::auto_aof_rewrite_min_size>("auto-aof-rewrite-min-size", "67108864", 0, kLongMax).acts(),
@@ -119,7 +121,7 @@ inline constexpr std::array kPersistenceRows{
         .noted(
             "`no`: the base consists of commands; with function libraries in the data it stays a snapshot"),
     boolean<&S::aof_timestamp_enabled>("aof-timestamp-enabled", "no").acts(),
-    boolean<&S::aof_disable_auto_gc>("aof-disable-auto-gc", "no").acts(),
+    boolean<&S::aof_disable_auto_gc>("aof-disable-auto-gc", "no").acts(SettingAction::kAppendOnly),
 };
 
 }  // namespace skein

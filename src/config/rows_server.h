@@ -68,16 +68,16 @@ constexpr Row memory_or_percent() {
 using S = Settings;
 
 inline constexpr std::array kNetworkRows{
-    special("bind", "* -::*", kBindField).trait(kManyWords).acts(),
+    special("bind", "* -::*", kBindField).trait(kManyWords).acts(SettingAction::kListen),
     text<&S::bind_source_addr>("bind-source-addr", "").checked(check_host).acts(),
-    integer<&S::port>("port", "6379", 0, kPortMax).acts(),
+    integer<&S::port>("port", "6379", 0, kPortMax).acts(SettingAction::kListen),
     integer<&S::tcp_backlog>("tcp-backlog", "511", 0, kIntMax).at_start().acts(),
     text<&S::unixsocket>("unixsocket", "").at_start().acts(),
     octal_permissions().at_start().acts(),
     boolean<&S::protected_mode>("protected-mode", "yes").acts(),
     integer<&S::timeout>("timeout", "0", 0, kIntMax).acts(),
     integer<&S::tcp_keepalive>("tcp-keepalive", "300", 0, kIntMax).acts(),
-    integer<&S::maxclients>("maxclients", "10000", 1, kUintMax).acts(),
+    integer<&S::maxclients>("maxclients", "10000", 1, kUintMax).acts(SettingAction::kClientLimit),
     integer<&S::socket_mark_id>("socket-mark-id", "0", 0, kUintMax).at_start().acts(),
     memory<&S::client_query_buffer_limit>("client-query-buffer-limit", "1073741824", kMebibyte, kLongMax)
         .acts(),
@@ -100,10 +100,10 @@ inline constexpr std::array kProcessRows{
     text<&S::pidfile>("pidfile", "").at_start().acts().noted("/var/run/redis.pid when daemonized"),
     text<&S::dir>("dir", "")
         .trait(kProtected | kNotWhileLoading)
-        .acts()
+        .acts(SettingAction::kEnterDirectory)
         .noted("the directory the server is started in"),
     text<&S::logfile>("logfile", "").at_start().trait(kEmptyIsValue).acts().noted("empty: standard output"),
-    choice<&S::loglevel>("loglevel", "notice", kLogLevelWords).acts(),
+    choice<&S::loglevel>("loglevel", "notice", kLogLevelWords).acts(SettingAction::kLogLevel),
     boolean<&S::syslog_enabled>("syslog-enabled", "no").at_start().acts(),
     text<&S::syslog_ident>("syslog-ident", "redis").at_start().trait(kEmptyIsValue).acts(),
     choice<&S::syslog_facility>("syslog-facility", "local0", kSyslogWords).at_start().acts(),
@@ -121,14 +121,20 @@ inline constexpr std::array kProcessRows{
         .noted("not redis's: a primary that ends asks a Sentinel that watches it for a failover first"),
     shutdown_bits("shutdown-on-sigint", number_field<&S::shutdown_on_sigint>()).acts(),
     shutdown_bits("shutdown-on-sigterm", number_field<&S::shutdown_on_sigterm>()).acts(),
-    boolean<&S::crash_log_enabled>("crash-log-enabled", "yes").acts(),
+    boolean<&S::crash_log_enabled>("crash-log-enabled", "yes").acts(SettingAction::kCrashReports),
     boolean<&S::crash_memcheck_enabled>("crash-memcheck-enabled", "yes")
         .holds("no")
         .noted("a process that has crashed ends at once; memory is tested by --test-memory"),
-    boolean<&S::use_exit_on_panic>("use-exit-on-panic", "no").trait(kHidden).acts(),
+    boolean<&S::use_exit_on_panic>("use-exit-on-panic", "no")
+        .trait(kHidden)
+        .acts(SettingAction::kCrashReports),
     boolean<&S::disable_thp>("disable-thp", "yes").at_start().acts(),
-    with_field(choice<&S::oom_score_adj>("oom-score-adj", "no", kOomWords), kOomScoreAdjField).acts(),
-    special("oom-score-adj-values", "0 200 800", kOomValuesField).trait(kManyWords).needs(3).acts(),
+    with_field(choice<&S::oom_score_adj>("oom-score-adj", "no", kOomWords), kOomScoreAdjField)
+        .acts(SettingAction::kOomScore),
+    special("oom-score-adj-values", "0 200 800", kOomValuesField)
+        .trait(kManyWords)
+        .needs(3)
+        .acts(SettingAction::kOomScore),
     text<&S::server_cpulist>("server_cpulist", "").at_start().acts().noted("as 0-3,8-14:2"),
     text<&S::bio_cpulist>("bio_cpulist", "").at_start().acts(),
     text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "").at_start().acts(),
@@ -137,7 +143,9 @@ inline constexpr std::array kProcessRows{
         .trait(kEmptyIsValue)
         .acts()
         .noted("slow-clocksource, overcommit, THP: what the start warns of"),
-    integer<&S::watchdog_period>("watchdog-period", "0", 0, kIntMax).trait(kHidden).acts(),
+    integer<&S::watchdog_period>("watchdog-period", "0", 0, kIntMax)
+        .trait(kHidden)
+        .acts(SettingAction::kWatchdog),
 };
 
 inline constexpr std::string_view kNoAcl = "access control lists do not act yet";
@@ -166,7 +174,7 @@ inline constexpr std::array kStatisticsRows{
         .noted("microseconds; negative: off"),
     integer<&S::slowlog_max_len>("slowlog-max-len", "128", 0, kLongMax).acts(),
     integer<&S::latency_monitor_threshold>("latency-monitor-threshold", "0", 0, kLongMax).acts(),
-    boolean<&S::latency_tracking>("latency-tracking", "yes").acts(),
+    boolean<&S::latency_tracking>("latency-tracking", "yes").acts(SettingAction::kLatencyTracking),
     special("latency-tracking-info-percentiles", "50 99 99.9", kPercentilesField).trait(kManyWords).acts(),
 };
 

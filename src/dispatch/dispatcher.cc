@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/text.h>
+#include <skein/dispatch/transactions.h>
 
 namespace skein {
 
@@ -104,20 +105,32 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
   return result;
 }
 
+Dispatched Dispatcher::resume(Session& session, const std::string_view* ready_key) {
+  const auto call = WaitingRoom::call_in(session);
+  const std::vector<std::string_view> views(call->call.arguments.begin(), call->call.arguments.end());
+  Prepared request{.arguments = views};
+  request.ready_key = ready_key;
+  prepare(request, session.db);
+  begin_batch();
+  const Dispatched outcome = dispatch(session, request);
+  if (session.suspended != nullptr) node_->waiting.take_place_of(*call, *session.suspended);
+  return outcome;
+}
+
 void Dispatcher::apply(Session& primary, const Prepared& request) {
   const Command* command = request.command;
   SKEIN_ASSERT(command != nullptr && command->takes(request.arguments.size()));
-  parts_.keyspace.context().expired_live_on = true;
+  parts_.keyspace.context().rules.expired_live_on = true;
   // Of the gates only its own MULTI counts.
   if ((command->gates & primary.gates() & gate::kMulti) != 0) {
-    queue(primary, request);
+    queue_in_transaction(primary, *command, request.arguments);
   } else {
     (void)run(primary, request, CallOrigin::kPrimary);
   }
-  parts_.keyspace.context().expired_live_on = false;
+  parts_.keyspace.context().rules.expired_live_on = false;
 }
 
-Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin origin) {
+Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin origin, const Call* caller) {
   const Command& command = *request.command;
   ReplyWriter& reply = session.writer();
   Call call{.arguments = request.arguments,
@@ -128,6 +141,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin
             .node = *node_,
             .now = parts_.facts.now,
             .origin = origin,
+            .caller = caller,
             .hinted_position = request.hinted ? command.first_key : std::uint16_t{0},
             .hinted_slot = request.slot,
             .hinted_hash = request.hash,
@@ -135,7 +149,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin
             // The stream itself is handed on.
             .effects = origin == CallOrigin::kPrimary ? nullptr : effects_};
   const std::uint64_t errors_before = reply.errors();
-  const std::uint64_t dirty_before = parts_.keyspace.context().dirty;
+  const std::uint64_t dirty_before = parts_.keyspace.context().unsaved.count();
   parts_.keyspace.context().caller = session.id();
   command.handler(call);
   const Ticks now = read_ticks();
@@ -155,10 +169,10 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin
     after_errors(session, command);
   if (call.effects != nullptr) {
     KeyspaceContext& context = parts_.keyspace.context();
-    if (!context.owed_removals.empty()) [[unlikely]]
+    if (!context.owed.removals.empty()) [[unlikely]]
       tell_owed_removals(context, *call.effects);
     // A save sets the count back: SHUTDOWN that has saved is no change.
-    const bool changed = parts_.keyspace.context().dirty > dirty_before;
+    const bool changed = parts_.keyspace.context().unsaved.count() > dirty_before;
     if (changed && !call.propagated) call.effects->add_call(session.db, request.arguments);
     if (changed || call.propagated) session.written = call.effects->position();
   }

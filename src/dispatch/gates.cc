@@ -5,6 +5,7 @@
 
 #include <skein/base/memory.h>
 #include <skein/base/wire_words.h>
+#include <skein/dispatch/transactions.h>
 
 namespace skein {
 
@@ -29,12 +30,6 @@ constexpr ShutGate kRefusals[] = {
 // In RESP2 nothing tells a message from a reply.
 bool may_run_while_listening(const Session& session, const Command& command) {
   return command.traits.runs_while_listening || session.protocol() != 2 || session.subscriptions == nullptr;
-}
-
-// A transaction is judged by the calls it holds.
-std::uint32_t judged_by_calls(const Session& session, std::uint32_t shut) {
-  const std::uint32_t calls = session.transaction != nullptr ? session.transaction->gates : 0;
-  return shut & (calls | ~std::uint32_t{gate::kJudgedByCalls});
 }
 
 }  // namespace
@@ -78,13 +73,13 @@ void Dispatcher::redirect(Session& session, const Command& command, std::string_
 Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& request, std::uint32_t shut) {
   const Command& command = *request.command;
   if (command.traits.executes) shut = judged_by_calls(session, shut);
-  // Who waited for a key takes what somebody was allowed to write.
+  // A call that waited for a key takes data that another client was allowed to write.
   if (request.ready_key != nullptr) shut &= ~(gate::kMemory | gate::kFewReplicas);
   const auto refuse = [&](std::string_view error) {
     reject(session, &command, error);
     return Passed::kAnswered;
   };
-  if ((shut & gate::kDebug) != 0 && !(session.local && parts_.facts.debug_for_local))
+  if ((shut & gate::kDebug) != 0 && !node_->access.allows(session, Guarded::kDebug))
     return refuse(errors::not_allowed("DEBUG", "enable-debug-command"));
   if ((shut & gate::kAuth) != 0) return refuse(errors::kNoAuth);
   if ((shut & gate::kMulti) != 0 && command.is(flag::kNoMulti)) {
@@ -117,14 +112,15 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   if (session.is_monitor && command.is(flag::kWrite | flag::kReadOnly | flag::kMayReplicate)) [[unlikely]]
     return refuse("ERR Replica can't interact with the keyspace");
   // Behind a Sentinel's hello comes what it has to say to a primary whose writers wait for it.
-  if (command.traits.carries_hello && request.arguments[1] == wire_words::kHelloChannel)
+  if (command.traits.carries_hello &&
+      find_channels(command, request.arguments).names[0] == wire_words::kHelloChannel)
     shut &= ~std::uint32_t{gate::kPauseWrite};
   if ((shut & (gate::kPauseAll | gate::kPauseWrite)) != 0) {
     node_->waiting.admit(session, SuspendReason::kPaused, command, request.arguments);
     return Passed::kSuspended;
   }
   if ((shut & gate::kMulti) != 0) {
-    queue(session, request);
+    queue_in_transaction(session, command, request.arguments);
     return Passed::kAnswered;
   }
   if ((shut & gate::kLease) != 0) {
@@ -143,27 +139,19 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   return Passed::kRun;
 }
 
-template <typename Judge>
-bool Dispatcher::any_call(const Session& session, const Prepared& request, Judge&& judge) {
-  if (!request.command->traits.executes) return judge(*request.command, request.arguments);
-  if (session.transaction == nullptr) return false;
-  return std::any_of(session.transaction->calls.begin(), session.transaction->calls.end(),
-                     [&](const OwnedCall& call) {
-                       views_.assign(call.arguments.begin(), call.arguments.end());
-                       return judge(*call.command, std::span<const std::string_view>(views_));
-                     });
-}
-
 bool Dispatcher::touches_flight(const Session& session, const Prepared& request) {
-  return any_call(session, request, [&](const Command& command, std::span<const std::string_view> arguments) {
-    return finds_flight(command, arguments, session.db);
-  });
+  return any_call(session, *request.command, request.arguments,
+                  [&](const Command& command, std::span<const std::string_view> arguments) {
+                    return finds_flight(command, arguments, session.db);
+                  });
 }
 
 bool Dispatcher::shows_unwritten(const Session& session, const Prepared& request) {
-  return any_call(session, request, [&](const Command& command, std::span<const std::string_view> arguments) {
-    return command.is(flag::kReadOnly) && parts_.facts.shows_unwritten(session.db, command, arguments);
-  });
+  return any_call(session, *request.command, request.arguments,
+                  [&](const Command& command, std::span<const std::string_view> arguments) {
+                    return command.is(flag::kReadOnly) &&
+                           parts_.facts.shows_unwritten(session.db, command, arguments);
+                  });
 }
 
 bool Dispatcher::finds_flight(const Command& command, std::span<const std::string_view> arguments, int db) {
@@ -176,70 +164,6 @@ bool Dispatcher::finds_flight(const Command& command, std::span<const std::strin
     return (found.use & key_use::kNotKey) == 0 &&
            flying.has(parts_.keyspace.db(db).ref(arguments[found.position]));
   });
-}
-
-void Dispatcher::queue(Session& session, const Prepared& request) {
-  Transaction& transaction = *session.transaction;
-  // One that cannot succeed any more need not be kept.
-  if (!transaction.refused && !session.dirty_watch) {
-    const std::size_t had_room = transaction.calls.capacity();
-    OwnedCall& call = transaction.calls.emplace_back();
-    call.command = request.command;
-    call.arguments.assign(request.arguments.begin(), request.arguments.end());
-    transaction.memory += (transaction.calls.capacity() - had_room) * sizeof(OwnedCall) + call.memory();
-    std::size_t bytes = 0;
-    for (const auto& argument : call.arguments) bytes += argument.size();
-    transaction.bytes += bytes;
-    if ((request.command->gates & gate::kMemory) != 0) transaction.bytes_to_keep += bytes;
-    transaction.gates |= request.command->gates;
-  }
-  session.writer().status("QUEUED");
-}
-
-Dispatched Dispatcher::resume(Session& session, const std::string_view* ready_key) {
-  const auto call = WaitingRoom::call_in(session);
-  const std::vector<std::string_view> views(call->call.arguments.begin(), call->call.arguments.end());
-  Prepared request{.arguments = views};
-  request.ready_key = ready_key;
-  prepare(request, session.db);
-  begin_batch();
-  const Dispatched outcome = dispatch(session, request);
-  if (session.suspended != nullptr) node_->waiting.take_place_of(*call, *session.suspended);
-  return outcome;
-}
-
-void Dispatcher::run_transaction(Call& exec) {
-  Session& session = exec.session;
-  ReplyWriter& reply = exec.reply;
-  // It stays the session's until its calls have run: CLIENT INFO shows it.
-  session.shut(gate::kMulti, false);
-  const Transaction& transaction = *session.transaction;
-  const CallOrigin origin =
-      exec.origin == CallOrigin::kPrimary ? CallOrigin::kPrimary : CallOrigin::kTransaction;
-  const Ticks start = ticks_;
-  const std::uint64_t errors_before = reply.errors();
-  reply.array(transaction.calls.size());
-  runs_transaction_ = true;
-  auto* const effects = exec.origin == CallOrigin::kPrimary ? nullptr : effects_;
-  const ReplOffset begins_at = effects != nullptr ? effects->position() : ReplOffset{};
-  if (effects != nullptr) effects->begin_unit();
-  std::vector<std::string_view> views;
-  for (const auto& call : transaction.calls) {
-    views.assign(call.arguments.begin(), call.arguments.end());
-    Prepared request{.arguments = views};
-    prepare(request, session.db);
-    request.command = call.command;
-    run(session, request, origin);
-  }
-  if (effects != nullptr) {
-    effects->end_unit();
-    // The calls' effects get their places in the stream only here. Without any there is nothing to wait for.
-    if (effects->position() != begins_at) session.written = effects->position();
-  }
-  runs_transaction_ = false;
-  session.end_transaction();
-  exec.counted_errors = reply.errors() - errors_before;
-  ticks_ = start;  // so that EXEC's own time is that of all
 }
 
 }  // namespace skein

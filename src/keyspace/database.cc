@@ -37,13 +37,14 @@ std::size_t DetachedTables::keys() const {
 Database::Database(int index, KeyspaceContext& context)
     : index_(index),
       context_(context),
-      tables_(context.cluster_mode ? kSlotCount : 1),
-      counts_(context.cluster_mode) {}
+      tables_(context.rules.cluster_mode ? kSlotCount : 1),
+      counts_(context.rules.cluster_mode) {}
 
 Database::~Database() { DetachedTables gone{std::move(tables_)}; }
 
 KeyRef Database::ref(std::string_view key) const {
-  return {key, hash_key(key, context_.hash_seed), context_.cluster_mode ? slot_of_key(key) : Slot{}};
+  return {key, hash_key(key, context_.rules.hash_seed),
+          context_.rules.cluster_mode ? slot_of_key(key) : Slot{}};
 }
 
 Entry* Database::live(const KeyRef& key, Table::Place& at) {
@@ -51,7 +52,7 @@ Entry* Database::live(const KeyRef& key, Table::Place& at) {
   if (!at) return nullptr;
   Entry* entry = at.get();
   if (entry->has_expiry() && entry->expired_at(context_.now)) [[unlikely]] {
-    if (!context_.delete_expired) return context_.expired_live_on ? entry : nullptr;
+    if (!context_.rules.delete_expired) return context_.rules.expired_live_on ? entry : nullptr;
     if (!context_.flying.empty() && context_.flying.has(key)) return nullptr;
     remove_expired(key, entry);
     at = {};
@@ -60,7 +61,7 @@ Entry* Database::live(const KeyRef& key, Table::Place& at) {
   return entry;
 }
 
-Entry* Database::find(const KeyRef& key) {
+Entry* Database::find_live(const KeyRef& key) {
   Table::Place at;
   return live(key, at);
 }
@@ -76,7 +77,7 @@ const Entry* Database::find_again(const KeyRef& where, const Entry* entry) const
 }
 
 void Database::add(const KeyRef& key, Entry* entry) {
-  entry->set_access_clock(context_.access.at(context_.now));
+  entry->set_access_clock(context_.rules.access.at(context_.now));
   insert_new(key, entry);
 }
 
@@ -131,9 +132,9 @@ void Database::remove(const KeyRef& key, Entry* entry) {
 void Database::discard_object(std::unique_ptr<ValueObject> object) {
   // So many are freed in some microseconds.
   constexpr std::size_t kFreedAtOnce = 64;
-  if (!context_.collect_discarded || object->allocations() <= kFreedAtOnce) return;
-  context_.discarded_bytes += object->memory();
-  context_.discarded.push_back(std::move(object));
+  if (!context_.owed.collects_discarded || object->allocations() <= kFreedAtOnce) return;
+  context_.owed.discarded_bytes += object->memory();
+  context_.owed.discarded.push_back(std::move(object));
 }
 
 // Takes a key's entry out of the table without freeing it.
@@ -147,11 +148,11 @@ Entry* Database::take(const KeyRef& key) {
 }
 
 void Database::owe_removal(const Entry& entry) {
-  if (context_.collect_removals) context_.owed_removals.emplace_back(index_, entry.key());
+  if (context_.owed.collects_removals) context_.owed.removals.emplace_back(index_, entry.key());
 }
 
 void Database::remove_expired(const KeyRef& key, Entry* entry) {
-  ++context_.expired_keys;
+  ++context_.counters.expired_keys;
   owe_removal(*entry);
   // The key's bytes may be the entry's own.
   touched(key, KeyEvent::kExpired);
@@ -159,7 +160,7 @@ void Database::remove_expired(const KeyRef& key, Entry* entry) {
 }
 
 bool Database::erase(const KeyRef& key, KeyEvent event) {
-  Entry* entry = find(key);
+  Entry* entry = find_live(key);
   if (entry == nullptr) return false;
   touched(key, event);
   remove(key, entry);
@@ -178,11 +179,11 @@ bool Database::evict(const KeyRef& key) {
   const auto at = place(key);
   if (!at || (!context_.flying.empty() && context_.flying.has(key))) return false;
   Entry* entry = at.get();
-  if (context_.delete_expired && entry->expired_at(context_.now)) {
+  if (context_.rules.delete_expired && entry->expired_at(context_.now)) {
     remove_expired(key, entry);
     return true;
   }
-  ++context_.evicted_keys;
+  ++context_.counters.evicted_keys;
   owe_removal(*entry);
   // The key's bytes may be the entry's own.
   touched(key, KeyEvent::kEvicted);
@@ -215,7 +216,7 @@ void Database::rename(const KeyRef& from, const KeyRef& to) {
   Entry* entry = take(from);
   if (const auto old = place(to)) remove(to, old.get());
   insert_new(to, Entry::with_key(entry, to.bytes));
-  touched(from, KeyEvent::kRenameFrom);
+  tell(from, KeyEvent::kRenameFrom);
   touched(to, KeyEvent::kRenameTo);
 }
 
@@ -223,13 +224,13 @@ void Database::move_from(Database& source, const KeyRef& key) {
   Entry* entry = source.take(key);
   if (const auto old = place(key)) remove(key, old.get());
   insert_new(key, entry);
-  source.touched(key, KeyEvent::kMoveFrom);
+  source.tell(key, KeyEvent::kMoveFrom);
   touched(key, KeyEvent::kMoveTo);
 }
 
-void Database::adopt(const KeyRef& key, OwnedEntry entry, KeyEvent event) {
-  // What replaces another value is no new key, unless it comes from elsewhere: then the other is deleted
-  // before, expired or not.
+void Database::adopt(const KeyRef& key, OwnedEntry entry, KeyEvent event, std::size_t changes) {
+  // An entry that replaces another value is no new key, unless it is restored: then the old one is deleted
+  // first, expired or not.
   Table::Place old;
   const bool is_restored = event == KeyEvent::kRestore;
   if (is_restored) old = place(key);
@@ -238,7 +239,7 @@ void Database::adopt(const KeyRef& key, OwnedEntry entry, KeyEvent event) {
   if (old) remove(key, old.get());
   insert(key, entry.release());
   if (is_new) tell(key, KeyEvent::kNew);
-  touched(key, event);
+  touched(key, event, changes);
 }
 
 void Database::reserve(std::size_t keys) { tables_.reserve(keys, rehash()); }
@@ -263,7 +264,7 @@ void Database::sample(std::size_t count, bool expiring_only, const std::function
     seen +=
         tables_[counts_.pick(tables_, expiring_only, context_.random)].sample(below, count - seen, kBuckets,
                                                                               expiring_only, visit);
-    if (!context_.cluster_mode) return;
+    if (!context_.rules.cluster_mode) return;
   }
 }
 
@@ -279,12 +280,12 @@ const Entry* Database::random_entry() {
       if (context_.random.one_in(++seen)) chosen = &entry;
     });
     if (!chosen->expired_at(context_.now)) return chosen;
-    if (!context_.delete_expired) {
+    if (!context_.rules.delete_expired) {
       if (tries == kTries - 1) return chosen;
       continue;
     }
     const std::string key(chosen->key());
-    (void)find(ref(key));
+    (void)find_live(ref(key));
   }
   return find_living(*this, context_.random.next(), context_.now);
 }
@@ -299,16 +300,16 @@ std::uint64_t Database::scan(std::uint64_t cursor, std::size_t count,
     ++seen;
     visit(entry);
   };
-  std::size_t slot = context_.cluster_mode ? cursor & (kSlotCount - 1) : 0;
-  std::uint64_t at = context_.cluster_mode ? cursor >> kSlotBits : cursor;
+  std::size_t slot = context_.rules.cluster_mode ? cursor & (kSlotCount - 1) : 0;
+  std::uint64_t at = context_.rules.cluster_mode ? cursor >> kSlotBits : cursor;
   while (looks-- > 0 && seen < count) {
     at = tables_[slot].scan_step(at, counted);
     if (at != 0) continue;
-    if (!context_.cluster_mode) return 0;
+    if (!context_.rules.cluster_mode) return 0;
     slot = counts_.next_used(tables_, slot + 1);
     if (slot == kSlotCount) return 0;
   }
-  return context_.cluster_mode ? (at << kSlotBits) | slot : at;
+  return context_.rules.cluster_mode ? (at << kSlotBits) | slot : at;
 }
 
 void Database::for_each(const std::function<void(const Entry&)>& visit) const {
@@ -318,12 +319,12 @@ void Database::for_each(const std::function<void(const Entry&)>& visit) const {
 }
 
 std::size_t Database::count_in_slot(Slot slot) const {
-  return context_.cluster_mode ? tables_[slot.value].size() : 0;
+  return context_.rules.cluster_mode ? tables_[slot.value].size() : 0;
 }
 
 std::vector<std::string> Database::keys_in_slot(Slot slot, std::size_t limit) const {
   std::vector<std::string> keys;
-  if (!context_.cluster_mode) return keys;
+  if (!context_.rules.cluster_mode) return keys;
   std::uint64_t cursor = 0;
   do {
     cursor = tables_[slot.value].scan_step(cursor, [&](const Entry& entry) {
@@ -337,9 +338,9 @@ std::size_t Database::erase_slot(Slot slot) {
   context_.flying.before_losing(slot);
   const auto keys = keys_in_slot(slot, SIZE_MAX);
   for (const auto& key : keys) {
-    const KeyRef where{key, hash_key(key, context_.hash_seed), slot};
+    const KeyRef where{key, hash_key(key, context_.rules.hash_seed), slot};
     const auto at = place(where);
-    // Nobody has deleted it: it is elsewhere.
+    // The key was not deleted by a client: it is on another node.
     touched(where, KeyEvent::kRecounted);
     remove(where, at.get());
   }
@@ -349,7 +350,7 @@ std::size_t Database::erase_slot(Slot slot) {
 DetachedTables Database::detach_all() {
   TableSet fresh(tables_.count());
   fresh.swap(tables_);
-  counts_ = SlotCounts(context_.cluster_mode);
+  counts_ = SlotCounts(context_.rules.cluster_mode);
   sweep_ = {};
   return DetachedTables{std::move(fresh)};
 }
@@ -363,7 +364,7 @@ void Database::swap_content(Database& other) {
 }
 
 std::size_t Database::bucket_count() const {
-  if (!context_.cluster_mode) return tables_[0].bucket_count();
+  if (!context_.rules.cluster_mode) return tables_[0].bucket_count();
   return size() / 4 + 1;
 }
 
@@ -372,9 +373,9 @@ void Database::note_expiry(const KeyRef& key, const Entry& entry) {
 }
 
 std::size_t Database::expire_some(std::size_t buckets) {
-  if (expiring() == 0 || !context_.delete_expired) return 0;
+  if (expiring() == 0 || !context_.rules.delete_expired) return 0;
   const auto expired = sweep_.go_on(tables_, counts_, buckets, context_.now);
-  for (const auto& key : expired) (void)find(ref(key));
+  for (const auto& key : expired) (void)find_live(ref(key));
   return expired.size();
 }
 

@@ -20,7 +20,7 @@ constexpr int kReadsPerTurn = 8;
 constexpr std::size_t kPacketsPerWrite = 16;
 constexpr std::size_t kBytesPerWrite = 128 * 1024;
 constexpr milliseconds kLookupPause{1000};
-// Who has taken nothing for so long stands still.
+// A link that has taken no bytes for so long stands still.
 constexpr milliseconds kMoment{500};
 // A buffer that grew for one large packet is not kept.
 constexpr std::size_t kKeptBuffer = 16 * 1024;
@@ -47,7 +47,8 @@ void BusLink::dialled(const std::string& host, DialEnd end, LoopStream stream, c
   if (is_dropped()) return;
   dialer_.reset();
   if (end == DialEnd::kNameUnknown) {
-    // Who is told that a link is down opens another one: whom nobody knows is not asked for all the time.
+    // The owner opens another link when told that one is down: the pause keeps an unknown name from being
+    // looked up all the time.
     fail_after(std::min<milliseconds>(kLookupPause, bus_->settings_.connect_timeout));
     return bus_->name_was_unknown(host, why);
   }
@@ -67,11 +68,11 @@ void BusLink::fail_after(milliseconds span) {
 }
 
 void BusLink::begin() {
-  const int descriptor = stream_.descriptor();
+  const SocketOptions options = stream_.options();
   // A link carries small packets that somebody waits for.
-  set_no_delay(descriptor);
-  close_on_exec(descriptor);
-  set_keep_alive(descriptor, std::chrono::duration_cast<seconds>(bus_->settings_.keepalive));
+  options.set_no_delay(true);
+  options.close_on_exec();
+  options.set_keep_alive(std::chrono::duration_cast<seconds>(bus_->settings_.keepalive));
   remote_ip_ = stream_.remote().ip;
   local_ip_ = stream_.local().ip;
   if (remote_ip_.empty() || local_ip_.empty()) return fail_later();
@@ -131,7 +132,7 @@ void BusLink::read() {
     if (got < buffer.size()) break;
   }
   // At the end, so that an answer on this link has taken the acknowledgement along.
-  acknowledge_at_once(stream_.descriptor());
+  stream_.options().acknowledge_at_once();
   if (!is_strangers() || bus_->may_read_stranger(key_)) read_later();
 }
 
@@ -224,7 +225,7 @@ void BusLink::owe_messages(std::uint64_t bytes) {
   unsent_messages_ = bytes;
 }
 
-// What many links send is kept once, and counts for each.
+// A message that many links send is kept once, and counts for each link.
 bool BusLink::has_room_for_message(std::size_t bytes) const {
   const std::uint64_t owed = unsent_messages_ + bytes;
   const std::uint64_t given = bus_->settings_.send_limit;

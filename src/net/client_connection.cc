@@ -14,23 +14,25 @@ namespace skein {
 
 namespace {
 // So much of an incomplete request is carried to the front of the next receive's window, so that each receive
-// has a whole window of room. What is more stays where it is and is added to.
+// has a whole window of room. A larger part stays where it is and is added to.
 constexpr std::size_t kCarried = 16 * 1024;
-// Who sends very large arguments is likely to send another: most of it is then received into its own memory.
+// A client that sends very large arguments is likely to send another: most of that one is then received into
+// its own memory.
 constexpr std::size_t kVeryLarge = 64 * 1024;
 constexpr std::size_t kBesideVeryLarge = 4 * 1024;
 
 // An announcement is worth no memory, nor is the little of an argument that came with what was before it.
 constexpr std::size_t kSetAsideFrom = 2 * 1024;
 
-// Who has sent so much of an argument is believed its length. Memory that is allocated and not yet written to
-// is the system's; it has an end all the same, so that only so much of it is had for all clients.
+// A client that has sent so much of an argument is believed about its length. Memory that is allocated and
+// not yet written to is the system's; it has an end all the same, so that only so much of it is had for all
+// clients.
 constexpr std::size_t kBelieved = 8 * 1024 * 1024;
 constexpr std::size_t kMostAhead = std::size_t{2} << 30;
 }  // namespace
 
 // Memory for an argument of which so much has come: all of it where that is not much more than what came, or
-// may be had, so that nothing is moved. What is moved keeps everybody waiting.
+// may be had, so that nothing is moved. Moving bytes keeps all clients waiting.
 std::size_t ClientConnection::room_for(std::size_t received, std::size_t size) const {
   if (received >= kBelieved && net_.input_memory() + size <= kMostAhead && can_allocate(size)) return size;
   return std::min(size, received * (received < 128 * 1024 ? 16 : 2));
@@ -97,7 +99,7 @@ OwnedBytes ClientConnection::take(std::string_view argument) {
   return {};
 }
 
-bool ClientConnection::settle(std::size_t at, std::size_t large) {
+bool ClientConnection::keep_rest(std::size_t at, std::size_t large) {
   if (large >= kLarge && !awaits_large() && !set_aside(at, large)) return false;
   if (data_ == nullptr) return true;
   const std::size_t left = end_ - begin_;
@@ -175,7 +177,7 @@ std::size_t ClientConnection::receive(std::span<char> first, std::span<char> sec
   return count;
 }
 
-// What is in the window just given replaces the input.
+// The bytes in the window just given replace the input.
 void ClientConnection::adopt_window(char* data, std::size_t size) {
   drop_input();
   data_ = data;
@@ -188,7 +190,7 @@ ClientConnection::ReadResult ClientConnection::read() {
   if (block_ != nullptr) return ReadResult::kNothing;
   if (awaits_large()) {
     const ReadResult result = read_aside();
-    // What took all the room there was is followed by more. Its end would be told again.
+    // A receive that filled all the room is followed by more bytes. The connection's end would be told again.
     if (result == ReadResult::kData && awaits_large() && !asides_->list.back().has_room()) read_aside();
     return result;
   }
@@ -261,6 +263,8 @@ ClientConnection::ReadResult ClientConnection::read_aside() {
 void ClientConnection::set_reading(bool on) {
   reading_ = on;
   if (on && watched_ != Watched::kInput && is_open()) watch(Watched::kInput);
+  if (on && stream_.has_hidden_bytes()) [[unlikely]]
+    net_.read_in_next_turn(*this);
 }
 
 void ClientConnection::stop_reading() {

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kWorthABatch = 3;
 }  // namespace
 
-// What joins the clients' readiness set with the loop.
+// Joins the clients' readiness set with the loop.
 class ClientNet::Front final : public LoopFront::Owner {
  public:
   explicit Front(ClientNet& net) : net_(net), front_(LoopFront::of(net.loop_)) { front_.serve(this); }
@@ -27,7 +27,7 @@ class ClientNet::Front final : public LoopFront::Owner {
   ~Front() { front_.serve(nullptr); }
   LoopFront* operator->() { return &front_; }
   [[nodiscard]] bool wants_turn() const override {
-    return !net_.listed_.empty() || !net_.unwatchable_.empty();
+    return !net_.listed_.empty() || !net_.hidden_.empty() || !net_.unwatchable_.empty();
   }
   void turn(std::span<const epoll_event> events) override { net_.turn(events); }
 
@@ -61,7 +61,7 @@ void ClientNet::give_up_batches(std::uint64_t turns) {
   patience_ = std::min(patience_ * 16, std::uint64_t{1} << 32);
 }
 
-// What has been received is not received again by the way that each socket goes alone (collect_input), on
+// Bytes received here are not received again on the path that each socket goes alone (collect_input), on
 // which its end and errors are met.
 void ClientNet::receive_together(std::span<const epoll_event> events) {
   SocketBatch* const batch = batch_for(events.size());
@@ -75,7 +75,7 @@ void ClientNet::receive_together(std::span<const epoll_event> events) {
       if (events[next].events != EPOLLIN || !connection.is_open() || !connection.may_be_read_together())
         continue;
       connections[count] = &connection;
-      parts[count] = {connection.descriptor(), batch->room(count), SocketBatch::kRoom};
+      parts[count] = SocketBatch::part_of(connection.stream_, batch->room(count), SocketBatch::kRoom);
       ++count;
     }
     if (count < kWorthABatch) return;
@@ -102,7 +102,8 @@ void ClientNet::send_together(std::span<const Owed> owed) {
     owed = owed.subspan(now.size());
     for (std::size_t i = 0; i < now.size(); ++i) {
       now[i].output->for_each_piece(1, [&](std::string_view piece) {
-        parts[i] = {now[i].connection->descriptor(), const_cast<char*>(piece.data()), piece.size()};
+        parts[i] =
+            SocketBatch::part_of(now[i].connection->stream_, const_cast<char*>(piece.data()), piece.size());
       });
     }
     const bool may_go_on = batch->send({parts.data(), now.size()});
@@ -127,6 +128,11 @@ void ClientNet::turn(std::span<const epoll_event> events) {
     auto& connection = *static_cast<ClientConnection*>(event.data.ptr);
     if (connection.is_open()) collect(connection, event.events);
   }
+  if (!hidden_.empty()) [[unlikely]] {
+    for (ClientConnection* const connection : std::exchange(hidden_, {})) {
+      if (connection->is_open() && connection->reading_) collect_input(*connection);
+    }
+  }
   std::erase_if(ready_, [](ClientConnection* connection) {
     connection->listed_ = false;
     return !connection->is_open();
@@ -150,13 +156,13 @@ void ClientNet::collect(ClientConnection& connection, std::uint32_t what) {
     connection.watch(ClientConnection::Watched::kNothing);
     handler_.on_broken(connection, true);
   } else if ((what & EPOLLIN) != 0) {
-    // It sends while it is not read: its socket would stay ready.
+    // The client sends while it is not read: its socket would stay ready.
     connection.watch(ClientConnection::Watched::kEnd);
   }
 }
 
 void ClientNet::collect_input(ClientConnection& connection) {
-  // It has requests to be served first.
+  // The connection has requests to be served first.
   if (connection.listed_ && !connection.input().empty()) return;
   const auto result = connection.read();
   switch (result) {
@@ -181,6 +187,10 @@ void ClientNet::make_ready(ClientConnection& connection) {
   listed_.push_back(&connection);
 }
 
+void ClientNet::read_in_next_turn(ClientConnection& connection) {
+  if (std::find(hidden_.begin(), hidden_.end(), &connection) == hidden_.end()) hidden_.push_back(&connection);
+}
+
 void ClientNet::watch(ClientConnection& connection, bool known) {
   epoll_event event{};
   switch (connection.watched_) {
@@ -191,16 +201,16 @@ void ClientNet::watch(ClientConnection& connection, bool known) {
   if (connection.writing_) event.events |= EPOLLOUT;
   event.data.ptr = &connection;
   const int what = known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
-  if (::epoll_ctl((*front_)->set(), what, connection.descriptor(), &event) == 0 || connection.is_unwatchable_)
-    return;
+  if (connection.stream_.watch_in((*front_)->set(), what, &event) || connection.is_unwatchable_) return;
   connection.is_unwatchable_ = true;
   unwatchable_.push_back(&connection);
 }
 
 void ClientNet::unwatch(ClientConnection& connection) {
-  ::epoll_ctl((*front_)->set(), EPOLL_CTL_DEL, connection.descriptor(), nullptr);
+  connection.stream_.watch_in((*front_)->set(), EPOLL_CTL_DEL, nullptr);
   (*front_)->forget(&connection);
   std::erase(listed_, &connection);
+  std::erase(hidden_, &connection);
   std::erase(unwatchable_, &connection);
 }
 

@@ -47,7 +47,7 @@ DialledNow connect_now(const tcp::endpoint& there, const std::string& source, Mo
   const int descriptor = ::socket(there.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (descriptor < 0) return {};
   ByteStream stream(descriptor);
-  set_no_delay(descriptor);
+  SocketOptions(descriptor).set_no_delay(true);
   if (!source.empty()) {
     asio::error_code error;
     const tcp::endpoint own(asio::ip::make_address(source, error), 0);
@@ -107,8 +107,8 @@ bool Dialer::prepare(const tcp::endpoint& there, asio::error_code& error) {
   socket_.close(ignored);
   socket_.open(asio::generic::stream_protocol(there.protocol()), error);
   if (error) return false;
-  close_on_exec(socket_.native_handle());
-  set_no_delay(socket_.native_handle());
+  SocketOptions(socket_.native_handle()).close_on_exec();
+  SocketOptions(socket_.native_handle()).set_no_delay(true);
   const bool within_machine = sources_.any.empty() && there.address().is_loopback();
   bind_to(socket_, within_machine ? sources_.loopback : sources_.any, error);
   return !error;

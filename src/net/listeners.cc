@@ -101,7 +101,7 @@ Result<void> Listeners::listen_tcp(const std::vector<std::string>& addresses, st
       const int descriptor = acceptor->acceptor.native_handle();
       const int on = 1;
       ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-      skein::set_mark(descriptor, mark_);
+      SocketOptions(descriptor).set_mark(mark_);
       if (resolved.is_v6()) ::setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
       acceptor->acceptor.bind(Protocol::endpoint(endpoint), error);
       if (error) step = "bind: ";
@@ -196,8 +196,8 @@ void Listeners::accept_next(const std::shared_ptr<Acceptor>& acceptor) {
       accepted.address = accepted.local_address = acceptor->unix_path + ":0";
     } else {
       const int descriptor = accepted.socket.native_handle();
-      set_no_delay(descriptor);
-      set_keep_alive(descriptor, keepalive_);
+      SocketOptions(descriptor).set_no_delay(true);
+      SocketOptions(descriptor).set_keep_alive(keepalive_);
       accepted.address = gone ? "?:0" : endpoint_text(remote);
       accepted.local = !gone && is_loopback(remote);
       accepted.local_address = ignored ? "?:0" : endpoint_text(local);

@@ -50,8 +50,8 @@ void drop_sent(std::vector<std::string_view>& pieces, std::size_t sent) {
 
 }  // namespace
 
-// Who waits for the socket, and what the loop has been asked to watch for them. It is asked for no less while
-// it tells one of them, who mostly waits again at once.
+// The callbacks that wait for the socket, and the events that the loop has been asked to watch for them. No
+// event is dropped from the watch while a callback runs, as its caller mostly waits again at once.
 class LoopStream::Watch final : public LoopFront::Watched, public std::enable_shared_from_this<Watch> {
  public:
   Watch(const asio::any_io_executor& executor, int descriptor)
@@ -62,6 +62,11 @@ class LoopStream::Watch final : public LoopFront::Watched, public std::enable_sh
   void when_readable(Done done) {
     readable_ = std::move(done);
     update();
+  }
+  void tell_readable_later() {
+    asio::post(executor_, [self = shared_from_this()] {
+      if (self->readable_) self->on_ready(EPOLLIN);
+    });
   }
   void when_writable(Done done) {
     writable_ = std::move(done);
@@ -144,11 +149,15 @@ std::size_t LoopStream::read(std::span<char> into, asio::error_code& error) {
 }
 
 LoopStream::Watch& LoopStream::watch() {
-  if (watch_ == nullptr) watch_ = std::make_shared<Watch>(executor_, descriptor());
+  if (watch_ == nullptr) watch_ = std::make_shared<Watch>(executor_, stream_.descriptor_);
   return *watch_;
 }
 
-void LoopStream::when_readable(Done done) { watch().when_readable(std::move(done)); }
+void LoopStream::when_readable(Done done) {
+  watch().when_readable(std::move(done));
+  if (stream_.has_hidden_bytes()) watch_->tell_readable_later();
+}
+
 void LoopStream::when_writable(Done done) { watch().when_writable(std::move(done)); }
 
 void LoopStream::send(std::vector<std::string_view> pieces, Done done) {
@@ -179,7 +188,7 @@ bool LoopStream::send_rest(Done done) {
 }
 
 std::string LoopStream::End::text() const { return ip.empty() ? ip : fmt::format("{}:{}", ip, port); }
-LoopStream::End LoopStream::remote() const { return read_end(descriptor(), ::getpeername); }
-LoopStream::End LoopStream::local() const { return read_end(descriptor(), ::getsockname); }
+LoopStream::End LoopStream::remote() const { return read_end(stream_.descriptor_, ::getpeername); }
+LoopStream::End LoopStream::local() const { return read_end(stream_.descriptor_, ::getsockname); }
 
 }  // namespace skein

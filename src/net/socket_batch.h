@@ -13,12 +13,16 @@
 
 #include <liburing.h>
 
+#include <skein/base/assert.h>
+#include <skein/net/stream.h>
+
 namespace skein {
 
 class SocketBatch {
  public:
   static constexpr std::size_t kMost = 32;
-  // What one socket may say here. Who says more is better read by himself, into the place where it stays.
+  // The bytes that one socket may deliver in a batch. A client that sends more is better read alone, into the
+  // place where its bytes stay.
   static constexpr std::size_t kRoom = 4096;
 
   struct Part {
@@ -29,7 +33,12 @@ class SocketBatch {
     std::int32_t done = -EAGAIN;
   };
 
-  // Nothing where the system does not let us. It is the calling thread's.
+  [[nodiscard]] static Part part_of(const ByteStream& stream, char* data, std::size_t size) {
+    SKEIN_ASSERT(stream.is_plain());
+    return {stream.descriptor_, data, size};
+  }
+
+  // Nothing where the system does not let us. The batch belongs to the calling thread.
   [[nodiscard]] static std::unique_ptr<SocketBatch> make();
   SocketBatch(const SocketBatch&) = delete;
   SocketBatch& operator=(const SocketBatch&) = delete;

@@ -18,24 +18,26 @@ void set_option(int descriptor, int level, int name, int value) {
 
 }  // namespace
 
-void set_no_delay(int descriptor) { set_option(descriptor, IPPROTO_TCP, TCP_NODELAY, 1); }
+void SocketOptions::set_no_delay(bool on) const {
+  set_option(descriptor_, IPPROTO_TCP, TCP_NODELAY, on ? 1 : 0);
+}
 
-void set_keep_alive(int descriptor, seconds idle) {
+void SocketOptions::set_keep_alive(seconds idle) const {
   if (idle.count() <= 0) return;
   // The longest that the system takes.
   const auto first = static_cast<int>(std::min<std::int64_t>(idle.count(), 32767));
-  set_option(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
-  set_option(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, first);
-  set_option(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, std::max(first / 3, 1));
-  set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, 3);
+  set_option(descriptor_, SOL_SOCKET, SO_KEEPALIVE, 1);
+  set_option(descriptor_, IPPROTO_TCP, TCP_KEEPIDLE, first);
+  set_option(descriptor_, IPPROTO_TCP, TCP_KEEPINTVL, std::max(first / 3, 1));
+  set_option(descriptor_, IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
 
-void set_mark(int descriptor, std::uint32_t mark) {
-  if (mark != 0) set_option(descriptor, SOL_SOCKET, SO_MARK, static_cast<int>(mark));
+void SocketOptions::set_mark(std::uint32_t mark) const {
+  if (mark != 0) set_option(descriptor_, SOL_SOCKET, SO_MARK, static_cast<int>(mark));
 }
 
-void close_on_exec(int descriptor) { ::fcntl(descriptor, F_SETFD, FD_CLOEXEC); }
+void SocketOptions::close_on_exec() const { ::fcntl(descriptor_, F_SETFD, FD_CLOEXEC); }
 
-void acknowledge_at_once(int descriptor) { set_option(descriptor, IPPROTO_TCP, TCP_QUICKACK, 1); }
+void SocketOptions::acknowledge_at_once() const { set_option(descriptor_, IPPROTO_TCP, TCP_QUICKACK, 1); }
 
 }  // namespace skein

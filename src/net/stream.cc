@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -45,20 +46,23 @@ ByteStream::ByteStream(int descriptor) : descriptor_(descriptor) {
   ::fcntl(descriptor_, F_SETFL, ::fcntl(descriptor_, F_GETFL) | O_NONBLOCK);
 }
 
-ByteStream::ByteStream(ByteStream&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+ByteStream::ByteStream(ByteStream&& other) noexcept
+    : descriptor_(std::exchange(other.descriptor_, -1)), coding_(std::move(other.coding_)) {}
 
 ByteStream& ByteStream::operator=(ByteStream&& other) noexcept {
   std::swap(descriptor_, other.descriptor_);
+  std::swap(coding_, other.coding_);
   return *this;
 }
 
 ByteStream::~ByteStream() { close(); }
 
 void ByteStream::close() {
+  coding_.reset();
   if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
 }
 
-std::size_t ByteStream::read(std::span<char> first, std::span<char> second, asio::error_code& error) {
+std::size_t ByteStream::read_plain(std::span<char> first, std::span<char> second, asio::error_code& error) {
   ssize_t count = 0;
   if (second.empty()) {
     count = ::syscall(SYS_recvfrom, descriptor_, first.data(), first.size(), 0, nullptr, nullptr);
@@ -77,7 +81,7 @@ std::size_t ByteStream::read(std::span<char> first, std::span<char> second, asio
   return 0;
 }
 
-std::size_t ByteStream::write(std::span<const std::string_view> pieces, asio::error_code& error) {
+std::size_t ByteStream::write_plain(std::span<const std::string_view> pieces, asio::error_code& error) {
   ssize_t count = 0;
   if (pieces.size() == 1) {
     count = ::syscall(SYS_sendto, descriptor_, pieces[0].data(), pieces[0].size(), MSG_NOSIGNAL, nullptr, 0);
@@ -99,7 +103,14 @@ std::size_t ByteStream::write(std::span<const std::string_view> pieces, asio::er
   return 0;
 }
 
-bool ByteStream::wait_readable(MonoTime deadline) const { return wait_for(descriptor_, POLLIN, deadline); }
+bool ByteStream::wait_readable(MonoTime deadline) const {
+  return has_hidden_bytes() || wait_for(descriptor_, POLLIN, deadline);
+}
+
 bool ByteStream::wait_writable(MonoTime deadline) const { return wait_for(descriptor_, POLLOUT, deadline); }
+
+bool ByteStream::watch_in(int set, int operation, epoll_event* event) const {
+  return ::epoll_ctl(set, operation, descriptor_, event) == 0;
+}
 
 }  // namespace skein

@@ -8,7 +8,7 @@
 
 #include "rdb_reader.h"
 #include "rdb_refusals.h"
-#include "rdb_types.h"
+#include "values/rdb_types.h"
 
 namespace skein {
 
@@ -51,7 +51,7 @@ std::size_t unpacked_size(std::string_view payload) {
     reader.begin(type->shape, *builder, {});
     return std::max(reader.measure(payload.substr(1)), payload.size());
   }
-  // What is packed is a string that follows the type at once.
+  // A packed value is one string that directly follows the type.
   const rdb::StringHead head = rdb::read_string_head(payload, 1);
   const bool is_packed =
       head.found == rdb::Found::kWhole && head.coding == rdb::StringHead::Coding::kCompressed;

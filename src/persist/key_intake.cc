@@ -73,7 +73,7 @@ void KeyIntake::place() {
   spare_ = std::move(records);
 }
 
-void KeyIntake::settle() {
+void KeyIntake::place_all() {
   begin_making();
   end_making();
   place();

@@ -1,8 +1,8 @@
 // Brings keys with their values from an RDB file into a keyspace, in the order they stood in; of a dry run it
 // only finds out whether one is there twice.
 //
-// Values that lie whole in memory are made many at a time, by two threads (value_makers.h). Those made before
-// go into the keyspace meanwhile. Where the records are, and which of them are keys, is the loader's
+// Values that lie whole in memory are made many at a time, by two threads (value_makers.h). Values made
+// before go into the keyspace meanwhile. Where the records are, and which of them are keys, is the loader's
 // business.
 #pragma once
 
@@ -15,7 +15,7 @@
 
 #include "rdb_batch.h"
 #include "seen_keys.h"
-#include "value_makers.h"
+#include "values/value_makers.h"
 
 namespace skein::rdb {
 
@@ -40,7 +40,7 @@ class KeyIntake {
   // Puts those that are made into the keyspace.
   void place();
   // Everything is in its place.
-  void settle();
+  void place_all();
   // No more comes: the same, and room that was made in vain is given back.
   void finish();
 

@@ -20,7 +20,7 @@ void Batch::select(int db) {
 
 std::optional<Batch::Duplicate> Batch::add(OwnedEntry entry, std::uint64_t offset) {
   const KeyRef key = db_->ref(entry->key());
-  if (keyspace_.context().cluster_mode) db_->prefetch_head(key);
+  if (keyspace_.context().rules.cluster_mode) db_->prefetch_head(key);
   items_[count_++] = {std::move(entry), key.hash, offset, key.slot};
   return count_ == kSize ? flush() : std::nullopt;
 }

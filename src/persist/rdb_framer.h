@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "rdb_types.h"
+#include "values/rdb_types.h"
 
 namespace skein::rdb {
 

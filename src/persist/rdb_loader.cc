@@ -25,8 +25,8 @@ using rdb::Reader;
 namespace opcode = rdb::opcode;
 
 constexpr std::size_t kLongestVersion = 32;
-// What came is parsed and summed up in slices that stay in the processor's cache between the two. The values
-// of one are made together.
+// The input is parsed and summed up in slices that stay in the processor's cache between the two. The values
+// of one slice are made together.
 constexpr std::size_t kSlice = 256UL * 1024;
 // An unpacked key up to this length is copied, so that its value can wait for others.
 constexpr std::size_t kLongestKept = 1024;
@@ -39,7 +39,7 @@ class RdbLoader::State {
  public:
   State(Keyspace* into, RdbLoadOptions options)
       : keyspace_(into), options_(std::move(options)), intake_(into, options_.seed) {
-    if (into != nullptr) rules_ = into->context().values;
+    if (into != nullptr) rules_ = into->context().rules.values;
   }
 
   Result<void> feed(std::string_view bytes) {
@@ -53,7 +53,7 @@ class RdbLoader::State {
 
   [[nodiscard]] Result<void> finish() {
     if (failure_) return *failure_;
-    settle();
+    place_all();
     if (failure_ || is_complete()) return outcome();
     return Error(fmt::format("RDB file, at offset {}: it ends too early", offset()));
   }
@@ -100,7 +100,7 @@ class RdbLoader::State {
       waiting_.append(slice.substr(used, more));
       used += more;
       if (waiting_.size() < wanted_ || take_records(waiting_) == 0) continue;
-      if (intake_.needs_bytes()) settle();
+      if (intake_.needs_bytes()) place_all();
       waiting_.clear();
       if (waiting_.capacity() > kKeptBuffer) waiting_.shrink_to_fit();
     }
@@ -121,8 +121,8 @@ class RdbLoader::State {
     return options_.verify_checksum && (version_ == 0 || version_ >= rdb::kChecksumVersion);
   }
 
-  // Takes what is whole at the beginning of `bytes`; how much that was. What is left needs `wanted_` bytes to
-  // go on.
+  // Takes the whole records at the beginning of `bytes` and returns their size. The rest needs `wanted_`
+  // bytes to go on.
   std::size_t take_records(std::string_view bytes) {
     std::size_t taken = 0;
     while (taken < bytes.size() && !failure_ && !is_over()) {
@@ -146,7 +146,7 @@ class RdbLoader::State {
       case Framer::Look::kWhole: break;
       case Framer::Look::kMore: wanted_ = framer_.extent().wanted; return 0;
       default:
-        settle();
+        place_all();
         if (!failure_) cannot_hold_ = look == Framer::Look::kNotBuilt;
         fail(Error(rdb::refuse_record(framer_, look, bytes, taken_)));
         return 0;
@@ -217,7 +217,7 @@ class RdbLoader::State {
   void on_opcode(std::uint8_t code, std::string_view operands, std::size_t size) {
     const bool belongs_to_key = code == opcode::kExpiryMillis || code == opcode::kExpirySeconds ||
                                 code == opcode::kIdle || code == opcode::kFrequency;
-    if (!belongs_to_key) settle();
+    if (!belongs_to_key) place_all();
     if (failure_) return;
     Reader reader(operands, scratch_);
     switch (code) {
@@ -282,7 +282,7 @@ class RdbLoader::State {
     return offset && *offset >= 0 && *offset <= kMaxOffset ? offset : std::nullopt;
   }
 
-  // What has no sound value is passed over like what is unknown: it is no part of the data.
+  // An AUX field without a sound value is passed over like an unknown one: it is no part of the data.
   void on_aux(Reader& reader, std::size_t size) {
     const auto name_text = reader.text();
     if (!name_text) return;
@@ -304,7 +304,7 @@ class RdbLoader::State {
     } else if (name == "repl-stream-db") {
       stream_db_ = parse_int64(*value).value_or(0);
     } else if (name == "redis-ver") {
-      // It is shown to people: one word.
+      // The version is shown to people: one word.
       const auto end =
           std::find_if(value->begin(), value->end(), [](unsigned char c) { return std::isgraph(c) == 0; });
       facts_.writer.assign(value->begin(),
@@ -340,7 +340,7 @@ class RdbLoader::State {
                                    key ? "it is too long" : key_reader.problem()));
       return 0;
     }
-    if (db_ != 0 && keyspace_ != nullptr && keyspace_->context().cluster_mode) {
+    if (db_ != 0 && keyspace_ != nullptr && keyspace_->context().rules.cluster_mode) {
       refuse_at(key_at_, fmt::format("key {} is in database {}, and a cluster's node has only database 0",
                                      rdb::show_key(*key), db_));
       return 0;
@@ -348,13 +348,13 @@ class RdbLoader::State {
     is_gone_ = options_.drop_expired && expiry && *expiry < options_.now;
     if (is_gone_ && key->size() < owed_room_) {
       owed_room_ -= key->size() + 1;
-      keyspace_->context().owed_removals.emplace_back(db_, *key);
+      keyspace_->context().owed.removals.emplace_back(db_, *key);
     }
     const rdb::ValueTarget target{.key = *key,
                                   .expiry = expiry,
                                   .keep = keyspace_ != nullptr && !is_gone_,
                                   .rules = &rules_};
-    // One that was not written as it is has been unpacked, to where the next one will be.
+    // A key that was not written as plain bytes has been unpacked, into memory that the next key will take.
     const bool stays = key->data() >= bytes.data() && key->data() < bytes.data() + size;
     const bool may_wait = stays || key->size() <= kLongestKept;
     if (const std::size_t value_size = may_wait ? pass_over(type, bytes.substr(size)) : 0; value_size != 0) {
@@ -405,7 +405,7 @@ class RdbLoader::State {
     return failure_ ? 0 : value_.taken();
   }
 
-  // Its place is behind those that wait for their values.
+  // This key's place is behind the keys that wait for their values.
   void on_value() {
     rdb::KeyRecord record = record_of(value_.target(), {});
     record.is_made = true;
@@ -413,12 +413,12 @@ class RdbLoader::State {
     if (record.target.keep && !record.is_empty) record.entry = value_.finish();
     intake_.add(std::move(record));
     // A dry run needs its key, which is about to go.
-    if (keyspace_ == nullptr) settle();
+    if (keyspace_ == nullptr) place_all();
   }
 
-  // Whatever has come whole is in its place.
-  void settle() {
-    intake_.settle();
+  // Puts every key that has come whole in its place.
+  void place_all() {
+    intake_.place_all();
     take_refusal();
   }
   void take_refusal() {
@@ -429,16 +429,16 @@ class RdbLoader::State {
     return Error(fmt::format("RDB file, at offset {}: {}", offset, what));
   }
 
-  // What came before is judged first.
+  // The records that came before the error are judged first.
   void fail(Error error) {
-    settle();
+    place_all();
     if (!failure_) failure_ = std::move(error);
   }
   void fail_at(std::uint64_t offset, std::string_view what) { fail(error_at(offset, what)); }
 
-  // What has no place here.
+  // Fails because of data that this node cannot hold.
   void refuse_at(std::uint64_t offset, std::string_view what) {
-    settle();
+    place_all();
     if (!failure_) cannot_hold_ = true;
     fail_at(offset, what);
   }

@@ -5,7 +5,7 @@
 #include <skein/base/redis_version.h>
 
 #include "rdb_encoder.h"
-#include "rdb_types.h"
+#include "values/rdb_types.h"
 
 namespace skein {
 

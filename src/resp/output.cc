@@ -142,9 +142,10 @@ void Output::lend(std::string_view bytes) {
   fetch_page_heads(bytes);
 }
 
-// In blocks as all other output: one that is as large as the value would waste a part of its size class. They
-// take more than the value's bytes, so memory is asked for as they come and not once for all.
-void Output::settle_loans() {
+// Loans are copied into blocks like all other output: a block that is as large as the value would waste a
+// part of its size class. The blocks take more than the value's bytes, so memory is asked for as they come
+// and not once for all.
+void Output::copy_loans() {
   loans_ = false;
   const std::size_t whole = size();
   std::size_t probed = 0;  // so much of what is copied there is memory for
@@ -157,7 +158,7 @@ void Output::settle_loans() {
       block->used -= skip;
       full_ -= skip;
     }
-    // What is copied stands before what is still lent.
+    // The copied bytes stand before those that are still lent.
     while (block->used > 0) {
       if (probed == 0) {
         probed = std::min(block->used, kProbed);

@@ -6,7 +6,7 @@
 
 #include <skein/sentinel/promotion.h>
 
-#include "roles.h"
+#include "parts/roles.h"
 
 namespace skein::sentinel {
 
@@ -138,7 +138,8 @@ class Examination {
     for (const auto& other : shard_.sentinels) {
       if (!other->is_down) continue;
       silent.push_back(other);
-      // It speaks through the servers, and nobody reaches it where it says it is.
+      // The other Sentinel's hellos come through the servers, but nobody reaches it at the address it
+      // announces.
       if (!other->link->refusal.empty() || now_ - other->hello_heard > 3 * periods_.publish) continue;
       add("kSentinelUnreachable", false,
           fmt::format("a Sentinel says it is at {}, where nobody answers", place(other->address)),
@@ -146,7 +147,7 @@ class Examination {
     }
     const std::size_t usable = all - silent.size();
     if (shard_.settings.quorum > all) {
-      // They need some time to find each other.
+      // Sentinels need some time to find each other.
       if (!knows_primary()) return;
       add("kQuorumTooLarge", true,
           fmt::format("the quorum is {}, and {} Sentinels are known", shard_.settings.quorum, all),
@@ -154,7 +155,7 @@ class Examination {
                   : fmt::format("SENTINEL SET {} quorum {} at each, or more Sentinels", shard_.name,
                                 all / 2 + 1));
     } else if (usable < needed) {
-      // Who forgets what was learnt forgets the replicas, too, and learns them from the primary alone.
+      // A Sentinel that is reset forgets the replicas, too, and learns them from the primary alone.
       add("kTooFewUsable", true,
           fmt::format("{} of {} Sentinels can be used, and a failover takes {}: {} does not answer", usable,
                       all, needed, places(silent)),

@@ -10,18 +10,18 @@
 #include <skein/sentinel/hello.h>
 #include <skein/sentinel/promotion.h>
 
-#include "aliases.h"
-#include "elections.h"
-#include "failovers.h"
-#include "greetings.h"
-#include "judges.h"
-#include "links.h"
-#include "members.h"
-#include "reports.h"
-#include "rivals.h"
-#include "roles.h"
+#include "parts/aliases.h"
+#include "parts/elections.h"
+#include "parts/failovers.h"
+#include "parts/greetings.h"
+#include "parts/judges.h"
+#include "parts/links.h"
+#include "parts/members.h"
+#include "parts/reports.h"
+#include "parts/rivals.h"
+#include "parts/roles.h"
+#include "parts/statements.h"
 #include "state.h"
-#include "statements.h"
 
 namespace skein::sentinel {
 
@@ -176,7 +176,7 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
   if (waiting.empty()) return {};
   const Awaited awaited = std::move(waiting.front());
   waiting.pop_front();
-  // What it leads to may make an end of the instance.
+  // Acting on the answer may make an end of the instance.
   if (const auto instance = awaited.asker.lock(); instance != nullptr) on_answer(awaited, *instance, reply);
   return take_effects();
 }
@@ -271,7 +271,7 @@ Sentinel::Word Sentinel::ask(const Address& primary, Epoch epoch, const std::str
       const auto vote = parts_->elections.vote(*shard, epoch, candidate);
       word.leader = vote.leader;
       word.epoch = vote.epoch;
-      // One that could not be saved is not told until it is.
+      // A vote that could not be saved is not told until it is.
       if (!state.own.storage.empty() && state.own.kept_in.empty()) state.save();
     }
     break;
@@ -287,7 +287,7 @@ Result<void> Sentinel::monitor(const std::string& name, const std::string& host,
   if (!address) return Error("Can't resolve instance hostname.");
   const auto shard = parts_->members.add_shard(name, *address, quorum);
   if (!shard) return shard.error();
-  // It may have been watched before, and have got a vote in this epoch.
+  // The primary may have been watched before, and have got a vote in this epoch.
   (*shard)->vote_epoch = state_->current_epoch;
   state_->save();
   state_->tell(Level::kWarning, "+monitor", *(*shard)->primary, fmt::format("quorum {}", quorum));

@@ -5,6 +5,9 @@
 
 #include <skein/base/clock.h>
 #include <skein/server/clients/client_room.h>
+#include <skein/server/cluster/cluster_runner.h>
+
+#include "node/role.h"
 
 namespace skein {
 
@@ -38,14 +41,15 @@ void refuse(Accepted& accepted, std::string_view why) {
 
 }  // namespace
 
-Front::Front(Parts parts, Hooks hooks)
+Front::Front(Parts parts, std::function<void()> pause_changed)
     : commands(parts.commands),
       stats(commands.all().size()),
-      channels(parts.keyspace.context().hash_seed),
+      channels(parts.keyspace.context().rules.hash_seed),
       key_notices(parts.keyspace.context().events, channels),
       tracking(parts.keyspace, sessions, call_listeners),
       monitors(call_listeners, read_wall_micros),
       watch(parts.keyspace),
+      access(parts.config.settings()),
       dispatcher({.commands = commands,
                   .keyspace = parts.keyspace,
                   .stats = stats,
@@ -59,21 +63,10 @@ Front::Front(Parts parts, Hooks hooks)
              .watch = watch,
              .waiting = waiting,
              .settings = parts.config.settings(),
-             .facts = facts},
-            {.begin_turn = hooks.begin_turn,
-             .end_turn = hooks.end_turn,
-             .may_acknowledge = hooks.may_acknowledge,
-             .begin_batch = hooks.begin_batch,
+             .facts = facts,
+             .turn = parts.turn,
              .log = [&log = parts.logger](std::string_view cause, LogLevel level,
-                                          std::string_view line) { log.outsider(cause, level, line); },
-             .flush_replica = hooks.flush_replica,
-             .on_closing =
-                 [this](Session& session) {
-                   channels.forget(session);
-                   tracking.stop(session);
-                   monitors.forget(session);
-                   hooks_.on_closing(session);
-                 }}),
+                                          std::string_view line) { log.outsider(cause, level, line); }}),
       wait_clock(parts.loop, waiting),
       listeners(
           parts.loop, [this](Accepted accepted) { accept(std::move(accepted)); },
@@ -82,8 +75,20 @@ Front::Front(Parts parts, Hooks hooks)
                                    fmt::format("Accepting client connection: accept: {}", why));
           }),
       parts_(parts),
-      hooks_(std::move(hooks)),
-      pause_timer_(parts.loop) {}
+      pause_changed_(std::move(pause_changed)),
+      pause_timer_(parts.loop) {
+  turns.tell_of_closing(*this);
+}
+
+void Front::on_closed(Session& session) {
+  channels.forget(session);
+  tracking.stop(session);
+  monitors.forget(session);
+}
+
+std::size_t Front::bus_links() const {
+  return parts_.role.is_in_cluster() ? parts_.role.cluster().link_count() : 0;
+}
 
 Result<void> Front::listen() {
   const Settings& settings = parts_.config.settings();
@@ -109,7 +114,7 @@ Result<void> Front::listen_anew(const Settings& before) {
 
 void Front::apply_settings() {
   const Settings& settings = parts_.config.settings();
-  // What lasts longer than the counter can tell is never met.
+  // A threshold that is longer than the tick counter can tell is never met.
   const auto ticks_of = [&](double micros) {
     const double ticks = micros * facts.ticks_per_micro;
     return ticks < 0x1p63 ? static_cast<std::uint64_t>(ticks) : UINT64_MAX;
@@ -137,14 +142,12 @@ void Front::on_cron(MonoTime now) {
 
 void Front::accept(Accepted accepted) {
   const Settings& settings = parts_.config.settings();
-  const auto links = hooks_.bus_links();
-  if (judge_room(turns.count(), links.value_or(0), settings.maxclients, accepted.local) !=
-      RoomVerdict::kRoom) {
+  if (judge_room(turns.count(), bus_links(), settings.maxclients, accepted.local) != RoomVerdict::kRoom) {
     ++connections_rejected_;
-    refuse(accepted, links ? kTooManyWithCluster : kTooManyClients);
+    refuse(accepted, parts_.role.is_in_cluster() ? kTooManyWithCluster : kTooManyClients);
     return;
   }
-  if (settings.protected_mode && settings.requirepass.empty() && !accepted.local) {
+  if (access.refuses_strangers() && !accepted.local) {
     ++connections_rejected_;
     ++strangers_refused_;
     refuse(accepted, kProtectedMode);
@@ -157,15 +160,14 @@ void Front::accept(Accepted accepted) {
   session.local_address = std::move(accepted.local_address);
   session.local = accepted.local;
   session.unix_socket = accepted.unix_socket;
-  session.descriptor = client.connection.descriptor();
+  session.descriptor = client.connection.shown_number();
   session.created = session.last_active = read_boot_clock();
-  session.shut(gate::kAuth, !settings.requirepass.empty());
+  access.admit(session);
   turns.start(client);
 }
 
 bool Front::has_room() const {
-  const std::size_t links = hooks_.bus_links().value_or(0);
-  return judge_room(turns.count(), links, parts_.config->maxclients, false) == RoomVerdict::kRoom;
+  return judge_room(turns.count(), bus_links(), parts_.config->maxclients, false) == RoomVerdict::kRoom;
 }
 
 void Front::close_session(Session& session, bool after_replies) { session.peer()->close(after_replies); }
@@ -178,7 +180,7 @@ void Front::pause_clients(PauseKind kind, MonoTime until) {
   // A longer or stricter pause is not cut short by another one.
   pause_ = std::max(pause_, kind);
   facts.pause_until = std::max(facts.pause_until, until);
-  hooks_.pause_changed();
+  pause_changed_();
   pause_timer_.expires_after(facts.pause_until - read_boot_clock());
   pause_timer_.async_wait([this](const asio::error_code& error) {
     if (!error) end_pause();
@@ -189,7 +191,7 @@ void Front::end_pause() {
   pause_timer_.cancel();
   pause_ = PauseKind::kNone;
   facts.pause_until = {};
-  hooks_.pause_changed();
+  pause_changed_();
   resume_later(SuspendReason::kPaused);
 }
 

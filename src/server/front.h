@@ -1,7 +1,7 @@
-// What serves clients, whatever node is behind it: listeners, sessions, commands with their statistics,
-// turns.
+// The parts that serve clients, whatever node is behind them: listeners, sessions, commands with their
+// statistics, turns.
 //
-// Who owns it says what the node is at the moment (`facts`), and is told when a turn begins and ends.
+// The rooms of the node say what it is at the moment (`facts`, `gates`).
 #pragma once
 
 #include <functional>
@@ -20,6 +20,7 @@
 #include <skein/listening/tracking.h>
 #include <skein/net/listeners.h>
 #include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/gate_mask.h>
 #include <skein/server/clients/wait_clock.h>
 #include <skein/server/log/log.h>
 #include <skein/services/client_actions.h>
@@ -30,7 +31,9 @@
 
 namespace skein {
 
-class Front final : public ClientActions {
+class Role;
+
+class Front final : public ClientActions, private ClosingListener {
  public:
   struct Parts {
     asio::io_context& loop;
@@ -38,24 +41,15 @@ class Front final : public ClientActions {
     Keyspace& keyspace;
     Log& logger;
     std::span<const CommandSpec* const> commands;
+    Turn& turn;
+    const Role& role;
   };
-  struct Hooks {
-    std::function<void()> begin_turn;  // clocks and gates, before anything is executed
-    std::function<void()> end_turn;    // before replies leave
-    std::function<bool()> may_acknowledge;
-    std::function<void()> begin_batch;
-    ClientOutputs::FlushReplica flush_replica;
-    Clients::OnClosing on_closing;
-    std::function<void()> pause_changed;
-    // Links of the cluster bus take places, too. Nothing outside cluster mode.
-    std::function<std::optional<std::size_t>()> bus_links;
-  };
-  // All must outlive it.
-  Front(Parts parts, Hooks hooks);
+  // All must outlive it. `pause_changed`: CLIENT PAUSE has begun or ended.
+  Front(Parts parts, std::function<void()> pause_changed);
 
   // Where the configuration says. The error is ready to be logged.
   [[nodiscard]] Result<void> listen();
-  // The same after a change; where that fails, again where it was before.
+  // As `listen`, after a change of settings; where that fails, the node listens again where it did before.
   [[nodiscard]] Result<void> listen_anew(const Settings& before);
   void apply_settings();
   void on_cron(MonoTime now);
@@ -68,8 +62,8 @@ class Front final : public ClientActions {
   [[nodiscard]] bool has_room() const;  // for a client of another host
   // Calls that waited for this go on, but not from inside the call that ended it.
   void resume_later(SuspendReason reason);
-  // Those who wait for a key that something else than a client's call has changed: the primary's stream, or
-  // time.
+  // Clients that wait for a key that something else than a client's call has changed: the primary's stream,
+  // or time.
   void serve_key_waits_later();
 
   // Clients and what they have sent and were sent.
@@ -88,6 +82,8 @@ class Front final : public ClientActions {
   WatchTable watch;
   WaitingRoom waiting;
   NodeFacts facts;
+  GateMask gates{facts};
+  const Access access;
   Dispatcher dispatcher;
   ClientTurns turns;
   WaitClock wait_clock;
@@ -96,9 +92,12 @@ class Front final : public ClientActions {
  private:
   void accept(Accepted accepted);
   void end_pause();
+  void on_closed(Session& session) override;
+  // Links of the cluster bus take places, too.
+  [[nodiscard]] std::size_t bus_links() const;
 
   Parts parts_;
-  Hooks hooks_;
+  std::function<void()> pause_changed_;
   asio::steady_timer pause_timer_;
   PauseKind pause_ = PauseKind::kNone;
   Rates rates_;

@@ -40,7 +40,7 @@ int fail(std::string_view text) {
   return 1;
 }
 
-// Who starts it by that name reads the version of redis from this line.
+// A caller that starts the program as redis-server reads the version of redis from this line.
 void show_version(std::string_view program) {
   const std::string build = fmt::format("sha={}:{} malloc={} bits=64 build=", kBuildInfo.commit,
                                         kBuildInfo.modified ? 1 : 0, allocator_name());
@@ -120,7 +120,7 @@ Result<LoadedConfig> load(const ProcessFacts& process) {
   DiskConfigFiles files;
   auto loaded = load_config(process.command_line, process.standard_input, files);
   if (loaded) {
-    CommandTable commands(Daemon::commands_of(process.command_line));
+    CommandTable commands(commands_of(process.command_line));
     if (auto result = rename_commands(commands, loaded->renamed_commands); !result) loaded = result.error();
   }
   if (!loaded) {
@@ -174,6 +174,24 @@ void tell_what_is_missing(Log& log, const Settings& settings, std::string_view s
     log.warning("WARNING: " + warning);
 }
 
+// The title of the process, and the process that waits for its start.
+class Outside final : public ProcessEvents {
+ public:
+  Outside(const ProcessFacts& process, Starter& starter, bool is_titled)
+      : process_(process), starter_(starter), is_titled_(is_titled) {}
+
+  void on_settings_changed(const Settings& settings) override {
+    if (is_titled_) set_title(title_of(settings, process_));
+  }
+  void on_ready() override { starter_.tell_ready(); }
+  void on_given_up(std::string_view why) override { starter_.tell_failure(why); }
+
+ private:
+  const ProcessFacts& process_;
+  Starter& starter_;
+  bool is_titled_;
+};
+
 // The last steps before it serves: whatever fails is told to the log and to whoever waits for the start.
 int run_daemon(LoadedConfig loaded, const ProcessFacts& process, bool background, Starter starter, Log& log) {
   const auto give_up = [&](const Error& error) {
@@ -186,12 +204,8 @@ int run_daemon(LoadedConfig loaded, const ProcessFacts& process, bool background
   const bool titled = loaded.config->set_proc_title;
   if (titled) set_title(title_of(loaded.config.settings(), process));
   const Settings at_start = loaded.config.settings();
-  Daemon daemon(std::move(loaded), process, log);
-  if (titled) {
-    daemon.on_title_changed = [&process](const Settings& now) { set_title(title_of(now, process)); };
-  }
-  daemon.on_ready = [&starter] { starter.tell_ready(); };
-  daemon.on_given_up = [&starter](std::string_view why) { starter.tell_failure(why); };
+  Outside outside(process, starter, titled);
+  Daemon daemon(std::move(loaded), process, outside, log);
   if (auto result = daemon.start(); !result) return give_up(result.error());
   // Not before the ports are ours: a second server must not touch the first one's file.
   auto pid_file = write_pid_file(at_start, background, log);
@@ -221,7 +235,7 @@ int serve(CommandLine command_line, ProcessFacts process) {
   process.supervised = detect_supervisor(config->supervised);
   const bool background = config->daemonize && process.supervised == "no";
   if (background) close_inherited_descriptors();
-  // What stops the start is told while somebody can see it.
+  // An error that stops the start is told while somebody can see it.
   Log log;
   if (auto result = log.open(config.settings()); !result) return fail(result.error().message());
   Starter starter;

@@ -73,7 +73,7 @@ void find(benchmark::State& state) {
   Random random{3};
   for (auto _ : state) {
     const KeyText key = key_text(random.below(kKeys));
-    benchmark::DoNotOptimize(db.find(db.ref({key.data(), 16})));
+    benchmark::DoNotOptimize(db.find(db.ref({key.data(), 16}), Use::kCheck));
   }
 }
 BENCHMARK(find)->Arg(0)->Arg(1);

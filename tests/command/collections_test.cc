@@ -45,7 +45,7 @@ TEST_F(Collections, NothingIsToldWhereNothingChanged) {
   run("HDEL", "none", "f");
   run("SADD", "s", "a");
   take_effects();
-  const auto dirty = keyspace.context().dirty;
+  const auto dirty = keyspace.context().unsaved.count();
   run("SADD", "s", "a");
   run("SREM", "s", "b");
   run("LPUSHX", "none", "a");
@@ -53,7 +53,7 @@ TEST_F(Collections, NothingIsToldWhereNothingChanged) {
   run("LTRIM", "none", "0", "1");
   run("SINTERSTORE", "other", "none");
   EXPECT_THAT(take_effects(), IsEmpty());
-  EXPECT_EQ(keyspace.context().dirty, dirty);
+  EXPECT_EQ(keyspace.context().unsaved.count(), dirty);
   EXPECT_EQ(run("EXISTS", "none", "other"), integer(0));
 }
 

@@ -169,7 +169,7 @@ CommandBed::CommandBed(BedOptions options)
                                                             .migrations = migrations}) {
   dispatcher.set_node(services);
   dispatcher.set_effects(&effects);
-  keyspace.context().collect_removals = true;
+  keyspace.context().owed.collects_removals = true;
   facts.now = {MonoTime{} + std::chrono::hours{1}, UnixMillis{1'700'000'000'000}};
   keyspace.context().now = facts.now.wall;
   if (options.cluster_mode) {
@@ -199,9 +199,9 @@ void CommandBed::advance(milliseconds by) {
 
 std::vector<std::string> CommandBed::take_effects() {
   std::vector<std::string> lines;
-  for (const auto& [db, key] : keyspace.context().owed_removals)
+  for (const auto& [db, key] : keyspace.context().owed.removals)
     lines.push_back(fmt::format("{} DEL {}", db, key));
-  keyspace.context().owed_removals.clear();
+  keyspace.context().owed.removals.clear();
   lines.insert(lines.end(), effects.lines.begin(), effects.lines.end());
   effects.lines.clear();
   return lines;

@@ -195,7 +195,7 @@ class CommandBed {
   CommandStats stats{commands.all().size()};
   Slowlog slowlog;
   SessionRegistry sessions;
-  Channels channels{keyspace.context().hash_seed};
+  Channels channels{keyspace.context().rules.hash_seed};
   CallListeners call_listeners;
   Tracking tracking{keyspace, sessions, call_listeners};
   Monitors monitors{call_listeners, [] { return 1'700'000'000'000'000; }};

@@ -39,7 +39,7 @@ TEST_F(Expiry, AnExpiredKeyIsNotOverwritten) {
   take_effects();
   EXPECT_EQ(run("SET", "k", "w"), ok());
   EXPECT_THAT(take_effects(), ElementsAre("0 DEL k", "0 SET k w"));
-  EXPECT_EQ(keyspace.context().expired_keys, 1U);
+  EXPECT_EQ(keyspace.context().counters.expired_keys, 1U);
   EXPECT_EQ(run("TTL", "k"), integer(-1));
 }
 
@@ -57,7 +57,7 @@ TEST_F(Expiry, LeavesAsAMomentOrARemoval) {
 }
 
 TEST_F(Expiry, AReplicaKeepsWhatIsOverForItsPrimary) {
-  keyspace.context().delete_expired = false;
+  keyspace.context().rules.delete_expired = false;
   EXPECT_EQ(run("EXPIRE", "k", "-10"), integer(1));
   EXPECT_EQ(keyspace.total_keys(), 1U);
   EXPECT_EQ(run("GET", "k"), null());

@@ -237,7 +237,7 @@ TEST_F(Keys, IdleTimeGrowsUntilAKeyIsUsed) {
 
 TEST_F(Keys, FrequencyDecaysAMinuteAtATime) {
   ASSERT_TRUE(config.set("maxmemory-policy", "allkeys-lfu").has_value());
-  keyspace.context().access.lfu = true;
+  keyspace.context().rules.access.lfu = true;
   run("SET", "k", "v");
   EXPECT_EQ(run("OBJECT", "FREQ", "k"), integer(5));
   advance(std::chrono::minutes{3});
@@ -250,7 +250,7 @@ TEST_F(Keys, FrequencyDecaysAMinuteAtATime) {
 
 TEST_F(Keys, AskingAboutAKeyCountsAsARead) {
   run("SET", "k", "v");
-  const auto& counts = keyspace.context();
+  const auto& counts = keyspace.context().counters;
   for (const auto* words : {"EXISTS k", "TTL k", "TYPE k", "TOUCH k", "OBJECT ENCODING k", "COPY k l"})
     line(words);
   EXPECT_EQ(counts.hits, 6U);

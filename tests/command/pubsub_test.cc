@@ -5,6 +5,8 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/random.h>
+#include <skein/command/key_finder.h>
+#include <skein/commands/table.h>
 
 namespace skein {
 namespace {
@@ -184,6 +186,23 @@ TEST_F(Pubsub, ClientListAndInfoCount) {
   const std::string info = run("INFO", "stats");
   EXPECT_NE(info.find("pubsub_channels:2\r\npubsub_patterns:1\r\npubsubshard_channels:1\r\n"),
             std::string::npos);
+}
+
+TEST(ChannelsOfACall, AreThosePublishedToOrListenedTo) {
+  const CommandTable table(all_command_specs());
+  const auto found = [&](std::vector<std::string_view> words) {
+    const FoundChannels channels = find_channels(*table.resolve(words), words);
+    std::string text = channels.are_patterns ? "patterns" : "channels";
+    for (const std::string_view name : channels.names) (text += ' ') += name;
+    return text;
+  };
+  EXPECT_EQ(found({"PUBLISH", "a", "text"}), "channels a");
+  EXPECT_EQ(found({"SPUBLISH", "a", "text"}), "channels a");
+  EXPECT_EQ(found({"SUBSCRIBE", "a", "b"}), "channels a b");
+  EXPECT_EQ(found({"SSUBSCRIBE", "a", "b"}), "channels a b");
+  EXPECT_EQ(found({"PSUBSCRIBE", "a*", "b"}), "patterns a* b");
+  EXPECT_EQ(found({"UNSUBSCRIBE", "a"}), "channels");
+  EXPECT_EQ(found({"GET", "a"}), "channels");
 }
 
 }  // namespace

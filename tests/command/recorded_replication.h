@@ -25,7 +25,7 @@ class RecordedReplication : public ReplicationActions {
   bool failing_over = false;
 
   ReplicationFacts replication_facts() override { return facts; }
-  [[nodiscard]] bool is_replica() const override { return facts.primary.has_value(); }
+  [[nodiscard]] bool follows_primary() const override { return facts.primary.has_value(); }
   bool follow(std::string_view host, std::uint16_t port) override {
     asked.push_back(fmt::format("follow {} {}", host, port));
     return !follows_already;

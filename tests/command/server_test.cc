@@ -209,7 +209,7 @@ TEST_F(ServerCommands, DebugProtocol) {
 TEST_F(ServerCommands, DebugIsGuarded) {
   facts.gates |= gate::kDebug;
   EXPECT_TRUE(run("DEBUG", "DIGEST").starts_with("-ERR DEBUG command not allowed."));
-  facts.debug_for_local = true;
+  ASSERT_TRUE(config.set("enable-debug-command", "local"));
   EXPECT_EQ(run("DEBUG", "DIGEST"), status(std::string(40, '0')));
   client().session.local = false;
   EXPECT_TRUE(run("DEBUG", "DIGEST").starts_with("-ERR DEBUG command not allowed."));

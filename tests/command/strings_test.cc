@@ -255,7 +255,7 @@ TEST_F(Strings, SetrangeFillsTheGapWithZeroes) {
 
 TEST_F(Strings, ReadsCountAsHitsAndMisses) {
   run("SET", "k", "v");
-  const auto& counts = keyspace.context();
+  const auto& counts = keyspace.context().counters;
   run("GET", "k");
   run("GET", "none");
   run("MGET", "k", "none", "k");

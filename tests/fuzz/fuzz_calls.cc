@@ -63,7 +63,7 @@ void set_up(CommandBed& bed, bool small) {
   (void)bed.config.set("proto-max-bulk-len", "1mb");
   (void)bed.config.set("enable-debug-command", "yes");
   if (!small) return;
-  ValueRules& rules = bed.keyspace.context().values;
+  ValueRules& rules = bed.keyspace.context().rules.values;
   rules.hash_entries = rules.set_integers = rules.zset_entries = 3;
   rules.hash_value = rules.zset_value = 8;
   rules.list_bytes = 64;

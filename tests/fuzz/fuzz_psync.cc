@@ -3,7 +3,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/random.h>
 #include <skein/persist/rdb_loader.h>
-#include <skein/replication/replica_link.h>
+#include <skein/replication/primary_link_machine.h>
 #include <skein/resp/request_parser.h>
 
 #include <algorithm>
@@ -19,13 +19,14 @@ namespace skein::fuzz {
 namespace {
 
 using namespace link_effect;
-using Stage = ReplicaLink::Stage;
+using Stage = PrimaryLinkMachine::Stage;
 
 // A replica without a node: what became of the bytes, as text to be compared.
 class Replica {
  public:
   explicit Replica(bool has_place) {
-    if (has_place) place_ = ReplicaLink::Place{*ReplicationId::parse(std::string(40, 'a')), ReplOffset{7}};
+    if (has_place)
+      place_ = PrimaryLinkMachine::Place{*ReplicationId::parse(std::string(40, 'a')), ReplOffset{7}};
     take(link_.follow("primary", now_));
     take(link_.on_connected(now_));
   }
@@ -63,7 +64,7 @@ class Replica {
   void note(std::string_view what, const T& value) {
     outcome_ += fmt::format("{} {}\n", what, value);
   }
-  void take(const ReplicaLink::Effects& effects) {
+  void take(const PrimaryLinkMachine::Effects& effects) {
     for (const LinkEffect& effect : effects) {
       if (failed_ && !std::holds_alternative<Close>(effect)) continue;
       std::visit([this](const auto& one) { carry_out(one); }, effect);
@@ -131,9 +132,9 @@ class Replica {
     stream_.erase(0, stream_.size() - rest.size());
   }
 
-  ReplicaLink link_{
+  PrimaryLinkMachine link_{
       {.user = {}, .password = "p", .listening_port = 1, .announced_ip = {}, .timeout = seconds{60}}};
-  std::optional<ReplicaLink::Place> place_;
+  std::optional<PrimaryLinkMachine::Place> place_;
   MonoTime now_{seconds{1000}};
   Keyspace keyspace_{4, false, 1};
   std::optional<RdbLoader> loader_;

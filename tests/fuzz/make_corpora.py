@@ -470,7 +470,7 @@ def nodes_conf():
     other = f"{KNOWN} 127.0.0.1:7001@17001 master - 0 0 2 connected"
     replica = f"{REPLICA} 127.0.0.1:7002@17002 slave {KNOWN} 0 1700000000000 2 connected"
     variables = "vars currentEpoch 4 lastVoteEpoch 3"
-    put("cluster", own + f" 0-5000 5002 [77->-{KNOWN}]", other + f" 5001 5003-16383", replica, variables)
+    put("cluster", own + f" 0-5000 5002 [77->-{KNOWN}]", other + " 5001 5003-16383", replica, variables)
     put("alone", own, "vars currentEpoch 0 lastVoteEpoch 0")
     put("no_vars", own)
     put("vars_first", variables, own)

@@ -202,7 +202,7 @@ class Started(ProcessTest):
     @beyond_redis
     def test_nowhere_to_listen(self):
         self.assertIn("Configured to not listen anywhere", self.refused(self.conf("bind \"\"\n")))
-        self.assertIn("No bind address is configured", self.refused(self.conf(f"bind \"\"\nunixsocket s\ncluster-enabled yes\n")))
+        self.assertIn("No bind address is configured", self.refused(self.conf("bind \"\"\nunixsocket s\ncluster-enabled yes\n")))
         self.assertIn("modules cannot be loaded", self.refused(self.conf("loadmodule /x.so\n")))
 
     def test_the_machine_is_checked(self):

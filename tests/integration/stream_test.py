@@ -93,11 +93,11 @@ def same_command(ours, theirs):
     (database, mine), (other_database, other) = ours, theirs
     if database != other_database or len(mine) != len(other):
         return False
-    for index, (one, another) in enumerate(zip(mine, other)):
-        if one == another:
+    for index, (word, another) in enumerate(zip(mine, other)):
+        if word == another:
             continue
         is_moment = mine[0] in (b"PEXPIREAT", b"RESTORE") and index == 2 or mine[index - 1] in (b"PXAT", b"EXAT")
-        if not is_moment or not one.lstrip(b"-").isdigit() or abs(int(one) - int(another)) > MOMENT_TOLERANCE_MS:
+        if not is_moment or not word.lstrip(b"-").isdigit() or abs(int(word) - int(another)) > MOMENT_TOLERANCE_MS:
             return False
     return True
 

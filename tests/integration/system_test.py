@@ -133,10 +133,12 @@ class Refused(SystemTest):
 
     def test_a_client_that_cannot_be_watched_is_closed(self):
         add, highest = 1, 60
-        # The other set is the listeners'.
+        # The other set is the listeners', and stands in the clients'.
         with Server() as alike:
             descriptors = pathlib.Path(f"/proc/{alike.pid}/fd").iterdir()
-            of_clients = sorted(int(each.name) for each in descriptors if "eventpoll" in os.readlink(each))[0]
+            one, other = (each.name for each in descriptors if "eventpoll" in os.readlink(each))
+            members = [line.split()[:2] for line in pathlib.Path(f"/proc/{alike.pid}/fdinfo/{one}").read_text().splitlines()]
+            of_clients = one if ["tfd:", other] in members else other
         server = self.start(Server(prefix=under(f"epoll_ctl:{errno.ENOSPC}:0={of_clients}:1={add}:2>{highest}")))
         clients, answers = [server.connect() for _ in range(highest + 10)], []
         for client in clients:

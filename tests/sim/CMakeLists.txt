@@ -59,10 +59,10 @@ endfunction()
 
 skein_plant(plant_bugs.cmake copies)
 skein_sim_test(sim_planted_bugs planted_bugs_tests planted_bugs_test.cc ${copies})
-target_include_directories(planted_bugs_tests PRIVATE ${CMAKE_SOURCE_DIR}/src/cluster/node
-                                                      ${CMAKE_SOURCE_DIR}/src/cluster/node/parts)
+target_include_directories(planted_bugs_tests PRIVATE ${CMAKE_SOURCE_DIR}/src/cluster/node)
 
 skein_plant(sentinel/plant_bugs.cmake copies)
 skein_sim_test(sim_sentinel_bugs sentinel_bugs_tests sentinel/sentinel_bugs_test.cc ${sentinel_sources} ${copies})
-target_include_directories(sentinel_bugs_tests PRIVATE ${CMAKE_SOURCE_DIR}/src/sentinel sentinel)
+target_include_directories(sentinel_bugs_tests PRIVATE ${CMAKE_SOURCE_DIR}/src/sentinel
+                                                       ${CMAKE_SOURCE_DIR}/src/sentinel/parts sentinel)
 target_link_libraries(sentinel_bugs_tests PRIVATE skein_sentinel)

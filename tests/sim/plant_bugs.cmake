@@ -14,48 +14,59 @@ plant(cluster/failover/cautious_start.cc
   [[if (!situation.has_majority || has_heirs)]]
   [[if (!sim::planted.empty_primary_tires && (!situation.has_majority || has_heirs))]])
 
-plant(cluster/node/parts/caution.cc
-  [[if (!has_something_to_lose || is_holding_back()]]
-  [[if (sim::planted.empty_primary_serves || !has_something_to_lose || is_holding_back()]])
+plant(cluster/node/failure/lost_data/caution.cc
+  [[if (!has_something_to_lose || uses_.caution_state.is_holding_back()]]
+  [[if (sim::planted.empty_primary_serves || !has_something_to_lose || uses_.caution_state.is_holding_back()]])
 
-plant(cluster/node/parts/claims.cc
+plant(cluster/node/slots/roles.cc
   [[successor == Successor::kHeir ?]]
   [[successor == Successor::kHeir || sim::planted.keep_data_of_others ?]])
-plant(cluster/node/parts/claims.cc
+plant(cluster/node/slots/claims.cc
   [[if (!is_newer(claim, slot)) return;]]
   [[if (!is_newer(claim, slot) || (sim::planted.ignore_newer_config_epoch && owner == kSelf)) return;]])
 
-plant(cluster/node/parts/elections.cc
+plant(cluster/node/failure/elections.cc
   [[.data_age = data_age_.at(now)]]
   [[.data_age = sim::planted.stand_without_data ? milliseconds{0} : data_age_.at(now)]])
-plant(cluster/node/parts/elections.cc
-  [[voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};]]
-  [[if (!sim::planted.reuse_election_epoch) voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};]])
-plant(cluster/node/parts/elections.cc
+plant(cluster/node/failure/elections.cc
   [[const std::size_t needed = topology_.voter_count() / 2 + 1;]]
   [[const std::size_t needed = sim::planted.elect_without_majority ? 1 : topology_.voter_count() / 2 + 1;]])
-plant(cluster/node/parts/elections.cc
-  [[  member_.refresh_state(now.mono);
-  member_.heartbeats->broadcast_pong(now);]]
-  [[  member_.refresh_state(now.mono);
+plant(cluster/node/failure/promotion.cc
+  [[  uses_.service.refresh_state(now.mono);
+  uses_.heartbeats.broadcast_pong(now);]]
+  [[  uses_.service.refresh_state(now.mono);
   sim::waits_for_nothing = sim::planted.claim_before_saving;
-  member_.heartbeats->broadcast_pong(now);
+  uses_.heartbeats.broadcast_pong(now);
   sim::waits_for_nothing = false;]])
 
 plant(cluster/node/member.cc
-  [[    voter_.last_vote_epoch = saved->last_vote_epoch;
+  [[  return {std::move(settings), random,]]
+  [[  if (sim::planted.lose_slots_on_restart) {
+    topology.slots_of(kSelf).for_each([&](Slot slot) { topology.set_owner(slot, kNoNode); });
+  }
+  return {std::move(settings), random,]])
+
+plant(cluster/node/slots/epochs.cc
+  [[  edited_voter_.last_vote_epoch = saved.last_vote_epoch;
 ]]
-  [[    voter_.last_vote_epoch = saved->last_vote_epoch;
-    if (sim::planted.forget_epoch_on_restart) voter_ = {};
-    if (sim::planted.lose_slots_on_restart) {
-      topology_.slots_of(kSelf).for_each([&](Slot slot) { topology_.set_owner(slot, kNoNode); });
-    }
+  [[  edited_voter_.last_vote_epoch = saved.last_vote_epoch;
+  if (sim::planted.forget_epoch_on_restart) edited_voter_ = {};
 ]])
-plant(cluster/node/member.cc
+plant(cluster/node/slots/epochs.cc
+  [[if (epoch <= voter_.current_epoch) return;]]
+  [[if (sim::planted.lower_current_epoch ? epoch == voter_.current_epoch : epoch <= voter_.current_epoch) return;]])
+plant(cluster/node/slots/epochs.cc
+  [[if (!must_leave_epoch(]]
+  [[if (sim::planted.keep_equal_config_epochs || !must_leave_epoch(]])
+plant(cluster/node/slots/epochs.cc
+  [[edited_voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};]]
+  [[if (!sim::planted.reuse_election_epoch) edited_voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};]])
+
+plant(cluster/node/slots/service.cc
   [[all.reachable_voters < all.voters / 2 + 1;]]
   [[all.reachable_voters < all.voters / 2 + 1 && !sim::planted.serve_in_minority;]])
 
-plant(cluster/node/parts/open_slots.cc
+plant(cluster/node/slots/open_slots.cc
   [[if (to.is_none() || !settings_.mark_packets) return false;]]
   [[if (to.is_none() || !settings_.mark_packets || sim::planted.hide_open_slots) return false;]])
 plant(cluster/node/outbox.cc
@@ -66,63 +77,56 @@ plant(cluster/node/outbox.cc
   [[  if (last_barrier_ <= saved_barrier_ ||]]
   [[  if (sim::waits_for_nothing || last_barrier_ <= saved_barrier_ ||]])
 
-plant(cluster/node/parts/packets.cc
+plant(cluster/node/packets.cc
   [[      known && !topology_.node(arrival.sender).in_handshake() && !health(arrival.sender).hearsay;
 ]]
   [[      known && !topology_.node(arrival.sender).in_handshake() && !health(arrival.sender).hearsay;
   if (sim::planted.believe_unknown_sender && arrival.sender.is_none() && is_heartbeat(packet->type)) {
     Node stranger;
     stranger.id = packet->sender;
-    stranger.address = member_.addresses->address_in(arrival);
+    stranger.address = arrival.sender_address();
     stranger.flags = NodeFlag::kPrimary;
-    if (const auto index = member_.add_node(std::move(stranger), now.mono)) {
+    if (const auto index = uses_.rows.add(std::move(stranger), now.mono)) {
       arrival.sender = *index;
       arrival.sender_is_settled = true;
     }
   }
 ]])
-plant(cluster/node/parts/packets.cc
-  [[if (packet.current_epoch > voter_.current_epoch) {]]
-  [[if (packet.current_epoch > voter_.current_epoch ||
-      (sim::planted.lower_current_epoch && packet.current_epoch < voter_.current_epoch)) {]])
-plant(cluster/node/parts/packets.cc
+plant(cluster/node/slots/claims.cc
   [[if (about.is_none() || about == kSelf || health(about).hearsay) return;]]
   [[if (about.is_none() || about == kSelf || health(about).hearsay || sim::planted.ignore_update) return;]])
-plant(cluster/node/parts/packets.cc
+plant(cluster/node/failure/watch.cc
   [[  heard.named_at = now;
 ]]
   [[  if (sim::planted.lease_by_gossip && !failing && index != kSelf) lease_.on_answer(index, links(index).out.value());
   heard.named_at = now;
 ]])
 
-plant(cluster/node/parts/slot_moves.cc
+plant(cluster/node/slots/slot_moves.cc
   [[  if (to == kSelf) return;
   const NodeId& id = topology_.node(to).id;]]
   [[  if (to == kSelf || sim::planted.hide_open_slots) return;
   const NodeId& id = topology_.node(to).id;]])
 
-plant(cluster/node/parts/votes.cc
-  [[if (!must_leave_epoch(]]
-  [[if (sim::planted.keep_equal_config_epochs || !must_leave_epoch(]])
-plant(cluster/node/parts/votes.cc
+plant(cluster/node/failure/votes.cc
   [[.primary_heard = primary.is_none() || primary == kSelf]]
   [[.primary_heard = primary.is_none() || primary == kSelf || sim::planted.vote_for_the_living]])
-plant(cluster/node/parts/votes.cc
+plant(cluster/node/failure/votes.cc
   [[.without_lease = !lease_]]
   [[.without_lease = !sim::planted.vote_without_lease && !lease_]])
-plant(cluster/node/parts/votes.cc
+plant(cluster/node/failure/votes.cc
   [[judge_vote(ask, voter_, topology_, facts)]]
   [[judge_vote(ask, sim::planted.vote_twice ? Voter{.current_epoch = voter_.current_epoch} : voter_, topology_, facts)]])
 
-plant(cluster/node/parts/votes.cc
+plant(cluster/node/failure/votes.cc
   [[if (!ask.forced &&]]
   [[if (!sim::planted.forget_open_votes && !ask.forced &&]])
 
-plant(cluster/node/parts/watch.cc
+plant(cluster/node/failure/watch.cc
   [[if (!may_clear_fail(]]
   [[if (sim::planted.fail_is_forever || !may_clear_fail(]])
 
-plant(cluster/node/parts/write_lease.cc
+plant(cluster/node/failure/write_lease.cc
   [[{ return lease_.end(); }]]
   [[{ return sim::planted.ignore_lease ? MonoTime::max() : lease_.end(); }]])
 

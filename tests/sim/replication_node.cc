@@ -57,7 +57,7 @@ std::optional<Snapshot> read_snapshot(std::string_view text) {
   return snapshot;
 }
 
-ReplicaLink::Settings link_settings() {
+PrimaryLinkMachine::Settings link_settings() {
   return {.user = {}, .password = {}, .listening_port = 1, .announced_ip = {}, .timeout = seconds{5}};
 }
 
@@ -156,12 +156,12 @@ void ReplicationNode::on_link_lost(MonoTime now) {
 }
 
 void ReplicationNode::on_link_bytes(std::string_view bytes, MonoTime now) {
-  std::optional<ReplicaLink::Place> place;
-  if (!history_lost_) place = ReplicaLink::Place{history_.id, log_.end()};
+  std::optional<PrimaryLinkMachine::Place> place;
+  if (!history_lost_) place = PrimaryLinkMachine::Place{history_.id, log_.end()};
   carry_out(link_.on_bytes(bytes, place, now), now);
 }
 
-void ReplicationNode::carry_out(ReplicaLink::Effects effects, MonoTime now) {
+void ReplicationNode::carry_out(PrimaryLinkMachine::Effects effects, MonoTime now) {
   using namespace link_effect;
   for (const LinkEffect& effect : effects) {
     if (std::holds_alternative<Connect>(effect)) {

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <skein/base/random.h>
+#include <skein/replication/effect_encoder.h>
 #include <skein/replication/history.h>
 #include <skein/replication/log.h>
-#include <skein/replication/replica_link.h>
-#include <skein/replication/stream.h>
+#include <skein/replication/primary_link_machine.h>
 #include <skein/resp/request_parser.h>
 
 #include <cstdint>
@@ -87,7 +87,7 @@ class ReplicationNode {
 
   // Which one the stream stands in at our offset.
   [[nodiscard]] int database() const { return is_replica() ? selected_ : writer_.database(); }
-  void carry_out(ReplicaLink::Effects effects, MonoTime now);
+  void carry_out(PrimaryLinkMachine::Effects effects, MonoTime now);
   void install(MonoTime now);
   bool take_stream(std::string_view bytes);
   bool apply(const Arguments& words);
@@ -103,11 +103,11 @@ class ReplicationNode {
   Writes data_;
   History history_;
   ReplicationLog log_;
-  StreamWriter writer_;
+  EffectEncoder writer_;
   std::map<ConnectionNumber, Guest> guests_;
 
   std::optional<std::uint32_t> primary_;
-  ReplicaLink link_;
+  PrimaryLinkMachine link_;
   std::optional<ConnectionNumber> connection_;
   std::optional<Arriving> arriving_;
   bool history_lost_ = false;  // what we have can be read, and not continued

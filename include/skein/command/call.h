@@ -1,7 +1,7 @@
 // One call of a command: where it comes from, its arguments, and what its handler may use.
 //
 // There is one call path. A client, EXEC, the primary's stream and the append-only file only differ in
-// `origin` and in who reads the reply.
+// `origin`, `caller` and in who reads the reply.
 #pragma once
 
 #include <initializer_list>
@@ -19,21 +19,26 @@
 
 namespace skein {
 
-enum class CallOrigin : std::uint8_t { kClient, kTransaction, kPrimary };
+enum class CallOrigin : std::uint8_t {
+  kClient,
+  kNested,   // run by another call of a client's, as by EXEC: it cannot wait
+  kPrimary,  // the primary's stream or the append-only file, and the calls that those run
+};
 
 // Takes the effects of writes in their deterministic form, once each and in order. Null
 // where nobody listens.
 class EffectSink {
  public:
   virtual ~EffectSink() = default;
-  // The first word is a command's original name. Whoever follows is told the name it has on this node
-  // (rename-command).
+  // The first word is a command's original name. A reader of the stream is told the name the command has on
+  // this node (rename-command).
   virtual void add(int db, std::span<const std::string_view> arguments) = 0;
   // A call as a client here made it: its name is this node's already.
   virtual void add_call(int db, std::span<const std::string_view> arguments) { add(db, arguments); }
-  // What is nothing to whoever keeps the data: a message that was published.
+  // An effect that changes no data and is for replicas alone: a message that was published.
   virtual void add_for_replicas(int db, std::span<const std::string_view> arguments) { add(db, arguments); }
-  // The effects between these two leave together or not at all. What is begun inside a unit is a part of it.
+  // The effects between these two leave together or not at all. A unit that is begun inside another is a part
+  // of it.
   virtual void begin_unit() = 0;
   virtual void end_unit() = 0;
   // Where the stream of effects ends now: what a writer has to see acknowledged (WAIT).
@@ -53,6 +58,7 @@ struct Call {
   NodeView& node;
   Now now;
   CallOrigin origin = CallOrigin::kClient;
+  const Call* caller = nullptr;  // the call that runs this one
   // The first key's hash and slot, known from preparing the call; 0 position: not known.
   std::uint16_t hinted_position = 0;
   Slot hinted_slot{};
@@ -93,7 +99,7 @@ struct Call {
     if (position < 64) secrets |= std::uint64_t{1} << position;
   }
 
-  // What replicas and the append-only file get instead of the call itself. Several may be
+  // Gives an effect that replicas and the append-only file get instead of the call itself. Several may be
   // given; they leave in this order. Call it once the change has been made.
   void propagate(std::span<const std::string_view> effect);
   void propagate(std::initializer_list<std::string_view> effect) {

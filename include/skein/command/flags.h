@@ -1,4 +1,4 @@
-// What a few bits say of a command: redis's flags, our traits, ACL categories, and what becomes of a key.
+// The bits that describe a command: redis's flags, our traits, ACL categories, and what becomes of a key.
 //
 // Apart from the spec that has them, because nearly every source asks one of these and few read a spec.
 #pragma once
@@ -36,16 +36,19 @@ enum : std::uint32_t {
 };
 }  // namespace flag
 
-// What is particular about a command here, and no flag that COMMAND shows.
+// The arguments of a command that a user needs the right to channels for.
+enum class NamedChannels : std::uint8_t { kNone, kFirst, kAll, kAllPatterns };
+
+// The properties of a command that are Skein's own, and no flags that COMMAND shows.
 struct CommandTraits {
   // A connection that has become a replica says it by its original name, whatever clients have to call it
   // (REPLCONF).
   bool said_by_replicas = false;
   // In a primary's stream it changes no data: whoever keeps the stream leaves it out (PING, PUBLISH).
   bool is_for_replicas = false;
-  // Its first argument may be the channel on which Sentinels greet each other (PUBLISH).
+  // The command's first argument may be the channel on which Sentinels greet each other (PUBLISH).
   bool carries_hello = false;
-  // What follows on the connection must not be parsed before this has run (AUTH, SELECT, HELLO...).
+  // Later requests on the connection must not be parsed before this has run (AUTH, SELECT, HELLO...).
   bool changes_connection = false;
   // Executed at once inside MULTI instead of being queued (EXEC, DISCARD, WATCH...).
   bool runs_in_multi = false;
@@ -70,6 +73,8 @@ struct CommandTraits {
   bool is_debug = false;
   // No command but a word that is known: left out of everything that lists commands.
   bool hidden = false;
+  // Leaving a channel takes no right, so UNSUBSCRIBE and its relatives name none.
+  NamedChannels channels = NamedChannels::kNone;
 };
 
 // ACL categories, in redis's order of names in replies.
@@ -99,7 +104,7 @@ enum : std::uint32_t {
 };
 }  // namespace category
 
-// What a command does with the keys of one key spec: flags of COMMAND's key specs.
+// The flags of COMMAND's key specs: how a command uses the keys of one key spec.
 namespace key_use {
 enum : std::uint32_t {
   kReadOnly = 1U << 0,    // RO: reads the value

@@ -28,4 +28,12 @@ namespace skein {
 // Whether a call of this command can have keys at all.
 [[nodiscard]] bool may_have_keys(const Command& command);
 
+struct FoundChannels {
+  std::span<const std::string_view> names;
+  bool are_patterns = false;
+};
+// The channels that a call publishes to or begins to listen to.
+[[nodiscard]] FoundChannels find_channels(const Command& command,
+                                          std::span<const std::string_view> arguments);
+
 }  // namespace skein

@@ -1,4 +1,4 @@
-// What the gates ask about the node, as plain facts. `server` refreshes them once a turn.
+// The plain facts about the node that the gates ask for. `server` refreshes them once a turn.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class Router {
   [[nodiscard]] virtual std::optional<std::string> refuse(const Command& command,
                                                           std::span<const std::string_view> arguments,
                                                           const Session& session) = 0;
-  // The same for all calls of a transaction together.
+  // As `refuse`, for all calls of a transaction together.
   [[nodiscard]] virtual std::optional<std::string> refuse_transaction(const Transaction& transaction,
                                                                       const Session& session) = 0;
   // Whether some keys of the slot may be here and others elsewhere.
@@ -54,7 +54,6 @@ struct NodeFacts {
       shows_unwritten;
   bool file_is_replaced = false;  // a new file is being begun, which may end the trouble
   MonoTime pause_until{};         // for kPauseWrite and kPauseAll
-  bool debug_for_local = false;
   // Slower calls than this are kept by the slowlog; all of them at 0, none at UINT64_MAX.
   std::uint64_t slow_ticks = UINT64_MAX;
   // And than this a latency event.

@@ -1,8 +1,9 @@
-// What a handler of any family may see of its node, besides the keyspace.
+// The parts of the node that a handler of any family may see, besides the keyspace.
 //
 // Families that ask for more have it from skein/services/services.h, which extends this.
 #pragma once
 
+#include <skein/command/access.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/waiting_room.h>
 #include <skein/command/watch.h>
@@ -15,9 +16,14 @@ class NodeView {
   // All must outlive the view.
   NodeView(const Settings& node_settings, const NodeFacts& node_facts, WatchTable& watched,
            WaitingRoom& calls_waiting)
-      : settings(node_settings), facts(node_facts), watch(watched), waiting(calls_waiting) {}
+      : settings(node_settings),
+        access(node_settings),
+        facts(node_facts),
+        watch(watched),
+        waiting(calls_waiting) {}
 
   const Settings& settings;
+  const Access access;
   const NodeFacts& facts;
   WatchTable& watch;
   WaitingRoom& waiting;

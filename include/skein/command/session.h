@@ -20,6 +20,7 @@
 #include <skein/command/replica_session.h>
 #include <skein/command/subscriptions.h>
 #include <skein/command/tracking_session.h>
+#include <skein/command/user.h>
 #include <skein/resp/output.h>
 #include <skein/resp/reply_writer.h>
 
@@ -30,7 +31,7 @@ class Session;
 class WaitingRoom;  // skein/command/waiting_room.h
 class WatchTable;   // skein/command/watch.h
 
-// What a session may ask of the connection that carries it.
+// The connection that carries a session, as far as the session may ask things of it.
 class Peer {
  public:
   virtual ~Peer() = default;
@@ -46,8 +47,8 @@ class Peer {
   [[nodiscard]] virtual bool waits_to_send() const { return false; }
   // Of one whose session is closing: it stays until it has read what it is owed.
   [[nodiscard]] virtual bool lingers() const { return false; }
-  // The memory of an argument of the call under way if it lies in an allocation of its own, or nothing.
-  // Whoever takes it keeps the bytes where they are until the call has ended.
+  // The memory of an argument of the call under way if it lies in an allocation of its own, or nothing. A
+  // caller that takes it keeps the bytes where they are until the call has ended.
   [[nodiscard]] virtual OwnedBytes take_argument(std::string_view) { return {}; }
   // The session has something to execute or to send outside its own turn.
   virtual void wake() = 0;
@@ -78,7 +79,7 @@ struct WatchedKey {
   std::string key;
 };
 
-// What a call that answers later waits for.
+// The event that a suspended call waits for.
 enum class SuspendReason : std::uint8_t {
   kPaused,
   kReplicas,      // WAIT
@@ -134,7 +135,7 @@ class Session {
   [[nodiscard]] bool shuts(std::uint32_t which) const { return (gates_ & which) != 0; }
   void shut(std::uint32_t which, bool on) { gates_ = on ? gates_ | which : gates_ & ~which; }
   [[nodiscard]] bool authenticated() const { return !shuts(gate::kAuth); }
-  // Its connection carries the replication stream, or is about to.
+  // The session's connection carries the replication stream, or is about to.
   [[nodiscard]] bool is_replica() const { return replica != nullptr && replica->is_replica(); }
 
   // Begins, and forgets, a transaction. Forgetting does not unwatch; discarding does.
@@ -156,9 +157,9 @@ class Session {
     return call;
   }
 
-  // Where a push is written: what the client has not asked for just now, as messages and invalidations. It
-  // may stand between replies and never inside one, so while a call of this very session runs it waits for
-  // its end.
+  // The output for a push: data that the client has not asked for just now, as messages and invalidations. A
+  // push may stand between replies and never inside one, so while a call of this very session runs the push
+  // waits for the call's end.
   [[nodiscard]] Output& begin_push();
   // Around calls of who may be sent some (gate::kListens), and around each transaction. Nested ones count as
   // one.
@@ -176,7 +177,7 @@ class Session {
   void end_reply();
 
   int db = 0;
-  std::string user = "default";
+  const User* user = &kDefaultUser;
   std::string name;
   std::string address;  // "ip:port", or "path:0" of a unix socket
   std::string local_address;

@@ -38,7 +38,7 @@ class Config {
   Result<void> set(const Directive& directive, std::string_view text);
   Result<void> set(std::string_view name, std::string_view text);
 
-  // What the daemon finds out itself and the file does not say: the directory it is in.
+  // The directory that the daemon is in: the daemon finds it out itself, and the file does not say it.
   void found_directory(std::string path) { settings_.dir = std::move(path); }
   // REPLICAOF and FAILOVER: whom this node follows now, for CONFIG GET and REWRITE.
   void found_primary(PrimaryAddress primary) { settings_.replicaof = std::move(primary); }
@@ -82,7 +82,7 @@ class SettingsChange {
   // The directives named, in the caller's order, whose value is another one now (or that
   // have to be applied again anyway).
   [[nodiscard]] std::span<const Directive* const> changed() const { return changed_; }
-  [[nodiscard]] bool changes(std::string_view name) const;
+  [[nodiscard]] bool asks_for(SettingAction action) const;
   void add(const Directive* directive) { changed_.push_back(directive); }
 
  private:

@@ -32,12 +32,30 @@ enum class ValueKind {
 
 enum class Change { kWhileRunning, kAtStartOnly };
 
-// What setting a directive to other than its default does today.
+// The effect that setting a directive to other than its default has today.
 enum class Standing {
   kActs,
   kAccepted,  // stored, shown and rewritten; named in a warning at start
   kRefused,   // stops the start: without it the server would be less protected than its file says
   kIgnored,   // an old name that has no meaning any more; accepted in files, otherwise unknown
+};
+
+// The work that a running server has to do when a directive's value changes. `SettingEffects` in the server
+// has a case for each, and does not compile without one.
+enum class SettingAction : std::uint8_t {
+  kNone,  // the value is read where it is needed, or taken with all others after each change
+  kListen,
+  kEnterDirectory,
+  kLookAtDump,
+  kAppendOnly,
+  kLogLevel,
+  kMemoryLimit,
+  kLatencyTracking,
+  kClientLimit,
+  kOomScore,
+  kCrashReports,
+  kAllocatorThread,
+  kWatchdog,
 };
 
 enum DirectiveTrait : std::uint16_t {
@@ -85,13 +103,14 @@ struct Directive {
   std::uint16_t traits = 0;                      // DirectiveTrait
   Change change = Change::kWhileRunning;
   Standing standing = Standing::kAccepted;
+  SettingAction action = SettingAction::kNone;
   // While it does not act: the value by which the server behaves, besides the default no warning for it.
   std::optional<std::string_view> holds_anyway = {};
   std::string_view consequence = {};  // of acting otherwise than the file says, where it is refused
   std::string_view note = {};         // why it is refused, or what is special; printed in docs and errors
   // The words a line needs at least after the name; an unquoted #word behind them is a comment.
   int needed_words = 1;
-  // What a text must satisfy beyond its type; the error is the reason to refuse it.
+  // A check that a text must pass beyond that of its type; the error is the reason to refuse it.
   Result<void> (*check)(std::string_view) = nullptr;
   // Where its value is: one of these three, by `kind`.
   NumberField number = {};

@@ -1,7 +1,7 @@
 // Every directive's value, typed: what the configuration says, and nothing about how it
 // is written or who may change it; that is the directive's row (directives.h).
 //
-// A plain struct on purpose: reading a setting on the path of a request is one load.
+// Plain structs, one a subject, on purpose: reading a setting on the path of a request is one load.
 // `Settings{}` is all zeros; the defaults are in the rows and arrive with a Config.
 #pragma once
 
@@ -33,7 +33,7 @@ enum class AppendFsync { kEverySecond, kAlways, kNo };
 enum class OomScoreAdj { kNo, kYes, kRelative, kAbsolute };  // kRelative is read as kYes
 enum class PubsubDefault { kAllChannels, kResetChannels };
 enum class SanitizePayload { kNo, kYes, kClients };
-// Who may use what a directive guards: nobody, everybody, or clients on this machine.
+// The clients that may use a feature which a directive guards: nobody, everybody, or clients on this machine.
 enum class Permit { kNo, kYes, kLocal };
 enum class PropagationErrors { kIgnore, kPanic, kPanicOnReplicas };
 enum class TlsAuthClients { kNo, kYes, kOptional };
@@ -42,7 +42,7 @@ enum class TlsAuthClients { kNo, kYes, kOptional };
   return policy == MaxmemoryPolicy::kVolatileLfu || policy == MaxmemoryPolicy::kAllkeysLfu;
 }
 
-// What a signal's shutdown does: bits, none of them being "save if save points are set".
+// The options of a shutdown by signal, as bits; no bit at all means "save if save points are set".
 enum ShutdownBits : std::uint8_t {
   kShutdownSave = 1,
   kShutdownNosave = 2,
@@ -99,8 +99,7 @@ template <typename Rep, typename Period>
   return span > kCentury ? nanoseconds{kCentury} : std::chrono::duration_cast<nanoseconds>(span);
 }
 
-struct Settings {
-  // Network and clients.
+struct NetworkSettings {
   std::vector<std::string> bind;  // as written: "-" in front makes an address optional, "*" is all
   std::string bind_source_addr;
   std::uint16_t port{};
@@ -119,8 +118,9 @@ struct Settings {
   std::uint64_t tracking_table_max_keys{};
   int io_threads{};
   bool io_threads_do_reads{};
+};
 
-  // Process.
+struct ProcessSettings {
   bool daemonize{};
   Supervised supervised{};
   std::string pidfile;
@@ -149,8 +149,9 @@ struct Settings {
   std::uint8_t shutdown_on_sigint{};     // ShutdownBits
   std::uint8_t shutdown_on_sigterm{};    // ShutdownBits
   milliseconds watchdog_period{};
+};
 
-  // Who may do what.
+struct AccessSettings {
   std::string requirepass;
   std::string aclfile;
   PubsubDefault acl_pubsub_default{};
@@ -159,8 +160,9 @@ struct Settings {
   Permit enable_debug_command{};
   Permit enable_module_command{};
   SanitizePayload sanitize_dump_payload{};
+};
 
-  // Keyspace and the loop.
+struct KeyspaceSettings {
   int databases{};
   int hz{};  // clamped to 1..500
   bool dynamic_hz{};
@@ -172,8 +174,9 @@ struct Settings {
   bool lazyfree_lazy_user_del{};
   bool lazyfree_lazy_user_flush{};
   std::uint32_t notify_keyspace_events{};  // NotifyBits
+};
 
-  // Memory.
+struct MemorySettings {
   std::uint64_t maxmemory{};
   MaxmemoryPolicy maxmemory_policy{};
   int maxmemory_samples{};
@@ -188,8 +191,9 @@ struct Settings {
   std::uint64_t active_defrag_max_scan_fields{};
   std::uint64_t active_defrag_ignore_bytes{};
   bool jemalloc_bg_thread{};
+};
 
-  // Encodings.
+struct EncodingSettings {
   std::uint64_t hash_max_listpack_entries{};
   std::uint64_t hash_max_listpack_value{};
   int list_max_listpack_size{};
@@ -200,19 +204,22 @@ struct Settings {
   std::uint64_t hll_sparse_max_bytes{};
   std::uint64_t stream_node_max_bytes{};
   std::int64_t stream_node_max_entries{};
+};
 
-  // Scripts.
+struct ScriptSettings {
   milliseconds busy_reply_threshold{};
   bool lua_enable_deprecated_api{};
+};
 
-  // Statistics.
+struct StatisticsSettings {
   microseconds slowlog_log_slower_than{};  // negative: off
   std::uint64_t slowlog_max_len{};
   milliseconds latency_monitor_threshold{};
   bool latency_tracking{};
   std::vector<double> latency_tracking_info_percentiles;
+};
 
-  // Snapshots and the append-only file.
+struct PersistenceSettings {
   std::vector<SavePoint> save;
   std::string dbfilename;
   bool rdbcompression{};
@@ -235,8 +242,9 @@ struct Settings {
   std::int64_t rdb_key_save_delay{};
   std::int64_t key_load_delay{};
   std::int64_t loading_process_events_interval_bytes{};
+};
 
-  // Replication.
+struct ReplicationSettings {
   PrimaryAddress replicaof;
   std::string masteruser;
   std::string masterauth;
@@ -261,8 +269,9 @@ struct Settings {
   int min_replicas_to_write{};
   seconds min_replicas_max_lag{};
   PropagationErrors propagation_error_behavior{};
+};
 
-  // Cluster.
+struct ClusterSettings {
   bool cluster_enabled{};
   std::string cluster_config_file;
   milliseconds cluster_node_timeout{};
@@ -283,8 +292,10 @@ struct Settings {
   std::uint64_t cluster_link_sendbuf_limit{};
   bool cluster_handover_on_shutdown{};  // our own
   bool notify_cluster_wide{};           // our own
+};
 
-  // TLS: known, and refused at start until it acts.
+// TLS is known, and refused at start until it acts.
+struct TlsSettings {
   std::uint16_t tls_port{};
   int tls_session_cache_size{};
   seconds tls_session_cache_timeout{};
@@ -306,5 +317,19 @@ struct Settings {
   std::string tls_ciphers;
   std::string tls_ciphersuites;
 };
+
+// A class that needs one subject takes a reference to that struct alone.
+struct Settings : NetworkSettings,
+                  ProcessSettings,
+                  AccessSettings,
+                  KeyspaceSettings,
+                  MemorySettings,
+                  EncodingSettings,
+                  ScriptSettings,
+                  StatisticsSettings,
+                  PersistenceSettings,
+                  ReplicationSettings,
+                  ClusterSettings,
+                  TlsSettings {};
 
 }  // namespace skein

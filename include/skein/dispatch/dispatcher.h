@@ -1,9 +1,8 @@
 // The one way from a request to its handler: the gates in redis's order, the call, its
 // statistics and its effect.
 //
-// Requests are prepared in batches (command, key hash, slot, prefetches) and then
-// dispatched in order. What preparing found is a hint; every decision is taken when the
-// request runs.
+// Requests are prepared in batches (command, key hash, slot, prefetches) and then dispatched in order. The
+// result of preparing is a hint; every decision is taken when the request runs.
 #pragma once
 
 #include <cstdint>
@@ -57,16 +56,16 @@ class Dispatcher {
     const CallListeners& listeners;
   };
   explicit Dispatcher(Parts parts) : parts_(parts) {}
-  // What handlers get; before the first call.
+  // Sets the NodeView that handlers get; before the first call.
   void set_node(NodeView& node) { node_ = &node; }
 
-  // What can be known of a request before it runs; begins to fetch its key's place.
+  // Finds out all that can be known of a request before it runs, and begins to fetch its key's place.
   void prepare(Prepared& request, int db) const {
     request.command = parts_.commands.resolve(request.arguments);
     hint(request, db);
   }
-  // The same for what a server sends: it may also use the original name of a command that has another one
-  // here, or none.
+  // As `prepare`, for a request from another server, which may also use the original name of a command that
+  // has another one here, or none.
   void prepare_original(Prepared& request, int db) const {
     request.command = parts_.commands.resolve_original(request.arguments);
     hint(request, db);
@@ -85,19 +84,20 @@ class Dispatcher {
   void apply(Session& primary, const Prepared& request);
   // Runs a suspended call once more, through all gates; `ready_key` is the one it waited for, if it did.
   Dispatched resume(Session& session, const std::string_view* ready_key = nullptr);
-  // Runs the queued calls of EXEC's client, each with its reply, as one unit of effects.
-  void run_transaction(Call& exec);
-  [[nodiscard]] bool runs_transaction() const { return runs_transaction_; }
+  // Whether the call under way is run by another (nested_calls.h).
+  [[nodiscard]] bool is_nesting() const { return depth_ > 0; }
 
   void set_effects(EffectSink* sink) { effects_ = sink; }
   // An effect that comes when its call is no longer under way; the session, if it is still there, has written
   // it.
   void tell(int db, std::span<const std::string_view> effect, Session* session);
-  // Of a call that was answered late: the error, and its time from the beginning to now if that was long.
-  // That it has run was counted when it was suspended.
+  // Counts a call that was answered late: its error, and its time from the beginning to now if that was long.
+  // The call itself was counted when it was suspended.
   void conclude(const ConcludedCall& call);
 
  private:
+  friend class NestedCalls;
+
   enum class Passed : std::uint8_t { kRun, kAnswered, kSuspended };
 
   [[gnu::always_inline]] void hint(Prepared& request, int db) const {
@@ -118,7 +118,7 @@ class Dispatcher {
   }
 
   Passed pass_gates(Session& session, const Prepared& request, std::uint32_t shut);
-  // What the keyspace may grow by, as far as arguments tell.
+  // The bytes that the keyspace may grow by, as far as arguments tell.
   [[nodiscard]] static std::size_t bytes_to_take(const Session& session, const Prepared& request) {
     if (request.command->traits.executes) return session.transaction ? session.transaction->bytes_to_keep : 0;
     std::size_t bytes = 0;
@@ -138,17 +138,13 @@ class Dispatcher {
         gate::kMulti | gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kFlight;
     return (command.gates & gate::kMemory) == 0 || (shut & kKept) != 0;
   }
-  void queue(Session& session, const Prepared& request);
-  Dispatched run(Session& session, const Prepared& request, CallOrigin origin);
+  Dispatched run(Session& session, const Prepared& request, CallOrigin origin, const Call* caller = nullptr);
   void reject(Session& session, const Command* command, std::string_view error);
   void redirect(Session& session, const Command& command, std::string_view error);
   [[nodiscard]] std::optional<std::string> route(const Session& session, const Prepared& request) const;
   void note_long(const Call& call, Ticks took);
   void note_slow(std::span<const std::string_view> arguments, std::uint64_t secrets, const Session& session,
                  Ticks took);
-  // Whether `judge` says yes to the call, or to one of those that EXEC would run.
-  template <typename Judge>
-  [[nodiscard]] bool any_call(const Session& session, const Prepared& request, Judge&& judge);
   // Whether a key that it names is on its way to another node.
   [[nodiscard]] bool touches_flight(const Session& session, const Prepared& request);
   [[nodiscard]] bool shows_unwritten(const Session& session, const Prepared& request);
@@ -160,8 +156,7 @@ class Dispatcher {
   NodeView* node_ = nullptr;
   EffectSink* effects_ = nullptr;
   std::vector<FoundKey> found_;  // for their memory
-  std::vector<std::string_view> views_;
-  bool runs_transaction_ = false;
+  int depth_ = 0;                // of NestedCalls
   Ticks ticks_ = 0;
 };
 

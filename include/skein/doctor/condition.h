@@ -1,7 +1,7 @@
-// What keeps a node from serving its clients, as it knows itself, and what cures it.
+// The conditions that keep a node from serving its clients, as far as it knows them itself, and their cures.
 //
-// `server` fills the facts (src/server/daemon_condition.cc) whenever somebody asks; the examination is pure.
-// What is wrong with the cluster around the node is examined in skein/cluster/node/doctor.h.
+// `server` fills the facts (src/server/reports/condition_source.cc) whenever somebody asks; the examination
+// is pure. Faults of the cluster around the node are examined in skein/cluster/node/doctor.h.
 //
 // A new finding takes a fact here and a line where `server` fills them; in src/doctor/ a function that looks
 // at the fact, and its row in the table of that source; and a heading of the row's name in docs/doctor.md.

@@ -3,7 +3,7 @@
 // Outside cluster mode a database is one table; in cluster mode it is 16,384, one a slot,
 // so that counting, listing and deleting a slot costs what the slot costs. Expired keys
 // are removed here, lazily and by sweeping; every change passes one point, `touched`, from
-// which the dirty count and whoever listens (key_events.h) live.
+// which the unsaved changes and whoever listens (key_events.h) live.
 //
 // Knows no types of values (strings.h does), no clients and no replies. The
 // time is the context's, set once a turn.
@@ -17,50 +17,15 @@
 
 #include <skein/base/hash.h>
 #include <skein/base/ids.h>
-#include <skein/base/random.h>
-#include <skein/keyspace/access_clock.h>
+#include <skein/keyspace/context.h>
 #include <skein/keyspace/entry.h>
 #include <skein/keyspace/expiry_sweep.h>
-#include <skein/keyspace/flying_keys.h>
 #include <skein/keyspace/key_events.h>
 #include <skein/keyspace/key_ref.h>
 #include <skein/keyspace/slot_counts.h>
 #include <skein/keyspace/table_set.h>
-#include <skein/keyspace/value_rules.h>
 
 namespace skein {
-
-// What all databases of a node share. Plain facts, refreshed by the owner.
-struct KeyspaceContext {
-  std::uint64_t hash_seed = 0;
-  bool cluster_mode = false;
-  // Replicas answer an expired key as missing but leave its removal to their primary.
-  bool delete_expired = true;
-  // While its primary's commands are executed a replica sees expired keys as its primary did: alive.
-  bool expired_live_on = false;
-  AccessRule access;
-  ValueRules values;
-  UnixMillis now{};
-  KeyEvents events;
-  std::uint64_t caller = 0;  // the session whose call is under way; 0: none
-  // Changes since the last snapshot, and over the node's life.
-  std::uint64_t dirty = 0;
-  std::uint64_t expired_keys = 0;
-  std::uint64_t evicted_keys = 0;
-  std::uint64_t hits = 0;
-  std::uint64_t misses = 0;
-  // Keys removed since last taken because they had expired or were evicted;
-  // the effects of it are owed to replicas.
-  std::vector<std::pair<int, std::string>> owed_removals;
-  bool collect_removals = false;
-  // Neither expire nor are evicted.
-  FlyingKeys flying;
-  // Values that are gone and take long to free, for an owner who frees them where nobody waits.
-  std::vector<std::unique_ptr<ValueObject>> discarded;
-  std::size_t discarded_bytes = 0;
-  bool collect_discarded = false;
-  Random random{0};
-};
 
 // Everything a flushed database held. Frees it when destroyed, on whatever thread that is.
 class DetachedTables {
@@ -75,12 +40,22 @@ class DetachedTables {
   TableSet tables_;
 };
 
-// What became of a value that was to be changed in part.
+// The outcome of changing a part of a value.
 struct Alteration {
   Entry* entry;  // to be there from now on, by the functions of Entry; null: there is none, and was none
   std::size_t changes = 0;  // as redis counts them; without any nobody is told
   bool is_empty = false;    // nothing is left of the value: the key goes
 };
+
+// Why a key is looked up, which says what traces the lookup leaves.
+//
+//              hit or miss counted   keymiss event   access clock freshened
+//   kRead      yes                   yes             yes
+//   kChange                                          yes
+//   kInspect   yes                   yes                   EXISTS, TYPE, TTL
+//   kLookInto  yes                                         OBJECT
+//   kCheck
+enum class Use : std::uint8_t { kRead, kChange, kInspect, kLookInto, kCheck };
 
 class Database {
  public:
@@ -93,7 +68,7 @@ class Database {
   [[nodiscard]] std::size_t size() const { return counts_.keys(); }
   [[nodiscard]] std::size_t expiring() const { return counts_.expiring(); }
   [[nodiscard]] UnixMillis now() const { return context_.now; }
-  [[nodiscard]] const ValueRules& value_rules() const { return context_.values; }
+  [[nodiscard]] const ValueRules& value_rules() const { return context_.rules.values; }
 
   [[nodiscard]] KeyRef ref(std::string_view key) const;
 
@@ -107,65 +82,47 @@ class Database {
   }
   [[gnu::always_inline]] void prefetch_entry(const KeyRef& key) const { table(key).prefetch_entry(key.hash); }
 
-  // What probably is this key's entry once it has come, or null: its value may be fetched, too.
+  // The entry that probably is this key's, once the prefetch has brought it, or null: its value may be
+  // fetched, too.
   [[nodiscard]] [[gnu::always_inline]] const Entry* guess(const KeyRef& key) const {
     return table(key).guess(key.hash);
   }
 
   // The live entry, or null. An expired one is removed on the way (or hidden on a replica).
   // Pointers are good until the next change to this database.
-  [[nodiscard]] Entry* find(const KeyRef& key);
-  // The same for a command that reads: counts a hit or a miss, freshens the access clock.
-  [[nodiscard]] Entry* read(const KeyRef& key) {
-    Entry* entry = find(key);
+  [[nodiscard]] [[gnu::always_inline]] Entry* find(const KeyRef& key, Use use) {
+    Entry* const entry = find_live(key);
+    if (use == Use::kRead || use == Use::kInspect || use == Use::kLookInto)
+      ++(entry != nullptr ? context_.counters.hits : context_.counters.misses);
     if (entry == nullptr) {
-      miss(key);
-      return nullptr;
+      if (use == Use::kRead || use == Use::kInspect) tell(key, KeyEvent::kKeymiss);
+    } else if (use == Use::kRead || use == Use::kChange) {
+      freshen(*entry);
     }
-    ++context_.hits;
-    freshen(*entry);
     return entry;
   }
-  // The same for a command that means to change the key: freshened, but not counted.
-  [[nodiscard]] Entry* find_to_change(const KeyRef& key) {
-    Entry* entry = find(key);
-    if (entry != nullptr) freshen(*entry);
-    return entry;
-  }
-  // The same for a command that asks about a key without using it: the access clock stays.
-  [[nodiscard]] Entry* inspect(const KeyRef& key) {
-    Entry* entry = find(key);
-    entry != nullptr ? void(++context_.hits) : miss(key);
-    return entry;
-  }
-  // And for one that asks how it is kept: nobody is told that there is none.
-  [[nodiscard]] const Entry* look_into(const KeyRef& key) {
-    const Entry* entry = find(key);
-    ++(entry != nullptr ? context_.hits : context_.misses);
-    return entry;
-  }
-  // Somebody has read a key that is not there.
+  // A call has read a key that is not there.
   void miss(const KeyRef& key) {
-    ++context_.misses;
+    ++context_.counters.misses;
     tell(key, KeyEvent::kKeymiss);
   }
   // Of something that is no change by itself, or has been counted with another.
   void tell(const KeyRef& key, KeyEvent event) const { context_.events.tell({index_, key, event}); }
-  // What is in the table, expired or not, clocks untouched.
+  // The key's entry in the table, expired or not; no clock is touched.
   [[nodiscard]] const Entry* peek(const KeyRef& key) const;
-  // The same entry, or null if it is in no table any more: `entry` is compared, and not looked at before it
+  // Returns `entry`, or null if it is in no table any more: `entry` is compared, and not looked at before it
   // has been found. Of `where` the hash and the slot count.
   [[nodiscard]] const Entry* find_again(const KeyRef& where, const Entry* entry) const;
   // By the access clock: since when nobody used it; with LFU how often it is used, 0 to 255.
   [[nodiscard]] seconds idle_time(const Entry& entry) const {
-    return context_.access.idle_time(entry.access_clock(), context_.now);
+    return context_.rules.access.idle_time(entry.access_clock(), context_.now);
   }
   [[nodiscard]] std::uint32_t frequency(const Entry& entry) const {
-    return context_.access.frequency(entry.access_clock(), context_.now);
+    return context_.rules.access.frequency(entry.access_clock(), context_.now);
   }
   // The clock of an entry that comes with what another node knew of its use.
   [[nodiscard]] AccessClock access_clock(const KnownUse& use) const {
-    return context_.access.of(use, context_.now);
+    return context_.rules.access.of(use, context_.now);
   }
 
   // How values change. `change` is given the live entry, or null, and returns the one to
@@ -180,20 +137,20 @@ class Database {
       remove(key, at.get());
     return change_at(key, at, before, event, change);
   }
-  // The same where it shows only on the way whether anything changes, and how much, or whether something is
-  // left. `change` returns an Alteration.
+  // As `edit`, where it shows only during the change whether anything changes, and how much, or whether
+  // something is left. `change` returns an Alteration.
   template <typename Change>
   void alter(const KeyRef& key, KeyEvent event, Change&& change) {
     const Altered altered = find_to_alter(key);
     const Alteration done = change(altered.before);
     if (done.entry != nullptr) take_alteration(key, event, altered, done);
   }
-  // The same for who overwrites whatever is there: the old value is freed first.
+  // As `edit`, for a caller that overwrites whatever is there: the old value is freed first.
   template <typename Change>
   Entry* overwrite(const KeyRef& key, KeyEvent event, Change&& change) {
     const Table::Place at = place(key);
-    // One that has expired goes first, unless a primary says that it lives.
-    if (at && at.get()->expired_at(context_.now) && find(key) == nullptr) [[unlikely]]
+    // A key that has expired goes first, unless a primary says that it lives.
+    if (at && at.get()->expired_at(context_.now) && find_live(key) == nullptr) [[unlikely]]
       return edit(key, event, std::forward<Change>(change));
     if (at) discard(*at.get());
     return change_at(key, at, at ? at.get() : nullptr, event, change);
@@ -203,9 +160,11 @@ class Database {
     freshen(entry);
     touched(key, event);
   }
+  // Changes beside a value that no listener hears of, as to the groups of a stream.
+  void count_changes(std::size_t changes) { context_.unsaved.count_ += changes; }
   // False when there was no live key.
   bool erase(const KeyRef& key, KeyEvent event = KeyEvent::kDel);
-  // The same for who would have overwritten it: one that has expired goes like any other.
+  // As `erase`, for a caller that would have overwritten the key: a key that has expired goes like any other.
   bool vacate(const KeyRef& key);
   // Removes a key because memory is short. False when there was none; one that had expired goes as such.
   bool evict(const KeyRef& key);
@@ -219,7 +178,7 @@ class Database {
   void copy_from(Database& source, const KeyRef& from, const KeyRef& to, KeyEvent event = KeyEvent::kCopyTo);
 
   // A whole entry, its access clock set, in place of what its key held. Its key is `key.bytes`.
-  void adopt(const KeyRef& key, OwnedEntry entry, KeyEvent event);
+  void adopt(const KeyRef& key, OwnedEntry entry, KeyEvent event, std::size_t changes = 1);
 
   // Loading a data set. Room for about so many keys is made at once, so that no bucket is split
   // meanwhile; `shrink_to_fit` gives back what was too much. With a table a slot nothing is done: how
@@ -239,7 +198,7 @@ class Database {
   // the end. Expired keys are visited too.
   std::uint64_t scan(std::uint64_t cursor, std::size_t count, const std::function<void(const Entry&)>& visit);
   void for_each(const std::function<void(const Entry&)>& visit) const;
-  // The same for a walk over everything, where waiting for memory would be most of the time.
+  // As for_each, for a walk over everything, where waiting for memory would be most of the time.
   template <typename Visit>
   void walk(Visit&& visit) const {
     for (std::size_t i = 0; i < tables_.count(); ++i) {
@@ -275,8 +234,9 @@ class Database {
     return table(key).find(key.hash, [&](const Entry& e) { return e.key_equals(key.bytes); });
   }
   [[nodiscard]] auto rehash() const {
-    return [seed = context_.hash_seed](const Entry& e) { return hash_key(e.key(), seed); };
+    return [seed = context_.rules.hash_seed](const Entry& e) { return hash_key(e.key(), seed); };
   }
+  [[nodiscard]] Entry* find_live(const KeyRef& key);
   [[nodiscard]] Entry* live(const KeyRef& key, Table::Place& place);
   // The two halves of `alter`: in one piece they would be compiled into each of its many callers.
   struct Altered {
@@ -289,7 +249,7 @@ class Database {
   void add(const KeyRef& key, Entry* entry);
   void insert(const KeyRef& key, Entry* entry);
   void note_expiry(const KeyRef& key, const Entry& entry);
-  // The same, and told of.
+  // As `insert`, and listeners are told of the new key.
   void insert_new(const KeyRef& key, Entry* entry) {
     insert(key, entry);
     tell(key, KeyEvent::kNew);
@@ -321,13 +281,13 @@ class Database {
   }
   void freshen(Entry& entry) const {
     const AccessClock before = entry.access_clock();
-    const AccessClock after = context_.access.used(before, context_.now, context_.random);
+    const AccessClock after = context_.rules.access.used(before, context_.now, context_.random);
     if (after != before) entry.set_access_clock(after);
   }
   // An expired key was doomed before, and what is evicted is not to come back: neither is a change that a
   // snapshot waits for.
   void touched(const KeyRef& key, KeyEvent event, std::size_t changes = 1) {
-    if (event != KeyEvent::kExpired && event != KeyEvent::kEvicted) context_.dirty += changes;
+    if (event != KeyEvent::kExpired && event != KeyEvent::kEvicted) context_.unsaved.count_ += changes;
     context_.events.tell({index_, key, event});
   }
   void owe_removal(const Entry& entry);

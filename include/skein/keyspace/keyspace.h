@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include <skein/keyspace/database.h>
@@ -18,6 +19,10 @@ class Keyspace {
   [[nodiscard]] Database& db(int index) { return *databases_[static_cast<std::size_t>(index)]; }
   [[nodiscard]] const Database& db(int index) const { return *databases_[static_cast<std::size_t>(index)]; }
   [[nodiscard]] std::size_t total_keys() const;
+  // The code of the function libraries that came with the data set. They are kept and saved, and not run; a
+  // flush leaves them.
+  [[nodiscard]] std::vector<std::string>& libraries() { return libraries_; }
+  [[nodiscard]] const std::vector<std::string>& libraries() const { return libraries_; }
 
   // Takes everything out of one database, or of all when `db` is negative, and tells whoever listens.
   [[nodiscard]] std::vector<DetachedTables> flush(int db);
@@ -26,6 +31,7 @@ class Keyspace {
  private:
   KeyspaceContext context_;
   std::vector<std::unique_ptr<Database>> databases_;
+  std::vector<std::string> libraries_;
 };
 
 }  // namespace skein

@@ -28,14 +28,17 @@ class Tracking final : public KeyListener, public CallListener {
  public:
   // All must outlive it.
   Tracking(Keyspace& keyspace, const SessionRegistry& sessions, CallListeners& calls)
-      : keyspace_(keyspace), sessions_(sessions), calls_(calls), random_(keyspace.context().hash_seed) {}
+      : keyspace_(keyspace),
+        sessions_(sessions),
+        calls_(calls),
+        random_(keyspace.context().rules.hash_seed) {}
 
   // From now on, by what `wish` says; what the session has asked for before goes, but for its prefixes, which
   // are added to.
   void start(Session& session, TrackingSession wish);
   void stop(Session& session);
-  // tracking-table-max-keys; 0: any number. Whoever has read a key that finds no place is told that it has
-  // changed.
+  // tracking-table-max-keys; 0: any number. A client that has read a key which finds no place in the table is
+  // told that the key has changed.
   void set_limit(std::size_t keys) {
     limit_ = keys == 0 ? SIZE_MAX : keys;
     forget_some();
@@ -85,7 +88,8 @@ class Tracking final : public KeyListener, public CallListener {
   using Readers = std::vector<std::uint64_t>;  // by session number, rising
   struct Prefix {
     std::vector<std::uint64_t> sessions;
-    // What has changed since it was last told, and by which session alone (0: by none, or several).
+    // The keys that have changed since the sessions were last told, each with the one session that changed it
+    // (0: by none, or several).
     std::map<std::string, std::uint64_t, std::less<>> changed;
   };
   using Table = std::unordered_map<Name, Readers, Hash, Same>;

@@ -1,8 +1,8 @@
 // The bytes of one client: reads into memory that all share, gathered writes, closing.
 //
-// Knows no protocol. What was read stays untouched until its owner consumes it. Which
-// connections are readable is client_net.h's to find out; a waiting connection holds no more
-// memory than the bytes that wait for the rest of their request.
+// Knows no protocol. Input stays untouched until the connection's owner consumes it. ClientNet (client_net.h)
+// finds out which connections are readable; a waiting connection holds no more memory than the bytes that
+// wait for the rest of their request.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ class ClientConnection {
   // The owner's object that belongs to this connection.
   void* owner = nullptr;
 
-  // What has been received and not consumed, without what was set aside.
+  // The bytes received and not consumed, without the arguments that were set aside.
   [[nodiscard]] std::string_view input() const { return {data_ + begin_, end_ - begin_}; }
   // Arguments beside the input; places count from its front. `origin`: where in the input parsing goes on.
   [[nodiscard]] SetAsides asides(std::size_t origin) const {
@@ -49,12 +49,12 @@ class ClientConnection {
   // To be called when a turn is over: what is left moves out of the shared block. Views of the input end
   // here. An argument of `large` bytes or more whose beginning stands at `at` is set aside: memory for it is
   // taken as its bytes come. False when there is no memory for what is left: it can only be closed.
-  [[nodiscard]] bool settle(std::size_t at = 0, std::size_t large = 0);
+  [[nodiscard]] bool keep_rest(std::size_t at = 0, std::size_t large = 0);
   // To be called instead when requests are left to be served in a later turn.
   void keep_waiting();
   // The client has ended, and all it sent has been received.
   [[nodiscard]] bool is_read_out() const { return read_out_; }
-  // Whether it broke, or could not settle, for lack of memory.
+  // Whether it broke, or could not keep its rest, for lack of memory.
   [[nodiscard]] bool lacks_memory() const { return lacks_memory_; }
   // Whether it broke because the system would not watch its socket.
   [[nodiscard]] bool is_unwatchable() const { return is_unwatchable_; }
@@ -83,13 +83,15 @@ class ClientConnection {
   // Ends it. ClientHandler::on_released follows, not from inside this call.
   void close();
   [[nodiscard]] bool is_open() const { return stream_.is_open(); }
-  [[nodiscard]] int descriptor() const { return stream_.descriptor(); }
+  [[nodiscard]] SocketOptions options() const { return stream_.options(); }
+  [[nodiscard]] int shown_number() const { return stream_.shown_number(); }
+  [[nodiscard]] bool is_plain() const { return stream_.is_plain(); }
 
  private:
   friend class ClientNet;
 
   enum class ReadResult : std::uint8_t { kData, kNothing, kEnded, kBroken };
-  // What the readiness set is asked to tell of the socket's input.
+  // The events of the socket's input that the readiness set is asked to tell.
   enum class Watched : std::uint8_t { kInput, kEnd, kNothing };
 
   // The sums are kept because there may be many of them.
@@ -102,9 +104,11 @@ class ClientConnection {
   ReadResult read();
   // Nothing waits here, and it is not known to say much at a time.
   [[nodiscard]] bool may_be_read_together() const {
-    return reading_ && !sends_much_ && block_ == nullptr && end_ == begin_ && asides_ == nullptr;
+    return reading_ && !sends_much_ && block_ == nullptr && end_ == begin_ && asides_ == nullptr &&
+           is_plain();
   }
-  // It has said so much, which lies where it cannot stay. `may_have_more`: there was no room for more.
+  // Takes over bytes from the client that were received into memory where they cannot stay. `may_have_more`:
+  // there was no room for more.
   void adopt_received(std::string_view bytes, bool may_have_more);
   ReadResult read_aside();
   std::size_t receive(std::span<char> first, std::span<char> second, ReadResult& result);

@@ -1,4 +1,4 @@
-// Which clients have something to serve: one call per turn of the loop with all of them.
+// Finds the clients that have something to serve: one call per turn of the loop with all of them.
 //
 // Client sockets stand in a readiness set of their own (epoll, level-triggered), in which the
 // loop waits (loop_front.h). Read as asio reads a socket, every request would cost a second
@@ -31,8 +31,8 @@ class ClientHandler {
   virtual ~ClientHandler() = default;
   // These have new input, or asked to be served; called once a turn. Each is open.
   virtual void serve(std::span<ClientConnection* const> ready) = 0;
-  // The connection broke, or has ended: the client sends no more but may still read. Nothing
-  // was closed yet. It ended while it was not read: there may be input in its socket, which is read, and its
+  // The connection broke, or has ended: the client sends no more but may still read. Nothing was closed yet.
+  // If the connection ended while it was not read, there may be input in its socket, which is read, and its
   // end told again, if reading goes on; otherwise nothing is read any more (`ClientConnection::is_read_out`).
   virtual void on_broken(ClientConnection& connection, bool ended) = 0;
   // The socket takes more bytes.
@@ -56,8 +56,8 @@ class ClientNet {
   [[nodiscard]] std::size_t input_memory() const { return input_memory_; }
 
   struct Owed {
-    ClientConnection* connection;
-    Output* output;  // not empty, and one piece
+    ClientConnection* connection;  // plain
+    Output* output;                // not empty, and one piece
   };
   // Sends what it can of each, or nothing: what is left is for ClientConnection::flush, errors as well.
   void send_together(std::span<const Owed> owed);
@@ -75,6 +75,7 @@ class ClientNet {
 
   void watch(ClientConnection& connection, bool known);
   void unwatch(ClientConnection& connection);
+  void read_in_next_turn(ClientConnection& connection);
   void release_later(ClientConnection& connection);
   void turn(std::span<const epoll_event> events);
   SocketBatch* batch_for(std::size_t sockets);
@@ -95,6 +96,7 @@ class ClientNet {
   std::size_t input_memory_ = 0;
   std::vector<ClientConnection*> listed_;  // for the next turn
   std::vector<ClientConnection*> ready_;   // of the turn under way
+  std::vector<ClientConnection*> hidden_;  // have bytes that no event will tell of
   // The readiness set has refused them, so they would never be served: the next turn calls them broken.
   std::vector<ClientConnection*> unwatchable_;
 };

@@ -1,8 +1,8 @@
 // A stream that the event loop watches: of the cluster bus, to a primary, to whom keys are brought. Clients,
 // of which there are many, have a readiness set of their own (client_net.h).
 //
-// What is told later is told from the loop, never from inside a call, and not any more once the stream is
-// closed: then it is told an error. Whoever waits keeps the stream where it is until then.
+// A callback that is told later is told from the loop, never from inside a call; once the stream is closed it
+// is told only an error. A caller that waits keeps the stream where it is until then.
 #pragma once
 
 #include <functional>
@@ -41,14 +41,15 @@ class LoopStream {
   }
   void when_readable(Done done);
   void when_writable(Done done);
-  // All of them leave, in order. They must live until it is done; one list at a time.
+  // Sends all the pieces, in order. They must live until the sending is done; one list at a time.
   void send(std::vector<std::string_view> pieces, Done done);
   // True when they have left already: then `done` is not told.
   [[nodiscard]] bool send_now(std::vector<std::string_view> pieces, Done done);
   void close();
 
   [[nodiscard]] asio::any_io_executor executor() { return executor_; }
-  [[nodiscard]] int descriptor() const { return stream_.descriptor(); }
+  [[nodiscard]] SocketOptions options() const { return stream_.options(); }
+  [[nodiscard]] int shown_number() const { return stream_.shown_number(); }
   [[nodiscard]] bool is_open() const { return stream_.is_open(); }
   // For who waits without the loop.
   [[nodiscard]] const ByteStream& stream() const { return stream_; }

@@ -1,4 +1,4 @@
-// What sockets are told when they are made. Failing to set an option is no reason to give a connection up.
+// The options of a socket. Failing to set one is no reason to give a connection up.
 #pragma once
 
 #include <cstdint>
@@ -7,17 +7,25 @@
 
 namespace skein {
 
-// Small packets leave at once.
-void set_no_delay(int descriptor);
-// The system asks whether the other end is there once nothing has come for so long, and thrice more, a third
-// of it apart: who is gone without a word is to be noticed. 0: never.
-void set_keep_alive(int descriptor, seconds idle);
-// What packets are marked with for routing and firewalls; 0: not at all. Needs CAP_NET_ADMIN.
-void set_mark(int descriptor, std::uint32_t mark);
-void close_on_exec(int descriptor);
-// Does not wait for something to send back: a redis-server keeps its next small packet, a vote perhaps,
-// until what it sent before is acknowledged (it leaves Nagle's algorithm on for the links it opens). The
-// system forgets this with time, so it is asked after each read.
-void acknowledge_at_once(int descriptor);
+class SocketOptions {
+ public:
+  explicit SocketOptions(int descriptor) : descriptor_(descriptor) {}
+
+  // Small packets leave at once.
+  void set_no_delay(bool on) const;
+  // The system asks whether the other end is there once nothing has come for so long, and thrice more, a
+  // third of it apart: a peer that is gone without a word is to be noticed. 0: never.
+  void set_keep_alive(seconds idle) const;
+  // The mark of packets, for routing and firewalls; 0: not at all. Needs CAP_NET_ADMIN.
+  void set_mark(std::uint32_t mark) const;
+  void close_on_exec() const;
+  // Does not wait for something to send back: a redis-server keeps its next small packet, a vote perhaps,
+  // until what it sent before is acknowledged (it leaves Nagle's algorithm on for the links it opens). The
+  // system forgets this with time, so it is asked after each read.
+  void acknowledge_at_once() const;
+
+ private:
+  int descriptor_;
+};
 
 }  // namespace skein

@@ -4,12 +4,16 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <span>
 #include <string_view>
 
 #include <asio/error_code.hpp>
 
 #include <skein/base/time.h>
+#include <skein/net/socket_options.h>
+
+struct epoll_event;
 
 namespace skein {
 
@@ -18,6 +22,17 @@ inline const asio::error_code kNoError;
 
 class ByteStream {
  public:
+  // Stands between a stream's users and its socket, as encryption does. It moves the socket's bytes by
+  // `read_plain` and `write_plain`.
+  class Coding {
+   public:
+    virtual ~Coding() = default;
+    virtual std::size_t read(ByteStream& stream, std::span<char> into, asio::error_code& error) = 0;
+    virtual std::size_t write(ByteStream& stream, std::span<const std::string_view> pieces,
+                              asio::error_code& error) = 0;
+    [[nodiscard]] virtual bool has_hidden_bytes() const = 0;
+  };
+
   // A batch of 16 lent values is 33 pieces with the lengths between them. A second send for the last line end
   // would wake the client a second time.
   static constexpr std::size_t kMostPieces = 64;
@@ -32,10 +47,14 @@ class ByteStream {
 
   // How many bytes came. 0 without an error: the peer has closed. An error "would block" is none.
   std::size_t read(std::span<char> into, asio::error_code& error) { return read(into, {}, error); }
-  // What does not fit into `first` goes to `second`.
-  std::size_t read(std::span<char> first, std::span<char> second, asio::error_code& error);
+  // Bytes that do not fit into `first` may go to `second`.
+  std::size_t read(std::span<char> first, std::span<char> second, asio::error_code& error) {
+    return is_plain() ? read_plain(first, second, error) : coding_->read(*this, first, error);
+  }
   // How many bytes left. Pieces beyond kMostPieces wait for the next call.
-  std::size_t write(std::span<const std::string_view> pieces, asio::error_code& error);
+  std::size_t write(std::span<const std::string_view> pieces, asio::error_code& error) {
+    return is_plain() ? write_plain(pieces, error) : coding_->write(*this, pieces, error);
+  }
   void close();
 
   // Without an event loop: blocks until there is something to read, or room to write, or it has failed. False
@@ -43,11 +62,26 @@ class ByteStream {
   [[nodiscard]] bool wait_readable(MonoTime deadline) const;
   [[nodiscard]] bool wait_writable(MonoTime deadline) const;
 
-  [[nodiscard]] int descriptor() const { return descriptor_; }
+  void code_with(std::unique_ptr<Coding> coding) { coding_ = std::move(coding); }
+  [[nodiscard]] bool is_plain() const { return coding_ == nullptr; }
+  // A read would give bytes that have left the socket already, so that no event will tell of them.
+  [[nodiscard]] bool has_hidden_bytes() const { return !is_plain() && coding_->has_hidden_bytes(); }
+  std::size_t read_plain(std::span<char> first, std::span<char> second, asio::error_code& error);
+  std::size_t write_plain(std::span<const std::string_view> pieces, asio::error_code& error);
+
+  [[nodiscard]] SocketOptions options() const { return SocketOptions(descriptor_); }
+  // epoll_ctl for this stream's socket; false where the system refuses.
+  bool watch_in(int set, int operation, epoll_event* event) const;
+  // As CLIENT LIST shows it.
+  [[nodiscard]] int shown_number() const { return descriptor_; }
   [[nodiscard]] bool is_open() const { return descriptor_ >= 0; }
 
  private:
+  friend class LoopStream;   // has the loop watch the socket, and asks for its addresses
+  friend class SocketBatch;  // moves the bytes of plain streams
+
   int descriptor_ = -1;
+  std::unique_ptr<Coding> coding_;
 };
 
 [[nodiscard]] bool would_block(const asio::error_code& error);

@@ -1,9 +1,9 @@
 // The replication stream of this node as bytes, held once: the recent tail (the backlog) and
 // what replicas have still to be sent are the same blocks.
 //
-// As primary the node appends its effects, as replica its primary's bytes unchanged. A
-// reader keeps a place; blocks live until no reader and no backlog needs them. Who may read,
-// and how far one may lag behind, is decided elsewhere.
+// As primary the node appends its effects, as replica its primary's bytes unchanged. A reader keeps a place;
+// blocks live until no reader and no backlog needs them. Other code decides which replica may read, and how
+// far it may lag behind.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 #include <skein/base/assert.h>
 #include <skein/base/ids.h>
-#include <skein/replication/asides.h>
+#include <skein/replication/log_asides.h>
 
 namespace skein {
 
@@ -32,7 +32,7 @@ class ReplicationLog {
     [[nodiscard]] std::size_t behind() const;
     // Up to `limit` pieces from its place on; they stay where they are until the reader moves on.
     void pieces(std::size_t limit, std::vector<std::string_view>& into) const;
-    // That many bytes have been taken.
+    // Moves the reader on by the `bytes` that it has taken.
     void advance(std::size_t bytes);
 
    private:
@@ -71,12 +71,12 @@ class ReplicationLog {
   [[nodiscard]] std::size_t readers() const { return readers_.size(); }
 
   // Where to note what of the stream is for replicas alone; null: nobody asks.
-  void note_asides_in(StreamAsides* asides) { asides_ = asides; }
-  [[nodiscard]] StreamAsides* asides() const { return asides_; }
+  void note_asides_in(LogAsides* asides) { asides_ = asides; }
+  [[nodiscard]] LogAsides* asides() const { return asides_; }
 
   void append(std::string_view bytes);
-  // Room in the block that is being filled, for whoever can write there at once; null when it has less. What
-  // was written there is in the log when it has been told by `grow`.
+  // Room in the block that is being filled, for a caller that can write there at once; null when it has less.
+  // Bytes written there are in the log once `grow` has been told of them.
   [[nodiscard]] char* room(std::size_t bytes) {
     if (blocks_.empty() || kBlock - blocks_.back().size < bytes || (!open_ && readers_.empty()))
       return nullptr;
@@ -112,7 +112,7 @@ class ReplicationLog {
   ReplOffset opened_at_;  // nothing before it is in the backlog
   std::deque<Block> blocks_;
   std::vector<Reader*> readers_;
-  StreamAsides* asides_ = nullptr;
+  LogAsides* asides_ = nullptr;
 };
 
 }  // namespace skein

@@ -4,13 +4,13 @@
 // request touches little memory and a long pipeline's replies leave in few pieces. Their
 // addresses stay until they have been consumed, so a pending write may refer to them.
 //
-// An output may have a bound. What passes it ends the output: everything is dropped, and what
-// is written afterwards goes nowhere, so that a command runs to its end without holding a reply
-// that nobody will be sent. So does a lack of memory: it costs this client its reply, and nobody else.
+// An output may have a bound. A write that passes it ends the output: everything is dropped, and anything
+// written afterwards goes nowhere, so that a command runs to its end without holding a reply that nobody will
+// be sent. So does a lack of memory: it costs this client its reply, and nobody else.
 //
 // A large stored value need not be copied: it is lent by the keyspace, sent from where it lies, and only what
-// the socket did not take is copied (`settle_loans`), before any other command runs. What many outputs send
-// (a published message) is kept once for all of them.
+// the socket did not take is copied (`copy_loans`), before any other command runs. A text that many outputs
+// send (a published message) is kept once for all of them.
 #pragma once
 
 #include <cstdint>
@@ -65,7 +65,7 @@ class Output {
   [[nodiscard]] bool has_passed_bound() const { return passed_at_ != 0; }
   // How much was held, or wanted, when it was passed.
   [[nodiscard]] std::size_t passed_at() const { return passed_at_; }
-  // It has been passed, by what was to follow.
+  // Ends the output: bytes that were to follow pass the bound, or there is no memory for them.
   void end_at(std::size_t size);
 
   // Whether `size` bytes go into the block that is being filled.
@@ -92,13 +92,14 @@ class Output {
   // Values from this size on are lent, while `set_lending` allows it.
   static constexpr std::size_t kLent = 16 * 1024;
   void set_lending(bool on) { lending_ = on; }
-  // As append; `bytes` stay valid and unchanged until `settle_loans`.
+  // As append; `bytes` stay valid and unchanged until `copy_loans`.
   void append_stored(std::string_view bytes) {
     lending_&& bytes.size() >= kLent&& passed_at_ == 0 ? lend(bytes) : append(bytes);
   }
   // Shorter texts are copied where they follow something else: a piece of its own costs more than they do.
   static constexpr std::size_t kShared = 1024;
-  // The text from `from` on. What follows the last one there, too, is one piece with it.
+  // The text from `from` on. A part that directly follows the last one in the shared text, too, makes one
+  // piece with it.
   void append_shared(const SharedText& shared, std::size_t from = 0) {
     const std::string_view bytes = std::string_view(shared.text()).substr(from);
     // Inside a text nothing else can end.
@@ -116,14 +117,14 @@ class Output {
   }
   [[nodiscard]] bool has_loans() const { return loans_; }
   // Copies what has been lent and not consumed.
-  void settle_loans();
+  void copy_loans();
 
   [[nodiscard]] std::size_t size() const {
     return tail_ == nullptr ? 0 : full_ + static_cast<std::size_t>(cursor_ - tail_->bytes) - sent_;
   }
   [[nodiscard]] bool empty() const { return size() == 0; }
   [[nodiscard]] bool is_one_piece() const { return head_ == tail_; }
-  // What has been allocated for it: its blocks, full or not, and its part of what many keep together. Known
+  // The memory allocated for this output: its blocks, full or not, and its part of shared texts. Known
   // without a look at them where nothing is shared.
   [[nodiscard]] std::size_t memory() const { return shared_blocks_ == 0 ? own_ : own_ + shared_memory(); }
 

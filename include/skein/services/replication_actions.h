@@ -1,4 +1,4 @@
-// What the replication commands ask of the node, and what INFO and ROLE show of it.
+// The actions that the replication commands ask of the node, and the facts that INFO and ROLE show of it.
 //
 // `server` implements it; command tests fake it. Words of replies are the handlers'.
 #pragma once
@@ -94,11 +94,11 @@ class ReplicationActions {
   virtual ~ReplicationActions() = default;
 
   [[nodiscard]] virtual ReplicationFacts replication_facts() = 0;
-  [[nodiscard]] virtual bool is_replica() const = 0;
+  [[nodiscard]] virtual bool follows_primary() const = 0;
 
   // REPLICAOF. False when that is its primary already.
   virtual bool follow(std::string_view host, std::uint16_t port) = 0;
-  // Somebody asks for this very primary once more: whatever the link waits for is not waited for any longer.
+  // A caller asks for the present primary once more: the link stops waiting, whatever it waits for.
   virtual void hurry_link() {}
   // REPLICAOF NO ONE. Does nothing on a primary.
   virtual void stop_following() = 0;
@@ -116,7 +116,7 @@ class ReplicationActions {
   // `wanted`: replicas are to say how far they are.
   virtual void ask_for_offsets() = 0;
 
-  // WAITAOF. Whose append-only files have everything this session has written, on the disk.
+  // WAITAOF. The nodes whose append-only files have everything this session has written, on the disk.
   struct Keepers {
     bool has_own_file = false;
     bool own = false;

@@ -1,4 +1,4 @@
-// What the families that are about the node itself share: its parts, by reference.
+// The parts of the node, by reference, shared by the families that are about the node itself.
 //
 // Built last, when all of them exist. Commands of data do with a NodeView. The parts are named here and no
 // more: whoever uses one includes its header.
@@ -60,10 +60,10 @@ class Services final : public NodeView, public ServiceParts {
 // Of the node that runs the call: whoever has these families in its table gives its dispatcher a Services.
 [[nodiscard]] inline Services& services_of(const Call& call) { return static_cast<Services&>(call.node); }
 
-// What kind of a process answers, as clients are told.
+// The kind of process that answers, as clients are told.
 [[nodiscard]] inline std::string_view mode_of(const Call& call) {
   if (services_of(call).sentinel != nullptr) return "sentinel";
-  return call.keyspace.context().cluster_mode ? "cluster" : "standalone";
+  return call.keyspace.context().rules.cluster_mode ? "cluster" : "standalone";
 }
 
 }  // namespace skein

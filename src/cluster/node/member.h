@@ -1,46 +1,56 @@
-// The inside of ClusterNode: its parts, and what joins them. Every input ends with `settle`.
+// The inside of ClusterNode: its parts, and the order in which they get an input. Every input ends with
+// `settle_input`.
 //
-// The parts are named here and no more: whoever talks to one includes that one's header, so each source
-// shows at its top what it depends on.
+// No part knows the Member. A part is given those that it calls, and they stand before it in the list below.
 #pragma once
 
-#include <memory>
 #include <optional>
 
-#include <skein/base/log_pace.h>
-
+#include "commands.h"
+#include "failure/confirmations.h"
+#include "failure/elections.h"
+#include "failure/inquiries.h"
+#include "failure/lost_data/caution.h"
+#include "failure/lost_data/caution_state.h"
+#include "failure/open_votes.h"
+#include "failure/promotion.h"
+#include "failure/takeover_state.h"
+#include "failure/takeovers.h"
+#include "failure/urgent_news.h"
+#include "failure/votes.h"
+#include "failure/watch.h"
+#include "failure/write_lease.h"
+#include "heartbeats.h"
 #include "member_part.h"
+#include "members/addresses.h"
+#include "members/bans.h"
+#include "members/forgetting.h"
+#include "members/handshake_places.h"
+#include "members/hearsay.h"
+#include "members/links.h"
+#include "members/name_search.h"
+#include "members/newcomers.h"
+#include "members/own_address.h"
+#include "members/removal.h"
+#include "members/rows.h"
+#include "messages.h"
+#include "packets.h"
+#include "shown/decisions.h"
+#include "shown/examination.h"
+#include "shown/views.h"
+#include "slots/claims.h"
+#include "slots/epochs.h"
+#include "slots/following.h"
+#include "slots/open_slots.h"
+#include "slots/owners.h"
+#include "slots/replica_migration.h"
+#include "slots/roles.h"
+#include "slots/service.h"
+#include "slots/slot_moves.h"
 
 namespace skein::member {
 
-class Addresses;
-class Caution;
-class Claims;
-class Commands;
-class Confirmations;
-class Decisions;
-class Elections;
-class Examination;
-class Forgetting;
-class Heartbeats;
-class Inquiries;
-class Links;
-class Messages;
-class NameSearch;
-class Newcomers;
-class OpenSlots;
-class OpenVotes;
-class Packets;
-class ReplicaMigration;
-class SlotMoves;
-class Takeovers;
-class UrgentNews;
-class Views;
-class Votes;
-class Watch;
-class WriteLease;
-
-// It is there before the parts that refer to it.
+// The knowledge is there before the parts that refer to it.
 struct KnowledgeOwner {
   Knowledge owned;
 };
@@ -49,65 +59,82 @@ class Member final : private KnowledgeOwner, public Part {
  public:
   Member(NodeSettings settings, std::optional<SavedState> saved, Random random, const SlotKeys& keys,
          Now now);
-  ~Member();
 
   void on_tick(Now now);
+  void on_wake(Now now);
+  void on_link_up(LinkId link, Now now);
+  void on_link_down(LinkId link, Now now);
+  void on_packet(const PacketOrigin& origin, std::string_view bytes, Now now);
   void on_saved(SaveTicket ticket, Now now);
   void on_settings(NodeSettings settings, Now now);
   void on_data(DataFacts facts, Now now);
   // Every input ends with it, and every command, whatever came out: state, replication target, save.
-  void settle(Now now);
+  void settle_input(Now now);
   Effects take_effects();
   void save_config() { save_lazily(); }
 
-  std::optional<NodeIndex> add_node(Node node, MonoTime now);
-  void remove_node(NodeIndex index);
-  void set_config_epoch_of(NodeIndex index, Epoch epoch);
-  void refresh_state(MonoTime now);
-  void refresh_replication();
   [[nodiscard]] UnsavedState unsaved_state(Now now) const;
-  [[nodiscard]] bool is_starting(MonoTime now) const;
-  // Whether a primary that could serve does not yet, as news of its heir may be on their way.
-  [[nodiscard]] bool waits_for_news(MonoTime now) const;
   [[nodiscard]] const Knowledge& knowledge() const { return shared_; }
 
-  const std::unique_ptr<Addresses> addresses;
-  const std::unique_ptr<Caution> caution;
-  const std::unique_ptr<Claims> claims;
-  const std::unique_ptr<Commands> commands;
-  const std::unique_ptr<Confirmations> confirmations;
-  const std::unique_ptr<Decisions> decisions;
-  const std::unique_ptr<Elections> elections;
-  const std::unique_ptr<Examination> examination;
-  const std::unique_ptr<Forgetting> forgetting;
-  const std::unique_ptr<Heartbeats> heartbeats;
-  const std::unique_ptr<Inquiries> inquiries;
-  const std::unique_ptr<Links> bus_links;
-  const std::unique_ptr<Messages> messages;
-  const std::unique_ptr<NameSearch> name_search;
-  const std::unique_ptr<Newcomers> newcomers;
-  const std::unique_ptr<OpenSlots> open_slots;
-  const std::unique_ptr<OpenVotes> open_votes;
-  const std::unique_ptr<Packets> packets;
-  const std::unique_ptr<ReplicaMigration> migration;
-  const std::unique_ptr<SlotMoves> moves;
-  const std::unique_ptr<Takeovers> takeovers;
-  const std::unique_ptr<UrgentNews> news;
-  const std::unique_ptr<Views> views;
-  const std::unique_ptr<Votes> votes;
-  const std::unique_ptr<Watch> watch;
-  const std::unique_ptr<WriteLease> lease;
+  Bans bans;
+  HandshakePlaces places;  // of handshakes that strangers have begun
+
+  CautionState caution_state{owned};
+  OpenSlots open_slots{owned};
+  Rows rows{owned};
+  TakeoverState takeover{owned};
+  Views views{owned};
+  Decisions decisions{owned, {open_slots}};
+  Epochs epochs{owned, {takeover}};
+  OwnAddress own_address{owned, {rows}};
+  Links bus_links{owned, {own_address, rows}};
+  OpenVotes open_votes{owned, {decisions}};
+  Addresses addresses{owned, {bus_links, decisions, own_address, rows}};
+  Hearsay hearsay{owned, {bus_links}};
+  Heartbeats heartbeats{owned, {bans, caution_state, open_slots, open_votes, own_address, takeover}};
+  Messages messages{owned, {heartbeats, takeover}};
+  NameSearch name_search{owned, {addresses, bus_links}};
+  Owners owners{owned, {decisions, hearsay}};
+  Votes votes{owned, {caution_state, decisions, epochs, heartbeats, open_votes}};
+  Confirmations confirmations{owned, {caution_state, decisions, epochs, heartbeats, takeover, votes}};
+  SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners}};
+  Caution caution{owned, {bus_links, caution_state, decisions, heartbeats, moves, takeover}};
+  Elections elections{owned, {decisions, epochs, heartbeats, moves, takeover}};
+  Inquiries inquiries{owned, {caution_state, elections, heartbeats, takeover}};
+  UrgentNews news{owned, {elections, heartbeats}};
+  Service service{owned, {caution, caution_state}};
+  Roles roles{owned, {elections, hearsay, moves, news, open_slots, owners, takeover}};
+  WriteLease write_lease{owned,
+                         {bus_links, caution_state, confirmations, decisions, epochs, heartbeats, inquiries,
+                          service, takeover}};
+  Claims claims{owned, {caution_state, epochs, heartbeats, moves, owners, roles, takeover, write_lease}};
+  Examination examination{owned, {caution_state, decisions, write_lease}};
+  Following following{owned, {caution, caution_state, takeover, views, write_lease}};
+  ReplicaMigration migration{owned, {decisions, roles}};
+  Promotion promotion{owned,
+                      {confirmations, elections, epochs, heartbeats, moves, owners, roles, service,
+                       takeover}};
+  Removal removal{owned,
+                  {bus_links, decisions, epochs, hearsay, inquiries, messages, open_votes, places, roles,
+                   rows}};
+  Newcomers newcomers{owned,
+                      {addresses, bans, bus_links, decisions, hearsay, heartbeats, places, removal, rows}};
+  Takeovers takeovers{owned,
+                      {caution, caution_state, decisions, elections, epochs, heartbeats, promotion, roles,
+                       takeover, write_lease}};
+  Commands commands{owned,
+                    {bans, bus_links, decisions, epochs, following, hearsay, heartbeats, newcomers, owners,
+                     removal, roles, rows, views}};
+  Forgetting forgetting{owned, {bans, newcomers, removal}};
+  Watch watch{owned, {bus_links, heartbeats, newcomers, news, rows, write_lease}};
+  Packets packets{owned, {addresses,  bus_links,   caution,   caution_state, claims,    confirmations,
+                          decisions,  elections,   epochs,    forgetting,    hearsay,   heartbeats,
+                          inquiries,  messages,    moves,     name_search,   newcomers, open_slots,
+                          open_votes, own_address, promotion, removal,       roles,     rows,
+                          takeover,   takeovers,   views,     votes,         watch,     write_lease}};
 
  private:
-  void start_identity(std::optional<SavedState> saved, Now now);
-  void announce_self();
-  [[nodiscard]] ClusterState judge_state(MonoTime now);
-  void note_data(MonoTime now);
-  [[nodiscard]] bool is_rejoining(MonoTime now) const;
-
-  std::optional<ReplicateFrom> replicating_;
-  bool source_is_untold_ = false;  // the owner still copies from whom this node followed before
-  LogPace no_room_pace_;
+  void resume(const SavedState& saved, MonoTime now);
 };
 
 }  // namespace skein::member

@@ -1,6 +1,8 @@
-// What the parts of a member share: what it knows, and what all of them do with it.
+// Knowledge, which the parts of a member share, and their base classes: a Part reads the topology and the
+// epochs, an Editor may change them.
 //
-// Each part holds what is its own and decides on it; the others ask it through `member_`.
+// Each part holds its own state and decides on it. Its `Uses` are the parts that it calls, which all stand
+// before it in member.h.
 #pragma once
 
 #include <memory>
@@ -57,16 +59,22 @@ struct Arrival {
   const PacketOrigin& origin;
   const Packet& packet;
   NodeIndex sender = kNoNode;      // the member its id names; none: unknown
-  NodeIndex link_node = kNoNode;   // whose outbound link it came by; none: an inbound link
+  NodeIndex link_node = kNoNode;   // the member whose outbound link it came by; none: an inbound link
   bool sender_is_settled = false;  // known, and past its handshake
   Now now;
+
+  // The address that the sender announces, or else calls from.
+  [[nodiscard]] NodeAddress sender_address() const {
+    return {std::string(packet.ip.empty() ? origin.remote_ip : packet.ip), packet.port, packet.plain_port,
+            packet.bus_port};
+  }
 };
 
-// Slots that somebody says are his.
+// Slots that a node says are its own.
 struct Claim {
   NodeIndex claimant = kNoNode;
   Epoch epoch;
-  NodeIndex former = kNoNode;  // whose replica the claimant has been until now
+  NodeIndex former = kNoNode;  // the primary that the claimant has followed until now
   Now now;
   std::uint64_t stamp = 0;  // of its own header: the map's, before it changes anything
 };
@@ -79,16 +87,17 @@ struct Knowledge {
       : settings(std::move(its_settings)),
         random(its_random),
         keys(its_keys),
-        topology(std::move(its_topology)) {}
+        topology_(std::move(its_topology)) {}
+
+  [[nodiscard]] const Topology& topology() const { return topology_; }
+  [[nodiscard]] const Voter& voter() const { return voter_; }
 
   NodeSettings settings;
   Random random;
   const SlotKeys& keys;
   Outbox outbox;
-  Topology topology;
   HealthTable health;
   std::vector<NodeLinks> links;
-  Voter voter;
   Lease lease;
   DataFacts data;
   DataAge data_age;
@@ -111,22 +120,25 @@ struct Knowledge {
   std::uint64_t ticks = 0;
   MonoTime last_tick{};
   MonoTime stood_still_at{};
-};
 
-class Member;
+ private:
+  friend class Editor;
+
+  Topology topology_;
+  Voter voter_;
+};
 
 class Part {
  public:
-  Part(Member& member, Knowledge& shared)
-      : member_(member),
-        shared_(shared),
+  explicit Part(Knowledge& shared)
+      : shared_(shared),
         settings_(shared.settings),
         random_(shared.random),
         keys_(shared.keys),
         outbox_(shared.outbox),
-        topology_(shared.topology),
+        topology_(shared.topology()),
         health_(shared.health),
-        voter_(shared.voter),
+        voter_(shared.voter()),
         lease_(shared.lease),
         data_(shared.data),
         data_age_(shared.data_age) {}
@@ -156,18 +168,32 @@ class Part {
     }
   }
 
-  Member& member_;
   Knowledge& shared_;
   NodeSettings& settings_;
   Random& random_;
   const SlotKeys& keys_;
   Outbox& outbox_;
-  Topology& topology_;
+  const Topology& topology_;
   HealthTable& health_;
-  Voter& voter_;
+  const Voter& voter_;
   Lease& lease_;
   DataFacts& data_;
   DataAge& data_age_;
+};
+
+// A part that may change the topology and the epochs. Only these four can be one; all others ask them.
+class Editor : public Part {
+  friend class Rows;    // members, their addresses and their failure flags
+  friend class Owners;  // owners of slots, and open slots
+  friend class Roles;   // primaries, replicas, and who follows whom
+  friend class Epochs;  // config epochs, the current epoch, and votes given
+
+  explicit Editor(Knowledge& shared)
+      : Part(shared), edited_topology_(shared.topology_), edited_voter_(shared.voter_) {}
+  ~Editor() = default;
+
+  Topology& edited_topology_;
+  Voter& edited_voter_;
 };
 
 }  // namespace skein::member

@@ -2,17 +2,6 @@
 #include <skein/cluster/node/node.h>
 
 #include "member.h"
-#include "parts/caution.h"
-#include "parts/commands.h"
-#include "parts/elections.h"
-#include "parts/examination.h"
-#include "parts/forgetting.h"
-#include "parts/links.h"
-#include "parts/messages.h"
-#include "parts/packets.h"
-#include "parts/takeovers.h"
-#include "parts/views.h"
-#include "parts/write_lease.h"
 
 namespace skein {
 
@@ -21,7 +10,7 @@ namespace {
 // Commands change the state as packets do, so they end the same way.
 template <typename Member, typename Outcome>
 Outcome settled(Member& member, Now now, Outcome outcome) {
-  member.settle(now);
+  member.settle_input(now);
   return outcome;
 }
 
@@ -34,11 +23,11 @@ ClusterNode::~ClusterNode() = default;
 ClusterNode::ClusterNode(ClusterNode&&) noexcept = default;
 
 void ClusterNode::on_tick(Now now) { member_->on_tick(now); }
-void ClusterNode::on_wake(Now now) { member_->elections->on_wake(now); }
-void ClusterNode::on_link_up(LinkId link, Now now) { member_->bus_links->on_link_up(link, now); }
-void ClusterNode::on_link_down(LinkId link, Now now) { member_->bus_links->on_link_down(link, now); }
+void ClusterNode::on_wake(Now now) { member_->on_wake(now); }
+void ClusterNode::on_link_up(LinkId link, Now now) { member_->on_link_up(link, now); }
+void ClusterNode::on_link_down(LinkId link, Now now) { member_->on_link_down(link, now); }
 void ClusterNode::on_packet(const PacketOrigin& origin, std::string_view bytes, Now now) {
-  member_->packets->on_packet(origin, bytes, now);
+  member_->on_packet(origin, bytes, now);
 }
 void ClusterNode::on_saved(SaveTicket ticket, Now now) { member_->on_saved(ticket, now); }
 void ClusterNode::on_settings(NodeSettings settings, Now now) {
@@ -46,117 +35,117 @@ void ClusterNode::on_settings(NodeSettings settings, Now now) {
 }
 void ClusterNode::on_data(DataFacts facts, Now now) { member_->on_data(std::move(facts), now); }
 void ClusterNode::publish(std::string_view channel, std::string_view message, Audience audience) {
-  member_->messages->publish({channel, message}, audience);
+  member_->messages.publish({channel, message}, audience);
 }
-void ClusterNode::set_hears_key_events(bool on) { member_->messages->set_hears_key_events(on); }
-bool ClusterNode::primary_tells_key_events() const { return member_->messages->primary_tells_key_events(); }
-std::uint64_t ClusterNode::messages_dropped() const { return member_->messages->dropped(); }
-bool ClusterNode::has_key_event_listeners() const { return member_->messages->has_key_event_listeners(); }
-bool ClusterNode::wants_data() const { return member_->takeovers->wants_data(); }
+void ClusterNode::set_hears_key_events(bool on) { member_->heartbeats.set_hears_key_events(on); }
+bool ClusterNode::primary_tells_key_events() const { return member_->messages.primary_tells_key_events(); }
+std::uint64_t ClusterNode::messages_dropped() const { return member_->messages.dropped(); }
+bool ClusterNode::has_key_event_listeners() const { return member_->messages.has_key_event_listeners(); }
+bool ClusterNode::wants_data() const { return member_->takeovers.wants_data(); }
 Effects ClusterNode::take_effects() { return member_->take_effects(); }
 
 Result<void> ClusterNode::meet(Args args, Now now) {
-  return settled(*member_, now, member_->commands->meet(args, now));
+  return settled(*member_, now, member_->commands.meet(args, now));
 }
 Result<void> ClusterNode::add_slots(Args slots, Now now) {
-  return settled(*member_, now, member_->commands->edit_slots(member::Commands::SlotEdit::kAdd, slots));
+  return settled(*member_, now, member_->commands.edit_slots(member::Commands::SlotEdit::kAdd, slots));
 }
 Result<void> ClusterNode::add_slot_ranges(Args pairs, Now now) {
-  return settled(*member_, now, member_->commands->edit_slot_ranges(member::Commands::SlotEdit::kAdd, pairs));
+  return settled(*member_, now, member_->commands.edit_slot_ranges(member::Commands::SlotEdit::kAdd, pairs));
 }
 Result<void> ClusterNode::del_slots(Args slots, Now now) {
-  return settled(*member_, now, member_->commands->edit_slots(member::Commands::SlotEdit::kDelete, slots));
+  return settled(*member_, now, member_->commands.edit_slots(member::Commands::SlotEdit::kDelete, slots));
 }
 Result<void> ClusterNode::del_slot_ranges(Args pairs, Now now) {
   return settled(*member_, now,
-                 member_->commands->edit_slot_ranges(member::Commands::SlotEdit::kDelete, pairs));
+                 member_->commands.edit_slot_ranges(member::Commands::SlotEdit::kDelete, pairs));
 }
 Result<void> ClusterNode::flush_slots(Now now) {
-  return settled(*member_, now, member_->commands->flush_slots());
+  return settled(*member_, now, member_->commands.flush_slots());
 }
 Result<void> ClusterNode::set_slot(Args args, Now now) {
-  return settled(*member_, now, member_->commands->set_slot(args, now));
+  return settled(*member_, now, member_->commands.set_slot(args, now));
 }
 Result<void> ClusterNode::replicate(std::string_view id, Now now) {
-  return settled(*member_, now, member_->commands->replicate(id, now));
+  return settled(*member_, now, member_->commands.replicate(id, now));
 }
 Result<void> ClusterNode::forget(std::string_view id, Now now) {
-  return settled(*member_, now, member_->forgetting->forget(id, now));
+  return settled(*member_, now, member_->commands.forget(id, now));
 }
 Result<void> ClusterNode::reset(Args args, Now now) {
-  return settled(*member_, now, member_->commands->reset(args, now));
+  return settled(*member_, now, member_->commands.reset(args, now));
 }
 Result<void> ClusterNode::set_config_epoch(std::string_view epoch, Now now) {
-  return settled(*member_, now, member_->commands->set_config_epoch(epoch));
+  return settled(*member_, now, member_->commands.set_config_epoch(epoch));
 }
 Result<std::string> ClusterNode::bump_epoch(Now now) {
-  return settled(*member_, now, member_->commands->bump_epoch());
+  return settled(*member_, now, member_->commands.bump_epoch());
 }
 Result<void> ClusterNode::failover(Args options, Now now) {
-  return settled(*member_, now, member_->takeovers->failover(options, now));
+  return settled(*member_, now, member_->takeovers.failover(options, now));
 }
 void ClusterNode::begin_handover(Now now, std::span<const AcknowledgedOffset> replicas) {
-  member_->takeovers->begin_handover(now, replicas);
-  member_->settle(now);
+  member_->takeovers.begin_handover(now, replicas);
+  member_->settle_input(now);
 }
 void ClusterNode::abandon_handover(Now now) {
-  member_->takeovers->abandon_handover(now);
-  member_->settle(now);
+  member_->takeovers.abandon_handover(now);
+  member_->settle_input(now);
 }
 void ClusterNode::hold_back_without_data(Now now) {
-  member_->caution->hold_back_without_data(now);
-  member_->settle(now);
+  member_->caution.hold_back_without_data(now);
+  member_->settle_input(now);
 }
 void ClusterNode::compare_data(const DataPlace& place, Now now) {
-  member_->caution->compare_data(place, now);
-  member_->settle(now);
+  member_->caution.compare_data(place, now);
+  member_->settle_input(now);
 }
-bool ClusterNode::refuses_replicas() const { return member_->caution->refuses_replicas(); }
-bool ClusterNode::is_yielding() const { return member_->takeovers->is_yielding(); }
+bool ClusterNode::refuses_replicas() const { return member_->caution.refuses_replicas(); }
+bool ClusterNode::is_yielding() const { return member_->takeover.is_yielding(); }
 bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {
-  return member_->lease->may_assign_slots(holds_lease, now);
+  return member_->write_lease.may_assign_slots(holds_lease, now);
 }
-MonoTime ClusterNode::write_lease_end() const { return member_->lease->write_lease_end(); }
+MonoTime ClusterNode::write_lease_end() const { return member_->write_lease.write_lease_end(); }
 LeaseFigures ClusterNode::lease_figures() const { return member_->knowledge().lease.figures(); }
 std::uint64_t ClusterNode::lease_renewals() const { return member_->knowledge().lease.renewals(); }
-bool ClusterNode::is_holding_back() const { return member_->caution->is_holding_back(); }
-bool ClusterNode::gives_data_to_primary() const { return member_->caution->gives_data_to_primary(); }
+bool ClusterNode::is_holding_back() const { return member_->caution_state.is_holding_back(); }
+bool ClusterNode::gives_data_to_primary() const { return member_->caution_state.gives_data_to_primary(); }
 DoctorReport ClusterNode::doctor_report(Now now) const {
-  return member_->examination->doctor_report(now.mono);
+  return member_->examination.doctor_report(now.mono);
 }
 FindingCounts ClusterNode::count_findings(Now now) const {
-  return member_->examination->count_own_findings(now.mono);
+  return member_->examination.count_own_findings(now.mono);
 }
 std::string ClusterNode::doctor_text(Now now) const { return format_report(doctor_report(now)); }
 UnsavedState ClusterNode::unsaved_state(Now now) const { return member_->unsaved_state(now); }
 void ClusterNode::save_config(Now now) {
   member_->save_config();
-  member_->settle(now);
+  member_->settle_input(now);
 }
 Result<std::int64_t> ClusterNode::count_failure_reports(std::string_view id, Now now) {
-  return member_->commands->count_failure_reports(id, now);
+  return member_->commands.count_failure_reports(id, now);
 }
 Result<std::vector<std::string>> ClusterNode::replicas(std::string_view id, Now now) const {
-  return member_->commands->replicas(id, now);
+  return member_->commands.replicas(id, now);
 }
 
 std::string ClusterNode::nodes_text(Now now, bool client_uses_tls) const {
-  return member_->views->nodes_text(now, client_uses_tls);
+  return member_->views.nodes_text(now, client_uses_tls);
 }
 std::vector<SlotsEntry> ClusterNode::slots_view(bool client_uses_tls) const {
-  return member_->views->slots_view(client_uses_tls);
+  return member_->views.slots_view(client_uses_tls);
 }
-std::vector<Shard> ClusterNode::shards_view() const { return member_->views->shards_view(); }
-std::vector<LinkView> ClusterNode::links_view(Now now) const { return member_->views->links_view(now); }
-ClusterInfo ClusterNode::info() const { return member_->views->info(); }
+std::vector<Shard> ClusterNode::shards_view() const { return member_->views.shards_view(); }
+std::vector<LinkView> ClusterNode::links_view(Now now) const { return member_->views.links_view(now); }
+ClusterInfo ClusterNode::info() const { return member_->views.info(); }
 
-const Topology& ClusterNode::topology() const { return member_->knowledge().topology; }
+const Topology& ClusterNode::topology() const { return member_->knowledge().topology(); }
 ClusterState ClusterNode::state() const { return member_->knowledge().state; }
-Epoch ClusterNode::current_epoch() const { return member_->knowledge().voter.current_epoch; }
-Epoch ClusterNode::last_vote_epoch() const { return member_->knowledge().voter.last_vote_epoch; }
+Epoch ClusterNode::current_epoch() const { return member_->knowledge().voter().current_epoch; }
+Epoch ClusterNode::last_vote_epoch() const { return member_->knowledge().voter().last_vote_epoch; }
 bool ClusterNode::is_saving() const { return member_->knowledge().outbox.is_waiting(); }
 bool ClusterNode::is_hearsay(NodeIndex index) const { return member_->knowledge().health.at(index).hearsay; }
-std::uint64_t ClusterNode::refused_packets() const { return member_->packets->refused(); }
+std::uint64_t ClusterNode::refused_packets() const { return member_->packets.refused(); }
 const NodeSettings& ClusterNode::settings() const { return member_->knowledge().settings; }
 
 }  // namespace skein

@@ -20,17 +20,17 @@ namespace skein {
 
 class Outbox {
  public:
-  // Something worth saving changed; nobody waits for it.
+  // State worth saving changed; nobody waits for it.
   void want_save() { dirty_ = true; }
-  // Something changed that later effects must not show before it is saved.
+  // State changed that later effects must not show before it is saved.
   void mark_barrier();
-  // Whether that is so at the moment.
+  // A barrier is waiting for its save at the moment.
   [[nodiscard]] bool has_barrier() const { return last_barrier_ > saved_barrier_; }
 
   void push(Effect effect) { push(std::move(effect), MonoTime{}); }
   // Given up when it could not leave by `deadline`.
   void push(Effect effect, MonoTime deadline);
-  // What shows nothing that is not saved yet.
+  // For an effect that shows nothing that is not saved yet.
   void push_at_once(Effect effect) { release(std::move(effect)); }
 
   // After each input: begins a save when one is due. `state` is asked only then.
@@ -38,7 +38,7 @@ class Outbox {
   // False for a ticket that is none of the save under way.
   bool on_saved(SaveTicket ticket, MonoTime now);
 
-  // So long the last save took that was reported complete.
+  // The duration of the last save that was reported complete.
   [[nodiscard]] nanoseconds last_save_took() const { return last_save_took_; }
 
   [[nodiscard]] Effects take();

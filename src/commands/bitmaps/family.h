@@ -1,9 +1,9 @@
-// What the files of the bitmap family share.
+// Declarations that the files of the bitmap family share.
 #pragma once
 
 #include <skein/command/grammar.h>
-#include <skein/command/room.h>
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/room.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/strings.h>
 #include <skein/keyspace/values/bits.h>
 
@@ -26,7 +26,7 @@ namespace skein {
 template <typename Change>
 bool edit_bits(Call& call, std::size_t size, Change&& change) {
   const KeyRef key = call.key(1);
-  const Entry* before = call.db().find_to_change(key);
+  const Entry* before = call.db().find(key, Use::kChange);
   if (before != nullptr && !is_of_type(call, *before, ValueType::kString)) return false;
   if (!can_become(call, before, size)) return false;
   call.db().alter(key, KeyEvent::kSetbit, [&](Entry* entry) -> Alteration {

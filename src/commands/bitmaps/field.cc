@@ -104,7 +104,7 @@ void reply_field(Call& call, const FieldStep& step, std::string_view bytes) {
 bool write_field(Call& call, const FieldStep& step, std::span<char> bytes) {
   const std::string_view old{bytes.data(), bytes.size()};
   const Wide before = value_of(step.type, read_bits(old, step.offset, step.type.bits));
-  // What is set in a number without sign is taken for one without sign.
+  // The operand of a SET on an unsigned field is read as unsigned.
   const Wide operand = step.op == FieldOp::kSet && !step.type.is_signed
                            ? Wide{static_cast<std::uint64_t>(step.operand)}
                            : Wide{step.operand};
@@ -126,7 +126,7 @@ void bitfield(Call& call, bool only_reads) {
     if (step.op != FieldOp::kGet) end = std::max(end, step.offset + step.type.bits);
   }
   if (end == 0) {
-    const Entry* entry = call.db().read(call.key(1));
+    const Entry* entry = call.db().find(call.key(1), Use::kRead);
     if (entry != nullptr && !is_of_type(call, *entry, ValueType::kString)) return;
     Entry::Scratch scratch;
     const std::string_view bytes = entry != nullptr ? entry->bytes(scratch) : std::string_view{};

@@ -37,7 +37,7 @@ void combine_words(char* into, std::string_view with, Combine combine) {
         static_cast<char>(combine(static_cast<std::uint8_t>(into[at]), static_cast<std::uint8_t>(with[at])));
 }
 
-// What a shorter string lacks is zeros.
+// A shorter string counts as padded with zeros.
 void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
   switch (op) {
     case BitOp::kAnd:
@@ -61,7 +61,7 @@ void bitop(Call& call) {
   std::vector<Entry::Scratch> scratches(call.size() - 3);
   std::size_t size = 0;
   for (std::size_t i = 3; i < call.size(); ++i) {
-    const Entry* entry = call.db().read(call.key(i));
+    const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry != nullptr && !is_of_type(call, *entry, ValueType::kString)) return;
     sources.push_back(entry != nullptr ? entry->bytes(scratches[i - 3]) : std::string_view{});
     size = std::max(size, sources.back().size());

@@ -4,7 +4,7 @@
 
 #include <skein/base/text.h>
 #include <skein/cluster/node/node.h>
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 #include <skein/commands/cluster/specs.h>
 
 namespace skein {

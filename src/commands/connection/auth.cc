@@ -21,35 +21,19 @@ constexpr std::string_view kHelloNeedsAuth =
     "<pass> option can be used to authenticate the client and "
     "select the RESP protocol version at the same time";
 
-// Takes the same time wherever the texts differ, so that a password cannot be found byte by byte.
-bool same_secret(std::string_view mine, std::string_view given) {
-  unsigned difference = mine.size() == given.size() ? 0 : 1;
-  for (std::size_t i = 0; i < given.size(); ++i) {
-    const char expected = mine.empty() ? '\0' : mine[i % mine.size()];
-    difference |= static_cast<unsigned char>(given[i] ^ expected);
-  }
-  return difference == 0;
-}
-
-// The default user is the only one, and takes any password while none is set.
 bool log_in(Call& call, std::string_view user, std::string_view password) {
-  const std::string& wanted = call.node.settings.requirepass;
-  if (user != "default" || (!wanted.empty() && !same_secret(wanted, password))) {
-    call.reply.error(errors::kWrongPass);
-    return false;
-  }
-  call.session.user = user;
-  call.session.shut(gate::kAuth, false);
-  return true;
+  if (call.node.access.log_in(call.session, user, password)) return true;
+  call.reply.error(errors::kWrongPass);
+  return false;
 }
 
 void auth(Call& call) {
   for (std::size_t i = 1; i < call.size(); ++i) call.keep_secret(i);
   if (call.size() > 3) {
     call.reply.error(errors::kSyntax);
-  } else if (call.size() == 2 && call.node.settings.requirepass.empty()) {
+  } else if (call.size() == 2 && !call.node.access.asks_for_password()) {
     call.reply.error(kNoPasswordSet);
-  } else if (call.size() == 2 ? log_in(call, "default", call.arg(1))
+  } else if (call.size() == 2 ? log_in(call, kDefaultUser.name, call.arg(1))
                               : log_in(call, call.arg(1), call.arg(2))) {
     call.reply.ok();
   }
@@ -132,7 +116,8 @@ void describe_server(Call& call) {
   reply.bulk(mode);
   if (has_role) {
     reply.bulk("role");
-    reply.bulk(services_of(call).replication.is_replica() ? wire_words::kNewReplica : wire_words::kPrimary);
+    reply.bulk(services_of(call).replication.follows_primary() ? wire_words::kNewReplica
+                                                               : wire_words::kPrimary);
   }
   reply.bulk("modules");
   reply.array(0);

@@ -3,7 +3,7 @@
 #include "client_specs.h"
 
 #include <skein/base/text.h>
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 #include <skein/command/session_line.h>
 #include <skein/command/session_registry.h>
 #include <skein/resp/reply_errors.h>
@@ -315,7 +315,7 @@ constexpr CommandSpec kClientReply{
     .handler = client_reply,
 };
 
-// Who is paused goes on with the pause's end: only what waits for an event is ended from outside.
+// A paused client goes on when the pause ends: only a call that waits for an event is ended from outside.
 void client_unblock(Call& call) {
   if (call.size() > 4) {
     refuse_subcommand(call);

@@ -25,7 +25,7 @@ struct Filter {
     return (!address || session.address == *address) &&
            (!local_address || session.local_address == *local_address) &&
            (!type || class_of(session) == *type) && (!id || session.id() == *id) &&
-           (!user || session.user == *user);
+           (!user || session.user->name == *user);
   }
 };
 
@@ -46,7 +46,7 @@ bool read_type(Call& call, std::size_t position, Filter& filter) {
 }
 
 bool read_user(Call& call, std::size_t position, Filter& filter) {
-  if (call.arg(position) != "default") {
+  if (Access::find_user(call.arg(position)) == nullptr) {
     call.reply.error(fmt::format("ERR No such user '{}'", errors::shown(call.arg(position))));
     return false;
   }

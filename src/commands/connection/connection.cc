@@ -71,7 +71,7 @@ void select(Call& call) {
   if (*index < INT_MIN || *index > INT_MAX) {
     call.reply.error(
         fmt::format("ERR value is out of range, value must between {} and {}", INT_MIN, INT_MAX));
-  } else if (call.keyspace.context().cluster_mode && *index != 0) {
+  } else if (call.keyspace.context().rules.cluster_mode && *index != 0) {
     call.reply.error("ERR SELECT is not allowed in cluster mode");
   } else if (*index < 0 || *index >= call.keyspace.count()) {
     call.reply.error(errors::kDbOutOfRange);
@@ -118,7 +118,7 @@ constexpr CommandSpec kQuit{
     .handler = quit,
 };
 
-// What it resets is what a new connection has, but for CLIENT NO-EVICT, as in redis.
+// RESET gives the session the state of a new connection, but for CLIENT NO-EVICT, as in redis.
 void reset(Call& call) {
   Session& session = call.session;
   session.end_transaction();
@@ -128,8 +128,7 @@ void reset(Call& call) {
   services_of(call).monitors.forget(session);
   session.db = 0;
   session.writer().set_protocol(2);
-  session.user = "default";
-  session.shut(gate::kAuth, !call.node.settings.requirepass.empty());
+  call.node.access.admit(session);
   session.name.clear();
   session.asking = false;
   session.shut(gate::kOneShot, false);

@@ -1,8 +1,8 @@
-// What the files of the geo family share.
+// Declarations that the files of the geo family share.
 #pragma once
 
 #include <skein/command/grammar.h>
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/values/geohash.h>
 #include <skein/keyspace/zset_entry.h>
 

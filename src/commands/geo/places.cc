@@ -123,7 +123,7 @@ constexpr CommandSpec kGeoadd{
 // Has `reply(score)` answer for each member that is asked for, nothing where it is not there.
 template <typename Reply>
 void reply_members(Call& call, Reply&& reply) {
-  const Entry* entry = call.db().read(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kRead);
   if (entry != nullptr && !is_of_type(call, *entry, ValueType::kZset)) return;
   call.reply.array(call.size() - 2);
   for (std::size_t i = 2; i < call.size(); ++i)

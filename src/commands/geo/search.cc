@@ -5,7 +5,7 @@ namespace skein {
 
 namespace {
 
-// What the command's name says already; the rest is said by options.
+// The part of a search that the command's name fixes; the rest is said by options.
 struct SearchKind {
   enum class From : std::uint8_t { kOptions, kPoint, kMember };
   From from = From::kOptions;
@@ -253,7 +253,7 @@ void store_places(Call& call, const std::vector<FoundPlace>& places, const Searc
 }
 
 void search(Call& call, const SearchKind& kind) {
-  const Entry* entry = call.db().read(call.key(kind.stores ? 2 : 1));
+  const Entry* entry = call.db().find(call.key(kind.stores ? 2 : 1), Use::kRead);
   if (entry != nullptr && !is_of_type(call, *entry, ValueType::kZset)) return;
   const auto wish = SearchReader(call, kind, entry).read();
   if (!wish) return;

@@ -2,8 +2,8 @@
 #include "family.h"
 
 #include <skein/command/grammar.h>
-#include <skein/command/sampling.h>
-#include <skein/command/scan_options.h>
+#include <skein/command/handling/sampling.h>
+#include <skein/command/handling/scan_options.h>
 #include <skein/command/spec_list.h>
 
 namespace skein {

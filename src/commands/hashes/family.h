@@ -1,7 +1,7 @@
-// What the files of the hash family share.
+// Declarations that the files of the hash family share.
 #pragma once
 
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/hash_entry.h>
 
 #include <skein/commands/hashes/specs.h>

@@ -5,7 +5,7 @@
 #include <cmath>
 
 #include <skein/command/grammar.h>
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/values/hyperloglog.h>
 
 namespace skein {
@@ -101,7 +101,7 @@ constexpr CommandSpec kPfadd{
 void count_together(Call& call) {
   hll::Registers registers{};
   for (std::size_t i = 1; i < call.size(); ++i) {
-    const Entry* entry = call.db().read(call.key(i));
+    const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry == nullptr) continue;
     if (!is_hyperloglog(call, *entry)) return;
     if (!hll::merge(registers, bytes_of(*entry))) return call.reply.error(kDamaged);
@@ -112,7 +112,7 @@ void count_together(Call& call) {
 void pfcount(Call& call) {
   if (call.size() > 2) return count_together(call);
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().read(key);
+  Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) return call.reply.integer(0);
   if (!is_hyperloglog(call, *entry)) return;
   auto estimate = hll::known_estimate(bytes_of(*entry));
@@ -151,7 +151,7 @@ void pfmerge(Call& call) {
   hll::Registers registers{};
   bool makes_dense = false;
   for (std::size_t i = 1; i < call.size(); ++i) {
-    const Entry* entry = call.db().read(call.key(i));
+    const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry == nullptr) continue;
     if (!is_hyperloglog(call, *entry)) return;
     makes_dense = makes_dense || is_dense(entry);
@@ -160,7 +160,7 @@ void pfmerge(Call& call) {
   const KeyRef key = call.key(1);
   call.db().edit(key, KeyEvent::kPfadd, [&](Entry* before) {
     std::string bytes = before != nullptr ? std::string(bytes_of(*before)) : hll::make();
-    // It was sound when it was merged.
+    // The target's value was sound when it was merged.
     if (makes_dense) (void)hll::make_dense(bytes);
     for (std::size_t i = 0; i < registers.size(); ++i) {
       if (registers[i] != 0)
@@ -204,7 +204,7 @@ bool use_registers(Call& call, const KeyRef& key, const Entry& entry, bool& has_
 
 void pfdebug(Call& call) {
   const KeyRef key = call.key(2);
-  const Entry* entry = call.db().find_to_change(key);
+  const Entry* entry = call.db().find(key, Use::kChange);
   if (entry == nullptr) return call.reply.error("ERR The specified key does not exist");
   if (!is_hyperloglog(call, *entry)) return;
   bool has_changed = false;

@@ -1,7 +1,7 @@
 // COMMAND: what commands there are and what they are like, told from their specs.
 #include <skein/base/text.h>
 #include <skein/command/command.h>
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 #include <skein/command/key_finder.h>
 #include <skein/command/spec_words.h>
 #include <skein/commands/introspection/specs.h>
@@ -16,7 +16,7 @@ namespace {
 std::vector<const Command*> listed_commands(const Call& call) {
   std::vector<const Command*> commands;
   for (const Command* command : services_of(call).commands.top_level()) {
-    // One that was renamed to nothing is gone.
+    // A command that was renamed to nothing is gone.
     if (command->is_listed() && !command->called.empty()) commands.push_back(command);
   }
   return commands;
@@ -112,7 +112,7 @@ constexpr CommandSpec kCommandDocs{
     .handler = command_docs,
 };
 
-// Which names COMMAND LIST returns.
+// Chooses the names that COMMAND LIST returns.
 struct NameFilter {
   enum class Kind { kAll, kModule, kCategory, kPattern };
   Kind kind = Kind::kAll;
@@ -191,7 +191,7 @@ constexpr CommandSpec kCommandList{
     .handler = command_list,
 };
 
-// What is only routed like a key, a channel, is none.
+// An argument that is only routed like a key, a channel, does not count as a key.
 bool has_keys(const Command& command) {
   const auto is_key = [](const KeySpec& spec) { return (spec.use & key_use::kNotKey) == 0; };
   return command.spec->movable_keys ||

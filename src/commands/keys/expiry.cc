@@ -3,9 +3,9 @@
 
 #include "family.h"
 
-#include <skein/command/expiry_options.h>
 #include <skein/command/grammar.h>
-#include <skein/command/options.h>
+#include <skein/command/handling/expiry_options.h>
+#include <skein/command/handling/options.h>
 
 namespace skein {
 
@@ -64,7 +64,7 @@ void set_expiry(Call& call, TimeForm form) {
   const auto expiry = moment(call, {.position = 2, .form = form});
   if (!expiry) return;
   const KeyRef key = call.key(1);
-  const Entry* entry = call.db().find_to_change(key);
+  const Entry* entry = call.db().find(key, Use::kChange);
   if (entry == nullptr || !condition->allows(*entry, *expiry)) {
     call.reply.integer(0);
     return;
@@ -153,7 +153,7 @@ constexpr CommandSpec kPexpireat{
 
 void persist(Call& call) {
   const KeyRef key = call.key(1);
-  const Entry* entry = call.db().find_to_change(key);
+  const Entry* entry = call.db().find(key, Use::kChange);
   const bool expires = entry != nullptr && entry->has_expiry();
   if (expires) call.db().set_expiry(key, std::nullopt);
   call.reply.integer(expires ? 1 : 0);
@@ -175,7 +175,7 @@ constexpr CommandSpec kPersist{
 
 // -2 without a key, -1 without an expiry; seconds are rounded.
 void tell_expiry(Call& call, TimeForm form) {
-  const Entry* entry = call.db().inspect(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kInspect);
   if (entry == nullptr || !entry->has_expiry()) {
     call.reply.integer(entry == nullptr ? -2 : -1);
     return;

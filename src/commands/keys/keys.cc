@@ -2,7 +2,7 @@
 #include "family.h"
 
 #include <skein/command/grammar.h>
-#include <skein/command/key_batch.h>
+#include <skein/command/handling/key_batch.h>
 #include <skein/command/spec_list.h>
 
 namespace skein {
@@ -58,7 +58,7 @@ constexpr CommandSpec kUnlink{
 };
 
 void exists(Call& call) {
-  count_keys(call, [](Database& db, const KeyRef& key) { return db.inspect(key) != nullptr; });
+  count_keys(call, [](Database& db, const KeyRef& key) { return db.find(key, Use::kInspect) != nullptr; });
 }
 
 constexpr HistoryEntry kExistsHistory[] = {{"3.0.3", "Takes several keys."}};
@@ -79,7 +79,7 @@ constexpr CommandSpec kExists{
 };
 
 void touch(Call& call) {
-  count_keys(call, [](Database& db, const KeyRef& key) { return db.read(key) != nullptr; });
+  count_keys(call, [](Database& db, const KeyRef& key) { return db.find(key, Use::kRead) != nullptr; });
 }
 
 constexpr CommandSpec kTouch{
@@ -98,7 +98,7 @@ constexpr CommandSpec kTouch{
 };
 
 void type(Call& call) {
-  const Entry* entry = call.db().inspect(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kInspect);
   call.reply.status(entry != nullptr ? name_of(entry->type()) : "none");
 }
 

@@ -1,7 +1,7 @@
 // Keys under other names and in other databases: RENAME, RENAMENX, COPY, MOVE, SWAPDB.
 #include <skein/command/grammar.h>
-#include <skein/command/options.h>
-#include <skein/command/room.h>
+#include <skein/command/handling/options.h>
+#include <skein/command/handling/room.h>
 
 #include "family.h"
 
@@ -31,20 +31,19 @@ void rename_unless(Call& call, bool only_if_missing) {
   const KeyRef from = call.key(1);
   const KeyRef to = call.key(2);
   Database& db = call.db();
-  if (db.find_to_change(from) == nullptr) {
+  if (db.find(from, Use::kChange) == nullptr) {
     call.reply.error(errors::kNoSuchKey);
     return;
   }
   const bool same = from.bytes == to.bytes;
-  // One that has expired goes as such, and not by being replaced.
-  const bool is_taken = same || db.find(to) != nullptr;
+  // A target key that has expired goes as expired, and not by being replaced.
+  const bool is_taken = same || db.find(to, Use::kCheck) != nullptr;
   if (only_if_missing && is_taken) {
     call.reply.integer(0);
     return;
   }
   if (!same) {
     db.rename(from, to);
-    --call.keyspace.context().dirty;  // redis counts it once, and not for each name
   }
   if (only_if_missing) {
     call.reply.integer(1);
@@ -119,7 +118,7 @@ std::optional<CopyOptions> parse_copy_options(Call& call) {
 void copy(Call& call) {
   const auto options = parse_copy_options(call);
   if (!options) return;
-  if (call.keyspace.context().cluster_mode && (call.session.db != 0 || options->db != 0)) {
+  if (call.keyspace.context().rules.cluster_mode && (call.session.db != 0 || options->db != 0)) {
     call.reply.error(errors::kCopyInCluster);
     return;
   }
@@ -130,8 +129,8 @@ void copy(Call& call) {
     return;
   }
   Database& target = call.keyspace.db(options->db);
-  const Entry* entry = call.db().read(from);
-  const bool copied = entry != nullptr && (target.find(to) == nullptr || options->replace);
+  const Entry* entry = call.db().find(from, Use::kRead);
+  const bool copied = entry != nullptr && (target.find(to, Use::kCheck) == nullptr || options->replace);
   if (copied && !has_room(call, entry->memory(), entry->size())) return;
   if (copied) target.copy_from(call.db(), from, to);
   call.reply.integer(copied ? 1 : 0);
@@ -153,7 +152,7 @@ constexpr CommandSpec kCopy{
 };
 
 void move(Call& call) {
-  if (call.keyspace.context().cluster_mode) {
+  if (call.keyspace.context().rules.cluster_mode) {
     call.reply.error(errors::kMoveInCluster);
     return;
   }
@@ -165,10 +164,9 @@ void move(Call& call) {
   }
   const KeyRef key = call.key(1);
   Database& target = call.keyspace.db(*db);
-  const bool moved = call.db().find_to_change(key) != nullptr && target.find(key) == nullptr;
+  const bool moved = call.db().find(key, Use::kChange) != nullptr && target.find(key, Use::kCheck) == nullptr;
   if (moved) {
     target.move_from(call.db(), key);
-    --call.keyspace.context().dirty;  // redis counts it once, and not in each database
   }
   call.reply.integer(moved ? 1 : 0);
 }
@@ -196,7 +194,7 @@ std::optional<std::int64_t> swap_argument(Call& call, std::size_t position, std:
 }
 
 void swapdb(Call& call) {
-  if (call.keyspace.context().cluster_mode) {
+  if (call.keyspace.context().rules.cluster_mode) {
     call.reply.error(errors::kSwapdbInCluster);
     return;
   }

@@ -1,7 +1,7 @@
 // OBJECT: how a value is kept and how often it is used.
 #include <skein/command/grammar.h>
-#include <skein/command/help.h>
-#include <skein/command/object_facts.h>
+#include <skein/command/handling/help.h>
+#include <skein/command/handling/object_facts.h>
 
 #include "family.h"
 
@@ -11,7 +11,7 @@ namespace {
 
 // The live entry; writes null and returns null when there is none.
 const Entry* object(Call& call) {
-  const Entry* entry = call.db().look_into(call.key(2));
+  const Entry* entry = call.db().find(call.key(2), Use::kLookInto);
   if (entry == nullptr) call.reply.null();
   return entry;
 }

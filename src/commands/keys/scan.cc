@@ -1,10 +1,10 @@
-// Which keys there are: KEYS, SCAN, RANDOMKEY.
+// The commands that tell which keys there are: KEYS, SCAN, RANDOMKEY.
 #include <vector>
 
 #include "family.h"
 
 #include <skein/command/grammar.h>
-#include <skein/command/scan_options.h>
+#include <skein/command/handling/scan_options.h>
 
 namespace skein {
 
@@ -41,7 +41,7 @@ constexpr CommandSpec kKeys{
 // Whether SCAN shows a key. With TYPE the key is looked up, which counts as in redis.
 bool is_shown(Database& db, std::string_view name, const ScanOptions& options) {
   const KeyRef key = db.ref(name);
-  const Entry* entry = options.type ? db.inspect(key) : db.find(key);
+  const Entry* entry = options.type ? db.find(key, Use::kInspect) : db.find(key, Use::kCheck);
   return entry != nullptr && (!options.type || equals_ignore_case(*options.type, name_of(entry->type())));
 }
 

@@ -11,8 +11,8 @@
 
 #include <skein/base/checksums.h>
 #include <skein/command/grammar.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/command/node_view.h>
-#include <skein/command/typed_key.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
 #include <skein/keyspace/set_entry.h>
@@ -87,7 +87,7 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
     call.reply.error(error);
     return std::nullopt;
   };
-  const bool is_cluster = call.keyspace.context().cluster_mode;
+  const bool is_cluster = call.keyspace.context().rules.cluster_mode;
   SortWish wish;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - i - 1;
@@ -124,8 +124,8 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
   return wish;
 }
 
-// What a pattern leads to for an element: the string at the key whose name has the element in place of the
-// star, or behind "->" a field of the hash there. "#" is the element itself.
+// The value that a pattern leads to for an element: the string at the key whose name has the element in place
+// of the star, or behind "->" a field of the hash there. "#" is the element itself.
 std::optional<std::string> look_up(Call& call, std::string_view pattern, std::string_view element) {
   if (pattern == "#") return std::string(element);
   const std::size_t star = pattern.find('*');
@@ -135,7 +135,7 @@ std::optional<std::string> look_up(Call& call, std::string_view pattern, std::st
   std::string name(pattern.substr(0, star));
   name += element;
   name += pattern.substr(star + 1, has_field ? arrow - star - 1 : std::string_view::npos);
-  const Entry* entry = call.db().read(call.db().ref(name));
+  const Entry* entry = call.db().find(call.db().ref(name), Use::kRead);
   if (entry == nullptr || entry->type() != (has_field ? ValueType::kHash : ValueType::kString))
     return std::nullopt;
   if (!has_field) {
@@ -147,7 +147,7 @@ std::optional<std::string> look_up(Call& call, std::string_view pattern, std::st
   return value ? std::optional<std::string>(*value) : std::nullopt;
 }
 
-// What LIMIT leaves of so many.
+// The range that LIMIT leaves of `size` elements.
 struct Range {
   Range(const SortWish& wish, std::size_t size) {
     const auto all = static_cast<std::int64_t>(size);
@@ -167,7 +167,7 @@ std::size_t size_of(const Entry& entry) {
   }
 }
 
-// Those of a range in the value's own order, or its reverse where it has one.
+// Reads the elements of a range in the value's own order, or its reverse where it has one.
 void read_elements(const Entry& entry, const Range& range, bool backwards, SortElements& into) {
   if (range.count == 0) return;
   into.all.reserve(range.count);
@@ -227,7 +227,7 @@ int compare_text(std::string_view a, std::string_view b, bool by_bytes) {
   return by_bytes ? a.compare(b) : std::strcoll(a.data(), b.data());
 }
 
-// Leaves those of LIMIT, in order. What is equal stays as it was.
+// Leaves the elements within LIMIT, in order. Equal elements keep the order they had.
 void put_in_order(SortElements& elements, const SortWish& wish) {
   const Range range(wish, elements.all.size());
   const bool by_bytes = wish.target_at != 0;
@@ -284,7 +284,7 @@ void store_sorted(Call& call, const SortWish& wish, const std::vector<SortElemen
   const KeyRef target = call.key(wish.target_at);
   ListEditor list(target.bytes, nullptr, call.db().value_rules());
   const bool tells_list =
-      call.effects != nullptr && call.keyspace.context().cluster_mode && wish.has_patterns;
+      call.effects != nullptr && call.keyspace.context().rules.cluster_mode && wish.has_patterns;
   std::vector<std::string> told;
   const auto push = [&](std::string_view value) {
     list.push(List::End::kTail, value);
@@ -308,7 +308,7 @@ void sort(Call& call, bool may_store) {
   if (router != nullptr && call.origin != CallOrigin::kPrimary && wish->reads_other_keys() &&
       router->is_moving(slot_of_key(call.arg(1))))
     return call.reply.error(errors::kTryAgain);
-  const Entry* entry = call.db().read(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kRead);
   SortElements elements;
   if (entry != nullptr) {
     const ValueType type = entry->type();
@@ -351,7 +351,7 @@ bool find_sort_keys(std::span<const std::string_view> arguments, std::vector<Fou
 
 void sort(Call& call) { sort(call, true); }
 
-// They name keys, too, which the second key spec says are not to be found.
+// The patterns of BY and GET name keys, too; the second key spec says that those cannot be found.
 constexpr ArgSpec kByPattern{.name = "pattern", .type = ArgType::kPattern, .token = "BY", .key_spec = 1};
 constexpr ArgSpec kGetPattern{.name = "pattern", .type = ArgType::kPattern, .token = "GET", .key_spec = 1};
 constexpr ArgSpec kSortOffsetCount[] = {int_arg("offset"), int_arg("count")};

@@ -1,8 +1,8 @@
-// What the files of the list family share.
+// Declarations that the files of the list family share.
 #pragma once
 
 #include <skein/command/grammar.h>
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/list_entry.h>
 
 #include <skein/commands/lists/specs.h>

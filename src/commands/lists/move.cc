@@ -1,8 +1,8 @@
 // Elements that go from one list to another: LMOVE, RPOPLPUSH, and what waits for one: BLMOVE, BRPOPLPUSH.
 #include "family.h"
 
-#include <skein/command/blocking.h>
 #include <skein/command/grammar.h>
+#include <skein/command/handling/blocking.h>
 
 namespace skein {
 
@@ -18,11 +18,11 @@ void move_element(Call& call, const Ends& ends) {
   const KeyRef source = call.key(1);
   const KeyRef target = call.key(2);
   const bool goes_round = source.bytes == target.bytes;
-  const ListView from(*call.db().find_to_change(source));
+  const ListView from(*call.db().find(source, Use::kChange));
   const std::size_t at = ends.from == ListEnd::kHead ? 0 : from.size() - 1;
   ListView::Scratch scratch;
   const std::string element(from.at(at, scratch));
-  // Whoever listens hears of the push first.
+  // Listeners hear of the push first.
   edit_list(call, target, push_event(ends.to), [&](ListEditor& list) {
     if (goes_round) list.erase(at, 1);
     list.push(ends.to, element);
@@ -31,11 +31,12 @@ void move_element(Call& call, const Ends& ends) {
   if (goes_round) {
     call.db().tell(source, pop_event(ends.from));
   } else {
+    // redis counts the move once, and not in each list.
+    const auto uncounted = call.keyspace.context().unsaved.uncounted();
     edit_list(call, source, pop_event(ends.from), [&](ListEditor& list) {
       list.erase(at, 1);
       return 1U;
     });
-    --call.keyspace.context().dirty;  // redis counts it once, and not in each list
   }
   call.reply.bulk(element);
 }
@@ -46,7 +47,7 @@ Moved move_if_any(Call& call, const Ends& ends) {
   const auto source = find_wanted(call, call.key(1), ValueType::kList);
   if (!source) return Moved::kRefused;
   if (*source == nullptr) return Moved::kNothingThere;
-  const Entry* target = call.db().find_to_change(call.key(2));
+  const Entry* target = call.db().find(call.key(2), Use::kChange);
   if (target != nullptr && !is_of_type(call, *target, ValueType::kList)) return Moved::kRefused;
   move_element(call, ends);
   return Moved::kYes;

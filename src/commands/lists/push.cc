@@ -138,7 +138,7 @@ constexpr CommandSpec kLinsert{
 };
 
 void lset(Call& call) {
-  const Entry* entry = call.db().find_to_change(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kChange);
   if (entry == nullptr) return call.reply.error(errors::kNoSuchKey);
   if (!is_of_type(call, *entry, ValueType::kList)) return;
   const auto given = call.integer(2);

@@ -4,7 +4,7 @@
 #include "family.h"
 
 #include <skein/command/grammar.h>
-#include <skein/command/options.h>
+#include <skein/command/handling/options.h>
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-// Listening to channels and leaving them, and publishing. What PUBSUB tells of it is in pubsub.cc.
+// Listening to channels and leaving them, and publishing. PUBSUB, which reports on them, is in pubsub.cc.
 #include <skein/base/wire_words.h>
 #include <skein/command/grammar.h>
 #include <skein/commands/pubsub/specs.h>
@@ -44,7 +44,7 @@ void join(Call& call, std::string_view word, ChannelKind kind) {
   }
 }
 
-// Those named, or all of the kind. There is an answer even if there was nothing to leave.
+// Leaves the channels named, or all of the kind. There is an answer even if there was nothing to leave.
 void leave(Call& call, std::string_view word, ChannelKind kind) {
   Confirmations confirmations(call, word, kind);
   const auto one = [&](std::string_view name) {
@@ -67,7 +67,7 @@ void punsubscribe(Call& call) { leave(call, "punsubscribe", ChannelKind::kPatter
 void sunsubscribe(Call& call) { leave(call, "sunsubscribe", ChannelKind::kShard); }
 
 void ssubscribe(Call& call) {
-  if (call.origin == CallOrigin::kTransaction) {
+  if (call.origin == CallOrigin::kNested) {
     call.reply.error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
     return;
   }
@@ -104,6 +104,11 @@ constexpr CommandTraits kListenTraits{.runs_while_listening = true, .in_sentinel
 // A Sentinel has no shards.
 constexpr CommandTraits kShardListenTraits{.runs_while_listening = true};
 
+constexpr CommandTraits naming(NamedChannels channels, CommandTraits traits) {
+  traits.channels = channels;
+  return traits;
+}
+
 constexpr ArgSpec kPatternPart[] = {pattern_arg("pattern")};
 constexpr ArgSpec kChannels[] = {multiple(text_arg("channel"))};
 constexpr ArgSpec kPatterns[] = {multiple(block_arg("pattern", kPatternPart))};
@@ -120,7 +125,7 @@ constexpr CommandSpec kSubscribe{
     .group = Group::kPubsub,
     .arity = at_least(2),
     .flags = kListenFlags,
-    .traits = kListenTraits,
+    .traits = naming(NamedChannels::kAll, kListenTraits),
     .args = kChannels,
     .handler = subscribe,
 };
@@ -132,7 +137,7 @@ constexpr CommandSpec kPsubscribe{
     .group = Group::kPubsub,
     .arity = at_least(2),
     .flags = kListenFlags,
-    .traits = kListenTraits,
+    .traits = naming(NamedChannels::kAllPatterns, kListenTraits),
     .args = kPatterns,
     .handler = psubscribe,
 };
@@ -144,7 +149,7 @@ constexpr CommandSpec kSsubscribe{
     .group = Group::kPubsub,
     .arity = at_least(2),
     .flags = kListenFlags,
-    .traits = kShardListenTraits,
+    .traits = naming(NamedChannels::kAll, kShardListenTraits),
     .keys = {keys_from(1, -1, 1, key_use::kNotKey)},
     .args = kShardChannels,
     .handler = ssubscribe,
@@ -199,7 +204,7 @@ constexpr CommandSpec kPublish{
     .group = Group::kPubsub,
     .arity = exactly(3),
     .flags = kPublishFlags,
-    .traits = {.is_for_replicas = true, .carries_hello = true},
+    .traits = {.is_for_replicas = true, .carries_hello = true, .channels = NamedChannels::kFirst},
     .args = kPublishArgs,
     .handler = publish,
 };
@@ -212,7 +217,7 @@ constexpr CommandSpec kSpublish{
     .group = Group::kPubsub,
     .arity = exactly(3),
     .flags = kPublishFlags,
-    .traits = {.is_for_replicas = true},
+    .traits = {.is_for_replicas = true, .channels = NamedChannels::kFirst},
     .keys = {key_at(1, key_use::kNotKey)},
     .args = kSpublishArgs,
     .handler = spublish,

@@ -3,7 +3,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 #include <skein/listening/channels.h>
 #include <skein/services/services.h>
 

@@ -12,7 +12,7 @@ namespace skein {
 
 namespace {
 
-// Who asked, as the log shows it.
+// The client that asked, as the log shows it.
 std::string asked_by(const Call& call) {
   std::size_t argument_bytes = 0;
   for (const std::string_view argument : call.arguments) argument_bytes += argument.size();
@@ -24,7 +24,7 @@ std::string asked_by(const Call& call) {
 void become_primary(Call& call) {
   ReplicationActions& replication = services_of(call).replication;
   services_of(call).process.on_told_to_be_primary();
-  if (!replication.is_replica()) return;
+  if (!replication.follows_primary()) return;
   replication.stop_following();
   services_of(call).process.log_notice(
       fmt::format("MASTER MODE enabled (user request from '{}')", asked_by(call)));

@@ -1,5 +1,5 @@
-// What replicas and those who wait for them say: REPLCONF, PSYNC, SYNC, WAIT. REPLICAOF and
-// what describes replication are elsewhere.
+// The commands of replicas and of clients that wait for them: REPLCONF, PSYNC, SYNC, WAIT. REPLICAOF and the
+// commands that describe replication are elsewhere.
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/commands/replication/specs.h>
@@ -18,7 +18,7 @@ ReplicaSession& introduced(Call& call) {
   return *call.session.replica;
 }
 
-// What reading one option led to.
+// The outcome of reading one option.
 enum class Option : std::uint8_t { kTaken, kRefused, kEndsCall };
 
 Option read_port(Call& call, std::size_t at) {
@@ -65,7 +65,7 @@ Option read_acknowledgement(Call& call, std::size_t at) {
 }
 
 Option read_question(Call& call) {
-  if (services_of(call).replication.is_replica()) services_of(call).replication.acknowledge_to_primary();
+  if (services_of(call).replication.follows_primary()) services_of(call).replication.acknowledge_to_primary();
   return Option::kEndsCall;
 }
 
@@ -197,7 +197,7 @@ std::optional<MonoTime> read_wait(Call& call, std::size_t at) {
 
 void wait(Call& call) {
   ReplicationActions& replication = services_of(call).replication;
-  if (replication.is_replica()) {
+  if (replication.follows_primary()) {
     call.reply.error(
         "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica "
         "is configured to be writable (which is not the default) writes to replicas are just local and are "
@@ -262,7 +262,7 @@ void waitaof(Call& call) {
   const auto until = read_wait(call, 3);
   if (!until) return;
   ReplicationActions& replication = services_of(call).replication;
-  if (replication.is_replica()) {
+  if (replication.follows_primary()) {
     call.reply.error(
         "ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just "
         "local and are not propagated.");

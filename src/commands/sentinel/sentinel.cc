@@ -1,5 +1,5 @@
 // SENTINEL itself, and what PUBLISH and ROLE are to a Sentinel.
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 #include <skein/sentinel/hello.h>
 
 #include "family.h"

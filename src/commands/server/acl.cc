@@ -1,10 +1,9 @@
 // ACL as far as it can be told while there is one user: who it is, and what it may do.
 #include <algorithm>
 
-#include <skein/base/sha256.h>
 #include <skein/base/text.h>
 #include <skein/command/command.h>
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 #include <skein/command/spec_words.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/services.h>
@@ -15,7 +14,7 @@ namespace skein {
 
 namespace {
 
-void acl_whoami(Call& call) { call.reply.bulk(call.session.user); }
+void acl_whoami(Call& call) { call.reply.bulk(call.session.user->name); }
 
 constexpr CommandSpec kAclWhoami{
     .name = "WHOAMI",
@@ -70,15 +69,14 @@ constexpr CommandSpec kAclCat{
     .handler = acl_cat,
 };
 
-std::string describe_default_user(const Settings& settings) {
-  const std::string password =
-      settings.requirepass.empty() ? "nopass" : "#" + sha256_hex(settings.requirepass);
+std::string describe_default_user(const Access& access) {
+  const std::string password = access.asks_for_password() ? "#" + access.password_hash() : "nopass";
   return fmt::format("user default on {} ~* &* +@all", password);
 }
 
 void acl_list(Call& call) {
   call.reply.array(1);
-  call.reply.bulk(describe_default_user(call.node.settings));
+  call.reply.bulk(describe_default_user(call.node.access));
 }
 
 constexpr CommandSpec kAclList{
@@ -115,11 +113,11 @@ void write_pair(ReplyWriter& reply, std::string_view name, std::string_view valu
 
 void acl_getuser(Call& call) {
   ReplyWriter& reply = call.reply;
-  if (call.arg(2) != "default") {
+  if (Access::find_user(call.arg(2)) == nullptr) {
     reply.null();
     return;
   }
-  const std::string& password = call.node.settings.requirepass;
+  const std::string password = call.node.access.password_hash();
   reply.map(6);
   reply.bulk("flags");
   reply.set(password.empty() ? 2 : 1);
@@ -127,7 +125,7 @@ void acl_getuser(Call& call) {
   if (password.empty()) reply.bulk("nopass");
   reply.bulk("passwords");
   reply.array(password.empty() ? 0 : 1);
-  if (!password.empty()) reply.bulk(sha256_hex(password));
+  if (!password.empty()) reply.bulk(password);
   write_pair(reply, "commands", "+@all");
   write_pair(reply, "keys", "~*");
   write_pair(reply, "channels", "&*");

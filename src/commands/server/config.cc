@@ -1,6 +1,6 @@
-// CONFIG: the running server's configuration. What a value may be is decided in config;
-// here it is asked for, applied through the node, and taken back when that fails.
-#include <skein/command/help.h>
+// CONFIG: the running server's configuration. The config layer decides which values are valid; here a value
+// is asked for, applied through the node, and taken back when that fails.
+#include <skein/command/handling/help.h>
 #include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/resp/reply_errors.h>
@@ -70,9 +70,10 @@ void config_set(Call& call) {
   Config& config = services_of(call).config;
   const auto words = call.arguments.subspan(2);
   for (const std::size_t position : sensitive_positions(words)) call.keep_secret(position + 2);
-  const Permit permit = config->enable_protected_configs;
+  const Access& access = call.node.access;
+  const bool asked_for_password = access.asks_for_password();
   const SetContext context{
-      .may_set_protected = permit == Permit::kYes || (permit == Permit::kLocal && call.session.local),
+      .may_set_protected = access.allows(call.session, Guarded::kProtectedSettings),
       .loading = (call.node.facts.gates & gate::kLoading) != 0,
   };
   const auto outcome = set_all(config, words, context);
@@ -90,8 +91,10 @@ void config_set(Call& call) {
     if (!idle.empty()) services_of(call).process.log_warning("CONFIG SET: " + idle);
   }
   // Without a password nobody has to log in, those least who have not been able to.
-  if (change.changes("requirepass") && config->requirepass.empty()) {
-    for (Session* session : services_of(call).sessions.all()) session->shut(gate::kAuth, false);
+  if (asked_for_password && !access.asks_for_password()) {
+    for (Session* session : services_of(call).sessions.all()) {
+      if (!session->authenticated()) access.admit(*session);
+    }
   }
   call.reply.ok();
 }
@@ -146,7 +149,8 @@ constexpr CommandSpec kConfigRewrite{
 
 void config_resetstat(Call& call) {
   KeyspaceContext& context = call.keyspace.context();
-  context.hits = context.misses = context.expired_keys = context.evicted_keys = 0;
+  context.counters.hits = context.counters.misses = context.counters.expired_keys =
+      context.counters.evicted_keys = 0;
   services_of(call).stats.reset();
   services_of(call).process.reset_statistics();
   call.reply.ok();

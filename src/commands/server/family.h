@@ -7,14 +7,9 @@ namespace skein {
 
 extern const CommandSpec kAcl;
 extern const CommandSpec kConfig;
-extern const CommandSpec kDebugCommand;
-extern const CommandSpec kInfo;
-extern const CommandSpec kLatency;
 extern const CommandSpec kLolwut;
-extern const CommandSpec kMemoryCommand;
 extern const CommandSpec kModuleCommand;
 extern const CommandSpec kMonitor;
 extern const CommandSpec kShutdown;
-extern const CommandSpec kSlowlog;
 
 }  // namespace skein

@@ -1,6 +1,6 @@
-// MODULE: there are none. Who loads one is told so.
+// MODULE: there are no modules. A client that loads one is told so.
 #include <skein/command/grammar.h>
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 #include <skein/config/config.h>
 
 #include "family.h"
@@ -25,8 +25,7 @@ constexpr CommandSpec kModuleList{
 
 // Whether the configuration lets this client load any. Writes the refusal.
 bool may_load(Call& call) {
-  const Permit permit = call.node.settings.enable_module_command;
-  if (permit == Permit::kYes || (permit == Permit::kLocal && call.session.local)) return true;
+  if (call.node.access.allows(call.session, Guarded::kModules)) return true;
   call.reply.error(errors::not_allowed("MODULE", "enable-module-command"));
   return false;
 }

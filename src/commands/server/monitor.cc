@@ -1,4 +1,4 @@
-// MONITOR: shows a client every call as it runs. What is shown is listening/monitors.h's.
+// MONITOR: shows a client every call as it runs. The lines that are shown come from listening/monitors.h.
 #include <skein/listening/monitors.h>
 #include <skein/services/services.h>
 
@@ -9,7 +9,7 @@ namespace skein {
 namespace {
 
 void monitor(Call& call) {
-  if (call.origin == CallOrigin::kTransaction) {
+  if (call.origin == CallOrigin::kNested) {
     call.reply.error("ERR MONITOR isn't allowed for DENY BLOCKING client");
     return;
   }

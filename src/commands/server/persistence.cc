@@ -47,7 +47,7 @@ void bgsave(Call& call) {
   snapshots.end_stalled_child();
   if (snapshots.has_child()) {
     call.reply.error(kUnderWay);
-  } else if (call.origin == CallOrigin::kTransaction) {
+  } else if (call.origin == CallOrigin::kNested) {
     snapshots.schedule_save();
     call.reply.status("Background saving scheduled");
   } else if (snapshots.save_in_background()) {
@@ -82,7 +82,7 @@ constexpr CommandSpec kBgsave{
 
 void bgrewriteaof(Call& call) {
   using Rewrite = AppendOnlyActions::Rewrite;
-  switch (services_of(call).append_only.rewrite(call.origin == CallOrigin::kTransaction)) {
+  switch (services_of(call).append_only.rewrite(call.origin == CallOrigin::kNested)) {
     case Rewrite::kStarted: return call.reply.status("Background append only file rewriting started");
     case Rewrite::kScheduled: return call.reply.status("Background append only file rewriting scheduled");
     case Rewrite::kUnderWay:

@@ -127,8 +127,8 @@ constexpr CommandSpec kTime{
 
 SpecList server_commands() {
   static constexpr const CommandSpec* kSpecs[] = {
-      &kAcl,    &kConfig,        &kDbsize,        &kDebugCommand, &kFlushall, &kFlushdb, &kInfo, &kLatency,
-      &kLolwut, &kMemoryCommand, &kModuleCommand, &kMonitor,      &kShutdown, &kSlowlog, &kTime,
+      &kAcl,    &kConfig,        &kDbsize,  &kFlushall, &kFlushdb,
+      &kLolwut, &kModuleCommand, &kMonitor, &kShutdown, &kTime,
   };
   return kSpecs;
 }

@@ -1,14 +1,13 @@
-// What several sets have in common, have together, or one of them has alone: SINTER, SUNION, SDIFF, what
-// stores them, and SINTERCARD.
+// Intersection, union and difference of sets: SINTER, SUNION, SDIFF, their STORE forms, and SINTERCARD.
 #include <algorithm>
 #include <memory>
 #include <vector>
 
 #include "family.h"
 
-#include <skein/command/gathered.h>
 #include <skein/command/grammar.h>
-#include <skein/command/key_batch.h>
+#include <skein/command/handling/gathered.h>
+#include <skein/command/handling/key_batch.h>
 #include <skein/keyspace/packed/listpack_index.h>
 
 namespace skein {
@@ -20,7 +19,7 @@ using Sources = std::vector<const Entry*>;
 std::optional<Sources> read_sources(Call& call, std::size_t first, std::size_t end) {
   Sources sources;
   for (std::size_t i = first; i < end; ++i) {
-    const Entry* entry = call.db().read(call.key(i));
+    const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry != nullptr && !is_of_type(call, *entry, ValueType::kSet)) return std::nullopt;
     sources.push_back(entry);
   }
@@ -125,7 +124,7 @@ void subtract(const Sources& sources, Take&& take) {
     if (sources[i] == sources[0]) return;
     if (sources[i] != nullptr) others.emplace_back(*sources[i], questions);
   }
-  // Who has most is likeliest to have it.
+  // The largest set is the likeliest to have a member.
   put_largest_first(others);
   SetView(*sources[0]).each([&](std::string_view member) {
     if (std::none_of(others.begin(), others.end(), [&](const AskedSet& other) { return other.has(member); }))

@@ -3,9 +3,9 @@
 
 #include "family.h"
 
-#include <skein/command/gathered.h>
 #include <skein/command/grammar.h>
-#include <skein/command/sampling.h>
+#include <skein/command/handling/gathered.h>
+#include <skein/command/handling/sampling.h>
 
 namespace skein {
 
@@ -65,9 +65,9 @@ void smove(Call& call) {
   const KeyRef from = call.key(1);
   const KeyRef to = call.key(2);
   const std::string_view member = call.arg(3);
-  const Entry* source = call.db().find_to_change(from);
+  const Entry* source = call.db().find(from, Use::kChange);
   // Looked for in any case: one that has expired goes. The first is still good, as nothing moves by that.
-  const Entry* target = call.db().find_to_change(to);
+  const Entry* target = call.db().find(to, Use::kChange);
   if (source == nullptr) return call.reply.integer(0);
   if (!is_of_type(call, *source, ValueType::kSet)) return;
   if (target != nullptr && !is_of_type(call, *target, ValueType::kSet)) return;
@@ -94,7 +94,7 @@ constexpr CommandSpec kSmove{
     .handler = smove,
 };
 
-// What chance chose is told to replicas by name.
+// Members that were chosen at random are told to replicas by name.
 void propagate_removal(Call& call, const Gathered& members) {
   constexpr std::size_t kAtOnce = 1024;
   std::vector<std::string_view> effect{"SREM", call.arg(1)};

@@ -1,8 +1,8 @@
-// What the files of the set family share.
+// Declarations that the files of the set family share.
 #pragma once
 
 #include <skein/command/grammar.h>
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/set_entry.h>
 
 #include <skein/commands/sets/specs.h>

@@ -23,7 +23,7 @@ struct AddWish {
 
 constexpr std::int64_t kMostTrimmed = 1'000'000;
 
-// What may go at once where it need not be exact, so that nobody waits long for it.
+// The most entries that an inexact trim removes at once, so that no client waits long for it.
 std::size_t usual_trim_limit(const ValueRules& rules) {
   const auto nodes =
       static_cast<std::int64_t>(std::min<std::size_t>(rules.stream_entries, kMostTrimmed)) * 100;
@@ -122,7 +122,7 @@ class OptionReader {
       refuse("ERR syntax error, XTRIM must be called with a trimming strategy");
       return false;
     }
-    // What the primary has trimmed went, however much it was.
+    // A trim from the primary has no limit: the entries went there, however many they were.
     if (call_.origin == CallOrigin::kPrimary) return true;
     if (limit_ && !trim_.trim.whole_nodes) {
       refuse("ERR syntax error, LIMIT cannot be used without the special ~ option");
@@ -275,7 +275,7 @@ constexpr CommandSpec kXtrim{
 };
 
 void xdel(Call& call) {
-  const Entry* entry = call.db().find_to_change(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kChange);
   if (entry == nullptr) return call.reply.integer(0);
   std::vector<StreamId> ids;
   if (!is_of_type(call, *entry, ValueType::kStream) || !read_stream_ids(call, 2, ids)) return;
@@ -329,7 +329,7 @@ void xsetid(Call& call) {
     }
   }
   if (given.is_refused()) return;
-  Entry* entry = call.db().find_to_change(call.key(1));
+  Entry* entry = call.db().find(call.key(1), Use::kChange);
   if (entry == nullptr) return call.reply.error(errors::kNoSuchKey);
   if (!is_of_type(call, *entry, ValueType::kStream)) return;
   Stream& stream = stream_of(*entry);

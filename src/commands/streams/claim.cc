@@ -50,7 +50,7 @@ void xack(Call& call) {
   if (!read_stream_ids(call, 3, ids)) return;
   std::size_t gone = 0;
   for (const StreamId id : ids) gone += at->group->acknowledge(id) ? 1 : 0;
-  call.keyspace.context().dirty += gone;
+  call.db().count_changes(gone);
   call.reply.integer(static_cast<std::int64_t>(gone));
 }
 
@@ -196,7 +196,7 @@ class Claim {
     if (stream_.has(id)) return false;
     if (group_.acknowledge(id)) {
       gone_.push_back(id);
-      ++call_.keyspace.context().dirty;
+      call_.db().count_changes(1);
       call_.propagate({"XACK", call_.arg(1), call_.arg(2), StreamIdText(id)});
     }
     return true;
@@ -214,7 +214,7 @@ class Claim {
     entry.deliveries = deliveries.value_or(entry.deliveries + (with_ids_alone ? 0 : 1));
     taken_.push_back(entry.id);
     told_.add(entry);
-    ++call_.keyspace.context().dirty;
+    call_.db().count_changes(1);
   }
   void finish() { told_.finish(); }
 
@@ -337,7 +337,7 @@ void xclaim(Call& call) {
   claim.finish();
   if (advances && claim.empty()) {
     tell_progress(call, call.arg(1), call.arg(2), group);
-    ++call.keyspace.context().dirty;
+    call.db().count_changes(1);
   }
   claim.reply();
 }
@@ -369,7 +369,7 @@ constexpr OptionTable kAutoclaimOptions(kXautoclaimArgs);
 void xautoclaim(Call& call) {
   constexpr std::int64_t kMostCount = INT64_MAX / 16;
   constexpr std::size_t kLooksPerEntry = 10;
-  (void)call.db().find(call.key(1));  // one that has expired goes even when the call is refused
+  (void)call.db().find(call.key(1), Use::kCheck);  // one that has expired goes even when the call is refused
   const auto idle = read_idle(call, "ERR Invalid min-idle-time argument for XAUTOCLAIM");
   const auto from = idle ? read_range_start(call, 5) : std::nullopt;
   if (!from) return;

@@ -1,9 +1,9 @@
-// What the files of the stream family share.
+// Declarations that the files of the stream family share.
 #pragma once
 
 #include <skein/command/grammar.h>
-#include <skein/command/options.h>
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/options.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/stream_entry.h>
 
 #include <skein/commands/streams/specs.h>
@@ -34,7 +34,7 @@ struct GroupAt {
 };
 // Nothing once the call was refused, because the key holds something else.
 [[nodiscard]] std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group);  // groups.cc
-// The same, but a group that is not there is refused, too.
+// As find_group, but a group that is not there is refused, too.
 [[nodiscard]] std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group);  // groups.cc
 
 // The group that XGROUP and XINFO name. Null once it was refused.
@@ -44,14 +44,14 @@ struct GroupAt {
 StreamConsumer& consumer_of(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
                             bool& is_new);  // groups.cc
 
-// What replicas hear of a group: each in a form that redis has, too.
+// The effects that tell replicas of a group, each in a form that redis has, too.
 //
-// That it has got so many entries.
+// Tells how far the group has got: its last id and the number of entries read.
 void tell_progress(Call& call, std::string_view key, std::string_view group_name,
                    const StreamGroup& group);  // claim.cc
 void tell_new_consumer(Call& call, std::string_view key, std::string_view group,
                        std::string_view consumer);  // claim.cc
-// Entries that are a consumer's from now on. Those with equal facts go together.
+// Entries that are a consumer's from now on. Entries with equal facts go together.
 class ToldClaims {
  public:
   ToldClaims(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group)

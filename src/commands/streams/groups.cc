@@ -1,12 +1,12 @@
 // Groups of consumers: XGROUP, and how the other commands find a group.
-#include <skein/command/help.h>
+#include <skein/command/handling/help.h>
 
 #include "family.h"
 
 namespace skein {
 
 std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group) {
-  GroupAt found{.entry = call.db().read(call.key(key))};
+  GroupAt found{.entry = call.db().find(call.key(key), Use::kRead)};
   if (found.entry == nullptr) return found;
   if (!is_of_type(call, *found.entry, ValueType::kStream)) return std::nullopt;
   const auto at = found.stream().groups().find(call.arg(group));
@@ -27,7 +27,7 @@ StreamConsumer& consumer_of(Call& call, std::string_view key, StreamGroup& group
   StreamConsumer* consumer = group.add_consumer(name, call.now.wall);
   is_new = consumer != nullptr;
   if (is_new) {
-    ++call.keyspace.context().dirty;
+    call.db().count_changes(1);
     call.db().tell(call.db().ref(key), KeyEvent::kXgroupCreateconsumer);
     return *consumer;
   }
@@ -76,7 +76,7 @@ std::optional<GroupOptions> read_group_options(Call& call, bool creates) {
 
 // The stream. Null once the call was refused.
 Entry* need_stream(Call& call) {
-  Entry* entry = call.db().find_to_change(call.key(2));
+  Entry* entry = call.db().find(call.key(2), Use::kChange);
   if (entry != nullptr) return is_of_type(call, *entry, ValueType::kStream) ? entry : nullptr;
   call.reply.error(
       "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM "
@@ -88,7 +88,7 @@ void xgroup_create(Call& call) {
   const auto options = read_group_options(call, true);
   if (!options) return;
   const KeyRef key = call.key(2);
-  const Entry* before = call.db().find_to_change(key);
+  const Entry* before = call.db().find(key, Use::kChange);
   if (before != nullptr ? !is_of_type(call, *before, ValueType::kStream)
                         : !options->may_make_stream && need_stream(call) == nullptr)
     return;

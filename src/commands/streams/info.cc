@@ -1,5 +1,5 @@
-// What there is to know of a stream: XINFO.
-#include <skein/command/help.h>
+// XINFO: the facts about a stream.
+#include <skein/command/handling/help.h>
 
 #include "family.h"
 

@@ -1,7 +1,7 @@
 // Entries that are new to somebody: XREAD, XREADGROUP.
 //
-// Who waits runs anew once one of his streams has changed, for that one alone.
-#include <skein/command/blocking.h>
+// A waiting call runs anew once one of its streams has changed, for that stream alone.
+#include <skein/command/handling/blocking.h>
 #include <skein/command/waiting_room.h>
 
 #include "family.h"
@@ -76,7 +76,7 @@ std::optional<ReadWish> read_wish(Call& call, bool is_group) {
 // The stream itself, and its group where there has to be one. False once the call was refused.
 bool find(Call& call, const ReadWish& wish, Asked& asked) {
   const bool has_waited = call.ready_key != nullptr;
-  asked.entry = call.db().read(call.db().ref(asked.key));
+  asked.entry = call.db().find(call.db().ref(asked.key), Use::kRead);
   if (has_waited && (asked.entry == nullptr || asked.entry->type() != ValueType::kStream)) {
     asked.entry = nullptr;
     if (wish.group_at != 0) call.reply.error("UNBLOCKED the stream key no longer exists");
@@ -139,7 +139,7 @@ bool has_something(Call& call, Asked& asked) {
   return asked.entry != nullptr && has_behind(asked.stream(), asked.after);
 }
 
-// What is returned of one stream: all that is new, or what a consumer has got. Of an entry that has gone only
+// The reply for one stream: all new entries, or those that a consumer has got. Of an entry that has gone only
 // the id is left.
 struct Answer {
   struct Part {
@@ -160,7 +160,7 @@ std::vector<Answer::Part> read_new(const ReadWish& wish, const Asked& asked) {
   return parts;
 }
 
-// What the consumer has not acknowledged, once more.
+// The entries that the consumer has not acknowledged, once more.
 std::vector<Answer::Part> read_history(const Call& call, const ReadWish& wish, const Asked& asked,
                                        const StreamConsumer& consumer) {
   std::vector<Answer::Part> parts;
@@ -213,7 +213,7 @@ Answer answer_of(Call& call, const ReadWish& wish, const Asked& asked) {
   // Else replicas hear of it by what it gets.
   if (is_new && (asked.has_history || wish.acknowledges))
     tell_new_consumer(call, asked.key, call.arg(wish.group_at), name);
-  ++call.keyspace.context().dirty;
+  call.db().count_changes(1);
   if (asked.has_history) return {&asked, read_history(call, wish, asked, consumer)};
   auto parts = read_new(wish, asked);
   deliver(call, wish, asked, consumer, parts);
@@ -255,7 +255,7 @@ bool has_some_for(const Stream& stream, std::string_view name) {
   return group == stream.groups().end() || has_behind(stream, group->second.last_id);
 }
 
-// What is new is what comes from now on, so "$" becomes the id that it stands for now.
+// New entries are those that come from now on, so "$" becomes the id that it stands for now.
 void wait(Call& call, const ReadWish& wish, std::span<const Asked> all) {
   const auto loss = wish.group_at != 0 ? KeyLoss::kEndsWait : KeyLoss::kWaitsOn;
   SuspendedCall* const waiting =
@@ -282,7 +282,7 @@ void read(Call& call, bool is_group) {
   for (std::size_t i = 0; i < wish->streams; ++i) {
     const std::size_t at = wish->first_key + i;
     if (!concerns(call, call.arg(at))) continue;
-    // Who waits for a stream twice is served once.
+    // A call that waits for the same stream twice is served once.
     if (call.ready_key != nullptr && !all.empty()) break;
     Asked& asked = all.emplace_back(Asked{.key = call.arg(at)});
     if (!find(call, *wish, asked) || !read_start(call, *wish, at + wish->streams, asked)) return;

@@ -1,7 +1,7 @@
-// What the files of the string family share.
+// Declarations that the files of the string family share.
 #pragma once
 
-#include <skein/command/typed_key.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/strings.h>
 
 #include <skein/commands/strings/specs.h>

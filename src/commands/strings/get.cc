@@ -2,15 +2,15 @@
 // GETSET. Joins the family's other files: set.cc and so on.
 #include "family.h"
 
-#include <skein/command/expiry_options.h>
 #include <skein/command/grammar.h>
-#include <skein/command/options.h>
+#include <skein/command/handling/expiry_options.h>
+#include <skein/command/handling/options.h>
 #include <skein/command/spec_list.h>
 
 namespace skein {
 
 bool reply_value(Call& call, const KeyRef& key) {
-  Entry* entry = call.db().read(key);
+  Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) {
     call.reply.null();
     return true;
@@ -115,7 +115,7 @@ void getex(Call& call) {
   const auto options = parse_getex_options(call);
   if (!options) return;
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().read(key);
+  Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) {
     call.reply.null();
     return;

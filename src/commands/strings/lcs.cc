@@ -5,7 +5,7 @@
 #include <new>
 
 #include <skein/command/grammar.h>
-#include <skein/command/options.h>
+#include <skein/command/handling/options.h>
 
 #include "family.h"
 
@@ -160,8 +160,8 @@ void reply_runs(Call& call, const CommonSubsequence& common, const LcsOptions& o
 }
 
 void lcs(Call& call) {
-  const Entry* first_entry = call.db().read(call.key(1));
-  const Entry* second_entry = call.db().read(call.key(2));
+  const Entry* first_entry = call.db().find(call.key(1), Use::kRead);
+  const Entry* second_entry = call.db().find(call.key(2), Use::kRead);
   const auto fits = [](const Entry* entry) {
     return entry == nullptr || entry->type() == ValueType::kString;
   };

@@ -2,7 +2,7 @@
 #include "family.h"
 
 #include <skein/command/grammar.h>
-#include <skein/command/key_batch.h>
+#include <skein/command/handling/key_batch.h>
 
 namespace skein {
 
@@ -13,7 +13,7 @@ void mget(Call& call) {
   call.reply.array(call.size() - 1);
   Database& db = call.db();
   for_each_key(call, 1, 1, [&](const KeyRef& key, std::size_t) {
-    const Entry* entry = db.read(key);
+    const Entry* entry = db.find(key, Use::kRead);
     if (entry == nullptr || entry->type() != ValueType::kString) {
       call.reply.null();
       return;
@@ -79,7 +79,7 @@ void msetnx(Call& call) {
   bool any = false;
   Database& db = call.db();
   for_each_key(call, 1, 2,
-               [&](const KeyRef& key, std::size_t) { any = any || db.find_to_change(key) != nullptr; });
+               [&](const KeyRef& key, std::size_t) { any = any || db.find(key, Use::kChange) != nullptr; });
   if (!any) set_all(call);
   call.reply.integer(any ? 0 : 1);
 }

@@ -15,7 +15,7 @@ constexpr std::uint32_t kChangesNumber = key_use::kReadWrite | key_use::kAccess 
 // A missing key counts from zero.
 void add(Call& call, std::int64_t amount) {
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().find(key);
+  Entry* entry = call.db().find(key, Use::kCheck);
   std::int64_t value = 0;
   if (entry != nullptr) {
     if (!is_string(call, *entry)) return;
@@ -121,7 +121,7 @@ constexpr CommandSpec kDecrby{
 // The sum is stored as text, and replicas get the sum: floating point differs between machines.
 void incrbyfloat(Call& call) {
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().find(key);
+  Entry* entry = call.db().find(key, Use::kCheck);
   std::optional<long double> value = 0.0L;
   if (entry != nullptr) {
     if (!is_string(call, *entry)) return;

@@ -2,7 +2,7 @@
 #include <cstring>
 
 #include <skein/command/grammar.h>
-#include <skein/command/room.h>
+#include <skein/command/handling/room.h>
 
 #include "family.h"
 
@@ -23,7 +23,7 @@ bool may_be_as_long(Call& call, std::uint64_t before, std::uint64_t more) {
 void append(Call& call) {
   const KeyRef key = call.key(1);
   const std::string_view tail = call.arg(2);
-  const Entry* entry = call.db().find_to_change(key);
+  const Entry* entry = call.db().find(key, Use::kChange);
   if (entry == nullptr) {
     set_string(call.db(), key, tail, OldExpiry::kDrop, KeyEvent::kAppend);
     call.reply.integer(static_cast<std::int64_t>(tail.size()));
@@ -53,7 +53,7 @@ constexpr CommandSpec kAppend{
 };
 
 void strlen(Call& call) {
-  const Entry* entry = call.db().read(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kRead);
   if (entry == nullptr) {
     call.reply.integer(0);
   } else if (is_string(call, *entry)) {
@@ -91,7 +91,7 @@ void getrange(Call& call) {
   if (!start) return;
   const auto end = call.integer(3);
   if (!end) return;
-  const Entry* entry = call.db().read(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kRead);
   if (entry == nullptr) {
     call.reply.bulk({});
     return;
@@ -142,7 +142,7 @@ void setrange(Call& call) {
   }
   const KeyRef key = call.key(1);
   const std::string_view piece = call.arg(3);
-  const Entry* entry = call.db().find_to_change(key);
+  const Entry* entry = call.db().find(key, Use::kChange);
   if (entry != nullptr && !is_string(call, *entry)) return;
   const std::size_t before = entry != nullptr ? entry->size() : 0;
   if (piece.empty()) {

@@ -4,9 +4,9 @@
 
 #include "family.h"
 
-#include <skein/command/expiry_options.h>
 #include <skein/command/grammar.h>
-#include <skein/command/options.h>
+#include <skein/command/handling/expiry_options.h>
+#include <skein/command/handling/options.h>
 
 namespace skein {
 
@@ -67,7 +67,7 @@ void set_with_options(Call& call) {
   const std::string_view value = call.arg(2);
   if (options->get && !reply_value(call, key)) return;
   if (options->if_missing || options->if_present) {
-    const bool present = call.db().find_to_change(key) != nullptr;
+    const bool present = call.db().find(key, Use::kChange) != nullptr;
     if (present == options->if_missing) {
       if (!options->get) call.reply.null();
       return;
@@ -128,7 +128,7 @@ constexpr CommandSpec kSet{
 
 void setnx(Call& call) {
   const KeyRef key = call.key(1);
-  if (call.db().find_to_change(key) != nullptr) {
+  if (call.db().find(key, Use::kChange) != nullptr) {
     call.reply.integer(0);
     return;
   }

@@ -1,6 +1,6 @@
-// MULTI, EXEC, DISCARD, WATCH and UNWATCH. Collecting calls is the dispatcher's.
+// MULTI, EXEC, DISCARD, WATCH and UNWATCH. Collecting calls is dispatch/transactions.h's.
 #include <skein/commands/transactions/specs.h>
-#include <skein/dispatch/dispatcher.h>
+#include <skein/dispatch/nested_calls.h>
 #include <skein/services/services.h>
 
 namespace skein {
@@ -50,7 +50,7 @@ void exec(Call& call) {
     session.end_transaction();
     call.reply.null_array();
   } else {
-    services_of(call).dispatcher.run_transaction(call);
+    run_transaction(services_of(call).dispatcher, call);
   }
 }
 

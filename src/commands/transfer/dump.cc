@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include <skein/command/expiry_options.h>
 #include <skein/command/grammar.h>
-#include <skein/command/room.h>
+#include <skein/command/handling/expiry_options.h>
+#include <skein/command/handling/room.h>
 #include <skein/commands/transfer/specs.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/services/process_actions.h>
@@ -18,7 +18,7 @@ namespace skein {
 namespace {
 
 void dump(Call& call) {
-  const Entry* entry = call.db().read(call.key(1));
+  const Entry* entry = call.db().find(call.key(1), Use::kRead);
   if (entry == nullptr) {
     call.reply.null();
   } else if (has_room_for_payload(call, *entry)) {
@@ -90,7 +90,7 @@ void restore(Call& call) {
   const auto options = parse_restore_options(call);
   if (!options) return;
   const KeyRef key = call.key(1);
-  if (!options->replace && call.db().find_to_change(key) != nullptr) {
+  if (!options->replace && call.db().find(key, Use::kChange) != nullptr) {
     call.reply.error(errors::kBusyKey);
     return;
   }
@@ -130,8 +130,8 @@ void restore(Call& call) {
   call.reply.ok();
 }
 
-// Whoever brings keys here deletes his once he hears that they have arrived: they must not
-// get lost with this node.
+// A node that brings keys here deletes its own copies once it hears that they have arrived: they must not get
+// lost with this node.
 void restore_asking(Call& call) {
   if (call.origin == CallOrigin::kClient) services_of(call).replication.hold_replies(call.session);
   restore(call);

@@ -7,7 +7,7 @@
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
-#include <skein/command/room.h>
+#include <skein/command/handling/room.h>
 #include <skein/commands/transfer/specs.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/resp/request_text.h>
@@ -38,7 +38,7 @@ struct MigrateOptions {
   KeyPositions keys;
 };
 
-// What keeps the options from being read.
+// The fault that keeps the options from being read.
 enum class OptionFault : std::uint8_t { kNone, kSyntax, kKeyBesideKeys };
 
 // KEYS is the last of them, as everything behind it is a key.
@@ -108,7 +108,7 @@ class RequestWriter {
  public:
   RequestWriter(const Call& call, bool replace)
       : now_(call.now.wall),
-        head_(call.keyspace.context().cluster_mode
+        head_(call.keyspace.context().rules.cluster_mode
                   ? (replace ? "*5\r\n$14\r\nRESTORE-ASKING\r\n" : "*4\r\n$14\r\nRESTORE-ASKING\r\n")
                   : (replace ? "*5\r\n$7\r\nRESTORE\r\n" : "*4\r\n$7\r\nRESTORE\r\n")),
         tail_(replace ? "$7\r\nREPLACE\r\n" : ""),
@@ -170,7 +170,7 @@ bool dump_keys(Call& call, const KeyPositions& positions, RequestWriter& request
     for (std::size_t i = 0; i < count; ++i) db.prefetch_bucket(refs[i]);
     for (std::size_t i = 0; i < count; ++i) db.prefetch_entry(refs[i]);
     for (std::size_t i = 0; i < count; ++i) {
-      const Entry* entry = db.read(refs[i]);
+      const Entry* entry = db.find(refs[i], Use::kRead);
       if (entry == nullptr) continue;
       if (!has_room_for_payload(call, *entry)) return false;
       requests.add(refs[i], *entry);
@@ -192,7 +192,7 @@ void remove_arrived(Call& call, const Migrated& migrated) {
 // A transaction must be over when its replies are written. A replica that takes writes gets others' too,
 // which no flight can keep waiting.
 bool must_be_over_now(const Call& call) {
-  return call.origin != CallOrigin::kClient || services_of(call).replication.is_replica();
+  return call.origin != CallOrigin::kClient || services_of(call).replication.follows_primary();
 }
 
 void migrate(Call& call) {
@@ -218,7 +218,7 @@ void migrate(Call& call) {
   }
 
   RequestWriter requests(call, options.replace);
-  // What is removed leaves as an effect of its own.
+  // The removal of keys is propagated as an effect of its own.
   call.propagate_nothing();
   if (options.keys.first <= options.keys.last && !dump_keys(call, options.keys, requests)) return;
   if (requests.empty()) {

@@ -30,8 +30,8 @@ class Source {
     if (entry_ == nullptr) return 0;
     return is_set() ? SetView(*entry_).size() : ZsetView(*entry_).size();
   }
-  // Scores are weighted. What comes out as no number counts as 0 here, and behind the aggregation where
-  // `score` is asked, as in redis.
+  // Scores are weighted. A weighted score that is not a number counts as 0 here, and behind the aggregation
+  // where `score` is asked, as in redis.
   template <typename Visit>
   void each(Visit&& visit) const {
     each_while([&](std::string_view member, double score) {
@@ -39,7 +39,7 @@ class Source {
       return true;
     });
   }
-  // The same until `visit` says false.
+  // As `each`, until `visit` says false.
   template <typename Visit>
   void each_while(Visit&& visit) const {
     constexpr std::size_t kStep = 128;
@@ -54,7 +54,7 @@ class Source {
       });
     }
   }
-  // It is about to be asked for the scores of so many members.
+  // This source is about to be asked for the scores of so many members.
   void expect(std::size_t questions) {
     constexpr std::size_t kMany = 8;
     if (entry_ == nullptr || questions < kMany) return;
@@ -101,7 +101,7 @@ struct Task {
   std::size_t limit = 0;  // ZINTERCARD; 0: none
 };
 
-// Which options a command has.
+// The options that a command has.
 struct Taste {
   Operation operation;
   bool stores = false;
@@ -173,7 +173,7 @@ std::optional<Task> read_task(Call& call, std::size_t at, const Taste& taste) {
   Task task;
   const std::size_t end = at + 1 + static_cast<std::size_t>(*keys);
   for (std::size_t i = at + 1; i < end; ++i) {
-    const Entry* entry = call.db().read(call.key(i));
+    const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry != nullptr && entry->type() != ValueType::kSet && !is_of_type(call, *entry, ValueType::kZset))
       return std::nullopt;
     task.sources.emplace_back(entry);

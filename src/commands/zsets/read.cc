@@ -3,8 +3,8 @@
 #include "bounds.h"
 
 #include <skein/command/grammar.h>
-#include <skein/command/sampling.h>
-#include <skein/command/scan_options.h>
+#include <skein/command/handling/sampling.h>
+#include <skein/command/handling/scan_options.h>
 
 namespace skein {
 

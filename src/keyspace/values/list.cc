@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::size_t kFirstCapacity = 256;
 
-// What is smaller is not worth it, and a large element would take too long each time it is asked for.
+// A smaller buffer is not worth compressing, and a large element would take too long each time it is asked
+// for.
 constexpr std::size_t kLeastCompressed = 48;
 constexpr std::size_t kMostCompressed = 65536;
 
@@ -36,7 +37,7 @@ void List::push(End end, std::string_view text) {
     } else {
       buffers_.push_back(fresh);
     }
-    settle(to_head ? 0 : buffers_.size() - 1);
+    compress_middle(to_head ? 0 : buffers_.size() - 1);
   }
   Buffer& buffer = to_head ? buffers_.front() : buffers_.back();
   packed::write_element(open(buffer, to_head ? 0 : buffer.size(), size), text);
@@ -68,7 +69,7 @@ void List::append(const Piece& piece) {
   fresh.count = static_cast<std::uint32_t>(piece.count);
   buffers_.push_back(fresh);
   size_ += piece.count;
-  settle(buffers_.size() - 1);
+  compress_middle(buffers_.size() - 1);
 }
 
 packed::Element List::peek(End end) const {
@@ -89,7 +90,7 @@ void List::pop(End end) {
   if (--buffer.count != 0) return;
   const std::size_t emptied = end == End::kHead ? 0 : buffers_.size() - 1;
   drop(emptied);
-  settle(emptied);
+  compress_middle(emptied);
 }
 
 packed::Element List::at(std::size_t index) const { return packed::read_element(find(index).at); }
@@ -111,7 +112,7 @@ void List::set(std::size_t index, std::string_view text) {
     close(buffer, offset, old - size);
   }
   packed::write_element(buffer.memory + buffer.begin + offset, text);
-  settle(place.buffer);
+  compress_middle(place.buffer);
 }
 
 void List::insert(std::size_t index, std::string_view text) {
@@ -122,7 +123,7 @@ void List::insert(std::size_t index, std::string_view text) {
   std::size_t at = place.buffer;
   std::size_t offset = static_cast<std::size_t>(place.at - buffers_[at].memory) - buffers_[at].begin;
   if (!has_room(buffers_[at], size)) {
-    // What is behind the place goes to a buffer of its own, and the new one where it fits.
+    // The elements behind the place go to a buffer of their own, and the new element goes where it fits.
     if (offset > 0) {
       Buffer& left = buffers_[at];
       const std::size_t moved = left.size() - offset;
@@ -146,7 +147,7 @@ void List::insert(std::size_t index, std::string_view text) {
   packed::write_element(open(buffers_[at], offset, size), text);
   ++buffers_[at].count;
   ++size_;
-  settle(at);
+  compress_middle(at);
 }
 
 void List::erase(std::size_t index, std::size_t count) {
@@ -170,7 +171,7 @@ void List::erase(std::size_t index, std::size_t count) {
     }
     close(buffer, offset, bytes);
   }
-  settle(changed);
+  compress_middle(changed);
 }
 
 // From the nearer end.
@@ -291,7 +292,7 @@ void List::compress(Buffer& buffer) {
   const std::size_t size = buffer.size();
   if (buffer.is_compressed() || size < kLeastCompressed || size > kMostCompressed) return;
   std::array<char, kMostCompressed> room;
-  // What saves less than an eighth stays as it is.
+  // A buffer that would shrink by less than an eighth stays as it is.
   const unsigned packed = lzf_compress(buffer.memory + buffer.begin, static_cast<unsigned>(size), room.data(),
                                        static_cast<unsigned>(size - size / 8));
   if (packed == 0) return;
@@ -317,7 +318,7 @@ void List::decompress(Buffer& buffer) {
   --compressed_;
 }
 
-void List::settle(std::size_t changed) {
+void List::compress_middle(std::size_t changed) {
   if (limits_.plain_ends == 0) return;
   const std::size_t all = buffers_.size();
   const std::size_t plain = std::min(limits_.plain_ends, all);

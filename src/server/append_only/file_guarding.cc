@@ -1,30 +1,32 @@
-// Which replies wait for the append-only file, for how long, and what becomes of them when it takes nothing.
+// Decides which replies wait for the append-only file, for how long, and what becomes of them when it takes
+// nothing.
 #include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include <skein/command/key_finder.h>
+#include <skein/dispatch/transactions.h>
 
-#include "stream_to_file.h"
+#include "file_appender.h"
 
 namespace skein {
 
 // Whether clients hear of what no file has got: a primary that refuses writes owes little, and its clients
 // would all stand still; a replica that is told not to mind has a primary which has it.
-bool StreamToFile::tells_unwritten() const { return !is_always() || hooks_.goes_on_anyway(); }
+bool FileAppender::tells_unwritten() const { return !is_always() || hooks_.goes_on_anyway(); }
 
 // With trouble: up to where clients may have been told of the stream.
-ReplOffset StreamToFile::last_told() const { return hooks_.is_replica() ? end_of_stream() : last_write_; }
+ReplOffset FileAppender::last_told() const { return hooks_.is_replica() ? end_of_stream() : last_write_; }
 
-std::uint64_t StreamToFile::unwritten_told() const {
+std::uint64_t FileAppender::unwritten_told() const {
   if (!is_on()) return 0;
   RepliesAhead ahead = ahead_;
   if (slow_sync_.is_on() && !guards_) ahead.let_go(end_of_stream());
   return ahead.bytes(written_);
 }
 
-std::string StreamToFile::describe_wait() const {
+std::string FileAppender::describe_wait() const {
   if (!tells_unwritten()) {
     return fmt::format(
         "Clients that wait for it are let go unanswered after {} seconds: whether their writes stand is open.",
@@ -38,9 +40,9 @@ std::string StreamToFile::describe_wait() const {
       bytes);
 }
 
-// Nobody waits for ever for a disk that takes nothing, or does not answer at all. A replica refuses nobody's
-// writes, and goes on as long as it holds little.
-void StreamToFile::let_go_waiting(MonoTime now) {
+// No client waits for ever for a disk that takes nothing, or does not answer at all. A replica refuses
+// nobody's writes, and goes on as long as it holds little.
+void FileAppender::let_go_waiting(MonoTime now) {
   const auto is_stuck = [&](std::shared_ptr<FileJob>& place) {
     return place != nullptr && place->is_overdue(now) && !wait_for(place, FileJob::kLongest);
   };
@@ -51,7 +53,7 @@ void StreamToFile::let_go_waiting(MonoTime now) {
     parts_.turns.drop_waiting_for_file(now - RepliesAhead::kLongestWait);
 }
 
-void StreamToFile::apply_settings() {
+void FileAppender::apply_settings() {
   if (!is_on()) return;
   // Writes that one policy has acknowledged stay acknowledged under another.
   if (!std::exchange(was_always_, is_always())) ahead_.let_go(written_);
@@ -64,12 +66,12 @@ void StreamToFile::apply_settings() {
 }
 
 // With trouble nothing changes any more, and a call that goes on tells of nothing new.
-bool StreamToFile::is_behind() const {
+bool FileAppender::is_behind() const {
   return trouble_.empty() && end_of_stream() > std::max(safe_, ahead_.told());
 }
 
 // Costs nothing where nobody has to wait.
-void StreamToFile::judge_guard() {
+void FileAppender::judge_guard() {
   const bool always = is_on() && is_always();
   const bool waits_for_job = trouble_.empty() && write_ != nullptr && !slow_sync_.lets_replies_go(waiting());
   guards_ = is_on() && (waits_for_base_ ? always && !trouble_.empty() : always || waits_for_job);
@@ -83,7 +85,7 @@ void StreamToFile::judge_guard() {
   }
 }
 
-bool StreamToFile::shows_unsafe(const Session& session, const Prepared* request) const {
+bool FileAppender::shows_unsafe(const Session& session, const Prepared* request) const {
   // A change without an effect is in no file, and nobody waits for it. Once writes are refused the stream
   // goes on with messages alone, and with keys that expire.
   const ReplOffset end = trouble_.empty() ? end_of_stream() : last_write_;
@@ -97,34 +99,27 @@ bool StreamToFile::shows_unsafe(const Session& session, const Prepared* request)
 }
 
 // A write that changes nothing tells of what is there, too.
-bool StreamToFile::may_tell_unsafe(const Session& session, const Prepared& request) const {
+bool FileAppender::may_tell_unsafe(const Session& session, const Prepared& request) const {
   const Command& command = *request.command;
-  if (command.traits.executes) return may_transaction_tell_unsafe(session);
+  // A transaction that is broken off tells that a watched key has changed.
+  if (command.traits.executes && session.transaction != nullptr && session.dirty_watch) return true;
   if (request.hinted && command.single_key) return unsafe_.has(request.hash);
-  return command.is(flag::kReadOnly | flag::kWrite) && shows_change(session.db, command, request.arguments);
+  return any_call(session, command, request.arguments,
+                  [&](const Command& called, std::span<const std::string_view> words) {
+                    return called.is(flag::kReadOnly | flag::kWrite) &&
+                           shows_change(session.db, called, words);
+                  });
 }
 
-// One that is broken off tells that a watched key has changed.
-bool StreamToFile::may_transaction_tell_unsafe(const Session& session) const {
-  if (session.transaction == nullptr) return false;
-  if (session.dirty_watch) return true;
-  std::vector<std::string_view> words;
-  const auto& calls = session.transaction->calls;
-  return std::any_of(calls.begin(), calls.end(), [&](const OwnedCall& call) {
-    words.assign(call.arguments.begin(), call.arguments.end());
-    return call.command->is(flag::kReadOnly | flag::kWrite) && shows_change(session.db, *call.command, words);
-  });
-}
-
-bool StreamToFile::hides_changes() const {
+bool FileAppender::hides_changes() const {
   return is_on() && !trouble_.empty() && !tells_unwritten() && !unsafe_.empty();
 }
 
-bool StreamToFile::shows_change(int db, const Command& command,
+bool FileAppender::shows_change(int db, const Command& command,
                                 std::span<const std::string_view> arguments) const {
   keys_.clear();
   if (command.traits.reads_by_pattern || !find_keys(command, arguments, keys_)) return true;
-  // What tells of all keys at once waits for a sync, and not for room on a disk.
+  // A command that tells of all keys at once waits for a sync, and not for room on a disk.
   if (keys_.empty()) return trouble_.empty();
   const Database& database = parts_.keyspace.db(db);
   return std::any_of(keys_.begin(), keys_.end(), [&](const FoundKey& key) {

@@ -110,7 +110,7 @@ void FolderKeeper::keep_once(const Manifest& manifest) {
   if (!folder_->is_kept(manifest) && !keep(manifest)) owed_ = manifest;
 }
 
-void FolderKeeper::settle_copy(Manifest& next) {
+void FolderKeeper::keep_owed_copy(Manifest& next) {
   if (!owed_ || keep(*owed_)) return owed_.reset();
   std::string names;
   for (const append_only::ListedFile& file : next.history()) names += ' ' + file.name;

@@ -45,7 +45,7 @@ class FolderKeeper {
   [[nodiscard]] bool owes_copy() const { return owed_.has_value(); }
   // Right before `next` takes the place of the manifest that names them: once more. Where that fails, too,
   // they stay under their names, and `next` has them no longer as history, whose files are removed.
-  void settle_copy(append_only::Manifest& next);
+  void keep_owed_copy(append_only::Manifest& next);
   // The beginnings of the copies' paths, the oldest first.
   [[nodiscard]] std::vector<std::string> kept() const;
 

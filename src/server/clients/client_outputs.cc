@@ -8,7 +8,7 @@ void ClientOutputs::expect_flush(Client& client) {
   if (client.life == Client::Life::kClosed || client.held_for != 0 || client.session.is_replica()) return;
   Output& output = client.session.output();
   if (output.empty() || !output.is_one_piece() || output.has_loans() || output.has_passed_bound()) return;
-  if (client.connection.is_open() && !client.connection.waits_to_send())
+  if (client.connection.is_open() && client.connection.is_plain() && !client.connection.waits_to_send())
     expected_.push_back({&client.connection, &output});
 }
 
@@ -45,7 +45,7 @@ bool ClientOutputs::flush(Client& client) {
   return client.life != Client::Life::kClosed;
 }
 
-// What may not leave yet grows with each request that is answered.
+// Output that may not leave yet grows with each request that is answered.
 void ClientOutputs::throttle(Client& client) const {
   if (client.session.output().size() >= room_of(client.session).take_below) client.is_throttled = true;
 }
@@ -55,7 +55,7 @@ void ClientOutputs::flush_early(Client& client, bool is_served) {
   Output& output = client.session.output();
   if (output.has_loans()) {
     flush(client);
-    output.settle_loans();
+    output.copy_loans();
   } else if (is_served || output.size() >= kVeryLarge) {
     flush(client);
   }

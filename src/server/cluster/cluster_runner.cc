@@ -53,7 +53,7 @@ struct ClusterRunner::Save {
 
 Result<std::unique_ptr<ClusterRunner>> ClusterRunner::start(asio::io_context& loop, const Config& config,
                                                             Keyspace& keyspace, JobThread& jobs,
-                                                            ClusterHooks hooks) {
+                                                            ClusterOwner& owner) {
   if (auto usable = check_cluster_ports(config.settings()); !usable) return usable.error();
   auto loaded = NodesFile::load(config->cluster_config_file);
   if (!loaded) return loaded.error();
@@ -62,7 +62,7 @@ Result<std::unique_ptr<ClusterRunner>> ClusterRunner::start(asio::io_context& lo
       return alone.error();
   }
   std::unique_ptr<ClusterRunner> runner(
-      new ClusterRunner(loop, config, keyspace, jobs, std::move(hooks), std::move(*loaded)));
+      new ClusterRunner(loop, config, keyspace, jobs, owner, std::move(*loaded)));
   if (auto listening = runner->bus_.listen(config->bind, runner->bus_port_); !listening) {
     return listening.error().within("cluster bus");
   }
@@ -74,11 +74,11 @@ Result<std::unique_ptr<ClusterRunner>> ClusterRunner::start(asio::io_context& lo
 }
 
 ClusterRunner::ClusterRunner(asio::io_context& loop, const Config& config, Keyspace& keyspace,
-                             JobThread& jobs, ClusterHooks hooks, NodesFile::Loaded loaded)
+                             JobThread& jobs, ClusterOwner& owner, NodesFile::Loaded loaded)
     : config_(config),
       keyspace_(keyspace),
       jobs_(jobs),
-      hooks_(std::move(hooks)),
+      owner_(owner),
       file_(std::move(loaded.file)),
       bus_port_(bus_port(config.settings())),
       bound_ips_(bound_ips(config->bind)),
@@ -141,15 +141,15 @@ void ClusterRunner::tick() {
   tick_later();
   const Now now = read_clocks();
   if (save_ != nullptr && save_->has_failed && now.mono >= save_->retry_at) save_in_background();
-  if (hooks_.data) node_->on_data(hooks_.data(), now);
-  if (hooks_.hears_key_events) node_->set_hears_key_events(hooks_.hears_key_events());
+  node_->on_data(owner_.data_facts(), now);
+  node_->set_hears_key_events(owner_.hears_key_events());
   node_->on_tick(now);
   carry_out_effects(false);
   bus_.tick(now.mono);
 }
 
 void ClusterRunner::tell_data() {
-  node_->on_data(hooks_.data(), read_clocks());
+  node_->on_data(owner_.data_facts(), read_clocks());
   carry_out_effects(false);
 }
 
@@ -159,7 +159,7 @@ void ClusterRunner::carry_out_effects(bool for_operator) {
     Effects effects = node_->take_effects();
     for (Effect& effect : effects) std::visit([this](auto& what) { carry_out(what); }, effect);
     if (!effects.empty()) continue;
-    // What a save lets go, and the next save, come out as effects again.
+    // The effects that waited for a save, and the next save, come out as effects again.
     if (for_operator && save_ != nullptr && save_at_once()) continue;
     break;
   }
@@ -197,7 +197,7 @@ void ClusterRunner::publish_changes() {
   published_renewals_ = renewals;
   changed_ = false;
   router_.update(node_->topology(), node_->state() == ClusterState::kOk);
-  if (hooks_.changed) hooks_.changed();
+  owner_.on_cluster_changed();
 }
 
 BusKey ClusterRunner::on_bus_accepted() { return LinkId::inbound(++inbound_links_).value(); }
@@ -216,14 +216,14 @@ void ClusterRunner::on_bus_packet(BusKey link, std::string_view remote_ip, std::
                                   std::string_view bytes) {
   if (ignored_type_ >= 0 && packet_type(bytes) == ignored_type_) return;
   const Now now = read_clocks();
-  // What the packet makes this node say may be its offset of this very moment.
-  if (hooks_.data) node_->on_data(hooks_.data(), now);
+  // The answer to the packet may carry this node's offset of this very moment.
+  node_->on_data(owner_.data_facts(), now);
   node_->on_packet({link_of(link), remote_ip, local_ip}, bytes, now);
   carry_out_effects(false);
 }
 
 void ClusterRunner::on_bus_accept_failed(std::string_view why) {
-  hooks_.log_outsider("bus links that cannot be taken", EventLevel::kWarning,
+  owner_.log_outsider("bus links that cannot be taken", EventLevel::kWarning,
                       fmt::format("Accepting cluster bus link: accept: {}", why));
 }
 
@@ -233,19 +233,17 @@ void ClusterRunner::on_bus_trouble(BusKey link, BusTrouble trouble) {
   const EventLevel level =
       trouble == BusTrouble::kOverLimit && is_members ? EventLevel::kWarning : EventLevel::kVerbose;
   const std::string_view why = describe(trouble);
-  hooks_.log_outsider(why, level, fmt::format("Closing cluster bus link {}: {}", link, why));
+  owner_.log_outsider(why, level, fmt::format("Closing cluster bus link {}: {}", link, why));
 }
 
 void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view why) {
-  hooks_.log(EventLevel::kWarning,
+  owner_.log(EventLevel::kWarning,
              fmt::format("The host name {}, which a member announces, is not found: {}", name, why));
 }
 
 std::uint64_t ClusterRunner::keys_in(Slot slot) const { return keyspace_.db(0).count_in_slot(slot); }
 std::uint64_t ClusterRunner::total_keys() const { return keyspace_.total_keys(); }
-bool ClusterRunner::go_on_after(const DataPlace& place) const {
-  return hooks_.goes_on_after && hooks_.goes_on_after(place);
-}
+bool ClusterRunner::go_on_after(const DataPlace& place) const { return owner_.goes_on_after(place); }
 
 void ClusterRunner::carry_out(const OpenLink& effect) {
   bus_.open(effect.link.value(), effect.ip, effect.bus_port);
@@ -260,11 +258,11 @@ void ClusterRunner::carry_out(const SendPacket& effect) {
 void ClusterRunner::carry_out(const SlotsLost& effect) {
   std::size_t keys = 0;
   for (const Slot slot : effect.slots) {
-    if (hooks_.losing) hooks_.losing(slot);
+    owner_.on_losing(slot);
     keys += keyspace_.db(0).erase_slot(slot);
   }
   if (keys == 0) return;
-  hooks_.log(EventLevel::kNotice, fmt::format("Deleted {} keys of {} slots that another node owns now", keys,
+  owner_.log(EventLevel::kNotice, fmt::format("Deleted {} keys of {} slots that another node owns now", keys,
                                               effect.slots.size()));
 }
 
@@ -279,32 +277,26 @@ void ClusterRunner::carry_out(const StopReplicating&) {
 }
 
 void ClusterRunner::follow_source() {
-  if (hooks_.source_changed) hooks_.source_changed();
+  owner_.on_source_changed();
   changed_ = true;
 }
 
 void ClusterRunner::carry_out(const EmptyDataset&) {
   auto tables = keyspace_.flush(-1);
-  if (hooks_.free_later) hooks_.free_later(std::move(tables));
+  owner_.free_later(std::move(tables));
 }
 
 void ClusterRunner::carry_out(const PauseWriters& effect) {
-  if (hooks_.pause_writers) hooks_.pause_writers(effect.until);
+  owner_.pause_writers(effect.until);
   // The replica waits for the offset at which they stopped.
-  if (hooks_.data) node_->on_data(hooks_.data(), read_clocks());
+  node_->on_data(owner_.data_facts(), read_clocks());
 }
 
-void ClusterRunner::carry_out(const ResumeWriters&) {
-  if (hooks_.resume_writers) hooks_.resume_writers();
-}
+void ClusterRunner::carry_out(const ResumeWriters&) { owner_.resume_writers(); }
 
-void ClusterRunner::carry_out(const HandoverEnded& effect) {
-  if (hooks_.handover_ended) hooks_.handover_ended(effect);
-}
+void ClusterRunner::carry_out(const HandoverEnded& effect) { owner_.on_handover_ended(effect); }
 
-void ClusterRunner::carry_out(const AskToTakeOver& effect) {
-  if (hooks_.ask_to_take_over) hooks_.ask_to_take_over(effect);
-}
+void ClusterRunner::carry_out(const AskToTakeOver& effect) { owner_.ask_to_take_over(effect); }
 
 void ClusterRunner::carry_out(const WakeAt& effect) {
   wake_timer_.expires_after(effect.at - read_clocks().mono);
@@ -315,12 +307,10 @@ void ClusterRunner::carry_out(const WakeAt& effect) {
   });
 }
 
-void ClusterRunner::carry_out(const MessageHeard& effect) {
-  if (hooks_.heard) hooks_.heard(effect);
-}
+void ClusterRunner::carry_out(const MessageHeard& effect) { owner_.on_heard(effect); }
 
 void ClusterRunner::carry_out(const StateChanged&) { changed_ = true; }
-void ClusterRunner::carry_out(const LogEvent& effect) { hooks_.log(effect.level, effect.text); }
+void ClusterRunner::carry_out(const LogEvent& effect) { owner_.log(effect.level, effect.text); }
 
 void ClusterRunner::carry_out(SaveTopology& effect) {
   save_ = std::make_shared<Save>();
@@ -359,14 +349,14 @@ bool ClusterRunner::conclude_save(const Result<void>& outcome) {
     save_->has_failed = true;
     save_->retry_at = read_boot_clock() + kSaveRetry;
     if (!std::exchange(save_fails_, true)) {
-      hooks_.log(EventLevel::kWarning,
+      owner_.log(EventLevel::kWarning,
                  fmt::format("Saving the cluster configuration fails and is tried again and again: {}",
                              outcome.error().message()));
     }
     return false;
   }
   if (std::exchange(save_fails_, false))
-    hooks_.log(EventLevel::kNotice, "The cluster configuration is saved again");
+    owner_.log(EventLevel::kNotice, "The cluster configuration is saved again");
   const auto saved = std::exchange(save_, nullptr);
   saved_epoch_ = saved->epoch;
   saved_state_ = saved->what.state;

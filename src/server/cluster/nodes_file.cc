@@ -14,8 +14,8 @@ namespace skein {
 
 namespace {
 
-// It was made by this node and for this run alone: found later, it would be an identity out of date. The node
-// has moved on from it, whether or not the disk lets it be removed.
+// The file was made by this node and for this run alone: found later, it would be an identity out of date.
+// The node has moved on from it, whether or not the disk lets it be removed.
 void drop(LockedFile& file) { (void)file.remove(); }
 
 // The file at `path`, for the node whose present one is `from` and whose text is `text`.
@@ -50,7 +50,7 @@ Result<NodesFile::Loaded> NodesFile::load(const std::string& path) {
   if (!file) return file.error();
   const auto text = (*file).read();
   if (!text) return text.error();
-  // What was promised last, and could not be saved any more.
+  // A note beside the file holds the last change that was promised and could not be saved any more.
   NoteFile note_file((*file).path());
   Result<std::string> noted = *text;
   if (const auto note = note_file.read(*text)) {
@@ -94,7 +94,7 @@ Result<void> NodesFile::save(const std::string& text, std::uint64_t notes) {
   if (!done) return done;
   const std::lock_guard hold_notes(note_mutex_);
   content_ = NoteFile::fingerprint(text);
-  // What has been noted since is newer.
+  // A note that has been written since is newer than this text.
   if (notes_ == notes) note_->clear();
   return done;
 }
@@ -128,7 +128,7 @@ Result<void> NodesFile::move_to(const std::string& path, const std::string& text
   return {};
 }
 
-void NodesFile::settle() {
+void NodesFile::leave_first_place() {
   const std::lock_guard hold(mutex_);
   of_start_.reset();
   const std::lock_guard hold_notes(note_mutex_);

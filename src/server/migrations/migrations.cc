@@ -19,7 +19,8 @@ using Step = MigrationLink::Step;
 // As in redis: a connection that was not used for so long is closed, and there are never more.
 constexpr seconds kKeptFor{10};
 constexpr std::size_t kMostKept = 64;
-// What nobody waits for is not waited for as long as its client was ready to.
+// The longest timeout of a flight whose client waits for it no more, however long the client was ready to
+// wait.
 constexpr milliseconds kTimeoutWithoutClient{10'000};
 // How often a flight that may not land yet looks again.
 constexpr milliseconds kLandingRetry{10};
@@ -62,8 +63,8 @@ struct Migrations::Flight final : MigrationLink::User {
   std::string error;
 };
 
-Migrations::Migrations(Parts parts, Hooks hooks)
-    : parts_(parts), hooks_(std::move(hooks)), timer_(parts.loop) {
+Migrations::Migrations(Parts parts) : parts_(parts), timer_(parts.loop) {
+  parts_.turns.tell_of_closing(*this);
   parts_.keyspace.context().flying.on_taken = [this](FlyingKeys::FlightId id) {
     cancel(id, "the keys have been removed meanwhile");
   };
@@ -84,7 +85,7 @@ void Migrations::launch(Session& session, Migration migration) {
   parts_.keyspace.context().flying.add(flight.id, flight.what.source_db, flight.what.keys,
                                        flight.what.requests.size());
   // Also for the requests behind this one in its turn.
-  parts_.facts.gates |= gate::kFlight;
+  parts_.gates.set(GateCause::kKeysInFlight, true);
   begin(flight);
 }
 
@@ -109,7 +110,8 @@ void Migrations::on_answer(Flight& flight, std::string_view bytes) {
   flight.heard = read_boot_clock();
   using State = MigrationExchange::State;
   State state = flight.exchange->read(bytes);
-  // Who answers before everything has left answers something else: no key has arrived, and all stay here.
+  // A target that answers before all requests have left answers something else: no key has arrived, and all
+  // stay here.
   if (state == State::kComplete && flight.link->has_unsent()) {
     flight.exchange.reset();
     state = State::kNotUnderstood;
@@ -149,7 +151,7 @@ void Migrations::touch_down(Flight& flight, std::string error) {
   flight.link.reset();
   flight.error = std::move(error);
   // The lease may have lapsed since the last turn.
-  hooks_.begin_turn();
+  parts_.turn.begin();
   if (writers_wait()) {
     arm_timer(read_boot_clock() + kLandingRetry);
   } else {
@@ -161,7 +163,7 @@ void Migrations::land(Flight& landing) {
   const auto flight = take_out(landing);
   if (flight->exchange && !flight->what.copies) remove_arrived(*flight);
   answer(*flight, flight->error);
-  hooks_.end_turn();
+  parts_.turn.end();
   if (parts_.waiting.has(SuspendReason::kKeysInFlight)) parts_.turns.resume(SuspendReason::kKeysInFlight);
 }
 
@@ -172,7 +174,7 @@ std::unique_ptr<Migrations::Flight> Migrations::take_out(Flight& flight) {
   flights_.erase(at);
   FlyingKeys& flying = parts_.keyspace.context().flying;
   flying.remove(taken->id);
-  if (flying.empty()) parts_.facts.gates &= ~std::uint32_t{gate::kFlight};
+  parts_.gates.set(GateCause::kKeysInFlight, !flying.empty());
   return taken;
 }
 
@@ -213,7 +215,7 @@ void Migrations::cancel(FlyingKeys::FlightId id, std::string_view why) {
       std::find_if(flights_.begin(), flights_.end(), [id](const auto& one) { return one->id == id; });
   if (at == flights_.end()) return;
   const auto flight = take_out(**at);
-  // What is under way on it is nobody's answer any more.
+  // Answers that are under way on the link belong to no flight any more.
   if (flight->link != nullptr) flight->link->close();
   answer(*flight, fmt::format("IOERR MIGRATE was given up: {}", why));
   if (!parts_.waiting.has(SuspendReason::kKeysInFlight) || std::exchange(resume_posted_, true)) return;
@@ -239,7 +241,7 @@ void Migrations::end_all() {
   while (!flights_.empty()) cancel(flights_.back()->id, "this node is a replica now");
 }
 
-void Migrations::on_closed(const Session& session) {
+void Migrations::on_closed(Session& session) {
   for (const auto& flight : flights_) {
     if (flight->session != &session) continue;
     flight->session = nullptr;
@@ -304,7 +306,7 @@ void Migrations::on_timer() {
     if (at == flights_.end()) continue;
     Flight& flight = **at;
     if (flight.link == nullptr) {
-      hooks_.begin_turn();
+      parts_.turn.begin();
       if (writers_wait()) {
         arm_timer(now + kLandingRetry);
       } else {

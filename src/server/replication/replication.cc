@@ -10,9 +10,9 @@
 
 namespace skein {
 
-Replication::Replication(Parts parts, Hooks hooks)
+Replication::Replication(Parts parts, ReplicationOwner& owner)
     : parts_(parts),
-      hooks_(std::move(hooks)),
+      owner_(owner),
       random_(Random::from_system()),
       history_(History::begin(random_)),
       log_(parts.config->repl_backlog_size),
@@ -26,8 +26,9 @@ Replication::Replication(Parts parts, Hooks hooks)
                  .log = log_,
                  .feed = feed_,
                  .history = history_,
-                 .logger = parts.logger},
-                replicas_hooks()),
+                 .logger = parts.logger,
+                 .node = owner},
+                *this),
       link_({.loop = parts.loop,
              .config = parts.config,
              .keyspace = parts.keyspace,
@@ -38,53 +39,29 @@ Replication::Replication(Parts parts, Hooks hooks)
              .loading = parts.loading,
              .logger = parts.logger,
              .facts = parts.facts,
+             .turn = parts.turn,
+             .node = owner,
              .sessions = &parts.sessions},
-            link_hooks()) {}
+            *this) {
+  parts_.turns.tell_of_closing(*this);
+  parts_.turns.outputs().flush_replicas_by([this](Session& session) { replicas_.on_writable(session); });
+}
 
 Replication::~Replication() = default;
 
-Replicas::Hooks Replication::replicas_hooks() {
-  return {.changed =
-              [this] {
-                refresh_feed();
-                hooks_.changed();
-              },
-          .on_takeover_request = [this](const SyncRequest& request) { return hand_over_to(request); },
-          .has_data =
-              [this] {
-                const bool is_alone = !link_.is_up() && hooks_.gives_data_alone && hooks_.gives_data_alone();
-                return (link_.is_up() || is_alone) && !parts_.loading.shuts_gate();
-              },
-          .is_replica = [this] { return is_replica(); },
-          .on_backlog_freed = [this] { begin_new_history(); },
-          .stream_is_held =
-              [this] { return handover_.is_under_way() || (hooks_.writers_wait && hooks_.writers_wait()); },
-          .refuses_replicas = hooks_.refuses_replicas};
+void Replication::on_replicas_changed() {
+  refresh_feed();
+  owner_.on_replication_changed();
 }
 
-PrimaryLink::Hooks Replication::link_hooks() {
-  return {.before_new_data =
-              [this](const DataReplacement& by) {
-                if (hooks_.before_new_data) hooks_.before_new_data(by);
-              },
-          .on_new_data = [this](const ReplicationId& id, ReplOffset offset,
-                                const RdbFacts& facts) { on_new_data(id, offset, facts); },
-          .on_renamed =
-              [this](const ReplicationId& id) {
-                history_.rename(id, log_.end());
-                // Only those who ask again learn the new name.
-                replicas_.disconnect_all("the replication history has a new id");
-              },
-          .on_history_lost = [this] { begin_new_history(); },
-          .changed = [this] { on_link_changed(); },
-          .may_leave = [this] { stop_following(); },
-          .free_later = hooks_.free_later,
-          .begin_turn = hooks_.begin_turn,
-          .end_turn =
-              [this] {
-                on_end_of_turn();
-                if (hooks_.stream_applied) hooks_.stream_applied();
-              }};
+bool Replication::has_data() const {
+  return (link_.is_up() || owner_.gives_data_alone()) && !parts_.loading.shuts_gate();
+}
+
+void Replication::on_renamed(const ReplicationId& id) {
+  history_.rename(id, log_.end());
+  // Only replicas that ask again learn the new name.
+  replicas_.disconnect_all("the replication history has a new id");
 }
 
 void Replication::start() {
@@ -102,24 +79,26 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
     link_.select_db(stood.selected_db);
     resumed_db_ = stood.selected_db;
   } else {
-    // Its writes from here on are a history of their own: others may have seen more of the old one
-    // than was saved. Who saw no more may go on.
+    // This node's writes from here on are a history of their own: others may have seen more of the old one
+    // than was saved. A replica that saw no more may go on.
     history_.former = History::Former{stood.id, stood.offset};
   }
   refresh_feed();
 }
 
-bool Replication::tells_effects() const { return !is_replica() && (log_.is_open() || log_.readers() != 0); }
+bool Replication::tells_effects() const {
+  return !follows_primary() && (log_.is_open() || log_.readers() != 0);
+}
 
 // Effects are told only where somebody may read them.
 void Replication::refresh_feed() {
   const bool tell = tells_effects();
   parts_.dispatcher.set_effects(tell ? &feed_ : nullptr);
-  parts_.keyspace.context().collect_removals = tell;
-  if (!tell) parts_.keyspace.context().owed_removals.clear();
+  parts_.keyspace.context().owed.collects_removals = tell;
+  if (!tell) parts_.keyspace.context().owed.removals.clear();
 }
 
-ReplicationLog::Reader Replication::read_stream(StreamAsides& asides) {
+ReplicationLog::Reader Replication::read_stream(LogAsides& asides) {
   log_.note_asides_in(&asides);
   auto reader = log_.read_from(log_.end());
   refresh_feed();
@@ -140,11 +119,11 @@ void Replication::begin_new_history() {
 void Replication::change_id() { history_ = History::begin(random_); }
 
 bool Replication::follow(std::string_view host, std::uint16_t port) {
-  if (is_replica() && link_.host() == host && link_.port() == port) {
+  if (follows_primary() && link_.host() == host && link_.port() == port) {
     link_.stay();
     return false;
   }
-  const bool was_primary = !is_replica();
+  const bool was_primary = !follows_primary();
   // A replica keeps a backlog too: it may be promoted, and others may follow it.
   log_.open();
   if (was_primary) {
@@ -155,43 +134,43 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
   }
   parts_.logger.set_role('S');
   link_.follow(std::string(host), port);
-  hooks_.following({.host = std::string(host), .port = port});
+  owner_.on_following({.host = std::string(host), .port = port});
   refresh_feed();
-  hooks_.changed();
+  owner_.on_replication_changed();
   return true;
 }
 
 void Replication::stop_following() {
-  if (!is_replica()) return;
+  if (!follows_primary()) return;
   if (!link_.stop()) return;  // later
-  hooks_.following({});
+  owner_.on_following({});
   history_.branch(random_, log_.end());
   parts_.logger.notice(
       fmt::format("This node is a master now. It leaves history {} behind at offset {}; its own is {}",
                   history_.former->id.view(), history_.former->until.value, history_.id.view()));
-  // Who follows from now on may have written the stream so far himself, and have selected nothing as its
-  // reader.
+  // A replica that follows from now on may have written the stream so far itself, and have selected no
+  // database as its reader.
   feed_.forget_database();
-  // They come back and are told the new name.
+  // The replicas come back and are told the new history's id.
   replicas_.disconnect_all("this node is a primary now");
   refresh_feed();
-  hooks_.changed();
+  owner_.on_replication_changed();
 }
 
 void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) {
   replicas_.disconnect_all("a new data set came from the primary");
-  if (hooks_.stream_restarts) hooks_.stream_restarts();
+  owner_.on_stream_restarts();
   history_ = {.id = id, .former = std::nullopt};
   log_.restart(offset);
   log_.open();
-  hooks_.new_data(facts);
+  owner_.on_new_data(facts);
 }
 
 void Replication::on_link_changed() {
   if (handover_.state() == Handover::State::kInProgress) {
     if (link_.is_up()) end_failover("");
   }
-  hooks_.changed();
+  owner_.on_replication_changed();
 }
 
 void Replication::serve_replica(Session& session, const SyncRequest& request) {
@@ -200,7 +179,7 @@ void Replication::serve_replica(Session& session, const SyncRequest& request) {
 
 void Replication::on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) {
   replicas_.on_acknowledged(session, offset, aof, parts_.facts.now.mono);
-  if (hooks_.acknowledged) hooks_.acknowledged();
+  owner_.on_acknowledged();
   // Writers wait for it. Not from inside the replica's call, whose link a change of role may end.
   if (handover_.state() != Handover::State::kWaitingForSync) return;
   asio::post(parts_.loop, [this] {
@@ -209,7 +188,7 @@ void Replication::on_acknowledged(Session& session, ReplOffset offset, std::opti
 }
 
 ReplOffset Replication::ask_for_last_acknowledgements() {
-  if (is_replica()) return log_.end();
+  if (follows_primary()) return log_.end();
   tell_owed_removals();
   const ReplOffset last = log_.end();
   feed_.ask_acknowledgements();
@@ -270,19 +249,19 @@ void Replication::stop() {
 
 bool Replication::has_enough_replicas(Now now) const {
   const Settings& settings = parts_.config.settings();
-  if (settings.min_replicas_to_write == 0 || settings.min_replicas_max_lag.count() == 0 || is_replica())
+  if (settings.min_replicas_to_write == 0 || settings.min_replicas_max_lag.count() == 0 || follows_primary())
     return true;
   return replicas_.good_count(now) >= static_cast<std::uint64_t>(settings.min_replicas_to_write);
 }
 
 std::optional<std::size_t> Replication::replicas_in_sync(Now now) const {
   // With a limit of 0 nobody counts as heard lately.
-  if (is_replica() || parts_.config->min_replicas_max_lag.count() == 0) return std::nullopt;
+  if (follows_primary() || parts_.config->min_replicas_max_lag.count() == 0) return std::nullopt;
   return replicas_.good_count(now);
 }
 
 std::optional<RdbFacts::Replication> Replication::facts_for_snapshot() const {
-  if (is_replica()) {
+  if (follows_primary()) {
     return RdbFacts::Replication{history_.id, log_.end(), std::max(link_.selected_db(), 0)};
   }
   if (!log_.is_open()) return std::nullopt;
@@ -310,7 +289,7 @@ ReplicationFacts Replication::replication_facts() {
   facts.log_memory = log_.memory();
   facts.memory_beyond_backlog = log_.memory_beyond_backlog();
   facts.failover_state = name_of(handover_.state());
-  if (is_replica()) {
+  if (follows_primary()) {
     ReplicationFacts::Primary primary;
     primary.host = link_.host();
     primary.port = link_.port();
@@ -326,7 +305,7 @@ ReplicationFacts Replication::replication_facts() {
 
 Result<void> Replication::begin_failover(const FailoverRequest& request) {
   if (handover_.is_under_way()) return Error("ERR FAILOVER already in progress.");
-  if (is_replica()) return Error("ERR FAILOVER is not valid when server is a replica.");
+  if (follows_primary()) return Error("ERR FAILOVER is not valid when server is a replica.");
   if (replicas_.count() == 0) return Error("ERR FAILOVER requires connected replicas.");
   if (request.force && (request.host.empty() || request.timeout.count() == 0)) {
     return Error("ERR FAILOVER with force option requires both a timeout and target HOST and IP.");
@@ -340,7 +319,7 @@ Result<void> Replication::begin_failover(const FailoverRequest& request) {
     if (!found->is_online) return Error("ERR FAILOVER target replica is not online.");
   }
   parts_.logger.notice("FAILOVER requested: writers wait until a replica has everything");
-  hooks_.pause_writers(true);
+  owner_.pause_writers(true);
   feed_.ask_acknowledgements();
   handover_.begin(
       {.host = request.host, .port = request.port, .force = request.force, .timeout = request.timeout},
@@ -392,14 +371,14 @@ void Replication::judge_failover(MonoTime now) {
 void Replication::end_failover(std::string_view why) {
   if (!why.empty()) parts_.logger.notice(fmt::format("Failover aborted: {}", why));
   handover_.end();
-  hooks_.pause_writers(false);
+  owner_.pause_writers(false);
 }
 
 bool Replication::hand_over_to(const SyncRequest& request) {
   if (request.id != history_.id.view()) return false;
   parts_.logger.notice("MASTER MODE enabled (failover request from its primary)");
   stop_following();
-  return !is_replica();
+  return !follows_primary();
 }
 
 }  // namespace skein

@@ -12,6 +12,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/host_text.h>
+#include <skein/command/access.h>
 #include <skein/net/name_lookup.h>
 #include <skein/server/sentinel/connection.h>
 
@@ -40,7 +41,7 @@ SentinelRunner::~SentinelRunner() {
 
 Result<void> SentinelRunner::read(std::vector<ForeignLine> lines) {
   using sentinel::Sentinel;
-  sentinel_.settings().requirepass = settings_.requirepass;
+  sentinel_.settings().requirepass = Access(settings_).password();
   std::string notice;
   auto all = store_->read(std::move(lines), notice);
   if (!all) return all.error();
@@ -198,7 +199,7 @@ void SentinelRunner::start_script(const sentinel::StartScript& start) {
   words.push_back(nullptr);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
-  // What is blocked or ignored here is not so there.
+  // Signals that are blocked or ignored in this process are not so in the script.
   sigset_t none;
   sigset_t all;
   ::sigemptyset(&none);

@@ -77,8 +77,14 @@ class InputFile {
 
 class Loading::State {
  public:
-  State(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Hooks hooks)
-      : settings_(settings), loop_(loop), keyspace_(keyspace), hooks_(std::move(hooks)), delay_(loop) {}
+  State(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Log& log,
+        std::function<void()> changed)
+      : settings_(settings),
+        loop_(loop),
+        keyspace_(keyspace),
+        log_(log),
+        changed_(std::move(changed)),
+        delay_(loop) {}
 
   void load_file(const std::string& path, const RdbLoadOptions& options, std::function<void(Loaded)> done) {
     SKEIN_ASSERT(!job_ && !loading_);
@@ -99,12 +105,13 @@ class Loading::State {
 
   Loaded merge_now(const std::string& path, const RdbLoadOptions& options) {
     // Keys keep their hashes when they move from one to the other.
-    Keyspace beside(keyspace_.count(), keyspace_.context().cluster_mode, keyspace_.context().hash_seed);
+    Keyspace beside(keyspace_.count(), keyspace_.context().rules.cluster_mode,
+                    keyspace_.context().rules.hash_seed);
     beside.context().now = keyspace_.context().now;
-    beside.context().delete_expired = false;
+    beside.context().rules.delete_expired = false;
     Loaded loaded = load_now(path, &beside, options);
     if (!loaded.outcome) return loaded;
-    const std::uint64_t dirty = keyspace_.context().dirty;
+    const auto uncounted = keyspace_.context().unsaved.uncounted();
     for (int i = 0; i < beside.count(); ++i) {
       Database& from = beside.db(i);
       Database& to = keyspace_.db(i);
@@ -113,11 +120,10 @@ class Loading::State {
       for (const auto& key : keys) {
         const KeyRef ref = to.ref(key);
         if (to.peek(ref) != nullptr) to.erase(ref);
-        // What has expired before its time to move may be gone.
-        if (from.find(ref) != nullptr) to.move_from(from, ref);
+        // A key that has expired before its turn to move may be gone.
+        if (from.find(ref, Use::kCheck) != nullptr) to.move_from(from, ref);
       }
     }
-    keyspace_.context().dirty = dirty;
     return loaded;
   }
 
@@ -133,14 +139,14 @@ class Loading::State {
     loaded_bytes_ = 0;
     used_memory_ = 0;
     since_ = read_wall_clock();
-    hooks_.changed();
+    changed_();
   }
   void note_foreign(std::uint64_t loaded_bytes) { loaded_bytes_ = loaded_bytes; }
   void end_foreign(std::uint64_t keys, std::uint64_t expired) {
     last_loaded_ = keys;
     last_expired_ = expired;
     loading_ = beside_ = false;
-    hooks_.changed();
+    changed_();
   }
 
   [[nodiscard]] bool is_loading() const { return loading_; }
@@ -176,7 +182,7 @@ class Loading::State {
     used_memory_ = 0;
     since_ = read_wall_clock();
     begun_ = told_ = read_boot_clock();
-    hooks_.changed();
+    changed_();
   }
 
   void tell_progress(MonoTime now) {
@@ -184,7 +190,7 @@ class Loading::State {
     told_ = now;
     const double done = static_cast<double>(loaded_bytes_) / static_cast<double>(total_bytes_);
     const double left = std::chrono::duration<double>(now - begun_).count() * (1 / done - 1);
-    hooks_.tell(fmt::format("Loading RDB: {:.0f}% of {:.1f} MB, {} keys, about {:.0f} seconds left",
+    log_.notice(fmt::format("Loading RDB: {:.0f}% of {:.1f} MB, {} keys, about {:.0f} seconds left",
                             100 * done, static_cast<double>(total_bytes_) / 1e6, job_->loader.loaded(),
                             left));
   }
@@ -204,10 +210,9 @@ class Loading::State {
       job.outcome = job.loader.finish();
       return true;
     } else {
-      // What a load puts in is what the file holds already: no change to be saved.
-      const std::uint64_t dirty = keyspace_.context().dirty;
+      // The keys that a load puts in are in the file already: they are no change to be saved.
+      const auto uncounted = keyspace_.context().unsaved.uncounted();
       job.outcome = job.loader.feed(*piece);
-      keyspace_.context().dirty = dirty;
     }
     loaded_bytes_ = job.loader.offset();
     used_memory_ = job.loader.facts().used_memory;
@@ -224,7 +229,7 @@ class Loading::State {
     loaded.end = job_->loader.offset() - loaded.scraps;
     job_.reset();
     loading_ = false;
-    hooks_.changed();
+    changed_();
     return loaded;
   }
 
@@ -266,7 +271,8 @@ class Loading::State {
   const Settings& settings_;
   asio::io_context& loop_;
   Keyspace& keyspace_;
-  Hooks hooks_;
+  Log& log_;
+  std::function<void()> changed_;
   std::optional<Job> job_;
   std::function<void(Loaded)> done_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
@@ -284,8 +290,9 @@ class Loading::State {
   std::uint64_t last_expired_ = 0;
 };
 
-Loading::Loading(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Hooks hooks)
-    : state_(std::make_unique<State>(loop, settings, keyspace, std::move(hooks))) {}
+Loading::Loading(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Log& log,
+                 std::function<void()> changed)
+    : state_(std::make_unique<State>(loop, settings, keyspace, log, std::move(changed))) {}
 Loading::~Loading() = default;
 
 void Loading::load_file(const std::string& path, const RdbLoadOptions& options,

@@ -27,7 +27,8 @@ constexpr seconds kRetryDelay{5};
 // Between two lines that say how far a child is.
 constexpr seconds kTellChildEvery{5};
 
-// What the eviction policy of whoever loads the file goes by, taken from our own.
+// The figure of use (idle time or frequency) for the eviction policy of the server that loads the file,
+// chosen by our own policy.
 RdbWriteOptions::Use use_of(MaxmemoryPolicy policy) {
   if (counts_frequency(policy)) return RdbWriteOptions::Use::kFrequency;
   const bool by_idle_time = policy == MaxmemoryPolicy::kVolatileLru || policy == MaxmemoryPolicy::kAllkeysLru;
@@ -68,13 +69,8 @@ struct Job {
 class Snapshots::State {
  public:
   State(asio::io_context& loop, const Config& config, Keyspace& keyspace, Loading& loading, Log& log,
-        Hooks hooks)
-      : loop_(loop),
-        config_(config),
-        keyspace_(keyspace),
-        loading_(loading),
-        log_(log),
-        hooks_(std::move(hooks)) {
+        Owner& owner)
+      : loop_(loop), config_(config), keyspace_(keyspace), loading_(loading), log_(log), owner_(owner) {
     last_save_ = read_clocks();
     const DumpPlace place(path());
     for (const KeptCopy& copy : find_copies(place.file())) kept_.push_back(place.folder() + copy.name);
@@ -136,7 +132,7 @@ class Snapshots::State {
     }
     log_.notice(fmt::format("DB saved on disk: {:.3f} seconds",
                             std::chrono::duration<double>(read_boot_clock() - begun).count()));
-    keyspace_.context().dirty = 0;
+    keyspace_.context().unsaved.on_all_saved();
     last_save_ = read_clocks();
     note_saved(place.file(), keyspace_.total_keys());
     set_ok(true);
@@ -145,7 +141,7 @@ class Snapshots::State {
 
   Result<void> save_in_background() { return begin_file({}, false, {}); }
 
-  // What is only a part of the data, or is not for keeping, leaves dbfilename and its figures alone.
+  // A file that has only a part of the data, or is not for keeping, leaves dbfilename and its figures alone.
   Result<void> begin_file(const RdbWriteOptions& what, bool temporary,
                           std::function<void(FileOutcome)> done) {
     SKEIN_ASSERT(!job_);
@@ -198,7 +194,7 @@ class Snapshots::State {
   Result<void> write_base(const std::string& path) { return write_snapshot_file(base_plan(), path); }
   // Functions have no commands yet that would bring them back.
   [[nodiscard]] bool base_is_snapshot() const {
-    return config_->aof_use_rdb_preamble || !hooks_.facts().functions.empty();
+    return config_->aof_use_rdb_preamble || !keyspace_.libraries().empty();
   }
 
   Result<void> begin_stream(const RdbWriteOptions& what, StreamReader reader) {
@@ -262,12 +258,12 @@ class Snapshots::State {
   Result<void> reload(const Reload& how) {
     if (loading_.is_loading()) return Error("ERR A data set is being loaded already");
     if (how.save) {
-      // It would put what it began with over what is saved now.
+      // A background save would put the data it began with over the file that is saved now.
       if (job_ && job_->is_save) kill_child();
       if (auto saved = save_now(); !saved) return Error("ERR");
     }
     RdbLoadOptions options = load_options();
-    // What cannot be loaded costs nothing that is there.
+    // The file is checked first, so that one which cannot be loaded costs no key that is there.
     Result<void> loaded = Loading::check_file(path(), options);
     if (loaded) {
       if (how.flush) (void)keyspace_.flush(-1);
@@ -275,7 +271,7 @@ class Snapshots::State {
           (how.merge ? loading_.merge_file_now(path(), options) : loading_.load_file_now(path(), options))
               .outcome;
       if (loaded) dumps_.note(path(), std::nullopt);
-      if (how.flush) keyspace_.context().dirty = 0;
+      if (how.flush) keyspace_.context().unsaved.on_all_saved();
     }
     if (!loaded) {
       log_.warning(loaded.error().message());
@@ -337,14 +333,14 @@ class Snapshots::State {
 
   [[nodiscard]] RdbLoadOptions load_options() const {
     return {.now = read_wall_clock(),
-            .drop_expired = keyspace_.context().delete_expired,
+            .drop_expired = keyspace_.context().rules.delete_expired,
             .verify_checksum = config_->rdbchecksum,
             .allows_scraps = true};
   }
 
   [[nodiscard]] SnapshotPlan plan(const RdbWriteOptions& what, std::string_view title) const {
     const Settings& settings = config_.settings();
-    SnapshotPlan made{.keyspace = keyspace_, .facts = hooks_.facts(), .what = what};
+    SnapshotPlan made{.keyspace = keyspace_, .facts = owner_.snapshot_facts(), .what = what};
     made.what.use = use_of(settings.maxmemory_policy);
     made.what.compress = what.compress && settings.rdbcompression;
     made.what.checksum = what.checksum && settings.rdbchecksum;
@@ -440,10 +436,10 @@ class Snapshots::State {
     job.child = std::move(child);
     job.begun = read_boot_clock();
     job.keys = keyspace_.total_keys();
-    job.dirty = keyspace_.context().dirty;
+    job.dirty = keyspace_.context().unsaved.count();
     ++forks_;
     fork_micros_ = job.child->child().fork_time().count();
-    hooks_.forked(job.child->child().pid(), job.child->child().fork_time());
+    owner_.on_forked(job.child->child().pid(), job.child->child().fork_time());
   }
 
   Job take_job() {
@@ -467,8 +463,7 @@ class Snapshots::State {
     if (job.is_base) base_ok_ = static_cast<bool>(ending.outcome);
     if (job.is_save) {
       if (ending.outcome) {
-        std::uint64_t& dirty = keyspace_.context().dirty;
-        dirty -= std::min(dirty, job.dirty);
+        keyspace_.context().unsaved.on_saved(job.dirty);
         last_save_ = read_clocks();
         note_saved(job.child->path(), job.keys);
       } else {
@@ -504,7 +499,7 @@ class Snapshots::State {
   }
 
   [[nodiscard]] const SavePoint* due_point(MonoTime now) const {
-    const std::uint64_t dirty = keyspace_.context().dirty;
+    const std::uint64_t dirty = keyspace_.context().unsaved.count();
     for (const SavePoint& point : config_->save) {
       if (dirty >= static_cast<std::uint64_t>(point.changes) && now - last_save_.mono > point.within)
         return &point;
@@ -513,7 +508,7 @@ class Snapshots::State {
   }
 
   void set_ok(bool ok) {
-    if (std::exchange(last_ok_, ok) != ok) hooks_.changed();
+    if (std::exchange(last_ok_, ok) != ok) owner_.on_save_status_changed();
   }
 
   asio::io_context& loop_;
@@ -521,7 +516,7 @@ class Snapshots::State {
   Keyspace& keyspace_;
   Loading& loading_;
   Log& log_;
-  Hooks hooks_;
+  Owner& owner_;
   DumpKeeper dumps_;
   std::optional<NameClaim> claim_;  // of dbfilename
   std::vector<std::string> kept_;   // paths of copies
@@ -544,8 +539,8 @@ class Snapshots::State {
 };
 
 Snapshots::Snapshots(asio::io_context& loop, const Config& config, Keyspace& keyspace, Loading& loading,
-                     Log& log, Hooks hooks)
-    : state_(std::make_unique<State>(loop, config, keyspace, loading, log, std::move(hooks))) {}
+                     Log& log, Owner& owner)
+    : state_(std::make_unique<State>(loop, config, keyspace, loading, log, owner)) {}
 Snapshots::~Snapshots() = default;
 
 PersistenceFacts Snapshots::persistence_facts() { return state_->facts(); }

@@ -460,8 +460,8 @@ class Driver:
         for side, settings in zip(self.sides, self.settings):
             side.request("CLIENT", "UNPAUSE")
             side.request("FLUSHALL")
-            for name, value in settings.items():
-                side.request("CONFIG", "SET", name, value)
+            for name, text in settings.items():
+                side.request("CONFIG", "SET", name, text)
         for client in self.clients:
             client.open()
         self.make_other_types()

@@ -1,5 +1,5 @@
 // What an option table takes from a grammar. How calls are read with it is tested with the commands that do.
-#include <skein/command/options.h>
+#include <skein/command/handling/options.h>
 
 #include <gtest/gtest.h>
 

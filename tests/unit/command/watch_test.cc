@@ -54,7 +54,7 @@ TEST_F(Watch, ManyKeysThatHadExpiredStayCheap) {
   keyspace.context().now = {2001};
   for (int i = 0; i < 100'000; ++i) watch("key:" + std::to_string(i));
   table.on_flushed(-1);
-  for (int i = 0; i < 100'000; ++i) (void)db().find(db().ref("key:" + std::to_string(i)));
+  for (int i = 0; i < 100'000; ++i) (void)db().find(db().ref("key:" + std::to_string(i)), Use::kCheck);
   EXPECT_FALSE(broken());
 }
 
@@ -100,7 +100,7 @@ TEST_F(Watch, AKeyThatExpiresMeanwhileBreaks) {
   EXPECT_FALSE(broken());
   keyspace.context().now = {2001};
   EXPECT_TRUE(broken());
-  (void)db().find(db().ref("k"));
+  (void)db().find(db().ref("k"), Use::kCheck);
   EXPECT_TRUE(broken());
 }
 
@@ -109,7 +109,7 @@ TEST_F(Watch, AKeyThatHadExpiredBeforeDoesNot) {
   keyspace.context().now = {2001};
   watch("k");
   EXPECT_FALSE(broken());
-  (void)db().find(db().ref("k"));
+  (void)db().find(db().ref("k"), Use::kCheck);
   EXPECT_FALSE(broken());
   set_string(db(), db().ref("k"), "again");
   EXPECT_TRUE(broken());

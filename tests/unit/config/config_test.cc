@@ -3,6 +3,8 @@
 
 #include <chrono>
 
+#include <gmock/gmock.h>
+
 #include "fixture.h"
 
 namespace skein {
@@ -135,9 +137,9 @@ TEST(ConfigSet, TellsWhatChangedAndCanBeUndone) {
   const std::vector<std::string> words{"timeout", "5", "port", "6379", "slave-priority", "7"};
   auto outcome = set_all(config, views(words), {});
   auto& change = std::get<SettingsChange>(outcome);
-  EXPECT_TRUE(change.changes("timeout"));
-  EXPECT_FALSE(change.changes("port"));
-  EXPECT_TRUE(change.changes("replica-priority"));
+  EXPECT_THAT(change.changed(), testing::Contains(&directive("timeout")));
+  EXPECT_FALSE(change.asks_for(SettingAction::kListen));
+  EXPECT_THAT(change.changed(), testing::Contains(&directive("replica-priority")));
   EXPECT_EQ(change.changed().size(), 2U);
   EXPECT_EQ(change.before().timeout, 0s);
   EXPECT_EQ(config->timeout, 5s);

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include <skein/command/watch.h>
+#include <skein/dispatch/nested_calls.h>
 
 namespace skein {
 namespace {
@@ -33,7 +34,26 @@ void begin(Call& call) {
 }
 void execute(Call& call) {
   call.propagate_nothing();
-  static_cast<TestNode&>(call.node).dispatcher.run_transaction(call);
+  run_transaction(static_cast<TestNode&>(call.node).dispatcher, call);
+}
+// NEST n: writes, fails once, and runs NEST n-1. The innermost answers how many callers it has.
+void nest(Call& call) {
+  auto& node = static_cast<TestNode&>(call.node);
+  call.propagate_nothing();
+  if (call.arg(1) == "0") {
+    int callers = 0;
+    for (const Call* caller = call.caller; caller != nullptr; caller = caller->caller) ++callers;
+    return call.reply.integer(node.dispatcher.is_nesting() && call.origin == CallOrigin::kNested ? callers
+                                                                                                 : -1);
+  }
+  NestedCalls nested(node.dispatcher, call);
+  const std::string less = std::to_string(*call.integer(1) - 1);
+  for (const std::vector<std::string_view>& words :
+       {std::vector<std::string_view>{"write", call.arg(1)}, {"fail"}, {"nest", less}}) {
+    Prepared request{.arguments = words};
+    node.dispatcher.prepare(request, 0);
+    nested.run(*request.command, words);
+  }
 }
 void wait(Call& call) { call.suspend(SuspendReason::kPaused); }
 
@@ -69,11 +89,12 @@ constexpr CommandSpec kDebug{.name = "DEBUG",
                              .traits = {.is_debug = true},
                              .handler = answer_ok};
 constexpr CommandSpec kWait{.name = "WAIT", .arity = 1, .handler = wait};
+constexpr CommandSpec kNest{.name = "NEST", .arity = 2, .handler = nest};
 constexpr CommandSpec kSub{.name = "SUB", .arity = 3, .handler = answer_ok};
 constexpr const CommandSpec* kSubs[] = {&kSub};
 constexpr CommandSpec kBox{.name = "BOX", .arity = -2, .subcommands = kSubs};
 constexpr const CommandSpec* kAll[] = {&kPing, &kAuth,    &kRead,  &kWrite, &kFail, &kMulti,
-                                       &kExec, &kNoMulti, &kDebug, &kWait,  &kBox};
+                                       &kExec, &kNoMulti, &kDebug, &kWait,  &kBox,  &kNest};
 
 class Effects : public EffectSink {
  public:
@@ -176,11 +197,20 @@ TEST_F(Gates, AuthenticationComesAfterNameAndArity) {
             "-EXECABORT Transaction discarded because of: NOAUTH Authentication required.\r\n");
 }
 
+TEST_F(Gates, CallsNestWithTheirOwnErrorsAndUnitsInsideUnits) {
+  EXPECT_EQ(run({"nest", "2"}), "+OK\r\n-WRONGTYPE no\r\n+OK\r\n-WRONGTYPE no\r\n:2\r\n");
+  EXPECT_EQ(effects.lines,
+            (std::vector<std::string>{"begin", "0 write 2", "begin", "0 write 1", "end", "end"}));
+  EXPECT_EQ(figures("fail").failed, 2U);
+  EXPECT_EQ(figures("nest").failed, 0U);
+  EXPECT_FALSE(dispatcher.is_nesting());
+}
+
 TEST_F(Gates, DebugIsForThoseItIsAllowedFor) {
   facts.gates = gate::kDebug;
   EXPECT_EQ(run({"debug"}).substr(0, 30), "-ERR DEBUG command not allowed");
   session.local = true;
-  facts.debug_for_local = true;
+  settings.enable_debug_command = Permit::kLocal;
   EXPECT_EQ(run({"debug"}), "+OK\r\n");
 }
 
@@ -320,10 +350,10 @@ TEST_F(Gates, SlowCallsAreKept) {
 }
 
 TEST_F(Gates, ReadingAKeyThatHasExpiredGivesItsRemovalAsTheOnlyEffect) {
-  keyspace.context().collect_removals = true;
+  keyspace.context().owed.collects_removals = true;
   set_string_until(keyspace.db(0), keyspace.db(0).ref("k"), "v", UnixMillis{5});
   keyspace.context().now = {10};
-  (void)keyspace.db(0).find(keyspace.db(0).ref("k"));
+  (void)keyspace.db(0).find(keyspace.db(0).ref("k"), Use::kCheck);
   run({"ping"});
   EXPECT_THAT(effects.lines, ElementsAre("0 DEL k"));
 }

@@ -14,7 +14,7 @@ class DatabaseTest : public testing::TestWithParam<bool> {
   DatabaseTest() { keyspace_.context().now = {1'000'000}; }
 
   std::optional<std::string> get(std::string_view key) {
-    Entry* entry = db().read(db().ref(key));
+    Entry* entry = db().find(db().ref(key), Use::kRead);
     if (entry == nullptr) return std::nullopt;
     Entry::Scratch scratch;
     return std::string(entry->bytes(scratch));
@@ -98,12 +98,12 @@ TEST_P(DatabaseTest, ExpiredKeysVanishOnAccess) {
   set_now(1'000'101);
   EXPECT_EQ(get("k"), std::nullopt);
   EXPECT_EQ(db().size(), 0U);
-  EXPECT_EQ(keyspace_.context().expired_keys, 1U);
+  EXPECT_EQ(keyspace_.context().counters.expired_keys, 1U);
 }
 
 TEST_P(DatabaseTest, AReplicaHidesExpiredKeysAndKeepsThem) {
   set_string_until(db(), db().ref("k"), "v", UnixMillis{1'000'100});
-  keyspace_.context().delete_expired = false;
+  keyspace_.context().rules.delete_expired = false;
   set_now(1'000'101);
   EXPECT_EQ(get("k"), std::nullopt);
   EXPECT_EQ(db().size(), 1U);
@@ -212,7 +212,7 @@ TEST_P(DatabaseTest, ReplacingAKeyAReplicaHidesLeavesOne) {
   for (const auto* name : {"a", "b"}) set_string_until(db(), db().ref(name), "old", UnixMillis{1'000'050});
   set_string(db(), db().ref("c"), "v");
   set_string(db(), db().ref("d"), "v");
-  keyspace_.context().delete_expired = false;
+  keyspace_.context().rules.delete_expired = false;
   set_now(1'000'100);
   db().copy_from(db(), db().ref("c"), db().ref("a"));
   db().rename(db().ref("d"), db().ref("b"));
@@ -233,16 +233,16 @@ TEST_P(DatabaseTest, AValueThatIsStoredOverAnExpiredOneHasItExpire) {
                KeyEvent::kSet);
     EXPECT_EQ(get(name), "new");
   }
-  EXPECT_EQ(keyspace_.context().expired_keys, 1U);
+  EXPECT_EQ(keyspace_.context().counters.expired_keys, 1U);
   EXPECT_EQ(db().size(), 2U);
 }
 
 TEST_P(DatabaseTest, RemovalByExpiryIsNoChangeOfItsOwn) {
   set_string_until(db(), db().ref("k"), "v", UnixMillis{1'000'100});
-  const auto dirty = keyspace_.context().dirty;
+  const auto dirty = keyspace_.context().unsaved.count();
   set_now(1'000'101);
   EXPECT_EQ(get("k"), std::nullopt);
-  EXPECT_EQ(keyspace_.context().dirty, dirty);
+  EXPECT_EQ(keyspace_.context().unsaved.count(), dirty);
 }
 
 TEST_P(DatabaseTest, RandomEntryReachesEveryKey) {
@@ -289,7 +289,7 @@ TEST_P(DatabaseTest, LoadedEntriesAreNoChangeAndNeverReplace) {
   db().shrink_to_fit();
   EXPECT_EQ(db().size(), 1000U);
   EXPECT_EQ(db().expiring(), 500U);
-  EXPECT_EQ(keyspace_.context().dirty, 0U);
+  EXPECT_EQ(keyspace_.context().unsaved.count(), 0U);
   EXPECT_EQ(get("k999"), "v");
   std::map<std::string, int> seen;
   db().walk([&](const Entry& entry) { ++seen[std::string(entry.key())]; });
@@ -300,10 +300,10 @@ TEST_P(DatabaseTest, AnAdoptedEntryTakesTheKeysPlace) {
   set_string_until(db(), db().ref("k"), "old", UnixMillis{2'000'000});
   db().adopt(db().ref("k"), OwnedEntry(Entry::create_integer("k", -12, std::nullopt)), KeyEvent::kRestore);
   EXPECT_EQ(get("k"), "-12");
-  EXPECT_EQ(db().find(db().ref("k"))->encoding(), Encoding::kInt);
+  EXPECT_EQ(db().find(db().ref("k"), Use::kCheck)->encoding(), Encoding::kInt);
   EXPECT_EQ(db().size(), 1U);
   EXPECT_EQ(db().expiring(), 0U);
-  EXPECT_EQ(keyspace_.context().dirty, 2U);
+  EXPECT_EQ(keyspace_.context().unsaved.count(), 2U);
 }
 
 TEST_P(DatabaseTest, KnownUseBecomesTheClockOfItsOwnPolicyOnly) {
@@ -316,7 +316,7 @@ TEST_P(DatabaseTest, KnownUseBecomesTheClockOfItsOwnPolicyOnly) {
   EXPECT_EQ(db().idle_time(*clocked({.idle = seconds{77}})), seconds{77});
   EXPECT_EQ(db().idle_time(*clocked({.frequency = 9})), seconds{0});
   EXPECT_EQ(db().idle_time(*clocked({.idle = seconds{INT64_MAX}})), seconds{0xffffff});
-  keyspace_.context().access.lfu = true;
+  keyspace_.context().rules.access.lfu = true;
   EXPECT_EQ(db().frequency(*clocked({.frequency = 9})), 9U);
   EXPECT_EQ(db().frequency(*clocked({.idle = seconds{77}})), 5U);
 }
@@ -324,8 +324,8 @@ TEST_P(DatabaseTest, KnownUseBecomesTheClockOfItsOwnPolicyOnly) {
 // Read as if it were its own, a clock of seconds is a counter long decayed, and one of minutes weeks ago.
 TEST_P(DatabaseTest, AClockOfAnotherPolicyIsAsThatOfAKeyNewWithTheChange) {
   const auto change_to = [&](bool lfu) {
-    keyspace_.context().access.lfu = lfu;
-    keyspace_.context().access.lfu_changed = keyspace_.context().now;
+    keyspace_.context().rules.access.lfu = lfu;
+    keyspace_.context().rules.access.lfu_changed = keyspace_.context().now;
   };
   const auto entry = [&](std::string_view key) -> const Entry& { return *db().peek(db().ref(key)); };
   for (const char* key : {"a", "b", "long"}) set_string(db(), db().ref(key), key);

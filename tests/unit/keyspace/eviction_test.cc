@@ -28,7 +28,7 @@ class EvictionTest : public testing::TestWithParam<bool> {
   void set_until(int number, std::int64_t millis) {
     set_string_until(db(), key(number), "v", UnixMillis{kStart + millis});
   }
-  void read(int number) { ASSERT_NE(db().read(key(number)), nullptr); }
+  void read(int number) { ASSERT_NE(db().find(key(number), Use::kRead), nullptr); }
   void pass(seconds time) { keyspace_.context().now = keyspace_.context().now + time; }
   bool has(int number, int index = 0) { return db(index).peek(key(number, index)) != nullptr; }
 
@@ -102,7 +102,7 @@ TEST_P(EvictionTest, AFifthThatGoesIsTheOldestFifthForTheMostPart) {
 
 TEST_P(EvictionTest, TheRarelyUsedGoFirst) {
   constexpr int kKeys = 20'000;
-  keyspace_.context().access.lfu = true;
+  keyspace_.context().rules.access.lfu = true;
   for (int i = 0; i < kKeys; ++i) set(i);
   for (int round = 0; round < 20; ++round) {
     for (int i = 0; i < kKeys; i += 2) read(i);
@@ -205,15 +205,15 @@ TEST_P(EvictionTest, AnEvictionIsNoChangeButAnEventAndAnEffect) {
   set_until(1, 1000);
   set(2);
   context.events.listen(listener);
-  context.collect_removals = true;
-  const auto dirty = context.dirty;
+  context.owed.collects_removals = true;
+  const auto dirty = context.unsaved.count();
   EXPECT_EQ(evict(1, {.order = EvictionOrder::kAny, .expiring_only = true}), 1);
-  EXPECT_EQ(context.evicted_keys, 1U);
+  EXPECT_EQ(context.counters.evicted_keys, 1U);
   EXPECT_EQ(evict(1, kLru), 1);
-  EXPECT_EQ(context.evicted_keys, 2U);
-  EXPECT_EQ(context.dirty, dirty);
+  EXPECT_EQ(context.counters.evicted_keys, 2U);
+  EXPECT_EQ(context.unsaved.count(), dirty);
   using Owed = std::pair<int, std::string>;
-  EXPECT_THAT(context.owed_removals, testing::ElementsAre(Owed{0, name(1)}, Owed{0, name(2)}));
+  EXPECT_THAT(context.owed.removals, testing::ElementsAre(Owed{0, name(1)}, Owed{0, name(2)}));
   using Heard = std::pair<std::string, KeyEvent>;
   EXPECT_THAT(listener.heard,
               testing::ElementsAre(Heard{name(1), KeyEvent::kEvicted}, Heard{name(2), KeyEvent::kEvicted}));
@@ -223,14 +223,14 @@ TEST_P(EvictionTest, WhatHasExpiredGoesAsSuch) {
   set_until(1, 1000);
   pass(seconds{2});
   EXPECT_EQ(evict(1, kLru), 1);
-  EXPECT_EQ(keyspace_.context().evicted_keys, 0U);
-  EXPECT_EQ(keyspace_.context().expired_keys, 1U);
+  EXPECT_EQ(keyspace_.context().counters.evicted_keys, 0U);
+  EXPECT_EQ(keyspace_.context().counters.expired_keys, 1U);
   // On a replica, which may not let anything expire, it is evicted.
   set_until(2, 3000);
-  keyspace_.context().delete_expired = false;
+  keyspace_.context().rules.delete_expired = false;
   pass(seconds{2});
   EXPECT_EQ(evict(1, kLru), 1);
-  EXPECT_EQ(keyspace_.context().evicted_keys, 1U);
+  EXPECT_EQ(keyspace_.context().counters.evicted_keys, 1U);
 }
 
 TEST(EvictionOverDatabases, ALargeOneLosesMore) {

@@ -44,7 +44,7 @@ TEST_F(FlyingKeysTest, NeitherExpireNorAreEvicted) {
   const KeyRef keys[] = {ref("a")};
   flying_.add(1, 0, keys);
   keyspace_.context().now = UnixMillis{1'000'200};
-  EXPECT_EQ(db.find(ref("a")), nullptr);
+  EXPECT_EQ(db.find(ref("a"), Use::kCheck), nullptr);
   (void)db.expire_some(1 << 20);
   EXPECT_FALSE(db.evict(ref("a")));
   EXPECT_EQ(db.size(), 1U);

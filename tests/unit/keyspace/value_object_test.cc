@@ -58,19 +58,19 @@ TEST_F(ValueObjects, GoWhenAnotherValueComes) {
   put("k");
   set_integer(db(), ref("k"), 5);
   EXPECT_EQ(alive_, 0);
-  EXPECT_EQ(db().find(ref("k"))->integer(), 5);
+  EXPECT_EQ(db().find(ref("k"), Use::kCheck)->integer(), 5);
 }
 
 TEST_F(ValueObjects, StayWhenTheirEntryMoves) {
   put("k", 3);
-  const ValueObject* object = db().find(ref("k"))->object();
+  const ValueObject* object = db().find(ref("k"), Use::kCheck)->object();
   db().set_expiry(ref("k"), UnixMillis{2'000'000});
   db().rename(ref("k"), ref("another"));
   db().set_expiry(ref("another"), std::nullopt);
   const std::string long_key(300, 'l');
   db().rename(ref("another"), ref(long_key));
-  EXPECT_EQ(db().find(ref(long_key))->object(), object);
-  EXPECT_GE(db().find(ref(long_key))->memory(), 3000U);
+  EXPECT_EQ(db().find(ref(long_key), Use::kCheck)->object(), object);
+  EXPECT_GE(db().find(ref(long_key), Use::kCheck)->memory(), 3000U);
   EXPECT_EQ(alive_, 1);
 }
 
@@ -78,9 +78,9 @@ TEST_F(ValueObjects, AreCopied) {
   put("k", 3);
   db().copy_from(db(), ref("k"), ref("copy"));
   EXPECT_EQ(alive_, 2);
-  EXPECT_NE(db().find(ref("copy"))->object(), db().find(ref("k"))->object());
+  EXPECT_NE(db().find(ref("copy"), Use::kCheck)->object(), db().find(ref("k"), Use::kCheck)->object());
   db().erase(ref("k"));
-  EXPECT_EQ(db().find(ref("copy"))->object()->allocations(), 3U);
+  EXPECT_EQ(db().find(ref("copy"), Use::kCheck)->object()->allocations(), 3U);
 }
 
 TEST_F(ValueObjects, AreLeftToOthersWhenFreeingThemTakesLong) {
@@ -88,7 +88,7 @@ TEST_F(ValueObjects, AreLeftToOthersWhenFreeingThemTakesLong) {
   put("k", 1000);
   db().erase(ref("k"));
   EXPECT_EQ(alive_, 0) << "nobody collects them";
-  context.collect_discarded = true;
+  context.owed.collects_discarded = true;
   put("small", 64);
   db().erase(ref("small"));
   EXPECT_EQ(alive_, 0);
@@ -97,8 +97,8 @@ TEST_F(ValueObjects, AreLeftToOthersWhenFreeingThemTakesLong) {
   db().erase(ref("deleted"));
   set_string(db(), ref("overwritten"), "text");
   EXPECT_EQ(alive_, 2);
-  EXPECT_EQ(context.discarded.size(), 2U);
-  context.discarded.clear();
+  EXPECT_EQ(context.owed.discarded.size(), 2U);
+  context.owed.discarded.clear();
   EXPECT_EQ(alive_, 0);
 }
 

@@ -108,7 +108,7 @@ class ClientBed : public ClientHandler {
     }
     client.consume(parsed);
     const auto missing = parser_.missing();
-    EXPECT_TRUE(client.settle(missing.at, missing.size));
+    EXPECT_TRUE(client.keep_rest(missing.at, missing.size));
     client.set_owner_memory(parser_.memory());
     peak = std::max(peak, net.input_memory());
   }
@@ -157,7 +157,7 @@ class CrowdBed : public ClientHandler {
       member.received += each->input();
       member.output.append(each->input());
       each->consume(each->input().size());
-      EXPECT_TRUE(each->settle());
+      EXPECT_TRUE(each->keep_rest());
       if (!each->waits_to_send() && member.output.is_one_piece()) owed.push_back({each, &member.output});
     }
     net.send_together(owed);

@@ -111,7 +111,7 @@ TEST(RdbRoundTrip, FactsComeBack) {
 TEST(RdbRoundTrip, UseGoesWithTheKeysWhereThePolicyIsTheSame) {
   for (const bool lfu : {false, true}) {
     Keyspace keyspace{1, false, 3};
-    keyspace.context().access.lfu = lfu;
+    keyspace.context().rules.access.lfu = lfu;
     keyspace.context().now = {kNow.value - 500'000};
     set_string(keyspace.db(0), keyspace.db(0).ref("k"), "v");
     keyspace.context().now = kNow;
@@ -119,13 +119,13 @@ TEST(RdbRoundTrip, UseGoesWithTheKeysWhereThePolicyIsTheSame) {
         write_all(keyspace, {.use = lfu ? RdbWriteOptions::Use::kFrequency : RdbWriteOptions::Use::kIdle});
     for (const bool same : {true, false}) {
       Keyspace other{1, false, 4};
-      other.context().access.lfu = lfu == same;
+      other.context().rules.access.lfu = lfu == same;
       other.context().now = kNow;
       RdbLoader loader(&other, {.now = kNow});
       ASSERT_TRUE(loader.feed(file));
       const Entry* entry = other.db(0).peek(other.db(0).ref("k"));
       ASSERT_NE(entry, nullptr);
-      if (!other.context().access.lfu) {
+      if (!other.context().rules.access.lfu) {
         EXPECT_EQ(other.db(0).idle_time(*entry), seconds{same ? 500 : 0});
       } else {
         EXPECT_EQ(other.db(0).frequency(*entry), same ? 0U : 5U);  // eight minutes took what it had

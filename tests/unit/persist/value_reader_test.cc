@@ -1,5 +1,5 @@
 // Values of many parts, read while they arrive.
-#include "value_reader.h"
+#include "values/value_reader.h"
 
 #include <string>
 #include <vector>

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include <skein/base/random.h>
+#include <skein/replication/effect_encoder.h>
 #include <skein/replication/log.h>
-#include <skein/replication/stream.h>
 
 namespace skein {
 namespace {
@@ -125,10 +125,10 @@ TEST(ReplicationLog, RandomStepsAgreeWithOneLongString) {
   }
 }
 
-TEST(StreamWriter, SelectsWhereTheDatabaseChanges) {
+TEST(EffectEncoder, SelectsWhereTheDatabaseChanges) {
   ReplicationLog log(1 << 20);
   log.open();
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   const std::string_view set[] = {"SET", "k", "v"};
   writer.add(0, set);
   writer.add(0, set);
@@ -138,10 +138,10 @@ TEST(StreamWriter, SelectsWhereTheDatabaseChanges) {
                                                         "*2\r\n$6\r\nSELECT\r\n$2\r\n12\r\n" + words);
 }
 
-TEST(StreamWriter, AUnitArrivesAsAWholeAndOnlyThen) {
+TEST(EffectEncoder, AUnitArrivesAsAWholeAndOnlyThen) {
   ReplicationLog log(1 << 20);
   log.open();
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   writer.set_database(0);
   const std::string_view del[] = {"DEL", "k"};
   writer.begin_unit();
@@ -155,12 +155,12 @@ TEST(StreamWriter, AUnitArrivesAsAWholeAndOnlyThen) {
 }
 
 // Whoever keeps the stream in a file leaves out what is for replicas alone.
-TEST(StreamWriter, NotesWhatIsForReplicasAlone) {
+TEST(EffectEncoder, NotesWhatIsForReplicasAlone) {
   ReplicationLog log(1 << 20);
   log.open();
-  StreamAsides asides;
+  LogAsides asides;
   log.note_asides_in(&asides);
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   const std::string_view set[] = {"SET", "k", "v"};
   const std::string_view publish[] = {"PUBLISH", "c", "m"};
   const std::string_view ping[] = {"PING"};
@@ -193,10 +193,10 @@ TEST(StreamWriter, NotesWhatIsForReplicasAlone) {
 }
 
 // What has another name here is called by it: replicas have the same table.
-TEST(StreamWriter, CommandsAreCalledWhatThisNodeCallsThem) {
+TEST(EffectEncoder, CommandsAreCalledWhatThisNodeCallsThem) {
   ReplicationLog log(1 << 20);
   log.open();
-  StreamNames names;
+  EffectNames names;
   for (const auto& [original, called] :
        std::initializer_list<std::pair<const char*, const char*>>{{"del", "zzdel"},
                                                                   {"set", "del"},
@@ -206,7 +206,7 @@ TEST(StreamWriter, CommandsAreCalledWhatThisNodeCallsThem) {
                                                                   {"ping", "zp"}}) {
     names.rename(original, called);
   }
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   writer.set_names(names);
   const std::string_view del[] = {"DEL", "k"};
   writer.add(3, del);
@@ -226,10 +226,10 @@ TEST(StreamWriter, CommandsAreCalledWhatThisNodeCallsThem) {
 }
 
 // Whether an effect fits into the block that is being filled, lies across two, or is larger than one.
-TEST(StreamWriter, EffectsOfAnySizeAreTheSameBytes) {
+TEST(EffectEncoder, EffectsOfAnySizeAreTheSameBytes) {
   ReplicationLog log(1 << 30);
   log.open();
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   writer.set_database(0);
   Random random(11);
   std::string all;
@@ -245,10 +245,10 @@ TEST(StreamWriter, EffectsOfAnySizeAreTheSameBytes) {
   EXPECT_EQ(read_all(log.read_from(ReplOffset{0})), all);
 }
 
-TEST(StreamWriter, NothingIsKeptOfWhatNobodyReads) {
+TEST(EffectEncoder, NothingIsKeptOfWhatNobodyReads) {
   ReplicationLog log(1024);
   log.open();
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   const std::string_view set[] = {"SET", "k", "v"};
   writer.add_call(0, set);
   log.close();
@@ -259,10 +259,10 @@ TEST(StreamWriter, NothingIsKeptOfWhatNobodyReads) {
 }
 
 // A script inside a transaction leaves with it.
-TEST(StreamWriter, AUnitInsideAnotherIsAPartOfIt) {
+TEST(EffectEncoder, AUnitInsideAnotherIsAPartOfIt) {
   ReplicationLog log(1 << 20);
   log.open();
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   writer.set_database(0);
   const std::string_view del[] = {"DEL", "k"};
   writer.begin_unit();
@@ -278,10 +278,10 @@ TEST(StreamWriter, AUnitInsideAnotherIsAPartOfIt) {
             "*1\r\n$5\r\nMULTI\r\n" + words + words + words + "*1\r\n$4\r\nEXEC\r\n");
 }
 
-TEST(StreamWriter, AUnitOfOneNeedsNoTransaction) {
+TEST(EffectEncoder, AUnitOfOneNeedsNoTransaction) {
   ReplicationLog log(1 << 20);
   log.open();
-  StreamWriter writer(log);
+  EffectEncoder writer(log);
   writer.set_database(0);
   const std::string_view del[] = {"DEL", "k"};
   writer.begin_unit();

@@ -154,7 +154,7 @@ TEST(Output, LentBytesKeepTheirOrderAndAreCopiedWhenTheLoanEnds) {
       expected += "$" + stored + "\r\n";
       ASSERT_EQ(output.size(), expected.size() - received.size());
       receive(random.below(output.size() + 1));
-      output.settle_loans();
+      output.copy_loans();
       EXPECT_FALSE(output.has_loans());
       std::fill(stored.begin(), stored.end(), '!');
       ASSERT_EQ(output.size(), expected.size() - received.size());
@@ -193,7 +193,7 @@ TEST(Output, ItsMemoryIsWhatWasAllocated) {
   for (int round = 0; round < 300; ++round) {
     output.append(std::string_view(stored).substr(0, random.below(20'000)));
     if (round % 7 == 0) output.append_stored(stored);
-    output.settle_loans();
+    output.copy_loans();
     output.consume(random.below(output.size() + 1));
     ASSERT_EQ(output.memory(), allocated_bytes() - before);
   }
@@ -211,7 +211,7 @@ TEST(Output, ALoanThatWasNotRepaidTakesWhatItHolds) {
   output.append("$1048576\r\n");
   output.set_lending(true);
   output.append_stored(stored);
-  output.settle_loans();
+  output.copy_loans();
   EXPECT_LT(output.memory(), stored.size() * 102 / 100);
 }
 

@@ -70,7 +70,7 @@ TEST(ReplyWriter, ValuesOfAnyLengthFillTheirBlocks) {
     ReplyWriter writer{output};
     const std::string value(size, 'v');
     for (std::size_t i = 0; i < 10'000'000 / size; ++i) writer.stored_bulk(value);
-    output.settle_loans();
+    output.copy_loans();
     EXPECT_LT(output.memory(), output.size() * 107 / 100) << size;
   }
   // One alone leaves in one piece.

@@ -1,7 +1,7 @@
 // Whom a node waits for before it ends, and what keeps it from ending.
 #include <gtest/gtest.h>
 
-#include "ending.h"
+#include "life/ending.h"
 
 namespace skein {
 namespace {

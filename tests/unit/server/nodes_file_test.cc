@@ -126,7 +126,7 @@ TEST_F(MovedNodesFiles, BothAreSavedUntilTheConfigurationNamesTheNewOne) {
   EXPECT_EQ(in("new"), Epoch{3});
   EXPECT_EQ(in(""), Epoch{3});
   EXPECT_FALSE(file_->note(whole({4}))) << "a note would reach one of them only";
-  file_->settle();
+  file_->leave_first_place();
   ASSERT_TRUE(file_->save(text({5}), file_->notes()));
   EXPECT_EQ(in("new"), Epoch{5});
   EXPECT_EQ(in(""), Epoch{3});
@@ -137,7 +137,7 @@ TEST_F(MovedNodesFiles, BothAreLocked) {
   ASSERT_TRUE(file_->move_to(path("new"), text({2})));
   EXPECT_FALSE(NodesFile::load(path("new")));
   EXPECT_FALSE(NodesFile::load(path("")));
-  file_->settle();
+  file_->leave_first_place();
   EXPECT_TRUE(NodesFile::load(path("")));
 }
 

@@ -1,4 +1,4 @@
-// The server itself: its configuration, figures, data on disk, and end.
+// The server itself: its configuration, data on disk, and end.
 #pragma once
 
 #include <skein/command/spec.h>

@@ -2,8 +2,8 @@
 // nothing.
 //
 // Buffers hold elements as listpack.h packs them, without a header. Short lists are packed bytes in their
-// entry. Those in the middle may be compressed: they are unpacked for who reads them, and packed again behind
-// who changes them.
+// entry. Buffers in the middle may be compressed: they are unpacked to be read, and packed again after a
+// change.
 #pragma once
 
 #include <cstdint>
@@ -87,7 +87,7 @@ class List final : public ValueObject {
     std::uint32_t end;
     std::uint32_t capacity;
     std::uint32_t count;
-    // Its bytes begin where the memory does.
+    // A compressed buffer's bytes begin where its memory does.
     [[nodiscard]] bool is_compressed() const { return begin == kCompressed; }
     [[nodiscard]] std::string_view view() const { return {memory + begin, end - begin}; }
     [[nodiscard]] std::size_t size() const { return end - begin; }
@@ -101,10 +101,10 @@ class List final : public ValueObject {
   [[nodiscard]] bool has_room(const Buffer& buffer, std::size_t size) const {
     return buffer.count < limits_.elements && buffer.size() + size <= limits_.bytes;
   }
-  // Which buffer, and the index in it.
+  // The buffer that holds element `index`, and the element's index in that buffer.
   [[nodiscard]] std::pair<std::size_t, std::size_t> locate(std::size_t index) const;
   [[nodiscard]] Place find(std::size_t index) const;
-  // The same for who changes what is there.
+  // As `find`, for a caller that changes the buffer there.
   [[nodiscard]] Place find_to_edit(std::size_t index);
   [[nodiscard]] static std::string_view elements_of(const Buffer& buffer);
   // False at the end.
@@ -124,7 +124,7 @@ class List final : public ValueObject {
   void compress(Buffer& buffer);
   void decompress(Buffer& buffer);
   // After buffers came or went, or changed around this one: compressed is what lies between the plain ends.
-  void settle(std::size_t changed);
+  void compress_middle(std::size_t changed);
 
   Limits limits_;
   Ring<Buffer> buffers_;  // none is empty

@@ -1,8 +1,9 @@
 // The append-only file of this node: what is loaded from it, what goes into it, and its rewriting.
 //
-// Its formats are skein/append_only's. It writes what the replication stream carries, in both roles: the
-// effects of its own writes, or its primary's. A base is written by a child, as a snapshot; meanwhile, and
-// from then on, the stream goes into a new increment.
+// The formats are skein/append_only's, and so is the RewriteMachine, whose effects are carried out here. The
+// file gets what the replication stream carries, in both roles: the effects of the node's own writes, or its
+// primary's. A base is written by a child, as a snapshot; meanwhile, and from then on, the stream goes into a
+// new increment.
 #pragma once
 
 #include <functional>
@@ -47,8 +48,8 @@ class AppendOnly final : public AppendOnlyActions {
 
   struct Loaded {
     Result<void> outcome;
-    bool found = false;    // there is a file, and the data are what it holds
-    bool is_lost = false;  // it held others; they had been replaced, and the new ones are in no file
+    bool found = false;    // a file is there, and the data are what it holds
+    bool is_lost = false;  // the file's data had been replaced, and the new ones are in no file
     RdbFacts facts;
   };
   // At start, with `appendonly yes`. `done` comes once, from the event loop or from inside.
@@ -58,15 +59,15 @@ class AppendOnly final : public AppendOnlyActions {
   [[nodiscard]] Result<void> begin(const std::string& dump);
   // CONFIG SET appendonly, appendfsync.
   [[nodiscard]] Result<void> apply_settings();
-  // The end: all of it is on the disk when this returns. `may_lack`: whoever asked for the end does not mind
+  // The end: all data are on the disk when this returns. `may_lack`: the caller of SHUTDOWN does not mind
   // what the file lacks, and a disk that does not answer is hardly waited for.
   [[nodiscard]] Result<void> finish(bool may_lack);
   // A disk that does not answer keeps another thread, which works with what this object has.
   [[nodiscard]] bool is_stuck() const;
 
-  // Right before a primary's data set takes the place of all there is. It has no file here until its base is
-  // written: a start before that must not serve what these files hold. Those of a fuller one stay under other
-  // names.
+  // Right before a primary's data set takes the place of all there is. The new set has no file here until its
+  // base is written: a start before that must not serve what these files hold. The files of a fuller set stay
+  // under other names.
   void before_new_data(const DataReplacement& by);
   // The new data set is in its place.
   void on_stream_restarts();
@@ -74,7 +75,7 @@ class AppendOnly final : public AppendOnlyActions {
 
   void on_end_of_turn();
   void on_cron(MonoTime now);
-  // Why writes are refused; empty: they are not.
+  // The reason why writes are refused; empty: they are not.
   [[nodiscard]] const std::string& trouble() const;
   // Reads of what has changed are refused, as the file lacks it; whether a call is one.
   [[nodiscard]] bool hides_changes() const;

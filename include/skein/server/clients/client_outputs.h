@@ -16,24 +16,21 @@ namespace skein {
 
 class ClientOutputs {
  public:
-  // What clients can bring about: in a few words, and the line.
+  // Logs an event that clients can bring about: its cause in a few words, and the line.
   using LogOfClients = std::function<void(std::string_view cause, LogLevel level, std::string_view line)>;
   // Sends a session that is a replica what it is owed; its output is not the connection's.
   using FlushReplica = std::function<void(Session&)>;
   // All must outlive it.
-  ClientOutputs(Clients& clients, const Settings& settings, const NodeFacts& facts, const LogOfClients& log,
-                FlushReplica flush_replica)
-      : clients_(clients),
-        settings_(settings),
-        facts_(facts),
-        log_(log),
-        flush_replica_(std::move(flush_replica)) {}
+  ClientOutputs(Clients& clients, const Settings& settings, const NodeFacts& facts, const LogOfClients& log)
+      : clients_(clients), settings_(settings), facts_(facts), log_(log) {}
+
+  void flush_replicas_by(FlushReplica flush_replica) { flush_replica_ = std::move(flush_replica); }
 
   // Of several clients that are to be flushed: what they are owed leaves with one call for all, where it may
   // leave and that pays. `flush` does the rest for each.
   void expect_flush(Client& client);
   void send_expected();
-  // What its socket takes leaves. False when the client is closed.
+  // Sends as much as the client's socket takes. False when the client is closed.
   bool flush(Client& client);
   // A reply of a batch is there, and is large: it leaves while it is in the cache, if that is worth a send.
   // `is_served`: it is the last that the client has asked for.
@@ -54,7 +51,7 @@ class ClientOutputs {
  private:
   // Sent early in any case: more is not in the cache any more when the turn ends.
   static constexpr std::size_t kVeryLarge = 512 * 1024;
-  // What a client may be owed before its further requests wait, and until when.
+  // The bytes a client may be owed before its further requests wait. They wait until it is owed half of that.
   static constexpr std::size_t kThrottleAbove = 32 * 1024 * 1024;
 
   [[nodiscard]] const OutputLimit& limit_of(const Session& session) const;

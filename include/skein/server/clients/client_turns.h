@@ -1,40 +1,24 @@
-// The turns of the event loop: takes the requests of all clients that have sent something,
-// in batches, runs them, and sends the replies when the turn ends.
-//
-// What was prepared is a hint; a request runs only if its connection is still open and not suspended. Who may
-// be sent what is client_outputs.h's and reply_gate.h's to say.
+// The turns of clients: takes those that have sent something, has their requests run (batches.h), and sends
+// the replies that may leave (reply_judge.h) when the turn ends. Decides when a client is read on, or cut.
 #pragma once
 
-#include <functional>
 #include <span>
 #include <vector>
 
-#include <skein/command/session_registry.h>
-#include <skein/command/watch.h>
-#include <skein/config/settings.h>
-#include <skein/dispatch/request_batch.h>
-#include <skein/net/client_net.h>
+#include <skein/server/clients/batches.h>
 #include <skein/server/clients/client_memory.h>
-#include <skein/server/clients/client_outputs.h>
-#include <skein/server/clients/clients.h>
-#include <skein/server/clients/file_guard.h>
-#include <skein/server/clients/reply_gate.h>
 
 namespace skein {
 
+// A part of the node that keeps something of sessions, and has to let go of one before it ends.
+class ClosingListener {
+ public:
+  virtual ~ClosingListener() = default;
+  virtual void on_closed(Session& session) = 0;
+};
+
 class ClientTurns final : public ClientHandler {
  public:
-  struct Hooks {
-    std::function<void()> begin_turn;  // refresh clocks and facts
-    std::function<void()> end_turn;    // before replies leave
-    // Whether writes that were executed may be acknowledged, by a fresh look at the clock. Asked once
-    // in a turn that wrote.
-    std::function<bool()> may_acknowledge = {};
-    std::function<void()> begin_batch = {};  // before requests run
-    ClientOutputs::LogOfClients log;
-    ClientOutputs::FlushReplica flush_replica = {};
-    Clients::OnClosing on_closing = {};
-  };
   struct Parts {
     asio::io_context& loop;
     Dispatcher& dispatcher;
@@ -43,10 +27,15 @@ class ClientTurns final : public ClientHandler {
     WatchTable& watch;
     WaitingRoom& waiting;
     const Settings& settings;
-    NodeFacts& facts;
+    const NodeFacts& facts;
+    Turn& turn;
+    ClientOutputs::LogOfClients log;
   };
-  ClientTurns(Parts parts, Hooks hooks);
+  explicit ClientTurns(Parts parts);
   ~ClientTurns() override;
+
+  // Listeners are told in the order they were added, and must stay while clients do.
+  void tell_of_closing(ClosingListener& listener) { closing_listeners_.push_back(&listener); }
 
   // Takes a connected socket over. The session is registered and still to be filled in;
   // `start` begins reading.
@@ -59,13 +48,14 @@ class ClientTurns final : public ClientHandler {
   void serve_waiting();
   // A write of its was answered later than it ran: the reply leaves in a turn of its own, if it may.
   void answered_late(Session& session);
-  // Who says which replies wait for a file; null: none do.
-  void guard_file(const FileGuard* guard) { guard_ = guard; }
+  // `guard` says which replies wait for a file; null: none do.
+  void guard_file(const FileGuard* guard) { judge_.guard_file(guard); }
   // The file has all up to there: replies that have waited for that leave.
   void on_file_safe(ReplOffset safe);
   // The file does not get it: who has waited since then, or longer, is closed.
   void drop_waiting_for_file(MonoTime since);
-  // Who wrote and has had no reply never gets one: the slots are another's, or that is in doubt for long.
+  // A client that wrote and has had no reply never gets one: the slots are another's, or that is in doubt for
+  // long.
   void drop_unacknowledged() { gate_.on_slots_lost(in_turn_); }
   void close_all();
   // Cuts clients over their output limits and idle ones. From the cron.
@@ -91,46 +81,33 @@ class ClientTurns final : public ClientHandler {
   void on_released(ClientConnection& connection) override { clients_.destroy(Client::of(connection)); }
 
  private:
-  // Which of them comes first in the next turn, should any have requests left.
-  std::size_t serve_batches(std::span<ClientConnection* const> ready);
-  bool gather(Client& client);
-  [[nodiscard]] bool has_items(Client& client) const;
-  void refuse_input(Client& client);
-  void run_batch();
-  void note_unsafe(Client& client, const Prepared& request) const;
-  // A suspended call once more. Once a write was possible `may_have_written` stays true.
-  void run_again(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written);
-  void serve_key_waits();
-  void run(RequestBatch::Item& item, std::size_t index);
-  void note_write(Client& client, const Command* command);
-  void finish_batch(bool may_have_written);
-  [[nodiscard]] bool may_write() const;
-  void judge_replies(Client& client, bool may_acknowledge);
+  template <typename Work>
+  void in_own_turn(Work&& work);
+  void forget(Client& client);
   void finish(Client& client);
   // With the replies of the turn under way, or soon.
   void expect_push(Client& client);
   void flush_pushes();
   // After what these clients have taken or given back.
   void limit_memory(std::span<ClientConnection* const> served);
-  [[nodiscard]] bool may_execute(const Client& client) const;
-  [[nodiscard]] bool has_more(const Client& client) const;
   void cut_for_input(Client& client);
   [[nodiscard]] static bool waits_for_node(const Client& client);
   [[nodiscard]] bool has_sent_too_much(Client& client);
   [[nodiscard]] bool keep_arguments(Client& client);
 
   Parts parts_;
-  Hooks hooks_;
   ClientNet net_;
   Clients clients_;
   ReplyGate gate_;
-  const FileGuard* guard_ = nullptr;
+  ReplyJudge judge_;
   ClientOutputs outputs_;
   ClientMemory memory_;
-  RequestBatch batch_;
+  TurnTime time_;
+  WaitingCalls waiting_;
+  Batches batches_;
+  std::vector<ClosingListener*> closing_listeners_;
   std::vector<Client*> pushed_;
   bool in_turn_ = false;
-  Ticks turn_ends_ = 0;
   std::uint64_t query_limit_disconnections_ = 0;
 };
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <array>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,40 +20,12 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/listening/key_notices.h>
 #include <skein/net/bus_link.h>
+#include <skein/server/cluster/cluster_owner.h>
 #include <skein/server/cluster/nodes_file.h>
 #include <skein/server/process/job_thread.h>
 #include <skein/services/cluster_actions.h>
 
 namespace skein {
-
-// What the runner asks of the server around it. All are called on the node thread.
-struct ClusterHooks {
-  std::function<void(EventLevel, std::string_view)> log;
-  // What anybody who reaches the bus port can bring about: a line a second for each cause.
-  std::function<void(std::string_view cause, EventLevel, std::string_view)> log_outsider;
-  // Keys taken out of the keyspace, to be freed elsewhere.
-  std::function<void(std::vector<DetachedTables>)> free_later;
-  // Role, state, slot map or lease may have changed: refresh the facts of the gates.
-  std::function<void()> changed;
-  // The data is to be copied from elsewhere from now on, or from nobody: replication_source() says from whom.
-  // Called in its place among what the member wants done.
-  std::function<void()> source_changed;
-  // How far this node's data is, for the packets it sends. Asked at each tick and packet.
-  std::function<DataFacts()> data;
-  // Whether it continues data that ended there.
-  std::function<bool(const DataPlace&)> goes_on_after;
-  // The keys of a slot that was lost are about to be deleted.
-  std::function<void(Slot)> losing;
-  // A replica takes over on request: writes wait, until then at most.
-  std::function<void(MonoTime)> pause_writers;
-  std::function<void()> resume_writers;
-  std::function<void(const HandoverEnded&)> handover_ended;
-  std::function<void(const AskToTakeOver&)> ask_to_take_over;
-  // Clients of other members publish to those who listen here.
-  std::function<void(const MessageHeard&)> heard;
-  // Whether a client listens to what happens to keys.
-  std::function<bool()> hears_key_events;
-};
 
 // From where this node is to copy its data, while it is a replica.
 struct ReplicationSource {
@@ -75,7 +46,7 @@ class ClusterRunner final : public ClusterActions,
   // outlive the runner.
   static Result<std::unique_ptr<ClusterRunner>> start(asio::io_context& loop, const Config& config,
                                                       Keyspace& keyspace, JobThread& jobs,
-                                                      ClusterHooks hooks);
+                                                      ClusterOwner& owner);
   ~ClusterRunner() override;
 
   [[nodiscard]] ClusterNode& node() { return *node_; }
@@ -91,10 +62,10 @@ class ClusterRunner final : public ClusterActions,
   // From now on no packet leaves, until told otherwise: the others keep what they think of this node.
   void fall_silent(bool silent) { silent_ = silent; }
   void carry_out_command() override { carry_out_effects(true); }
-  // What must be saved is noted where the next start finds it, and saved in the background.
+  // A change that must be saved is noted where the next start finds it, and saved in the background.
   void carry_out_slot_move() override;
   void publish(std::string_view channel, std::string_view message, bool to_shard) override;
-  // What has happened to a key, for those who listen elsewhere: KeyNotices::Elsewhere.
+  // Key events, for clients that listen on other nodes: KeyNotices::Elsewhere.
   [[nodiscard]] bool has_listeners() const override { return node_->has_key_event_listeners(); }
   void tell(std::string_view channel, std::string_view event) override {
     node_->publish(channel, event, Audience::kKeyEventListeners);
@@ -107,7 +78,7 @@ class ClusterRunner final : public ClusterActions,
   // made and locked there, with everything, when this returns without an error.
   Result<void> follow_directory();
   // The configuration file on disk says so too.
-  void on_config_rewritten() { file_->settle(); }
+  void on_config_rewritten() { file_->leave_first_place(); }
   // The bus is closed and the last state saved; nothing happens after it.
   void stop();
 
@@ -120,7 +91,7 @@ class ClusterRunner final : public ClusterActions,
   };
   [[nodiscard]] Figures figures() const;
   [[nodiscard]] std::size_t link_count() const { return bus_.link_count(); }
-  // What is held for links and not for keys, as maxmemory asks again and again.
+  // The bytes held for links and not for keys, as maxmemory asks again and again.
   [[nodiscard]] std::uint64_t buffered() const { return bus_.buffered(); }
   [[nodiscard]] LinkFigures link_figures(LinkId link) const override;
   [[nodiscard]] std::uint64_t links_over_limit() const override { return bus_.links_over_limit(); }
@@ -137,7 +108,7 @@ class ClusterRunner final : public ClusterActions,
   struct Save;
 
   ClusterRunner(asio::io_context& loop, const Config& config, Keyspace& keyspace, JobThread& jobs,
-                ClusterHooks hooks, NodesFile::Loaded loaded);
+                ClusterOwner& owner, NodesFile::Loaded loaded);
 
   BusKey on_bus_accepted() override;
   void on_bus_up(BusKey link) override;
@@ -185,7 +156,7 @@ class ClusterRunner final : public ClusterActions,
   const Config& config_;
   Keyspace& keyspace_;
   JobThread& jobs_;
-  ClusterHooks hooks_;
+  ClusterOwner& owner_;
   std::shared_ptr<NodesFile> file_;  // shared with a save under way
   std::uint16_t bus_port_;
   std::vector<std::string> bound_ips_;  // of the bus: a later change of `bind` does not move it

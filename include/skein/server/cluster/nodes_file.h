@@ -33,7 +33,7 @@ class NodesFile {
   // vote twice in an epoch.
   Result<void> move_to(const std::string& path, const std::string& text);
   // The configuration on disk names this file now: the one of the start is let go.
-  void settle();
+  void leave_first_place();
   // How many notes have been written.
   [[nodiscard]] std::uint64_t notes();
   // The note is found at the next start, unless the machine itself fails before the next save. Changes have

@@ -1,11 +1,10 @@
 // Keys under way to other nodes: flights, the connections they use, and how they land.
 //
 // A flight belongs to one MIGRATE. It begins with its keys in the list of those that fly (Keyspace), and
-// whatever ends it takes them out again; the calls that waited for them run then. What is sent and what
-// answers mean is migration_exchange.h's; sockets are migration_link.h's.
+// whatever ends it takes them out again; the calls that waited for them run then. The requests and the
+// meaning of answers are in migration_exchange.h, the sockets in migration_link.h.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -18,12 +17,13 @@
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/gate_mask.h>
 #include <skein/server/migrations/migration_link.h>
 #include <skein/services/migration_actions.h>
 
 namespace skein {
 
-class Migrations final : public MigrationActions {
+class Migrations final : public MigrationActions, private ClosingListener {
  public:
   struct Parts {
     asio::io_context& loop;
@@ -32,13 +32,11 @@ class Migrations final : public MigrationActions {
     Dispatcher& dispatcher;
     ClientTurns& turns;
     WaitingRoom& waiting;
-    NodeFacts& facts;
+    const NodeFacts& facts;
+    GateMask& gates;
+    Turn& turn;
   };
-  struct Hooks {
-    std::function<void()> begin_turn;
-    std::function<void()> end_turn;
-  };
-  Migrations(Parts parts, Hooks hooks);
+  explicit Migrations(Parts parts);
   ~Migrations() override;
 
   void launch(Session& session, Migration migration) override;
@@ -48,12 +46,12 @@ class Migrations final : public MigrationActions {
 
   // This node is no primary any more: what it holds is another's to decide.
   void end_all();
-  // The flight goes on, for a few seconds at most without a word of the target; nobody is answered.
-  void on_closed(const Session& session);
 
  private:
   struct Flight;
 
+  // The flight goes on, for a few seconds at most without a word of the target; nobody is answered.
+  void on_closed(Session& session) override;
   void begin(Flight& flight);
   void send(Flight& flight);
   void on_answer(Flight& flight, std::string_view bytes);
@@ -76,7 +74,6 @@ class Migrations final : public MigrationActions {
   [[nodiscard]] MonoTime give_up_at(const Flight& flight) const;
 
   Parts parts_;
-  Hooks hooks_;
   std::vector<std::unique_ptr<Flight>> flights_;
   std::vector<std::shared_ptr<MigrationLink>> idle_;  // the one used last is at the end
   FlyingKeys::FlightId last_id_ = 0;

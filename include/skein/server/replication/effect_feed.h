@@ -7,8 +7,8 @@
 
 #include <skein/command/call.h>
 #include <skein/command/command.h>
+#include <skein/replication/effect_encoder.h>
 #include <skein/replication/log.h>
-#include <skein/replication/stream.h>
 
 namespace skein {
 
@@ -29,7 +29,7 @@ class EffectFeed final : public EffectSink {
 
   // The names by which this node's clients call what was renamed are those of the stream.
   void name_commands(const CommandTable& commands) {
-    StreamNames names;
+    EffectNames names;
     for (const Command* command : commands.renamed()) names.rename(command->name, command->called);
     writer_.set_names(std::move(names));
   }
@@ -43,13 +43,13 @@ class EffectFeed final : public EffectSink {
     static constexpr std::string_view kWords[] = {"REPLCONF", "GETACK", "*"};
     writer_.add_bare(kWords);
   }
-  // Whoever begins to read here has selected no database: the next effect says which.
+  // A reader that begins here has selected no database: the next effect says which.
   void forget_database() { writer_.forget_database(); }
   [[nodiscard]] int database() const { return writer_.database(); }
 
  private:
   ReplicationLog& log_;
-  StreamWriter writer_;
+  EffectEncoder writer_;
 };
 
 }  // namespace skein

@@ -1,9 +1,9 @@
 // The replica's side of replication: the connection to our primary, the data set it sends, and
 // its stream of writes.
 //
-// What to say next and what an answer means is decided by replication/replica_link.h, a
-// state machine. This has the socket, the files and the loading. Until a new data set is
-// complete and has been checked to the last byte, the old one stays.
+// A state machine, replication/primary_link_machine.h, decides what to say next and what an answer means.
+// PrimaryLink has the socket, the files and the loading. Until a new data set is complete and has been
+// checked to the last byte, the old one stays.
 #pragma once
 
 #include <cstdint>
@@ -20,18 +20,14 @@
 #include <skein/persist/rdb_writer.h>
 #include <skein/replication/history.h>
 #include <skein/replication/log.h>
+#include <skein/server/clients/turn.h>
 #include <skein/server/log/log.h>
+#include <skein/server/replication/replication_owner.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/replication_actions.h>
 
 namespace skein {
-
-// How a primary's data set takes the place of a node's.
-struct DataReplacement {
-  bool is_in_dump = false;  // `dbfilename` has it
-  bool is_emptier = false;  // and it does not go on with the history of what it replaces
-};
 
 class PrimaryLink {
  public:
@@ -46,28 +42,26 @@ class PrimaryLink {
     Loading& loading;
     Log& logger;
     NodeFacts& facts;
+    Turn& turn;
+    ReplicationOwner& node;
     SessionRegistry* sessions = nullptr;  // where the link is shown as a client
   };
-  struct Hooks {
-    // A data set that is whole and sound takes the place of ours when this returns.
-    std::function<void(const DataReplacement&)> before_new_data;
+  class Owner {
+   public:
+    virtual ~Owner() = default;
     // A new data set is in place: it stands at `offset` of the history `id`. Our own replicas
     // must ask again, the log is restarted there.
-    std::function<void(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts)> on_new_data;
+    virtual void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) = 0;
     // The primary continues our stream under another name of the history.
-    std::function<void(const ReplicationId& id)> on_renamed;
-    // The stream was damaged: what we have can no longer be continued.
-    std::function<void()> on_history_lost;
-    // The link is up or down, syncing began or ended: refresh the gates and the cluster's facts.
-    std::function<void()> changed;
-    // What kept the link from being left is over: `stop` ends it now.
-    std::function<void()> may_leave;
-    // Tables to be freed elsewhere.
-    std::function<void(std::vector<DetachedTables>)> free_later;
-    std::function<void()> begin_turn;  // clocks, before bytes of the stream are executed
-    std::function<void()> end_turn;    // after it: our own replicas are sent what is new
+    virtual void on_renamed(const ReplicationId& id) = 0;
+    // The stream was damaged: our data can no longer be continued.
+    virtual void on_history_lost() = 0;
+    // The link is up or down, syncing began or ended.
+    virtual void on_link_changed() = 0;
+    // The load that kept the link from being left is over: `stop` ends it now.
+    virtual void on_may_leave() = 0;
   };
-  PrimaryLink(Parts parts, Hooks hooks);
+  PrimaryLink(Parts parts, Owner& owner);
   ~PrimaryLink();
   PrimaryLink(const PrimaryLink&) = delete;
   PrimaryLink& operator=(const PrimaryLink&) = delete;
@@ -77,7 +71,7 @@ class PrimaryLink {
   // False: not now. The old data is gone and the new set, which is complete and has been checked, is still
   // being loaded; half of it must not become a primary's data. `may_leave` tells when.
   bool stop();
-  // The same primary again after all.
+  // The node is to follow its present primary after all.
   void stay();
   // Does not wait any longer after full syncs in vain.
   void hurry();

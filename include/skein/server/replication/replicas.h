@@ -17,6 +17,7 @@
 #include <skein/replication/history.h>
 #include <skein/replication/log.h>
 #include <skein/server/log/log.h>
+#include <skein/server/replication/replication_owner.h>
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/replication_actions.h>
 
@@ -38,23 +39,24 @@ class Replicas {
     EffectFeed& feed;        // where PING and GETACK enter the stream
     const History& history;  // stays at its address
     Log& logger;
+    const ReplicationOwner& node;
   };
-  struct Hooks {
+  class Owner {
+   public:
+    virtual ~Owner() = default;
     // The first replica has come, or one has gone: gates (min-replicas), the feed.
-    std::function<void()> changed;
+    virtual void on_replicas_changed() = 0;
     // PSYNC ... FAILOVER came from a replica we are handing over to; false: we are not.
-    std::function<bool(const SyncRequest&)> on_takeover_request;
-    // We are a replica ourselves and our own data is not complete: replicas are told to come later.
-    std::function<bool()> has_data;
-    std::function<bool()> is_replica;
-    // Nobody has followed for repl-backlog-ttl and the log was closed: a new history begins.
-    std::function<void()> on_backlog_freed;
-    // While the node is handed over nothing of ours may enter the stream. Not set: never.
-    std::function<bool()> stream_is_held = {};
-    // What we have is not to be copied for the time being. Not set: never.
-    std::function<bool()> refuses_replicas = {};
+    virtual bool hand_over_to(const SyncRequest& request) = 0;
+    [[nodiscard]] virtual bool follows_primary() const = 0;
+    // Asked where we follow one. Without whole data replicas are told to come later.
+    [[nodiscard]] virtual bool has_data() const = 0;
+    // No replica has followed for repl-backlog-ttl and the log was closed: a new history begins.
+    virtual void on_backlog_freed() = 0;
+    // While the node is handed over nothing of ours may enter the stream.
+    [[nodiscard]] virtual bool stream_is_held() const = 0;
   };
-  Replicas(Parts parts, Hooks hooks);
+  Replicas(Parts parts, Owner& owner);
   ~Replicas();
   Replicas(const Replicas&) = delete;
   Replicas& operator=(const Replicas&) = delete;
@@ -79,11 +81,13 @@ class Replicas {
   void on_file_kept(std::optional<ReplOffset> until);
   // Replies from here on wait until a replica in sync has what this turn writes, or for half a second.
   void hold_replies(Session& session);
-  // Who waits for a full sync gets it at once, without repl-diskless-sync-delay: this node is about to end.
+  // A replica that waits for a full sync gets it at once, without repl-diskless-sync-delay: this node is
+  // about to end.
   void hurry_full_syncs(bool on);
   // Waiting calls end with what they have: this node stops.
   void end_waits();
-  // It is no primary any more: what a call waited for cannot come. It ends with an error, and its connection.
+  // This node is no primary any more, so the event that a call waits for cannot come. The call ends with an
+  // error, and its connection ends, too.
   void break_off_waits();
 
   [[nodiscard]] std::size_t count() const;

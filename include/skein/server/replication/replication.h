@@ -1,11 +1,9 @@
 // This node in its shard: primary or replica, of which history, and how far.
 //
-// Joins the two sides (Replicas, PrimaryLink) over one history and one log, and carries the
-// changes of role out. A primary feeds its effects to the log; a replica's log gets its
-// primary's bytes. What the sides do with sockets and snapshots is theirs.
+// Joins the two sides (Replicas, PrimaryLink) over one history and one log, and carries the changes of role
+// out. A primary feeds its effects to the log; a replica's log gets its primary's bytes. Sockets and
+// snapshots are left to the two sides.
 #pragma once
-
-#include <functional>
 
 #include <asio/io_context.hpp>
 
@@ -29,7 +27,10 @@
 
 namespace skein {
 
-class Replication final : public ReplicationActions {
+class Replication final : public ReplicationActions,
+                          private ClosingListener,
+                          private Replicas::Owner,
+                          private PrimaryLink::Owner {
  public:
   struct Parts {
     asio::io_context& loop;
@@ -43,36 +44,12 @@ class Replication final : public ReplicationActions {
     Loading& loading;
     Log& logger;
     NodeFacts& facts;
+    Turn& turn;
   };
-  struct Hooks {
-    std::function<void()> changed;  // role, link or number of replicas: refresh the gates
-    std::function<void(std::vector<DetachedTables>)> free_later;
-    std::function<void()> begin_turn;
-    // Whom this node follows, or nobody: for the configuration.
-    std::function<void(const PrimaryAddress&)> following;
-    // A primary's data set is about to take the place of all there is.
-    std::function<void(const DataReplacement&)> before_new_data = {};
-    // The stream is about to go on from another place: nobody may read it.
-    std::function<void()> stream_restarts = {};
-    // A data set came from the primary: what it says beside its keys is ours now.
-    std::function<void(const RdbFacts&)> new_data;
-    // Writers wait while the node is handed over.
-    std::function<void(bool on)> pause_writers;
-    // Somebody takes over or the node ends: nothing of ours may enter the stream. Not set: never.
-    std::function<bool()> writers_wait = {};
-    // This node's data is no data to copy: whoever asks for it is told to come later.
-    std::function<bool()> refuses_replicas = {};
-    // A replica's data may be copied although it has no link to its primary.
-    std::function<bool()> gives_data_alone = {};
-    // A replica has told how far it is.
-    std::function<void()> acknowledged = {};
-    // Some of the primary's stream was executed.
-    std::function<void()> stream_applied = {};
-  };
-  Replication(Parts parts, Hooks hooks);
+  Replication(Parts parts, ReplicationOwner& owner);
   ~Replication() override;
 
-  // What the stream calls them: once, before anybody follows.
+  // Sets the names that commands have in the stream: once, before any replica follows.
   void name_commands(const CommandTable& commands) { feed_.name_commands(commands); }
   // Follows the primary of the configuration, if it names one. Once data has been loaded.
   void start();
@@ -80,7 +57,7 @@ class Replication final : public ReplicationActions {
   void on_loaded(const RdbFacts& facts, bool as_replica);
 
   ReplicationFacts replication_facts() override;
-  [[nodiscard]] bool is_replica() const override { return link_.is_following(); }
+  [[nodiscard]] bool follows_primary() const override { return link_.is_following(); }
   bool follow(std::string_view host, std::uint16_t port) override;
   void hurry_link() override { link_.hurry(); }
   void stop_following() override;
@@ -101,13 +78,12 @@ class Replication final : public ReplicationActions {
   void on_cron(Now now);
   void apply_settings();
   void stop();  // for good
-  void on_closed(Session& session) { replicas_.on_closed(session); }
 
   // A new name for the history we have, as DEBUG CHANGE-REPL-ID does.
   void change_id() override;
   // Keys went without a command of their own: before anything else enters the stream.
   void tell_owed_removals();
-  // What replicas make the log hold beyond its backlog.
+  // The bytes that replicas make the log hold beyond its backlog.
   [[nodiscard]] std::size_t memory_beyond_backlog() const { return log_.memory_beyond_backlog(); }
   // The keys of a slot are about to be deleted without a command: their removal is an effect.
   void tell_removal_of(Slot slot);
@@ -116,12 +92,12 @@ class Replication final : public ReplicationActions {
   void on_file_kept(std::optional<ReplOffset> until);
   // The append-only file: from here on somebody writes the stream down, and notes in `asides` what of it is
   // not for the file.
-  [[nodiscard]] ReplicationLog::Reader read_stream(StreamAsides& asides);
+  [[nodiscard]] ReplicationLog::Reader read_stream(LogAsides& asides);
   void on_stream_left();  // nobody does any more
   [[nodiscard]] const History& history() const { return history_; }
-  // That the stream goes on in; below zero: it will say.
+  // The database that the stream goes on in; below zero: the stream will select one.
   [[nodiscard]] int selected_db() const {
-    if (is_replica()) return link_.selected_db();
+    if (follows_primary()) return link_.selected_db();
     return feed_.database() < 0 ? resumed_db_ : feed_.database();
   }
 
@@ -132,9 +108,10 @@ class Replication final : public ReplicationActions {
   [[nodiscard]] bool is_awaiting_data() const { return link_.is_awaiting_data(); }
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const { return link_.sync_trouble(); }
-  // Whom the stream reaches, and who was heard lately; nothing of a replica.
+  // The number of replicas that the stream reaches and that were heard lately; nothing if this node is a
+  // replica or min-replicas-max-lag is 0.
   [[nodiscard]] std::optional<std::size_t> replicas_in_sync(Now now) const;
-  // Whose full sync is under way.
+  // The number of replicas whose full sync is under way.
   [[nodiscard]] std::size_t replicas_copying() const { return replicas_.copying_count(); }
   // A data set of its primary's could not be loaded to its end, and what was there before is gone.
   [[nodiscard]] bool is_data_lost() const { return link_.is_data_lost(); }
@@ -142,24 +119,35 @@ class Replication final : public ReplicationActions {
   ReplOffset ask_for_last_acknowledgements();
   [[nodiscard]] bool has_enough_replicas(Now now) const;
   [[nodiscard]] ReplOffset offset() const { return log_.end(); }
-  // What a snapshot says of it.
+  // The history and the offset, as a snapshot records them.
   [[nodiscard]] std::optional<RdbFacts::Replication> facts_for_snapshot() const;
 
  private:
   [[nodiscard]] bool tells_effects() const;
   void refresh_feed();
   void begin_new_history();
-  void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts);
-  void on_link_changed();
   void end_failover(std::string_view why);
   void judge_failover(MonoTime now);
-  bool hand_over_to(const SyncRequest& request);
-  Replicas::Hooks replicas_hooks();
-  PrimaryLink::Hooks link_hooks();
+
+  void on_closed(Session& session) override { replicas_.on_closed(session); }
+
+  void on_replicas_changed() override;
+  bool hand_over_to(const SyncRequest& request) override;
+  [[nodiscard]] bool has_data() const override;
+  void on_backlog_freed() override { begin_new_history(); }
+  [[nodiscard]] bool stream_is_held() const override {
+    return handover_.is_under_way() || owner_.writers_wait();
+  }
+
+  void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) override;
+  void on_renamed(const ReplicationId& id) override;
+  void on_history_lost() override { begin_new_history(); }
+  void on_link_changed() override;
+  void on_may_leave() override { stop_following(); }
 
   // In the order of their birth: link_ and replicas_ refer to what stands before.
   Parts parts_;
-  Hooks hooks_;
+  ReplicationOwner& owner_;
   Random random_;
   History history_;
   ReplicationLog log_;

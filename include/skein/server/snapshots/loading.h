@@ -11,17 +11,16 @@
 #include <skein/config/settings.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
+#include <skein/server/log/log.h>
 #include <skein/services/snapshot_actions.h>
 
 namespace skein {
 
 class Loading {
  public:
-  struct Hooks {
-    std::function<void()> changed;               // loading has begun or ended: refresh the gates
-    std::function<void(std::string_view)> tell;  // how far it is, every few seconds, for the log
-  };
-  Loading(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Hooks hooks);
+  // `changed`: loading has begun or ended.
+  Loading(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Log& log,
+          std::function<void()> changed);
   ~Loading();
 
   struct Loaded {
@@ -35,7 +34,7 @@ class Loading {
   // Begins; `done` comes once, from the event loop, with the gates open again. A file that
   // is not there is an error. The keyspace is the caller's to empty before.
   void load_file(const std::string& path, const RdbLoadOptions& options, std::function<void(Loaded)> done);
-  // The same, finished when it returns.
+  // As load_file, but finished when it returns.
   Loaded load_file_now(const std::string& path, const RdbLoadOptions& options);
   // As load_file_now, but keys that are there are overwritten. The keyspace is untouched when
   // the file is damaged.

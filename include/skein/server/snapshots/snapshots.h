@@ -1,6 +1,6 @@
 // Snapshots of the data set: SAVE, BGSAVE, save points, and the snapshot a full sync sends.
 //
-// Owns the child process; there is at most one. What a snapshot looks like is persist's.
+// Owns the child process; there is at most one. The format of a snapshot is left to `persist`.
 #pragma once
 
 #include <functional>
@@ -23,17 +23,19 @@ namespace skein {
 
 class Snapshots final : public SnapshotActions {
  public:
-  struct Hooks {
-    // What the file says beside its keys, asked right before a snapshot is begun.
-    std::function<RdbFacts()> facts;
-    // stop-writes-on-bgsave-error may have to act or to cease: refresh the gates.
-    std::function<void()> changed;
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    // The fields that a file has beside its keys, asked right before a snapshot is begun.
+    [[nodiscard]] virtual RdbFacts snapshot_facts() const = 0;
+    // stop-writes-on-bgsave-error may have to act or to cease.
+    virtual void on_save_status_changed() = 0;
     // A child writes from now on; forking it took so long.
-    std::function<void(pid_t child, microseconds took)> forked;
+    virtual void on_forked(pid_t child, microseconds took) = 0;
   };
-  // What has been loaded is what has been saved: the time of the last save begins as now.
+  // Data that have been loaded count as saved: the time of the last save begins as now.
   Snapshots(asio::io_context& loop, const Config& config, Keyspace& keyspace, Loading& loading, Log& log,
-            Hooks hooks);
+            Owner& owner);
   ~Snapshots() override;
 
   PersistenceFacts persistence_facts() override;
@@ -55,12 +57,12 @@ class Snapshots final : public SnapshotActions {
   };
   Result<void> snapshot_to_file(const RdbWriteOptions& what, bool temporary,
                                 std::function<void(FileOutcome)> done);
-  // The base of the append-only file: everything, in `folder`, which ends with '/'. Its name is for the
-  // caller to give: should this process die, its child may come to an end when another one is at work there.
+  // The base of the append-only file: everything, in `folder`, which ends with '/'. The caller gives the file
+  // its name: should this process die, its child may come to an end when another one is at work there.
   Result<void> rewrite_base(const std::string& folder, std::function<void(FileOutcome)> done);
-  // The same, finished when it returns.
+  // Writes a base like rewrite_base, but is finished when it returns.
   Result<void> write_base(const std::string& path);
-  // What one that is begun now consists of: a snapshot, or commands.
+  // Whether a base that is begun now consists of a snapshot, and not of commands.
   [[nodiscard]] bool base_is_snapshot() const;
   // As a stream: `on_bytes` gets pieces of some 64 KiB as the child writes them. While `want_more`
   // is false nothing is read, and the child waits: resume_stream goes on.
@@ -85,10 +87,10 @@ class Snapshots final : public SnapshotActions {
   [[nodiscard]] std::string path() const;
   // Says in the log what stands in the way of saves there: at the start, and when the settings change.
   void look_at_place();
-  // What a start loads: path(), or the whole copy beside a mounted file whose writer was killed.
+  // The file that a start loads: path(), or the whole copy beside a mounted file whose writer was killed.
   [[nodiscard]] std::string find_dump();
   [[nodiscard]] bool is_child(pid_t process) const;
-  // Which dumps are this server's own.
+  // The DumpKeeper knows which dumps are this server's own.
   [[nodiscard]] DumpKeeper& dumps();
   // Before another data set takes the place of this node's `keys` keys: a dump at `path` that belongs to more
   // than comes, or is somebody else's, stays under another name.

@@ -1,4 +1,4 @@
-// What anybody who reaches the bus can send in a member's name, and how little comes of it: nodes
+// Packets that anybody who reaches the bus can send in a member's name, and how little comes of them: nodes
 // that are only named, FORGET that is only heard, and MEET by the thousand.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,10 +9,10 @@
 
 #include <skein/cluster/bus/packet.h>
 
-#include "bans.h"
-#include "handshake_places.h"
-#include "hearsay_rate.h"
 #include "loopback.h"
+#include "members/bans.h"
+#include "members/handshake_places.h"
+#include "members/hearsay_rate.h"
 #include "packet_drops.h"
 
 namespace skein {
@@ -110,7 +110,7 @@ TEST(Hearsay, WhoseAddressIsAnothersIsDroppedAtOnce) {
   EXPECT_EQ(net.node(0).nodes_text(net.now()).find("noaddr"), std::string::npos);
 }
 
-// Whatever refers to it: what is saved can be read.
+// The saved state can be read, whatever refers to a node that is only named.
 TEST(Hearsay, AReplicaOfANodeThatIsOnlyNamedIsSavedWithoutIt) {
   Loopback net(3);
   net.form(2);
@@ -180,7 +180,7 @@ TEST(HeardForget, TakesOneThatHasFailed) {
 TEST(HeardForget, EndsWithItsTime) {
   Loopback net(4);
   net.form(3);
-  const auto id = net.node(3).id();  // it has no slots
+  const auto id = net.node(3).id();  // the node has no slots
   const ForgottenNode victim{id, 60};
   for (std::size_t i = 0; i < 3; ++i) net.tell((i + 1) % 3, i, forget_packet(net, (i + 1) % 3, {&victim, 1}));
   for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(net.node(i).topology().find(id).is_none()) << i;
@@ -198,7 +198,7 @@ TEST(HeardForget, OneThatWasForgottenByCommandStaysOut) {
   net.form(3);
   const auto id = net.id(3);
   for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(net.node(i).forget(id, net.now())) << i;
-  net.run_for(150s);  // it pings all the time
+  net.run_for(150s);  // the node pings all the time
   for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(net.node(i).topology().node_count(), 3u) << i;
 }
 
@@ -291,7 +291,7 @@ TEST(Drops, AreToldOnceAPeer) {
   }
   EXPECT_EQ(told(0, "was dropped: unknown cluster state"), 1u);
   EXPECT_THAT(net.node(0).doctor_text(net.now()), testing::HasSubstr("A packet of 127.0.0.1:7001 ("));
-  // Who is no member is heard of once a second, and not by CLUSTER DOCTOR.
+  // A sender that is no member is heard of once a second, and not by CLUSTER DOCTOR.
   const auto before = net.node(0).doctor_text(net.now());
   for (int i = 0; i < 100; ++i) {
     const auto ip = fmt::format("10.0.0.{}", i);

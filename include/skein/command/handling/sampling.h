@@ -1,0 +1,100 @@
+// Elements of a collection chosen by chance: HRANDFIELD, SRANDMEMBER, SPOP, ZRANDMEMBER.
+//
+// A view is what reads the collection: it has `size()`, `each(visit)`, `pick(random, visit)`, and says by
+// `is_packed()` whether a walk over all of it is cheap.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <unordered_set>
+
+#include <skein/base/random.h>
+#include <skein/base/text.h>
+#include <skein/command/handling/typed_key.h>
+
+namespace skein {
+
+// Hands `count` to `take`, one of which may come more than once. Ends where the call's client has more to
+// read than it may.
+template <typename View, typename Take>
+void sample_any(const Call& call, const View& view, std::size_t count, Take&& take) {
+  if (call.reply.muted()) return;
+  Random& random = call.keyspace.context().random;
+  for (; count > 0 && !call.session.output().has_passed_bound(); --count) view.pick(random, take);
+}
+
+// Hands `count` different elements to `take`, or all where there are no more. An element that is handed out
+// may be valid for the length of the call alone.
+template <typename View, typename Take>
+void sample_distinct(const View& view, std::size_t count, Random& random, Take&& take) {
+  std::size_t left = view.size();
+  if (count >= left) {
+    view.each(take);
+    return;
+  }
+  if (count == 1) return view.pick(random, take);
+  // Of many, picking anew where one comes twice costs less than a walk.
+  if (!view.is_packed() && count < left / 3) {
+    std::unordered_set<const char*> taken;
+    while (taken.size() < count) {
+      view.pick(random, [&](std::string_view name, const auto&... rest) {
+        if (taken.insert(name.data()).second) take(name, rest...);
+      });
+    }
+    return;
+  }
+  if constexpr (requires { view.intset(); }) {
+    if (const auto numbers = view.intset(); numbers && count < left / 3) {
+      std::unordered_set<std::size_t> taken;
+      while (taken.size() < count) {
+        const std::size_t index = random.below(left);
+        if (taken.insert(index).second) take(Digits(numbers->at(index)));
+      }
+      return;
+    }
+  }
+  // Each is chosen with the odds that are left for it: every set of `count` is as likely as any other.
+  view.each([&](const auto&... parts) {
+    if (count > 0 && random.below(left) < count) {
+      take(parts...);
+      --count;
+    }
+    --left;
+  });
+}
+
+// HRANDFIELD, SRANDMEMBER and ZRANDMEMBER: `key [count [option]]`. With the option what stands behind a name
+// is told, too, by `reply_value(ReplyWriter&, value)`; in RESP3 both are an array of their own.
+template <typename View, typename... ReplyValue>
+void reply_random(Call& call, ValueType type, std::string_view option, const ReplyValue&... reply_value) {
+  Random& random = call.keyspace.context().random;
+  if (call.size() == 2) {
+    const Entry* entry = read_typed(call, call.key(1), type, [&] { call.reply.null(); });
+    if (entry != nullptr)
+      View(*entry).pick(random, [&](std::string_view name, const auto&...) { call.reply.bulk(name); });
+    return;
+  }
+  if (option.empty() && call.size() > 3) return call.reply.error(errors::kSyntax);
+  const auto count = read_signed_count(call, 2);
+  if (!count) return;
+  const bool with_values = call.size() > 3;
+  if (call.size() > 4 || (with_values && !call.is_word(3, option))) return call.reply.error(errors::kSyntax);
+  if (with_values && (*count < -INT64_MAX / 2 || *count > INT64_MAX / 2))
+    return call.reply.error(errors::kValueOutOfRange);
+  const Entry* entry = read_typed(call, call.key(1), type, [&] { call.reply.array(0); });
+  if (entry == nullptr) return;
+  const View view(*entry);
+  const bool may_repeat = *count < 0;
+  const auto asked = static_cast<std::size_t>(may_repeat ? -*count : *count);
+  const std::size_t told = may_repeat ? asked : std::min(asked, view.size());
+  const bool is_flat = call.reply.protocol() == 2;
+  call.reply.array(with_values && is_flat ? 2 * told : told);
+  const auto reply = [&](std::string_view name, const auto&... values) {
+    if (with_values && !is_flat) call.reply.array(2);
+    call.reply.bulk(name);
+    if (with_values) (reply_value(call.reply, values), ...);
+  };
+  may_repeat ? sample_any(call, view, told, reply) : sample_distinct(view, told, random, reply);
+}
+
+}  // namespace skein

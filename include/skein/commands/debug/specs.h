@@ -1,0 +1,10 @@
+// DEBUG: looking into a server, and putting it into odd states.
+#pragma once
+
+#include <skein/command/spec.h>
+
+namespace skein {
+
+[[nodiscard]] SpecList debug_commands();
+
+}  // namespace skein

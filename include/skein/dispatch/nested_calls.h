@@ -1,0 +1,36 @@
+// The calls that one call runs, as EXEC does. While a NestedCalls lives their effects are one unit; their
+// time is the caller's too, and their errors are their own. A nested call may run calls in its turn.
+//
+// No gate is asked here: the caller has passed them for its calls.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include <skein/dispatch/dispatcher.h>
+
+namespace skein {
+
+class NestedCalls {
+ public:
+  NestedCalls(Dispatcher& dispatcher, Call& caller);
+  NestedCalls(const NestedCalls&) = delete;
+  NestedCalls& operator=(const NestedCalls&) = delete;
+  ~NestedCalls();
+
+  // `command` takes so many arguments. The reply is written behind what the caller has written.
+  void run(const Command& command, std::span<const std::string_view> arguments);
+
+ private:
+  Dispatcher& dispatcher_;
+  Call& caller_;
+  EffectSink* effects_;  // null where the stream itself is handed on, or nobody listens
+  ReplOffset begins_at_;
+  Ticks began_;
+  std::uint64_t errors_before_;
+};
+
+// Runs the queued calls of EXEC's client, each with its reply, and ends the transaction.
+void run_transaction(Dispatcher& dispatcher, Call& exec);
+
+}  // namespace skein

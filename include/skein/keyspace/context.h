@@ -1,0 +1,96 @@
+// The state that all databases of a node share: rules from the owner, counters, and what is owed to the
+// owner.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <skein/base/random.h>
+#include <skein/keyspace/access_clock.h>
+#include <skein/keyspace/entry.h>
+#include <skein/keyspace/flying_keys.h>
+#include <skein/keyspace/key_events.h>
+#include <skein/keyspace/value_rules.h>
+
+namespace skein {
+
+// Set by the owner, read by the databases.
+struct KeyspaceRules {
+  std::uint64_t hash_seed = 0;
+  bool cluster_mode = false;
+  // Replicas answer an expired key as missing but leave its removal to their primary.
+  bool delete_expired = true;
+  // While its primary's commands are executed a replica sees expired keys as its primary did: alive.
+  bool expired_live_on = false;
+  AccessRule access;
+  ValueRules values;
+};
+
+// Counted by the databases, for INFO.
+struct KeyspaceCounters {
+  std::uint64_t expired_keys = 0;
+  std::uint64_t evicted_keys = 0;
+  std::uint64_t hits = 0;
+  std::uint64_t misses = 0;
+};
+
+// Work that the databases leave to their owner. Each list stays empty unless the owner collects it.
+struct KeyspaceDebts {
+  // Keys that have expired or were evicted, by database: replicas have to hear of their removal.
+  std::vector<std::pair<int, std::string>> removals;
+  bool collects_removals = false;
+  // Values that are gone and take long to free, to be freed where no client waits.
+  std::vector<std::unique_ptr<ValueObject>> discarded;
+  std::size_t discarded_bytes = 0;
+  bool collects_discarded = false;
+};
+
+// The changes that no snapshot has, as redis counts them.
+class UnsavedChanges {
+ public:
+  [[nodiscard]] std::uint64_t count() const { return count_; }
+  // A snapshot has been saved that was begun when there were `included`.
+  void on_saved(std::uint64_t included) { count_ -= std::min(count_, included); }
+  void on_all_saved() { count_ = 0; }
+  // A data set has come that is in no file here.
+  void on_received(std::uint64_t keys) { count_ += keys; }
+
+  // Changes made while an Uncounted lives do not count: a file holds them already, or they are half of a
+  // change that has been counted.
+  class [[nodiscard]] Uncounted {
+   public:
+    explicit Uncounted(UnsavedChanges& changes) : changes_(changes), before_(changes.count_) {}
+    Uncounted(const Uncounted&) = delete;
+    Uncounted& operator=(const Uncounted&) = delete;
+    ~Uncounted() { changes_.count_ = before_; }
+
+   private:
+    UnsavedChanges& changes_;
+    std::uint64_t before_;
+  };
+  Uncounted uncounted() { return Uncounted(*this); }
+
+ private:
+  friend class Database;
+  friend class Keyspace;
+
+  std::uint64_t count_ = 0;
+};
+
+struct KeyspaceContext {
+  KeyspaceRules rules;
+  UnixMillis now{};
+  std::uint64_t caller = 0;  // the session whose call is under way; 0: none
+  KeyEvents events;
+  UnsavedChanges unsaved;
+  KeyspaceCounters counters;
+  KeyspaceDebts owed;
+  FlyingKeys flying;  // neither expire nor are evicted
+  Random random{0};
+};
+
+}  // namespace skein

@@ -1,0 +1,20 @@
+// A turn of the node: the frame around whatever executes calls, be they clients', the primary's, or the end
+// of a MIGRATE.
+#pragma once
+
+namespace skein {
+
+class Turn {
+ public:
+  virtual ~Turn() = default;
+  // Before anything is executed, and again when that has taken long: clocks, the lease, room in memory.
+  virtual void begin() = 0;
+  // Before each batch of clients' requests.
+  virtual void begin_batch() = 0;
+  // Before replies leave: effects go to the cluster, the replicas and the file.
+  virtual void end() = 0;
+  // Whether writes that were executed may be acknowledged, by a fresh look at the clock.
+  [[nodiscard]] virtual bool may_acknowledge() const = 0;
+};
+
+}  // namespace skein

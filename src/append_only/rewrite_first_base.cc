@@ -1,0 +1,152 @@
+// RewriteMachine's first base: all data become a base, and the stream goes on from there in a new increment.
+// The manifest names neither before both are there.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/append_only/rewrite_machine.h>
+
+namespace skein::append_only {
+
+using namespace rewrite_effect;
+using namespace rewrite_step;
+
+namespace {
+
+constexpr seconds kTryEvery{5};
+// Each try forks. After so many failures the next one waits for more room than there was, or for a minute.
+constexpr std::uint64_t kFewFailures = 3;
+constexpr seconds kLongestPause{60};
+constexpr std::uint64_t kMoreRoom = 1024 * 1024;
+
+}  // namespace
+
+RewritePlan RewriteMachine::retry_first_base(MonoTime now, const Facts& facts) const {
+  if (now < tries_.not_before) return {};
+  if (pace_.failures() < kFewFailures || now - tries_.failed_at >= kLongestPause)
+    return try_first_base(false, facts);
+  return {.effects = {MeasureRoom{}}, .then = RoomMeasuredForRetry{now}};
+}
+
+RewritePlan RewriteMachine::go_on(const RoomMeasuredForRetry& step, const Findings& found,
+                                  const Facts& facts) {
+  if (found.room >= tries_.room + std::max(tries_.room / 8, kMoreRoom)) return try_first_base(false, facts);
+  tries_.not_before = step.now + kTryEvery;
+  return {};
+}
+
+RewritePlan RewriteMachine::try_first_base(bool turns_on, const Facts& facts) {
+  // Without a stream the manifest is read anew: no name is given twice, whatever became of earlier rounds.
+  const RewriteEffect look =
+      facts.stream.is_on ? RewriteEffect{KeepPutThere{}} : RewriteEffect{ReadManifest{}};
+  return {.effects = {RestoreFolder{}, look}, .then = FirstFolderRead{turns_on}};
+}
+
+RewritePlan RewriteMachine::go_on(const FirstFolderRead& step, const Findings& found, const Facts& facts) {
+  if (!found.outcome) return end_try(step.turns_on, found.outcome, facts);
+  if (!facts.stream.is_on) manifest_ = found.manifest;
+  if (manifest_) return make_first_increment(step.turns_on, facts);
+  // An empty manifest tells a start that the files beside it were never finished.
+  return {.effects = {WriteManifest{Manifest(std::string(facts.file_name))}},
+          .then = FirstManifestWritten{step.turns_on}};
+}
+
+RewritePlan RewriteMachine::go_on(const FirstManifestWritten& step, const Findings& found,
+                                  const Facts& facts) {
+  if (!found.outcome) return end_try(step.turns_on, found.outcome, facts);
+  return make_first_increment(step.turns_on, facts);
+}
+
+RewritePlan RewriteMachine::make_first_increment(bool turns_on, const Facts& facts) {
+  Manifest next = manifest_.value_or(Manifest(std::string(facts.file_name)));
+  // The increments of earlier tries may still be open.
+  for (std::uint64_t i = 0; i < tries_.count; ++i) (void)next.add_increment();
+  ++tries_.count;
+  const ListedFile file = next.add_increment();
+  return {.effects = {MakeIncrement{file, facts.stream.db}, LookForOldFiles{}},
+          .then = FirstIncrementMade{turns_on, std::move(next)}};
+}
+
+RewritePlan RewriteMachine::go_on(const FirstIncrementMade& step, const Findings& found, const Facts& facts) {
+  if (!found.outcome) return end_try(step.turns_on, found.outcome, facts);
+  Manifest next = step.next;
+  const ListedFile file = next.increments().back();
+  (void)next.replace_base(facts.base_is_snapshot, 1);
+  // Files with the old names may be a backup that somebody is just copying there.
+  if (found.old_files_are_gone) next.forget_history();
+
+  Plan plan{.then = FirstForked{step.turns_on}};
+  plan.effects.push_back(facts.stream.is_on ? RewriteEffect{StartOver{facts.stream.end}}
+                                            : RewriteEffect{BeginStream{}});
+  const auto tried = std::exchange(in_use_->tried, file);
+  if (tried && tried->name != file.name) plan.effects.emplace_back(RemoveUnnamed{*tried});
+  plan.effects.push_back(begin_round(WritingFirstBase{std::move(next)}));
+  return plan;
+}
+
+RewritePlan RewriteMachine::go_on(const FirstForked& step, const Findings& found, const Facts& facts) {
+  if (!found.outcome) work_ = Idle{};
+  return end_try(step.turns_on, found.outcome, facts);
+}
+
+RewritePlan RewriteMachine::end_try(bool turns_on, const Result<void>& outcome, const Facts& facts) {
+  in_use_->is_due = !outcome;
+  tries_.not_before = facts.now + kTryEvery;
+  if (outcome) return {};
+  const std::string& why = outcome.error().message();
+  Plan plan = after(Say{Say::Level::kWarning, fmt::format("Can't begin the AOF: {}", why)},
+                    turns_on ? turn_off(facts) : note_trouble(why));
+  plan.reply = refusal(outcome.error());
+  return plan;
+}
+
+RewritePlan RewriteMachine::take_first_base(Manifest next, const BaseOutcome& base, const Facts& facts) {
+  // The child was killed, for a reason that has nothing to do with the disk.
+  if (base.path.empty()) {
+    in_use_->is_due = true;
+    return {};
+  }
+  pace_.on_ended(base.written.has_value(), facts.now);
+  if (!base.written) return fail_first_base(base.written.error(), facts);
+  // The increment that was to follow the base has been lost meanwhile.
+  if (is_due()) return drop(base);
+  return {.effects = {persist(std::move(next), base.path, true, facts)}};
+}
+
+RewritePlan RewriteMachine::fail_first_base(const Error& error, const Facts& facts) {
+  in_use_->is_due = true;
+  tries_.failed_at = facts.now;
+  return {.effects = {MeasureRoom{}}, .then = RoomMeasuredAtFailure{error.message()}};
+}
+
+RewritePlan RewriteMachine::go_on(const RoomMeasuredAtFailure& step, const Findings& found, const Facts&) {
+  tries_.room = found.room;
+  return note_trouble(step.why);
+}
+
+// The manifest on the disk names the first base.
+RewritePlan RewriteMachine::end_beginning(Plan plan) {
+  // The base is of data that have been replaced meanwhile, or its increment is lost.
+  if (is_due() || phase() == Phase::kAwaitingData) return plan;
+  in_use_->phase = Phase::kOn;
+  in_use_->has_had_base = true;
+  in_use_->tried.reset();
+  tries_.count = 0;
+  plan.effects.emplace_back(ForgetReplaced{});
+  plan.effects.emplace_back(TrustStream{});
+  plan.then = StreamTrusted{};
+  return plan;
+}
+
+RewritePlan RewriteMachine::go_on(const StreamTrusted&, const Findings&, const Facts&) {
+  return note_trouble({});
+}
+
+// Writes are refused only where an earlier base has promised to keep them.
+RewritePlan RewriteMachine::note_trouble(std::string trouble) {
+  if (in_use_->trouble == trouble || !in_use_->has_had_base) return {};
+  in_use_->trouble = std::move(trouble);
+  return {.effects = {RefreshGates{}}};
+}
+
+}  // namespace skein::append_only

@@ -1,0 +1,222 @@
+// RewriteMachine's phases, its cron, and what all kinds of rounds share: the fork, the child's end, the
+// manifest that makes a base count.
+#include <skein/append_only/rewrite_machine.h>
+
+#include <fmt/format.h>
+
+namespace skein::append_only {
+
+using namespace rewrite_effect;
+using namespace rewrite_step;
+
+RewriteMachine::Status RewriteMachine::status() const {
+  const bool has_failed = !trouble().empty() || tries_.count > 1 || (tries_.count == 1 && is_due());
+  return {.phase = phase(),
+          .is_scheduled = is_scheduled_ || is_due() || (in_use_ && in_use_->awaits_quiet),
+          .is_changing_files = is_changing_files(),
+          .is_being_replaced = lacks_base() && !has_failed,
+          .failures = pace_.failures()};
+}
+
+const std::string& RewriteMachine::trouble() const {
+  static const std::string kNone;
+  return in_use_ ? in_use_->trouble : kNone;
+}
+
+bool RewriteMachine::is_changing_files() const {
+  return std::holds_alternative<Switching>(work_) || std::holds_alternative<Persisting>(work_);
+}
+
+bool RewriteMachine::is_busy(const Facts& facts) const {
+  return facts.has_child || facts.is_loading || is_changing_files();
+}
+
+bool RewriteMachine::has_grown(const Facts& facts) const {
+  return phase() == Phase::kOn && RewritePace::has_grown(facts.growth, facts.size, facts.base_size);
+}
+
+RewritePlan RewriteMachine::resume(const rewrite_step::Step& step, const Findings& found,
+                                   const Facts& facts) {
+  return std::visit([&](const auto& one) { return go_on(one, found, facts); }, step);
+}
+
+void RewriteMachine::on_started() {
+  if (!in_use_) in_use_ = InUse{};
+  in_use_->phase = Phase::kOn;
+  in_use_->has_had_base = true;
+}
+
+RewritePlan RewriteMachine::turn_on() const {
+  SKEIN_ASSERT(!in_use_);
+  return {.effects = {TakeFolder{}, ReadManifest{.keeps_strange = true}}, .then = TakenToTurnOn{}};
+}
+
+RewritePlan RewriteMachine::go_on(const TakenToTurnOn&, const Findings& found, const Facts& facts) {
+  if (!found.outcome)
+    return {.effects = {cannot_write(found.outcome.error())}, .reply = refusal(found.outcome.error())};
+  in_use_ = InUse{};
+  // The writes of a transaction under way are in the data, and not in the stream yet.
+  if (!is_busy(facts) && !facts.is_in_transaction) return try_first_base(true, facts);
+  in_use_->is_due = true;
+  return {.effects = {TellNothingKept{.has_file = true},
+                      Say{Say::Level::kNotice,
+                          "AOF is on; an AOF background was scheduled to write its first base."}}};
+}
+
+// The phase stays until the stream has ended: its last sync may fail, which is an event.
+RewritePlan RewriteMachine::turn_off(const Facts& facts) const {
+  SKEIN_ASSERT(in_use_.has_value());
+  Plan plan{.effects = {KillChild{.spares_snapshot = true}}, .then = EndedToTurnOff{}};
+  if (facts.stream.is_on) plan.effects.emplace_back(EndStream{.writes_out = phase() == Phase::kOn});
+  plan.effects.emplace_back(TellNothingKept{.has_file = false});
+  return plan;
+}
+
+RewritePlan RewriteMachine::go_on(const EndedToTurnOff&, const Findings&, const Facts&) {
+  Plan plan{.effects = {LeaveFolder{in_use_->has_had_base ? manifest_ : std::nullopt}}};
+  if (!in_use_->trouble.empty()) plan.effects.emplace_back(RefreshGates{});
+  in_use_.reset();
+  manifest_.reset();
+  is_scheduled_ = false;
+  ++round_;
+  // A job cannot be called back: nothing else begins until it has ended.
+  if (!is_changing_files()) work_ = Idle{};
+  return plan;
+}
+
+RewritePlan RewriteMachine::on_stream_restarts(const Facts& facts) {
+  if (!facts.stream.is_on) return {};
+  // The first base that comes has all that a waiting rewrite would write.
+  if (in_use_) in_use_->awaits_quiet = false;
+  return {.effects = {EndStream{.writes_out = true}}};
+}
+
+RewritePlan RewriteMachine::before_new_data(const NewData& by, const Facts& facts) {
+  if (!in_use_) return {};
+  Plan plan = on_stream_restarts(facts);
+  plan.then = EndedForNewData{by};
+  return plan;
+}
+
+RewritePlan RewriteMachine::go_on(const EndedForNewData& step, const Findings&, const Facts&) {
+  in_use_->phase = Phase::kAwaitingData;
+  in_use_->is_due = false;
+  Plan plan{.effects = {NoteReplaced{step.by}}, .then = ReplacedNoted{}};
+  // A base of the old data may just be put in place, and the note has to be about that one.
+  return std::holds_alternative<Persisting>(work_) ? after(WaitForJobs{}, std::move(plan)) : plan;
+}
+
+RewritePlan RewriteMachine::go_on(const ReplacedNoted&, const Findings& found, const Facts&) {
+  if (found.outcome) return {};
+  return {.effects = {cannot_write(found.outcome.error())}};
+}
+
+RewritePlan RewriteMachine::begin_anew_later() {
+  if (!in_use_) return {};
+  in_use_->phase = Phase::kBeginning;
+  in_use_->is_due = true;
+  tries_.hurry();
+  return {.effects = {RefreshGates{}}};
+}
+
+bool RewriteMachine::may_forget_history(const Facts& facts) const {
+  return phase() == Phase::kOn && !is_busy(facts) && !manifest_->history().empty() && !facts.keeps_history;
+}
+
+RewritePlan RewriteMachine::forget_history() {
+  RemoveHistory removal{manifest_->history()};
+  manifest_->forget_history();
+  return {.effects = {WriteManifest{*manifest_}, std::move(removal)}, .then = HistoryForgotten{}};
+}
+
+RewritePlan RewriteMachine::go_on(const HistoryForgotten&, const Findings& found, const Facts&) {
+  if (found.outcome) return {};
+  return {.reply = refusal(found.outcome.error())};
+}
+
+RewritePlan RewriteMachine::on_cron(MonoTime now, const Facts& facts) const {
+  Plan plan{.then = CronPrepared{now}};
+  if (in_use_ && phase() != Phase::kAwaitingData) plan.effects.emplace_back(NoteDump{});
+  if (is_due() || is_scheduled_ || has_grown(facts)) plan.effects.emplace_back(EndStalledChild{});
+  return plan;
+}
+
+RewritePlan RewriteMachine::go_on(const CronPrepared& step, const Findings&, const Facts& facts) {
+  if (is_busy(facts) || (in_use_ && in_use_->awaits_quiet)) return {};
+  if (phase() == Phase::kAwaitingData) {
+    if (facts.follows_primary) return {};
+    // The new data set could not be loaded, and nobody waits for another one.
+    Plan plan = begin_anew_later();
+    plan.then = step;
+    return plan;
+  }
+  if (is_due()) return retry_first_base(step.now, facts);
+  if (std::exchange(is_scheduled_, false)) return rewrite_when_quiet(facts);
+  return has_grown(facts) ? rewrite_grown(step.now, facts) : Plan{};
+}
+
+RewriteEffect RewriteMachine::begin_round(Work work) {
+  SKEIN_ASSERT(!is_changing_files());
+  work_ = std::move(work);
+  return ForkBase{++round_};
+}
+
+RewritePlan RewriteMachine::on_base_ended(std::uint64_t round, const BaseOutcome& base, const Facts& facts) {
+  if (round != round_) return drop(base);
+  if (auto* switching = std::get_if<Switching>(&work_)) {
+    switching->ended = base;
+    return {};
+  }
+  Work work = std::exchange(work_, Idle{});
+  if (auto* first = std::get_if<WritingFirstBase>(&work))
+    return take_first_base(std::move(first->next), base, facts);
+  if (const auto* writing = std::get_if<WritingBase>(&work)) return take_base(*writing, base, facts);
+  if (const auto* escape = std::get_if<WritingEscape>(&work)) return take_escape(*escape, base, facts);
+  SKEIN_ASSERT(std::holds_alternative<WritingAlone>(work));
+  return take_alone(std::move(std::get<WritingAlone>(work).next), base, facts);
+}
+
+RewriteEffect RewriteMachine::persist(Manifest next, std::string base, bool is_first_base,
+                                      const Facts& facts) {
+  work_ = Persisting{.round = round_, .is_first_base = is_first_base};
+  return Persist{.next = std::move(next), .base = std::move(base), .keeps_history = facts.keeps_history};
+}
+
+RewritePlan RewriteMachine::on_persisted(const Result<void>& outcome, const Manifest& written,
+                                         const Facts& facts) {
+  SKEIN_ASSERT(std::holds_alternative<Persisting>(work_));
+  const Persisting persisting = std::get<Persisting>(std::exchange(work_, Idle{}));
+  if (persisting.round != round_) return {};
+  if (!outcome) {
+    pace_.on_ended(false, facts.now);
+    Plan plan =
+        after(Say{Say::Level::kWarning, fmt::format("Can't rewrite the AOF: {}", outcome.error().message())},
+              lacks_base() ? fail_first_base(outcome.error(), facts) : Plan{});
+    return in_use_ ? plan : after(ReleaseFolder{}, std::move(plan));
+  }
+  const Say success{Say::Level::kNotice, "Background AOF rewrite finished successfully"};
+  if (!in_use_) return {.effects = {ReleaseFolder{}, NoteOwnFiles{written}, success}};
+  manifest_ = written;
+  Plan plan{.effects = {MeasureFiles{.has_new_base = true}, success}};
+  return persisting.is_first_base ? end_beginning(std::move(plan)) : plan;
+}
+
+RewritePlan RewriteMachine::drop(const BaseOutcome& base) {
+  if (!base.written) return {};
+  return {.effects = {DropBase{base.path}}};
+}
+
+RewritePlan RewriteMachine::after(RewriteEffect first, Plan plan) {
+  plan.effects.insert(plan.effects.begin(), std::move(first));
+  return plan;
+}
+
+RewriteEffect RewriteMachine::cannot_write(const Error& error) {
+  return Say{Say::Level::kWarning, fmt::format("Can't write the AOF: {}", error.message())};
+}
+
+RewriteReply RewriteMachine::refusal(const Error& error) {
+  return {.verdict = RewriteReply::Verdict::kFailed, .why = error.message()};
+}
+
+}  // namespace skein::append_only

@@ -1,0 +1,312 @@
+// The operator's commands, with redis's refusals.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <skein/base/text.h>
+#include <skein/cluster/failover/epochs.h>
+
+#include "commands.h"
+#include "heartbeats.h"
+#include "members/bans.h"
+#include "members/hearsay.h"
+#include "members/links.h"
+#include "members/newcomers.h"
+#include "members/removal.h"
+#include "members/rows.h"
+#include "shown/decisions.h"
+#include "shown/node_lines.h"
+#include "shown/views.h"
+#include "slots/epochs.h"
+#include "slots/following.h"
+#include "slots/owners.h"
+#include "slots/roles.h"
+
+namespace skein::member {
+
+namespace {
+
+template <typename... Parts>
+Error refusal(fmt::format_string<Parts...> text, Parts&&... parts) {
+  return Error("ERR " + fmt::format(text, std::forward<Parts>(parts)...));
+}
+
+Result<Slot> parse_slot(std::string_view text) {
+  const auto number = parse_int64(text);
+  if (!number || *number < 0 || *number >= kSlotCount) return refusal("Invalid or out of range slot");
+  return Slot{static_cast<std::uint16_t>(*number)};
+}
+
+bool is_port(std::int64_t number) { return number > 0 && number <= 65535; }
+
+Error bad_set_slot() {
+  return refusal("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
+}
+
+}  // namespace
+
+Result<void> Commands::meet(Args args, Now now) {
+  const auto port = parse_int64(args[1]);
+  if (!port) return refusal("Invalid TCP base port specified: {}", args[1]);
+  // Any number may come: one that is no port must not be added to.
+  std::int64_t bus_port = is_port(*port) ? *port + kBusPortAbove : 0;
+  if (args.size() > 2) {
+    const auto given = parse_int64(args[2]);
+    if (!given) return refusal("Invalid TCP bus port specified: {}", args[2]);
+    bus_port = *given;
+  }
+  if (!is_ip_address(args[0]) || !is_port(*port) || !is_port(bus_port)) {
+    return refusal("Invalid node address specified: {}:{}", args[0], args[1]);
+  }
+  Node node;
+  node.address = {std::string(args[0]), static_cast<std::uint16_t>(*port), 0,
+                  static_cast<std::uint16_t>(bus_port)};
+  if (uses_.newcomers.is_handshake_under_way(node.address)) return {};
+  node.id = *NodeId::parse(random_.hex(NodeId::kSize));
+  node.flags = NodeFlag::kHandshake | NodeFlag::kMeet;
+  if (const auto index = uses_.rows.add(std::move(node), now.mono))
+    uses_.bus_links.open_link(*index, now.mono);
+  return {};
+}
+
+Result<void> Commands::check_slot_edit(SlotEdit edit, Slot first, Slot last, SlotBitmap& seen) const {
+  // Redis lets a replica own slots in its own view, which nobody else ever sees.
+  if (edit == SlotEdit::kAdd && self().is_replica() && topology_.owner(first).is_none()) {
+    return refusal("Slots can only be added to masters");
+  }
+  for (std::uint16_t s = first.value; s <= last.value; ++s) {
+    const bool owned = !topology_.owner({s}).is_none();
+    if (edit == SlotEdit::kDelete && !owned) return refusal("Slot {} is already unassigned", s);
+    if (edit == SlotEdit::kAdd && owned) return refusal("Slot {} is already busy", s);
+    if (seen.has({s})) return refusal("Slot {} specified multiple times", s);
+    seen.set({s});
+  }
+  return {};
+}
+
+void Commands::apply_slot_edit(SlotEdit edit, const SlotBitmap& slots) {
+  uses_.decisions.set_slot_verdict(edit == SlotEdit::kAdd ? "kAddedByOperator" : "kDeletedByOperator");
+  slots.for_each([&](Slot slot) {
+    if (!topology_.importing_from(slot).is_none()) uses_.owners.set_importing(slot, kNoNode);
+    uses_.owners.move_slot(slot, edit == SlotEdit::kAdd ? kSelf : kNoNode);
+  });
+}
+
+Result<void> Commands::edit_slots(SlotEdit edit, Args texts) {
+  std::vector<Slot> slots;
+  for (const auto text : texts) {
+    const auto slot = parse_slot(text);
+    if (!slot) return slot.error();
+    slots.push_back(*slot);
+  }
+  SlotBitmap seen;
+  for (const Slot slot : slots) {
+    if (auto checked = check_slot_edit(edit, slot, slot, seen); !checked) return checked;
+  }
+  apply_slot_edit(edit, seen);
+  return {};
+}
+
+Result<void> Commands::edit_slot_ranges(SlotEdit edit, Args pairs) {
+  SlotBitmap seen;
+  for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
+    const auto first = parse_slot(pairs[i]);
+    if (!first) return first.error();
+    const auto last = parse_slot(pairs[i + 1]);
+    if (!last) return last.error();
+    if (*last < *first) {
+      return refusal("start slot number {} is greater than end slot number {}", first->value, last->value);
+    }
+    if (auto checked = check_slot_edit(edit, *first, *last, seen); !checked) return checked;
+  }
+  apply_slot_edit(edit, seen);
+  return {};
+}
+
+Result<void> Commands::flush_slots() {
+  if (keys_.total_keys() > 0) return refusal("DB must be empty to perform CLUSTER FLUSHSLOTS.");
+  uses_.decisions.set_slot_verdict("kDeletedByOperator");
+  uses_.owners.move_all_slots(kSelf, kNoNode);
+  return {};
+}
+
+Result<NodeIndex> Commands::find_named(std::string_view text, std::string_view unknown) const {
+  const auto id = NodeId::parse(text);
+  const NodeIndex index = id ? topology_.find(*id) : kNoNode;
+  if (index.is_none()) return Error(fmt::format("ERR {} {}", unknown, text));
+  return index;
+}
+
+Result<void> Commands::set_slot(Args args, Now now) {
+  if (self().is_replica()) return refusal("Please use SETSLOT only with masters.");
+  const auto slot = parse_slot(args[0]);
+  if (!slot) return slot.error();
+  const auto action = args[1];
+  if (equals_ignore_case(action, "migrating") && args.size() == 3) return set_slot_migrating(*slot, args[2]);
+  if (equals_ignore_case(action, "importing") && args.size() == 3) return set_slot_importing(*slot, args[2]);
+  if (equals_ignore_case(action, "node") && args.size() == 3) return set_slot_node(*slot, args[2], now);
+  if (!equals_ignore_case(action, "stable") || args.size() != 2) return bad_set_slot();
+  uses_.owners.set_migrating(*slot, kNoNode);
+  uses_.owners.set_importing(*slot, kNoNode);
+  save_lazily();
+  return {};
+}
+
+Result<void> Commands::set_slot_migrating(Slot slot, std::string_view id) {
+  if (topology_.owner(slot) != kSelf) return refusal("I'm not the owner of hash slot {}", slot.value);
+  const auto to = find_named(id, "I don't know about node");
+  if (!to) return to.error();
+  if (!topology_.node(*to).is_primary()) return refusal("Target node is not a master");
+  uses_.hearsay.end_hearsay(*to);
+  uses_.decisions.note_slot("kMigrating", slot, kSelf, *to);
+  uses_.owners.set_migrating(slot, *to);
+  save_lazily();
+  return {};
+}
+
+Result<void> Commands::set_slot_importing(Slot slot, std::string_view id) {
+  if (topology_.owner(slot) == kSelf) return refusal("I'm already the owner of hash slot {}", slot.value);
+  const auto from = find_named(id, "I don't know about node");
+  if (!from) return from.error();
+  if (!topology_.node(*from).is_primary()) return refusal("Target node is not a master");
+  uses_.hearsay.end_hearsay(*from);
+  uses_.decisions.note_slot("kImporting", slot, *from, kSelf);
+  uses_.owners.set_importing(slot, *from);
+  save_lazily();
+  return {};
+}
+
+Result<void> Commands::set_slot_node(Slot slot, std::string_view id, Now now) {
+  const auto named = find_named(id, "Unknown node");
+  if (!named) return named.error();
+  const NodeIndex to = *named;
+  if (!topology_.node(to).is_primary()) return refusal("Target node is not a master");
+  const bool was_mine = topology_.owner(slot) == kSelf;
+  const bool has_keys = keys_.keys_in(slot) > 0;
+  if (was_mine && to != kSelf && has_keys) {
+    return refusal("Can't assign hashslot {} to a different node while I still hold keys for this hash slot.",
+                   slot.value);
+  }
+  if (!has_keys) uses_.owners.set_migrating(slot, kNoNode);
+  uses_.decisions.set_slot_verdict("kAssignedByOperator");
+  uses_.owners.move_slot(slot, to);
+  links(to).assigned = now.mono;
+  save_lazily();
+
+  if (was_mine && to != kSelf && self().slot_count == 0 && settings_.allow_replica_migration) {
+    log(EventLevel::kWarning,
+        fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
+                    topology_.node(to).id.view()));
+    uses_.roles.become_replica_of(to, Successor::kStranger, now.mono);
+  }
+  if (to == kSelf && !topology_.importing_from(slot).is_none()) {
+    // A new epoch makes the change win over what the former owner still claims.
+    if (uses_.epochs.take_new_epoch()) {
+      log(EventLevel::kVerbose, fmt::format("configEpoch updated after importing slot {}", slot.value));
+    }
+    uses_.owners.note_taken(slot, topology_.node(topology_.importing_from(slot)).id);
+    uses_.owners.set_importing(slot, kNoNode);
+    uses_.heartbeats.broadcast_pong(now);
+  }
+  return {};
+}
+
+Result<void> Commands::replicate(std::string_view id, Now now) {
+  const auto named = find_named(id, "Unknown node");
+  if (!named) return named.error();
+  if (*named == kSelf) return refusal("Can't replicate myself");
+  if (!topology_.node(*named).is_primary()) return refusal("I can only replicate a master, not a replica.");
+  if (self().is_primary() && (self().slot_count != 0 || keys_.total_keys() != 0)) {
+    return refusal("To set a master the node must be empty and without assigned slots.");
+  }
+  uses_.roles.become_replica_of(*named, Successor::kStranger, now.mono);
+  return {};
+}
+
+Result<void> Commands::forget(std::string_view text, Now now) {
+  const auto id = NodeId::parse(text);
+  // Another member may have passed the word on already; from now on it is this operator's.
+  if (id && topology_.find(*id).is_none() && uses_.bans.has(*id, now.mono)) {
+    uses_.bans.command(*id, now.mono);
+    return {};
+  }
+  const auto named = find_named(text, "Unknown node");
+  if (!named) return named.error();
+  if (*named == kSelf) return Error("ERR I tried hard but I can't forget myself...");
+  if (self().is_replica() && self().primary == *named) return Error("ERR Can't forget my master!");
+  uses_.bans.command(topology_.node(*named).id, now.mono);
+  uses_.removal.remove_node(*named);
+  return {};
+}
+
+Result<void> Commands::reset(Args args, Now) {
+  bool hard = false;
+  if (!args.empty()) {
+    hard = equals_ignore_case(args[0], "hard");
+    if (args.size() > 1 || (!hard && !equals_ignore_case(args[0], "soft"))) return refusal("syntax error");
+  }
+  if (self().is_primary() && keys_.total_keys() != 0) {
+    return refusal("CLUSTER RESET can't be called with master nodes containing keys");
+  }
+  save_first();
+  data_age_.on_lost();
+  if (self().is_replica()) {
+    uses_.roles.set_primary(kSelf);
+    uses_.following.refresh_replication();
+    outbox_.push(EmptyDataset{});
+  }
+  uses_.owners.close_all_slots();
+  uses_.decisions.set_slot_verdict("kReset");
+  for (std::uint16_t s = 0; s < kSlotCount; ++s) uses_.owners.move_slot({s}, kNoNode);
+  each_other([&](NodeIndex index) { uses_.removal.remove_node(index); });
+  uses_.bans.clear();
+  if (!hard) return {};
+  uses_.epochs.reset();
+  uses_.rows.rename_self(*NodeId::parse(random_.hex(NodeId::kSize)));
+  log(EventLevel::kVerbose, "configEpoch set to 0 via CLUSTER RESET HARD");
+  log(EventLevel::kNotice, fmt::format("Node hard reset, now I'm {}", self().id.view()));
+  return {};
+}
+
+Result<void> Commands::set_config_epoch(std::string_view text) {
+  const auto epoch = parse_int64(text);
+  if (!epoch) return refusal("value is not an integer or out of range");
+  if (*epoch < 0 || static_cast<std::uint64_t>(*epoch) > kMaxEpoch) {
+    return refusal("Invalid config epoch specified: {}", *epoch);
+  }
+  if (topology_.node_count() > 1) {
+    return refusal("The user can assign a config epoch only when the node does not know any other node.");
+  }
+  if (self().config_epoch.value != 0) return refusal("Node config epoch is already non-zero");
+  const Epoch given{static_cast<std::uint64_t>(*epoch)};
+  uses_.epochs.assign_epoch(kSelf, given);
+  log(EventLevel::kWarning, fmt::format("configEpoch set to {} via CLUSTER SET-CONFIG-EPOCH", given.value));
+  return {};
+}
+
+// Told with the next heartbeats and not at once: redis-cli --cluster fix gives the slot's new owner an epoch
+// before it takes the slot from those who also have keys of it, and they would delete them.
+Result<std::string> Commands::bump_epoch() {
+  const bool bumped = uses_.epochs.take_new_epoch().has_value();
+  return fmt::format("{} {}", bumped ? "BUMPED" : "STILL", self().config_epoch.value);
+}
+
+Result<std::int64_t> Commands::count_failure_reports(std::string_view id, Now now) {
+  const auto named = find_named(id, "Unknown node");
+  if (!named) return named.error();
+  return static_cast<std::int64_t>(
+      count_fail_reports(health(*named), topology_, now.mono, settings_.node_timeout));
+}
+
+Result<std::vector<std::string>> Commands::replicas(std::string_view id, Now now) const {
+  const auto named = find_named(id, "Unknown node");
+  if (!named) return named.error();
+  if (topology_.node(*named).is_replica()) return refusal("The specified node is not a master");
+  std::vector<std::string> lines;
+  for (const NodeIndex index : topology_.replicas_of(*named)) {
+    lines.push_back(format_node_line(topology_, index, {}, uses_.views.line_facts(index, now), false));
+  }
+  return lines;
+}
+
+}  // namespace skein::member

@@ -1,0 +1,67 @@
+// The operator's commands, with redis's refusals. Taking over is failure/takeovers.h's.
+#pragma once
+
+#include "member_part.h"
+#include "members/bans.h"
+
+namespace skein::member {
+
+class Decisions;
+class Epochs;
+class Following;
+class Hearsay;
+class Heartbeats;
+class Links;
+class Newcomers;
+class Owners;
+class Removal;
+class Roles;
+class Rows;
+class Views;
+
+class Commands final : public Part {
+ public:
+  struct Uses {
+    Bans& bans;
+    Links& bus_links;
+    Decisions& decisions;
+    Epochs& epochs;
+    Following& following;
+    Hearsay& hearsay;
+    Heartbeats& heartbeats;
+    const Newcomers& newcomers;
+    Owners& owners;
+    Removal& removal;
+    Roles& roles;
+    Rows& rows;
+    const Views& views;
+  };
+  Commands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  Result<void> meet(Args args, Now now);
+  enum class SlotEdit : std::uint8_t { kAdd, kDelete };
+  Result<void> edit_slots(SlotEdit edit, Args slots);
+  Result<void> edit_slot_ranges(SlotEdit edit, Args pairs);
+  Result<void> flush_slots();
+  Result<void> set_slot(Args args, Now now);
+  Result<void> replicate(std::string_view id, Now now);
+  Result<void> forget(std::string_view text, Now now);
+  Result<void> reset(Args args, Now now);
+  Result<void> set_config_epoch(std::string_view epoch);
+  Result<std::string> bump_epoch();
+  Result<std::int64_t> count_failure_reports(std::string_view id, Now now);
+  Result<std::vector<std::string>> replicas(std::string_view id, Now now) const;
+
+ private:
+  // The member of that id; the error begins with `unknown`.
+  Result<NodeIndex> find_named(std::string_view id, std::string_view unknown) const;
+  void apply_slot_edit(SlotEdit edit, const SlotBitmap& slots);
+  Result<void> check_slot_edit(SlotEdit edit, Slot first, Slot last, SlotBitmap& seen) const;
+  Result<void> set_slot_migrating(Slot slot, std::string_view id);
+  Result<void> set_slot_importing(Slot slot, std::string_view id);
+  Result<void> set_slot_node(Slot slot, std::string_view id, Now now);
+
+  const Uses uses_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,52 @@
+// A primary that may have been replaced unheard asks the others, and is answered.
+
+#include "failure/inquiries.h"
+#include "failure/elections.h"
+#include "failure/lost_data/caution_state.h"
+#include "failure/takeover_state.h"
+#include "heartbeats.h"
+
+namespace skein::member {
+
+// Only members that mark their packets know the question.
+bool Inquiries::inquire(Now now) {
+  if (!settings_.mark_packets || uses_.caution_state.is_silent() || uses_.takeover.is_yielding()) {
+    stop();
+    return false;
+  }
+  if (inquiry_.judge(topology_, now.mono, settings_.node_timeout)) {
+    lease_.on_unchallenged(inquiry_.begun_at());
+    shared_.unchallenged_at = now.mono;
+    shared_.state_revision = 0;
+    return true;
+  }
+  for (const NodeIndex index : inquiry_.whom_to_ask(topology_, now.mono)) {
+    if (!links(index).out_is_up || !health(index).marks_packets) continue;
+    inquiry_.on_asked(index, now.mono);
+    uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).out, index, {}, {}, now,
+                                    {.question = inquiry_.question(topology_)});
+  }
+  return false;
+}
+
+// Too few voters may be left to confirm a primary that is voted out: its other replicas have to do.
+void Inquiries::forget(NodeIndex index) {
+  if (lease_.is_voted_out(kSelf)) inquiry_.give_up_on(topology_.node(index).id);
+  inquiry_.forget(index);
+}
+
+std::optional<HeirAnswer> Inquiries::answer_to(const Arrival& arrival) const {
+  const auto& question = arrival.packet.heir_question;
+  if (!question || !arrival.sender_is_settled) return std::nullopt;
+  return HeirAnswer{.number = question->number,
+                    .knows_heir = knows_heir_of(arrival.sender, arrival.packet.slots,
+                                                arrival.packet.config_epoch, *question, topology_),
+                    .stands = uses_.elections.is_asking() || uses_.takeover.has_bid()};
+}
+
+void Inquiries::on_answer(const Arrival& arrival) {
+  if (!arrival.packet.heir_answer || arrival.link_node != arrival.sender) return;
+  inquiry_.on_answer(arrival.sender, *arrival.packet.heir_answer, arrival.packet.replica_of == self().id);
+}
+
+}  // namespace skein::member

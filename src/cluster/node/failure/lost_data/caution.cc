@@ -1,0 +1,178 @@
+// A primary that starts without its data lets itself be replaced by a replica that has it: how that begins
+// and ends. What it does once it speaks again is in place_offers.cc.
+//
+// While it is silent nothing leaves in its name (heartbeats.h), and until the end nothing is served
+// (slots/service.h). Silent, it asks the members it knows as nobody in particular: what they answer tells who
+// owns its slots, also where they look for it in vain.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <skein/cluster/node/doctor.h>
+
+#include "failure/lost_data/caution.h"
+#include "failure/lost_data/caution_state.h"
+#include "heartbeats.h"
+#include "members/links.h"
+#include "shown/decisions.h"
+#include "slots/slot_moves.h"
+
+namespace skein::member {
+
+void Caution::hold_back_without_data(Now now) {
+  const bool has_something_to_lose = self().is_voter() || uses_.moves.has_only_arriving_slots();
+  if (!has_something_to_lose || uses_.caution_state.is_holding_back()) return;
+  std::vector<NodeId> heirs;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.primary == kSelf || may_be_predecessor(index)) heirs.push_back(node.id);
+  });
+  if (heirs.empty()) return;
+  uses_.decisions.decide(
+      EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
+      fmt::format(
+          "This node starts without data and has slots, and {} other(s) may have the data: it waits to "
+          "be replaced by one of them, and serves nothing meanwhile",
+          heirs.size()),
+      now);
+  uses_.caution_state.start().begin(std::move(heirs), now.mono);
+  told_.clear();
+  offered_to_ = {};
+  copies_from_ = {};
+  told_waiting_ = now.mono;
+  shared_.state_revision = 0;
+}
+
+// The node was replaced by this one perhaps a moment ago, with all of the data, and this node's file does not
+// know yet that it follows. A new member has no epoch, and others that lost all slots are soon heard to have
+// nothing.
+bool Caution::may_be_predecessor(NodeIndex index) const {
+  const Node& node = topology_.node(index);
+  return index != kSelf && node.is_primary() && node.slot_count == 0 && node.config_epoch != Epoch{} &&
+         node.config_epoch < self().config_epoch;
+}
+
+std::vector<FormerReplica> Caution::former_replicas(Now now) const {
+  const auto was_heard = [&](NodeIndex index) {
+    return health_.at(index).data_received >= uses_.caution_state.start().begun_at();
+  };
+  std::vector<FormerReplica> known;
+  const auto add = [&](NodeIndex index) {
+    const Node& node = topology_.node(index);
+    const auto told = std::find_if(told_.begin(), told_.end(),
+                                   [&](const Told& replica) { return replica.replica == node.id; });
+    const NodeHealth& heard = health_.at(index);
+    known.push_back(
+        {.index = index,
+         .was_heard = was_heard(index),
+         .answers = was_heard(index) && now.mono - heard.data_received <= settings_.node_timeout,
+         .still_follows = node.is_replica() && node.primary == kSelf,
+         .may_stand = !node.flags.has(NodeFlag::kNoFailover),
+         .takes_offers = settings_.mark_packets && heard.marks_packets,
+         .is_unsettled = node.is_primary() && links(index).claim_stamp == 0,
+         .new_primary_was_heard = node.is_primary() || (!node.primary.is_none() && was_heard(node.primary)),
+         .offset = heard.offset,
+         .held = told == told_.end() ? std::nullopt : told->held,
+         .refusals = told == told_.end() ? 0 : told->refusals});
+  };
+  for (const NodeId& id : uses_.caution_state.start().replicas()) {
+    if (const NodeIndex index = topology_.find(id); !index.is_none()) add(index);
+  }
+  // Replicas that follow only since then have data of this shard if they say so.
+  for (const Told& told : told_) {
+    if (uses_.caution_state.has_old_data() && !told.is_ahead) continue;
+    const auto& named = uses_.caution_state.start().replicas();
+    const bool is_new = std::find(named.begin(), named.end(), told.replica) == named.end();
+    if (const NodeIndex index = topology_.find(told.replica); is_new && !index.is_none()) add(index);
+  }
+  return known;
+}
+
+CautiousStart::Situation Caution::situation(std::span<const FormerReplica> known, Now now) const {
+  const Census& all = topology_.census();
+  const std::size_t needed = all.voters / 2 + 1;
+  const std::size_t own = self().is_voter() ? 1 : 0;
+  const bool may_stand =
+      std::any_of(known.begin(), known.end(), [](const FormerReplica& replica) { return replica.may_stand; });
+  return {.has_place = self().is_voter() || uses_.moves.has_only_arriving_slots(),
+          .has_majority = all.reachable_voters >= needed,
+          .has_electors = may_stand && all.reachable_voters >= needed + own,
+          .has_copied = has_copied(),
+          .now = now.mono,
+          .node_timeout = settings_.node_timeout};
+}
+
+void Caution::watch_caution(Now now) {
+  if (!uses_.caution_state.is_holding_back()) return watch_comparison(now);
+  const std::vector<FormerReplica> known = former_replicas(now);
+  const CautionVerdict verdict = uses_.caution_state.start().judge(situation(known, now), known);
+  switch (verdict) {
+    case CautionVerdict::kHoldBack:
+      if (!uses_.caution_state.is_silent()) offer_place(known, now);
+      return tell_waiting(known, now);
+    case CautionVerdict::kSpeakAgain:
+      uses_.decisions.decide(EventLevel::kNotice, name_of(verdict),
+                             "Nobody takes over from this node soon while it is silent: it speaks again, "
+                             "serves nothing, and offers its place to a replica that has the data",
+                             now);
+      return speak_again(now);
+    case CautionVerdict::kReplaced:
+      // This node follows the new owner once that is saved; until then a replica would still copy from it.
+      if (outbox_.has_barrier()) return;
+      break;
+    case CautionVerdict::kNobodyHasData:
+    case CautionVerdict::kCopied:
+    case CautionVerdict::kTimeIsOver: break;
+  }
+  end_caution(verdict, now);
+}
+
+void Caution::speak_again(Now now) {
+  uses_.caution_state.start().speak_again();
+  spoke_at_ = now.mono;
+  each_other([&](NodeIndex index) {
+    // An answer to nobody must not be taken for one to this node.
+    uses_.bus_links.close_out_link(index, now.mono);
+    // Pings that wait for an answer are not repeated as long as this node is heard at all.
+    uses_.heartbeats.send_heartbeat(MessageType::kPong, links(index).in, index, now);
+  });
+}
+
+void Caution::end_caution(CautionVerdict verdict, Now now) {
+  const bool was_silent = uses_.caution_state.is_silent();
+  const bool was_old = uses_.caution_state.has_old_data();
+  uses_.caution_state.start().end();
+  uses_.caution_state.set_own_place(std::nullopt);
+  copies_from_ = {};
+  shared_.state_revision = 0;
+  if (was_silent) speak_again(now);
+  const auto say = [&](EventLevel level, std::string text) {
+    uses_.decisions.decide(level, name_of(verdict), std::move(text), now);
+  };
+  switch (verdict) {
+    case CautionVerdict::kHoldBack:
+    case CautionVerdict::kSpeakAgain: return;
+    case CautionVerdict::kReplaced:
+      return say(EventLevel::kNotice, fmt::format("Another node owns the slots of this one, which started {}",
+                                                  was_old ? "with old data" : "without data"));
+    case CautionVerdict::kNobodyHasData:
+      return say(
+          EventLevel::kNotice,
+          was_old
+              ? "No replica has newer data than this node any more: it serves its slots"
+              : "None of the replicas of this node, which started without data, has any: it serves its slots");
+    case CautionVerdict::kCopied:
+      return say(EventLevel::kNotice,
+                 "This node has copied the data that it had lost from its replica: it serves its slots");
+    case CautionVerdict::kTimeIsOver:
+      if (was_old) return say(EventLevel::kWarning, served_old_data());
+      return say(
+          EventLevel::kWarning,
+          fmt::format("This node started without data, and no replica that has it was heard within {} ms: "
+                      "it serves its slots EMPTY. One that has the data would copy the empty data set "
+                      "when it comes back: to keep it, stop this node first, then start the replica",
+                      CautiousStart::longest_wait(settings_.node_timeout).count()));
+  }
+}
+
+}  // namespace skein::member

@@ -1,0 +1,70 @@
+#include <algorithm>
+
+#include "failure/lost_data/caution_state.h"
+
+namespace skein::member {
+
+namespace {
+
+// Longer, beside the node timeout, no primary is away and still the primary, as a rule.
+constexpr seconds kLongestAbsence{10};
+
+}  // namespace
+
+std::optional<HeldData> CautionState::held_data_for(NodeIndex to) const {
+  if (to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets) return std::nullopt;
+  if (is_holding_back() && topology_.node(to).primary == kSelf) return HeldData{.is_lost = true};
+  if (self().primary == to && is_primary_lost()) return own_held_data();
+  return std::nullopt;
+}
+
+// Data of another shard, which a replica that was moved here still holds, is no keys of these slots.
+HeldData CautionState::own_held_data() const {
+  std::uint64_t keys = 0;
+  if (const NodeIndex primary = self().primary; topology_.node(primary).slot_count == 0) {
+    keys = keys_.total_keys();
+  } else {
+    topology_.slots_of(primary).for_each([&](Slot slot) { keys += keys_.keys_in(slot); });
+  }
+  return {.is_whole = data_.is_whole,
+          .is_current = data_age_.at(shared_.last_tick) != milliseconds::max(),
+          .keys = keys};
+}
+
+bool CautionState::has_lost_data() const {
+  const HeldData held = own_held_data();
+  return held.is_whole && held.keys > 0;
+}
+
+void CautionState::learn_loss(const Arrival& arrival) {
+  if (self().primary != arrival.sender) return;
+  const std::optional<HeldData>& held = arrival.packet.held_data;
+  if (held && held->is_lost) lost_primary_ = topology_.node(arrival.sender).id;
+  // A PONG may be one text for everybody, without such extensions.
+  if (!held && arrival.packet.type == MessageType::kPing) lost_primary_ = {};
+}
+
+std::optional<DataPlace> CautionState::data_place_for(NodeIndex to) const {
+  if (!own_place_ || to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets)
+    return std::nullopt;
+  if (topology_.node(to).primary != kSelf) return std::nullopt;
+  DataPlace place = *own_place_;
+  const MonoTime now = std::max(shared_.last_tick, shared_.started);
+  place.running = std::chrono::duration_cast<milliseconds>(now - shared_.started);
+  return place;
+}
+
+// A history knows only the one it has branched off from, and there may have been several promotions since
+// that save. But who followed this very primary until it ended has its last writes.
+std::optional<HeldData> CautionState::answer_about_data(const Arrival& arrival) const {
+  const auto& place = arrival.packet.data_place;
+  if (!place || !arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
+  HeldData held = own_held_data();
+  const milliseconds silence = data_age_.at(shared_.last_tick);
+  const bool followed_to_the_end = silence != milliseconds::max() && data_.offset > place->offset &&
+                                   silence - place->running <= settings_.node_timeout + kLongestAbsence;
+  held.is_ahead = held.is_whole && held.keys > 0 && (followed_to_the_end || keys_.go_on_after(*place));
+  return held;
+}
+
+}  // namespace skein::member

@@ -1,0 +1,64 @@
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "failure/confirmations.h"
+#include "failure/elections.h"
+#include "failure/promotion.h"
+#include "failure/takeover_state.h"
+#include "heartbeats.h"
+#include "slots/epochs.h"
+#include "slots/owners.h"
+#include "slots/roles.h"
+#include "slots/service.h"
+#include "slots/slot_moves.h"
+
+namespace skein::member {
+
+void Promotion::on_vote(const Arrival& arrival) {
+  if (!topology_.node(arrival.sender).is_voter()) return;
+  if (self().is_primary()) return uses_.confirmations.on_confirmation(arrival);
+  if (const auto won = uses_.elections.count_vote(arrival)) replace_primary(won, arrival.now);
+}
+
+// Takes the place and the slots of this node's primary. Everything that shows it waits for
+// the save.
+void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
+  const SlotBitmap slots = topology_.slots_of(self().primary);
+  const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();
+  const std::vector<ShownSlot> shown = uses_.moves.take_shown_slots();
+  uses_.takeover.end_takeovers();
+  uses_.elections.end_election();
+  shared_.replaced =
+      Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch};
+  uses_.roles.set_primary(kSelf);
+  shared_.promoted = now.mono;
+  if (epoch) {
+    log(EventLevel::kWarning, fmt::format("configEpoch set to {} after successful failover", epoch->value));
+    uses_.epochs.take_won_epoch(*epoch);
+    // This node was elected by a majority, so it has neither to wait for one nor for news of a failover.
+    shared_.was_elected = true;
+    shared_.minority_at = {};
+  }
+  slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
+  uses_.moves.open_inherited_slots(shown);
+  if (holds_data_of_others) drop_keys_of_others();
+  save_first();
+  shared_.state_revision = 0;
+  uses_.service.refresh_state(now.mono);
+  uses_.heartbeats.broadcast_pong(now);
+}
+
+// By an operator's word it takes the place of a primary whose data it never had. What it holds is a copy of
+// another shard's: in slots that are not its own nobody would ever see or delete it.
+void Promotion::drop_keys_of_others() {
+  std::vector<Slot> others;
+  for (std::uint16_t i = 0; i < kSlotCount; ++i) {
+    const Slot slot{i};
+    const bool is_ours = topology_.owner(slot) == kSelf || !topology_.importing_from(slot).is_none();
+    if (!is_ours && keys_.keys_in(slot) > 0) others.push_back(slot);
+  }
+  if (!others.empty()) outbox_.push(SlotsLost{std::move(others)});
+}
+
+}  // namespace skein::member

@@ -1,0 +1,43 @@
+// A replica takes its primary's place: with the votes of an election (elections.h), or by an operator's word.
+#pragma once
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class Confirmations;
+class Elections;
+class Epochs;
+class Heartbeats;
+class Owners;
+class Roles;
+class Service;
+class SlotMoves;
+class TakeoverState;
+
+class Promotion final : public Part {
+ public:
+  struct Uses {
+    Confirmations& confirmations;
+    Elections& elections;
+    Epochs& epochs;
+    Heartbeats& heartbeats;
+    SlotMoves& moves;
+    Owners& owners;
+    Roles& roles;
+    Service& service;
+    TakeoverState& takeover;
+  };
+  Promotion(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void on_vote(const Arrival& arrival);  // AUTH_ACK
+  // Without votes where an operator has said so: no epoch.
+  void replace_primary(std::optional<Epoch> epoch, Now now);
+
+ private:
+  void drop_keys_of_others();
+
+  const Uses uses_;
+};
+
+}  // namespace skein::member

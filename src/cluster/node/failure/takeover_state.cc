@@ -1,0 +1,30 @@
+#include <fmt/format.h>
+
+#include "failure/takeover_state.h"
+
+namespace skein::member {
+
+void TakeoverState::offer_place(NodeIndex replica, Now now) {
+  yield_.begin(replica, false, voter_.current_epoch, now.mono);
+}
+
+// No packet leaves any more: the others are to see the primary that ends, not one more replica. The saved
+// state says the replica, so that it comes back as one.
+void TakeoverState::on_all_slots_lost_to(NodeIndex claimant) {
+  gone_to_ = topology_.node(claimant).id;
+  yield_.end();
+  log(EventLevel::kNotice, fmt::format("Handed over to {}", gone_to_.view()));
+  save_lazily();
+  outbox_.push(HandoverEnded{true, {}, {}});
+}
+
+void TakeoverState::end_takeovers() {
+  bid_.end();
+  if (!yield_.is_under_way()) return;
+  const bool was_handover = yield_.is_handover();
+  yield_.end();
+  outbox_.push(ResumeWriters{});
+  if (was_handover) outbox_.push(HandoverEnded{false, "this node's slots have gone otherwise", {}});
+}
+
+}  // namespace skein::member

@@ -1,0 +1,250 @@
+// Taking over on request: CLUSTER FAILOVER on the replica, MFSTART on its primary, and a
+// primary that hands over before it ends.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <skein/base/text.h>
+#include <skein/cluster/node/doctor.h>
+
+#include "failure/elections.h"
+#include "failure/lost_data/caution.h"
+#include "failure/lost_data/caution_state.h"
+#include "failure/promotion.h"
+#include "failure/takeover_state.h"
+#include "failure/takeovers.h"
+#include "failure/write_lease.h"
+#include "heartbeats.h"
+#include "shown/decisions.h"
+#include "slots/epochs.h"
+#include "slots/roles.h"
+
+namespace skein::member {
+
+namespace {
+
+Error refusal(std::string_view text) { return Error("ERR " + std::string(text)); }
+
+}  // namespace
+
+Result<void> Takeovers::failover(Args options, Now now) {
+  bool force = false;
+  bool takeover = false;
+  if (!options.empty()) {
+    takeover = equals_ignore_case(options[0], "takeover");
+    force = takeover || equals_ignore_case(options[0], "force");
+    if (!force || options.size() > 1) return refusal("syntax error");
+  }
+  if (self().is_primary()) return refusal("You should send CLUSTER FAILOVER to a replica");
+  if (self().primary.is_none()) return refusal("I'm a replica but my master is unknown to me");
+  const bool reachable = !topology_.node(self().primary).has_failed() && !links(self().primary).out.is_none();
+  if (!reachable && !force) return refusal("Master is down or failed, please use CLUSTER FAILOVER FORCE");
+  // The other one would follow this replica, and copy the void.
+  const NodeIndex rival = uses_.elections.rival_with_data();
+  const bool was_in_sync = data_.offset.value != 0 && data_age_.at(now.mono) != milliseconds::max();
+  const bool has_nothing = !was_in_sync && !uses_.caution_state.has_lost_data();
+  if (force && has_nothing && !rival.is_none()) {
+    return refusal(fmt::format(
+        "This replica has none of its master's data, and {} has them: send CLUSTER FAILOVER there",
+        name_node(topology_.node(rival))));
+  }
+
+  uses_.takeover.bid().end();
+  uses_.elections.stop();
+  if (takeover) {
+    uses_.decisions.decide(EventLevel::kWarning, "kTakeover", "Taking over the master (user request).", now);
+    // This node's claims win without a new epoch where its own is the greatest already.
+    (void)uses_.epochs.take_new_epoch();
+    uses_.promotion.replace_primary(std::nullopt, now);
+  } else if (force) {
+    uses_.decisions.decide(EventLevel::kWarning, "kForced", "Forced failover user request accepted.", now);
+    uses_.takeover.bid().force(now.mono);
+    uses_.elections.run_election(now);
+  } else {
+    uses_.decisions.decide(EventLevel::kWarning, "kRequested", "Manual failover user request accepted.", now);
+    uses_.takeover.bid().ask(now.mono);
+    uses_.heartbeats.send_bare(MessageType::kMfStart, self().primary, now.mono + kTakeoverLimit);
+  }
+  return {};
+}
+
+void Takeovers::run_takeover(Now now) {
+  if (uses_.takeover.bid().expire(now.mono)) {
+    uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
+    uses_.elections.stop();
+  }
+  pursue_bid(now);
+  if (!uses_.takeover.yield().is_under_way()) return;
+  const bool was_handover = uses_.takeover.yield().is_handover();
+  if (!self().is_voter()) {
+    uses_.takeover.end_takeovers();
+  } else if (uses_.takeover.yield().expire(now.mono)) {
+    uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
+    uses_.write_lease.doubt_after_yield(uses_.takeover.yield().begun_in(), now);
+    outbox_.push(ResumeWriters{});
+    if (was_handover) outbox_.push(HandoverEnded{false, "the replica has not taken over in time", {}});
+  } else {
+    show_pause(now.mono);
+  }
+}
+
+// The replica's end, as far as the data allow.
+void Takeovers::pursue_bid(Now now) {
+  if ((needs_no_data_ || data_.primary_link_up) && uses_.takeover.bid().on_processed(data_.offset)) {
+    uses_.decisions.decide(EventLevel::kWarning, "kCaughtUp",
+                           "All master replication stream processed, manual failover can start.", now);
+    uses_.elections.stop();
+    uses_.elections.run_election(now);
+  }
+}
+
+void Takeovers::on_takeover_wish(const Arrival& arrival) {
+  const NodeIndex replica = arrival.sender;
+  // The sender may have become a replica just now.
+  uses_.roles.learn_role(arrival);
+  // While it hands over it has chosen already.
+  if (!self().is_primary() || topology_.node(replica).primary != kSelf ||
+      uses_.takeover.yield().is_handover())
+    return;
+  if (!uses_.caution.may_yield_to(replica)) {
+    return uses_.decisions.decide(
+        EventLevel::kWarning, "kNotOffered",
+        fmt::format(
+            "{} asks to take over, but this node has lost data: it offers its place by itself, to the "
+            "replica that has most of them. CLUSTER FAILOVER FORCE there does not wait for that",
+            name_node(topology_.node(replica))),
+        arrival.now);
+  }
+  uses_.decisions.decide(EventLevel::kWarning, "kYield",
+                         fmt::format("Manual failover requested by replica {}.",
+                                     topology_.node(replica).id.view()),
+                         arrival.now);
+  uses_.takeover.yield().begin(replica, is_leaving_, voter_.current_epoch, arrival.now.mono);
+  outbox_.push(PauseWriters{arrival.now.mono + kTakeoverPause});
+}
+
+// At once when the offset is that of the last write, and with each tick.
+void Takeovers::show_pause(MonoTime now) {
+  const NodeIndex replica = uses_.takeover.yield().replica();
+  if (replica.is_none() || !uses_.takeover.yield().is_paused_towards(replica) || !links(replica).out_is_up)
+    return;
+  uses_.heartbeats.tell_about(MessageType::kPing, replica, {}, {now, {}});
+}
+
+void Takeovers::on_paused_primary(const Arrival& arrival) {
+  if (!self().is_replica() || self().primary != arrival.sender) return;
+  const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
+  // A primary without data has no stream by which this replica could catch up with another.
+  if (has_no_data && !uses_.caution_state.has_lost_data()) return;
+  // Redis shows its pause to everybody; of a Skein it is meant for whom it is sent to.
+  const bool offered = arrival.packet.marked && !settings_.replica_no_failover;
+  const bool asked = uses_.takeover.bid().is_under_way();
+  const ReplOffset goal = has_no_data ? ReplOffset{} : arrival.packet.offset;
+  if (!uses_.takeover.bid().on_paused(goal, offered, arrival.now.mono)) return;
+  needs_no_data_ = has_no_data;
+  if (!asked) {
+    uses_.decisions.decide(EventLevel::kWarning, "kOffered",
+                           fmt::format("Master {} {} this replica.", topology_.node(arrival.sender).id.view(),
+                                       has_no_data ? "has lost data that are here, and offers its place to"
+                                                   : "is about to end and hands over to"),
+                           arrival.now);
+  }
+  if (has_no_data) return pursue_bid(arrival.now);
+  log(EventLevel::kWarning, fmt::format("Received replication offset for paused master manual failover: {}",
+                                        arrival.packet.offset.value));
+  pursue_bid(arrival.now);
+}
+
+void Takeovers::on_unpaused_primary(const Arrival& arrival) {
+  if (arrival.packet.type != MessageType::kPing || self().primary != arrival.sender ||
+      !uses_.takeover.bid().on_unpaused())
+    return;
+  uses_.decisions.decide(EventLevel::kWarning, "kWithdrawn", "The master does not hand over any more.",
+                         arrival.now);
+  uses_.elections.stop();
+}
+
+void Takeovers::on_data(Now now) {
+  if (uses_.takeover.yield().on_data()) show_pause(now.mono);
+  run_takeover(now);
+}
+
+bool Takeovers::wants_data() const {
+  return uses_.takeover.bid().is_catching_up() || uses_.takeover.yield().is_pausing();
+}
+
+void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged) {
+  if (uses_.takeover.yield().is_handover() || !uses_.takeover.gone_to().is_none()) return;
+  std::vector<ReplicaFacts> replicas;
+  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
+    if (!uses_.caution.may_yield_to(index)) continue;
+    const NodeAddress& address = topology_.node(index).address;
+    ReplOffset offset = health(index).offset;
+    for (const AcknowledgedOffset& known : acknowledged) {
+      const bool same_port = known.port == address.port || known.port == address.plain_port;
+      if (!same_port || known.ip != address.ip) continue;
+      // Without our data set what its packets say is a place in another history.
+      offset = known.offset.value == 0 ? known.offset : std::max(offset, known.offset);
+    }
+    replicas.push_back(
+        {index, links(index).out_is_up, health(index).marks_packets, offset, health(index).disk_fails});
+  }
+  const auto choice = choose_successor(topology_, replicas);
+  const auto end = [&](std::string why) {
+    uses_.decisions.decide(EventLevel::kNotice, name_of(choice.verdict),
+                           fmt::format("This node hands over to nobody: {}", why), now);
+    outbox_.push(HandoverEnded{false, std::move(why), {}});
+  };
+  switch (choice.verdict) {
+    case HandoverVerdict::kNoSlots: return end("it owns no slots");
+    case HandoverVerdict::kNoReplica:
+      return end(uses_.caution_state.is_holding_back()
+                     ? "it has lost data, and has offered its place to no replica yet"
+                     : "it has no replica that may stand");
+    case HandoverVerdict::kNotReachable: return end("no replica can be reached");
+    case HandoverVerdict::kNoData: return end("no replica is known to have data");
+    case HandoverVerdict::kAskAsClient: {
+      const Node& node = topology_.node(choice.replica);
+      is_leaving_ = true;
+      const std::uint16_t port = node.address.plain_port != 0 ? node.address.plain_port : node.address.port;
+      uses_.decisions.decide(
+          EventLevel::kNotice, name_of(choice.verdict),
+          fmt::format("Handing over to replica {}, which is no Skein and is asked as a client asks it",
+                      node.id.view()),
+          now);
+      return outbox_.push(HandoverEnded{false, "the replica is no Skein and has to be asked as a client is",
+                                        HandoverEnded::AskAsClient{node.id, node.address.ip, port}});
+    }
+    case HandoverVerdict::kHandOver: break;
+  }
+  uses_.decisions.decide(EventLevel::kNotice, name_of(choice.verdict),
+                         fmt::format("Handing over to replica {}", topology_.node(choice.replica).id.view()),
+                         now);
+  uses_.takeover.yield().begin(choice.replica, true, voter_.current_epoch, now.mono);
+  outbox_.push(PauseWriters{now.mono + kTakeoverPause});
+}
+
+void Takeovers::abandon_handover(Now now) {
+  is_leaving_ = false;
+  if (!uses_.takeover.gone_to().is_none()) {
+    // This node does not end after all: it becomes the replica that it is saved as.
+    const NodeIndex primary = topology_.find(uses_.takeover.gone_to());
+    uses_.takeover.come_back();
+    if (!primary.is_none()) uses_.roles.become_replica_of(primary, Successor::kHeir, now.mono);
+    each_other([&](NodeIndex index) {
+      uses_.heartbeats.send_heartbeat(MessageType::kPong, links(index).in, index, now);
+    });
+    return;
+  }
+  if (!uses_.takeover.yield().is_handover()) return;
+  const NodeIndex replica = uses_.takeover.yield().replica();
+  uses_.takeover.yield().end();
+  // Without the mark: it is not to stand any more.
+  if (links(replica).out_is_up) uses_.heartbeats.ping(replica, now);
+  uses_.write_lease.doubt_after_yield(uses_.takeover.yield().begun_in(), now);
+  outbox_.push(ResumeWriters{});
+  outbox_.push(HandoverEnded{false, "it was abandoned", {}});
+}
+
+}  // namespace skein::member

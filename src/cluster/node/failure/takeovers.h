@@ -1,0 +1,55 @@
+// CLUSTER FAILOVER at both ends, and handing over before the end.
+#pragma once
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class Caution;
+class CautionState;
+class Decisions;
+class Elections;
+class Epochs;
+class Heartbeats;
+class Promotion;
+class Roles;
+class TakeoverState;
+class WriteLease;
+
+class Takeovers final : public Part {
+ public:
+  struct Uses {
+    const Caution& caution;
+    const CautionState& caution_state;
+    Decisions& decisions;
+    Elections& elections;
+    Epochs& epochs;
+    Heartbeats& heartbeats;
+    Promotion& promotion;
+    Roles& roles;
+    TakeoverState& takeover;
+    WriteLease& write_lease;
+  };
+  Takeovers(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  Result<void> failover(Args options, Now now);
+  void begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged);
+  void abandon_handover(Now now);
+
+  void run_takeover(Now now);  // each tick, and when data has come
+  void on_data(Now now);       // the data that this node waited for
+  [[nodiscard]] bool wants_data() const;
+  void on_takeover_wish(const Arrival& arrival);     // MFSTART, from one of our replicas
+  void on_paused_primary(const Arrival& arrival);    // a heartbeat of our primary that says PAUSED
+  void on_unpaused_primary(const Arrival& arrival);  // a PING of our primary that does not
+
+ private:
+  void pursue_bid(Now now);
+  void show_pause(MonoTime now);
+
+  const Uses uses_;
+  bool needs_no_data_ = false;  // the primary that yields has none
+  bool is_leaving_ = false;     // a replica that asks is handed over to
+};
+
+}  // namespace skein::member

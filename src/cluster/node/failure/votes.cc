@@ -1,0 +1,63 @@
+#include "failure/votes.h"
+#include "failure/lost_data/caution_state.h"
+#include "failure/open_votes.h"
+#include "heartbeats.h"
+#include "shown/decisions.h"
+#include "slots/epochs.h"
+
+namespace skein::member {
+
+void Votes::on_vote_request(const Arrival& arrival) {
+  const Packet& packet = arrival.packet;
+  const VoteRequest ask{arrival.sender, packet.current_epoch, packet.config_epoch, packet.slots,
+                        packet.forced};
+  const NodeIndex primary = topology_.node(arrival.sender).primary;
+  tell_of_missing_slots(arrival);
+  const VoteFacts facts{.now = arrival.now.mono,
+                        .node_timeout = settings_.node_timeout,
+                        .primary_heard = primary.is_none() || primary == kSelf
+                                             ? MonoTime{}
+                                             : health(primary).data_received,
+                        .restarted = shared_.restarted,
+                        .promoted = shared_.promoted,
+                        .without_lease = !lease_.is_good(arrival.now.mono),
+                        .is_out_of_touch = uses_.caution_state.is_holding_back() &&
+                                           lease_.verdict() == LeaseVerdict::kTooFewAnswers};
+  const VoteVerdict verdict = judge_vote(ask, voter_, topology_, facts);
+  tell_vote(verdict, ask, facts, arrival.now);
+  if (!is_grant(verdict)) return;
+  if (verdict == VoteVerdict::kGrant) uses_.epochs.give_vote(primary, arrival.sender, arrival.now.mono);
+  // A forced vote is an operator's decision, or the primary's own.
+  if (!ask.forced && uses_.open_votes.open({primary, arrival.sender}, arrival.now.mono)) save_first();
+  // After that long the candidate has given up.
+  uses_.heartbeats.send_bare(MessageType::kAuthAck, arrival.sender,
+                             arrival.now.mono + settings_.node_timeout);
+}
+
+// A slot the failed primary got just before, and its replica has not heard of, would be nobody's
+// once the replica has won: its data are there, its owner is dead.
+void Votes::tell_of_missing_slots(const Arrival& arrival) {
+  const NodeIndex primary = topology_.node(arrival.sender).primary;
+  if (primary.is_none() || primary == kSelf ||
+      arrival.packet.config_epoch > topology_.node(primary).config_epoch)
+    return;
+  std::size_t known = 0;
+  SlotBitmap::from_wire(arrival.packet.slots).for_each([&](Slot slot) {
+    known += topology_.owner(slot) == primary ? 1 : 0;
+  });
+  if (known < topology_.node(primary).slot_count)
+    uses_.heartbeats.send_update(arrival.sender, primary, arrival.now.mono);
+}
+
+// A candidate asks again and again; it is told of when the answer changes.
+void Votes::tell_vote(VoteVerdict verdict, const VoteRequest& ask, const VoteFacts& facts, Now now) {
+  if (verdict == VoteVerdict::kNotAVoter) return;
+  ToldVote told{ask.candidate, ask.current_epoch, verdict};
+  if (verdict == VoteVerdict::kGrantAgain) told.verdict = VoteVerdict::kGrant;
+  if (told == told_vote_) return;
+  told_vote_ = told;
+  uses_.decisions.decide(EventLevel::kWarning, name_of(verdict),
+                         describe_vote(verdict, ask, voter_, topology_, facts), now);
+}
+
+}  // namespace skein::member

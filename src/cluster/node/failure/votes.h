@@ -1,0 +1,41 @@
+// The votes this node gives to replicas, and what the log says of each verdict.
+#pragma once
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class CautionState;
+class Decisions;
+class Epochs;
+class Heartbeats;
+class OpenVotes;
+
+class Votes final : public Part {
+ public:
+  struct Uses {
+    const CautionState& caution_state;
+    Decisions& decisions;
+    Epochs& epochs;
+    Heartbeats& heartbeats;
+    OpenVotes& open_votes;
+  };
+  Votes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void on_vote_request(const Arrival& arrival);
+  void tell_vote(VoteVerdict verdict, const VoteRequest& ask, const VoteFacts& facts, Now now);
+
+ private:
+  struct ToldVote {
+    NodeIndex candidate = kNoNode;
+    Epoch epoch;
+    VoteVerdict verdict = VoteVerdict::kNotAVoter;
+    friend bool operator==(const ToldVote&, const ToldVote&) = default;
+  };
+  void tell_of_missing_slots(const Arrival& arrival);
+
+  const Uses uses_;
+  ToldVote told_vote_;
+};
+
+}  // namespace skein::member

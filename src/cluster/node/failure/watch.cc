@@ -1,0 +1,197 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <skein/cluster/gossip/judgement.h>
+
+#include "failure/urgent_news.h"
+#include "failure/watch.h"
+#include "failure/write_lease.h"
+#include "heartbeats.h"
+#include "members/links.h"
+#include "members/newcomers.h"
+#include "members/rows.h"
+
+namespace skein::member {
+
+namespace {
+
+constexpr std::uint64_t kTicksPerRandomPing = 10;
+// A member of a large cluster that starts does not dial everybody at one moment.
+constexpr std::size_t kLinksPerTick = 64;
+// Other members' clocks may be this far ahead before their pong times are not believed.
+constexpr milliseconds kClockTolerance{500};
+
+bool shows_failure(NodeFlags flags) { return flags.has_any(NodeFlag::kPfail | NodeFlag::kFail); }
+
+}  // namespace
+
+void Watch::ping_members(Now now) {
+  open_missing_links(now.mono);
+  each_other([&](NodeIndex index) {
+    if (topology_.node(index).in_handshake()) {
+      uses_.newcomers.expire_handshake(index, now.mono);
+    } else if (health(index).hearsay) {
+      uses_.newcomers.expire_hearsay(index, now.mono);
+    }
+  });
+  if (shared_.ticks % kTicksPerRandomPing == 0) {
+    const auto has_link = [&](NodeIndex index) { return links(index).out_is_up; };
+    const NodeIndex oldest = choose_random_ping(topology_, health_, has_link, random_);
+    if (!oldest.is_none()) uses_.heartbeats.ping(oldest, now);
+  }
+  each_other([&](NodeIndex index) { watch_member(index, now); });
+}
+
+// After this node itself stood still (SIGSTOP, a hypervisor's pause) the others' silence may be
+// its own: what they sent lies unread.
+void Watch::forgive_own_standstill(MonoTime now) {
+  const milliseconds longest = std::max(settings_.node_timeout / 2, 3 * kClusterTick);
+  const bool stood_still = shared_.last_tick != MonoTime{} && now - shared_.last_tick > longest;
+  shared_.last_tick = now;
+  if (!stood_still) return;
+  shared_.stood_still_at = now;
+  each_other([&](NodeIndex index) {
+    if (health(index).ping_pending()) health(index).ping_sent = now;
+  });
+}
+
+void Watch::open_missing_links(MonoTime now) {
+  // In turn, so that many members out of reach do not keep the others waiting.
+  const std::size_t places = topology_.index_limit();
+  std::size_t opened = 0;
+  for (std::size_t i = 0; i < places && opened < kLinksPerTick; ++i) {
+    const NodeIndex index{static_cast<std::uint16_t>(next_to_open_++ % places)};
+    if (topology_.contains(index) && uses_.bus_links.open_link(index, now)) ++opened;
+  }
+}
+
+void Watch::watch_member(NodeIndex index, Now now) {
+  if (topology_.node(index).in_handshake()) return;
+  NodeHealth& heard = health(index);
+  // A member without an address cannot be asked: it is as silent as one that does not answer, and a replica
+  // of it may have to stand.
+  const bool is_nowhere = topology_.node(index).flags.has(NodeFlag::kNoAddress);
+  if (is_nowhere && !heard.ping_pending()) heard.ping_sent = now.mono;
+  const auto& link = links(index);
+  if (!link.out.is_none() && should_reopen_link(heard, link.out_created, now.mono, settings_.node_timeout)) {
+    uses_.bus_links.close_out_link(index, now.mono);
+    uses_.bus_links.open_link(index, now.mono);
+  }
+  if (link.out_is_up && should_ping(heard, now.mono, settings_.node_timeout))
+    return uses_.heartbeats.ping(index, now);
+  // The member speaks, but a ping of ours was lost: with a process that did not answer then, perhaps.
+  const bool is_lost = heard.ping_pending() && heard.data_received > heard.ping_sent &&
+                       now.mono - heard.ping_sent > settings_.node_timeout / 2;
+  if (link.out_is_up && is_lost && shared_.ticks % kTicksPerRandomPing == 0)
+    return uses_.heartbeats.ping(index, now);
+  if (is_silent(heard, now.mono, settings_.node_timeout)) suspect(index, now);
+}
+
+void Watch::on_link_up(LinkId link, Now now) {
+  const NodeIndex index = uses_.bus_links.note_link_up(link);
+  if (index.is_none()) return;
+  // The first packet goes at once: a new link says nothing about the node behind it.
+  const bool meet = topology_.node(index).flags.has(NodeFlag::kMeet);
+  uses_.heartbeats.send_heartbeat(meet ? MessageType::kMeet : MessageType::kPing, link, index, now);
+  if (meet) uses_.rows.note_meet_sent(index);
+}
+
+void Watch::on_link_down(LinkId link, Now now) {
+  if (!link.is_inbound()) return uses_.bus_links.note_out_link_down(link, now.mono);
+  for (const NodeIndex index : uses_.bus_links.note_inbound_link_down(link)) {
+    // The member's end of the connection is gone: ask at once whether the member is, too.
+    if (links(index).out_is_up && !health(index).ping_pending()) uses_.heartbeats.ping(index, now);
+  }
+}
+
+void Watch::on_pong(const Arrival& arrival) {
+  NodeHealth& heard = health(arrival.link_node);
+  heard.pong_received = arrival.now.mono;
+  heard.ping_sent = {};
+  const Node& node = topology_.node(arrival.link_node);
+  if (node.is_suspected()) {
+    uses_.rows.set_suspected(arrival.link_node, false);
+  } else if (node.has_failed()) {
+    clear_fail_if_due(arrival.link_node, arrival.now.mono);
+  }
+}
+
+void Watch::on_fail(const Arrival& arrival, const FailBody& body) {
+  const NodeIndex failed = topology_.find(body.failed);
+  if (failed == kSelf) uses_.write_lease.expect_election(arrival.now);
+  if (failed.is_none() || failed == kSelf || topology_.node(failed).has_failed()) return;
+  log(EventLevel::kNotice, fmt::format("FAIL message received from {} about {}", arrival.packet.sender.view(),
+                                       body.failed.view()));
+  uses_.rows.mark_failed(failed, arrival.now.mono);
+}
+
+void Watch::on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeIndex index) {
+  const MonoTime now = arrival.now.mono;
+  const Node& sender = topology_.node(arrival.sender);
+  const bool failing = shows_failure(entry.flags);
+  NodeHealth& heard = health(index);
+  if (index != kSelf && arrival.sender != index && sender.is_primary()) {
+    if (failing) {
+      if (add_fail_report(heard, arrival.sender, now)) {
+        log(EventLevel::kVerbose,
+            fmt::format("Node {} reported node {} as not reachable.", sender.id.view(), entry.id.view()));
+      }
+      // A silence that this node would find with its next tick it tells now.
+      const bool silent = is_silent(heard, now, settings_.node_timeout);
+      silent && !topology_.node(index).is_suspected() ? suspect(index, arrival.now)
+                                                      : mark_failed_if_agreed(index, now);
+    } else if (withdraw_fail_report(heard, arrival.sender)) {
+      log(EventLevel::kVerbose,
+          fmt::format("Node {} reported node {} is back online.", sender.id.view(), entry.id.view()));
+    }
+  }
+  heard.named_at = now;
+
+  // A pong that others have had of a healthy node spares pinging it; but FAIL ends with an answer of its own.
+  if (!failing) drop_old_fail_reports(heard, now, settings_.node_timeout);
+  if (!failing && !topology_.node(index).has_failed() && !heard.ping_pending() &&
+      count_fail_reports(heard, topology_, now, settings_.node_timeout) == 0) {
+    const auto ago = arrival.now.wall - UnixMillis{std::int64_t{entry.pong_received_seconds} * 1000};
+    const MonoTime pong = now - ago;
+    if (ago >= -kClockTolerance && pong > heard.pong_received && pong != MonoTime{})
+      heard.pong_received = pong;
+  }
+}
+
+void Watch::suspect(NodeIndex index, Now now) {
+  const Node& node = topology_.node(index);
+  if (node.has_failed() || node.is_suspected()) return;
+  log(EventLevel::kDebug, fmt::format("*** NODE {} possibly failing", node.id.view()));
+  uses_.rows.set_suspected(index, true);
+  mark_failed_if_agreed(index, now.mono);
+  uses_.news.spread_suspicion(index, now);
+}
+
+void Watch::mark_failed_if_agreed(NodeIndex index, MonoTime now) {
+  const auto is_agreed = [&](std::size_t reports) {
+    return judge_fail(topology_, index, reports) == FailVerdict::kFail;
+  };
+  // Mostly there are too few even with those that do not count.
+  if (!is_agreed(health(index).reports.size())) return;
+  if (!is_agreed(count_fail_reports(health(index), topology_, now, settings_.node_timeout))) return;
+  log(EventLevel::kNotice,
+      fmt::format("Marking node {} as failing (quorum reached).", topology_.node(index).id.view()));
+  uses_.rows.mark_failed(index, now);
+  uses_.heartbeats.broadcast_fail(index, now);
+}
+
+void Watch::clear_fail_if_due(NodeIndex index, MonoTime now) {
+  const Node& node = topology_.node(index);
+  if (!may_clear_fail(node, health(index), now, settings_.node_timeout)) return;
+  log(EventLevel::kNotice,
+      node.is_voter()
+          ? fmt::format("Clear FAIL state for node {}: is reachable again and nobody is serving its "
+                        "slots after some time.",
+                        node.id.view())
+          : fmt::format("Clear FAIL state for node {}:{} is reachable again.", node.id.view(),
+                        node.is_replica() ? "replica" : "master without slots"));
+  uses_.rows.clear_fail(index);
+}
+
+}  // namespace skein::member

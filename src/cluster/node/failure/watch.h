@@ -1,0 +1,47 @@
+// The watch over other members: pings, suspicion, FAIL.
+#pragma once
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class Heartbeats;
+class Links;
+class Newcomers;
+class Rows;
+class UrgentNews;
+class WriteLease;
+
+class Watch final : public Part {
+ public:
+  struct Uses {
+    Links& bus_links;
+    Heartbeats& heartbeats;
+    Newcomers& newcomers;
+    UrgentNews& news;
+    Rows& rows;
+    WriteLease& write_lease;
+  };
+  Watch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void ping_members(Now now);                 // each tick
+  void forgive_own_standstill(MonoTime now);  // each tick, before everything else
+  void on_link_up(LinkId link, Now now);
+  void on_link_down(LinkId link, Now now);
+
+  void on_pong(const Arrival& arrival);  // by this node's own link
+  void on_fail(const Arrival& arrival, const FailBody& body);
+  void on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeIndex index);  // about a known node
+
+ private:
+  void open_missing_links(MonoTime now);
+  void watch_member(NodeIndex index, Now now);
+  void suspect(NodeIndex index, Now now);
+  void mark_failed_if_agreed(NodeIndex index, MonoTime now);
+  void clear_fail_if_due(NodeIndex index, MonoTime now);
+
+  const Uses uses_;
+  std::size_t next_to_open_ = 0;
+};
+
+}  // namespace skein::member

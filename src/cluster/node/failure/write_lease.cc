@@ -1,0 +1,175 @@
+// The right of a primary to acknowledge writes, from the pings that voters have answered.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "failure/confirmations.h"
+#include "failure/inquiries.h"
+#include "failure/lost_data/caution_state.h"
+#include "failure/takeover_state.h"
+#include "failure/write_lease.h"
+#include "heartbeats.h"
+#include "members/links.h"
+#include "shown/decisions.h"
+#include "slots/epochs.h"
+#include "slots/service.h"
+
+namespace skein::member {
+
+void WriteLease::note_answer(const Arrival& arrival) {
+  lease_.on_answer(arrival.link_node, arrival.origin.link.value());
+}
+
+// Before this node is back in everybody's eyes, voters that do not ask themselves whether they
+// hear it may still elect a replica of its.
+void WriteLease::expect_election(Now now) {
+  bool somebody_might = false;
+  each_other([&](NodeIndex index) {
+    somebody_might = somebody_might || (topology_.node(index).is_voter() && !health(index).marks_packets);
+  });
+  if (somebody_might && !topology_.replicas_of(kSelf).empty()) lease_.on_called_failed(now.mono);
+}
+
+void WriteLease::keep_lease(Now now) {
+  judge_lease(now);
+  if (lease_.is_good(now.mono)) uses_.inquiries.remember_electorate();
+  if (!lease_.is_needed()) return;
+  each_other([&](NodeIndex index) {
+    const auto& link = links(index);
+    if (!link.out_is_up || !topology_.node(index).is_voter()) return;
+    if (now.mono - link.out_created <= settings_.node_timeout) return;
+    if (!lease_.is_out_of_step(index, health(index).data_received)) return;
+    log(EventLevel::kVerbose, fmt::format("Link to node {} opened anew: pings or answers were lost on it",
+                                          topology_.node(index).id.view()));
+    uses_.bus_links.close_out_link(index, now.mono);
+    uses_.bus_links.open_link(index, now.mono);
+  });
+  ping_for_lease(now, kClusterTick);
+  uses_.confirmations.ask_to_be_confirmed(now);
+}
+
+// The replica may have won unheard, or its claim wait for its disk. Fresh answers of the voters show its
+// epoch, if it has asked for one.
+void WriteLease::doubt_after_yield(Epoch begun_in, Now now) {
+  if (lease_.verdict() == LeaseVerdict::kHeld) given_up_end_ = lease_.end();
+  lease_.on_possible_heir(begun_in.next(), now.mono);
+  judge_lease(now);
+}
+
+// A lease that was given up says nothing of the voters before its time is over. Then their silence is that
+// of any lapse.
+void WriteLease::watch_given_up_end(Now now) {
+  if (!given_up_end_) return;
+  if (!lease_.lapsed_in()) return given_up_end_.reset();
+  if (lease_.verdict() != LeaseVerdict::kTooFewAnswers || now.mono < *given_up_end_) return;
+  given_up_end_.reset();
+  expect_election(now);
+  tell_lease(LeaseVerdict::kHeld, now);
+}
+
+// After each input. What has lapsed is asked for again at once.
+void WriteLease::judge_lease(Now now) {
+  uses_.epochs.watch_own_epoch();
+  watch_given_up_end(now);
+  const LeaseVerdict before = lease_.verdict();
+  if (lease_.is_needed() && before != LeaseVerdict::kHeld)
+    lease_.set_confirmable(uses_.confirmations.can_be_confirmed());
+  LeaseVerdict verdict = lease_.judge(topology_, voter_.current_epoch, settings_.node_timeout, now.mono);
+  const bool waits = verdict == LeaseVerdict::kElectionPossible || lease_.is_voted_out(kSelf) ||
+                     (lease_.is_good(now.mono) && uses_.service.waits_for_news(now.mono));
+  if (!waits) {
+    uses_.inquiries.stop();
+  } else if (uses_.inquiries.inquire(now)) {
+    verdict = lease_.judge(topology_, voter_.current_epoch, settings_.node_timeout, now.mono);
+  }
+  // A primary that was called FAIL may not have been told: its links are closed by then.
+  if (before == LeaseVerdict::kHeld && verdict == LeaseVerdict::kTooFewAnswers) expect_election(now);
+  if (verdict != before) tell_lease(before, now);
+  if (const bool has = sure_epoch().has_value(); std::exchange(had_sure_epoch_, has) && !has) save_lazily();
+  if (lease_.is_needed() && verdict != LeaseVerdict::kHeld) ping_for_lease(now, milliseconds{0});
+}
+
+std::optional<Epoch> WriteLease::sure_epoch() const {
+  const Epoch current = voter_.current_epoch;
+  const Epoch sure =
+      std::min(lease_.lapsed_in().value_or(current), uses_.takeover.yields_since().value_or(current));
+  return sure < current ? std::optional(sure) : std::nullopt;
+}
+
+void WriteLease::tell_lease(LeaseVerdict before, Now now) {
+  const LeaseFigures lease = lease_.figures();
+  const auto name = lease_verdict_name(lease.verdict);
+  const auto say = [&](EventLevel level, std::string text) {
+    writers_were_told_ = lease_.is_needed() && lease.verdict != LeaseVerdict::kHeld;
+    uses_.decisions.decide(level, name, std::move(text), now);
+  };
+  // How it begins, and that it is not needed any more, is no news.
+  if (lease.verdict == LeaseVerdict::kNotNeeded) writers_were_told_ = false;
+  if (before == LeaseVerdict::kNotNeeded || before == LeaseVerdict::kAlone) return;
+  switch (lease.verdict) {
+    case LeaseVerdict::kTooFewAnswers:
+      say(EventLevel::kWarning,
+          fmt::format(
+              "Writes wait: {} of {} voters needed beside this one have answered within the node timeout, so a "
+              "replica may have taken over",
+              lease.answering, lease.needed));
+      break;
+    case LeaseVerdict::kElectionPossible:
+      say(EventLevel::kWarning,
+          fmt::format(
+              "Writes wait: a majority answers, but the cluster's epoch has become {} and not every owner of the "
+              "new ones is known. They go on as soon as each replica of this node has answered; without one that "
+              "is down after {} ms, or the node timeout where most primaries have just started",
+              voter_.current_epoch.value, rejoin_delay(settings_.node_timeout).count()));
+      break;
+    case LeaseVerdict::kCalledFailed:
+      say(EventLevel::kWarning,
+          fmt::format(
+              "Writes wait: a majority answers, but others may have called this node failed and still elect a replica; "
+              "{} ms at most",
+              called_failed_delay(settings_.node_timeout).count()));
+      break;
+    case LeaseVerdict::kHeld:
+      if (!writers_were_told_) break;
+      say(EventLevel::kNotice,
+          fmt::format(
+              "Writes go on: a majority of voters has answered and nobody has taken over. They waited {} ms",
+              std::chrono::duration_cast<milliseconds>(now.mono - lease_.lapsed_at()).count()));
+      break;
+    case LeaseVerdict::kAlone:
+      if (writers_were_told_) say(EventLevel::kNotice, "Writes go on: no other primary has slots");
+      break;
+    case LeaseVerdict::kNotNeeded: break;
+  }
+}
+
+void WriteLease::ping_for_lease(Now now, milliseconds next_look) {
+  // A node that asks as nobody in particular earns no lease by it, and would ask again with each answer.
+  if (uses_.caution_state.is_silent()) return;
+  const auto usable = [&](NodeIndex index) { return topology_.contains(index) && links(index).out_is_up; };
+  for (const NodeIndex index : lease_.choose_pings(usable, now.mono, next_look)) {
+    // While somebody is suspected every packet helps to agree on it.
+    if (topology_.census().suspected > 0 && !health(index).ping_pending()) {
+      uses_.heartbeats.ping(index, now);
+    } else {
+      ping_without_gossip(index, now);
+    }
+  }
+}
+
+// The header alone: these are many in a large cluster, and the answers bring the gossip.
+void WriteLease::ping_without_gossip(NodeIndex index, Now now) {
+  uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).out, index, {}, {}, now);
+}
+
+MonoTime WriteLease::write_lease_end() const { return lease_.end(); }
+
+bool WriteLease::may_assign_slots(bool holds_lease, MonoTime now) const {
+  if (uses_.takeover.is_yielding()) return false;
+  if (holds_lease) return true;
+  return shared_.state == ClusterState::kFail && !uses_.service.is_starting(now) &&
+         !uses_.caution_state.is_holding_back();
+}
+
+}  // namespace skein::member

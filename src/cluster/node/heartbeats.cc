@@ -1,0 +1,219 @@
+
+#include <algorithm>
+
+#include <skein/cluster/gossip/judgement.h>
+#include <skein/cluster/node/twin_probe.h>
+
+#include "failure/lost_data/caution_state.h"
+#include "failure/open_votes.h"
+#include "failure/takeover_state.h"
+#include "heartbeats.h"
+#include "members/bans.h"
+#include "members/own_address.h"
+#include "slots/open_slots.h"
+
+namespace skein::member {
+
+namespace {
+
+// A save takes that long on a busy disk. Under a shorter node timeout the answer to who asks but once, as in
+// a handshake, would always be given up.
+constexpr milliseconds kLongestSave{500};
+
+}  // namespace
+
+void Heartbeats::ping(NodeIndex index, Now now) {
+  send_heartbeat(MessageType::kPing, links(index).out, index, now);
+}
+
+void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const HeirTalk& heirs) {
+  const auto has_link = [&](NodeIndex index) { return !links(index).out.is_none(); };
+  const auto chosen = choose_gossip(topology_, health_, has_link, ++gossip_round_, random_);
+
+  std::vector<GossipEntry> gossip;
+  gossip.reserve(chosen.size());
+  for (const NodeIndex index : chosen) gossip.push_back(gossip_about(index, now));
+
+  // Only members that mark their packets are known to understand what is forgotten.
+  const bool understands = !to.is_none() && health(to).marks_packets;
+  send_heartbeat(type, link, to, gossip,
+                 understands ? uses_.bans.to_tell(now.mono) : std::vector<ForgottenNode>{}, now, heirs);
+}
+
+// The part that all heartbeats have in common, whatever they tell of others.
+void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
+                                std::span<const GossipEntry> gossip, std::span<const ForgottenNode> forgotten,
+                                Now now, const HeirTalk& heirs) {
+  if (uses_.caution_state.is_silent()) return ask_as_nobody(type, link, to, now);
+  if (type != MessageType::kPong && !to.is_none()) note_ping(to, now.mono);
+  // A ping that waits already keeps its time, or silence would never last.
+  if (type == MessageType::kPing && !to.is_none() && !health(to).ping_pending())
+    health(to).ping_sent = now.mono;
+  auto header = own_header(type);
+  header.understands_extensions = true;
+  // To nobody else: a replica that has not asked takes it for an offer.
+  header.paused = uses_.takeover.is_paused_towards(to);
+  const bool shows_slots = uses_.open_slots.shows_open_slots_to(to);
+  const std::vector<ShownSlot> open_slots =
+      shows_slots ? uses_.open_slots.open_slots_to_show() : uses_.open_slots.open_slots_for(to);
+  const bool at_once = shows_slots && uses_.open_slots.shows_saved_claims() && !header.paused;
+  if (at_once) {
+    header.current_epoch = uses_.open_slots.saved_claims().current_epoch;
+    header.config_epoch = uses_.open_slots.saved_claims().config_epoch;
+    header.slots = uses_.open_slots.saved_claims().slots.wire();
+  }
+  // A pong by the other's link counts as an answer there, also one that no ping has asked for.
+  const bool is_answer = type == MessageType::kPong && link.is_inbound();
+  // The host name goes to everybody, as with redis 7.0: one without a name of its own never
+  // says that it understands extensions, and yet it does.
+  auto bytes = encode_heartbeat(header, gossip,
+                                {.hostname = self().hostname,
+                                 .forgotten = forgotten,
+                                 .open_slots = open_slots,
+                                 .held_data = heirs.held ? heirs.held : uses_.caution_state.held_data_for(to),
+                                 .data_place = uses_.caution_state.data_place_for(to),
+                                 .heir_question = heirs.question,
+                                 .heir_answer = heirs.answer,
+                                 .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{}},
+                                settings_.mark_packets);
+  auto shared = std::make_shared<const std::string>(std::move(bytes));
+  at_once ? send_at_once(link, type, std::move(shared))
+          : send(link, type, std::move(shared), worth_until(now.mono));
+}
+
+// Takes the place of every packet while the node is silent. Only what goes by its own links is a question.
+void Heartbeats::ask_as_nobody(MessageType type, LinkId link, NodeIndex to, Now now) {
+  if (type == MessageType::kPong || to.is_none() || links(to).out != link || !links(to).out_is_up) return;
+  if (!health(to).ping_pending()) health(to).ping_sent = now.mono;
+  auto bytes = std::make_shared<const std::string>(encode_ping_of_nobody(random_, settings_));
+  outbox_.push(SendPacket{link, MessageType::kPing, std::move(bytes)});
+}
+
+void Heartbeats::note_ping(NodeIndex to, MonoTime now) {
+  // The ping is made now and may leave later, behind a save. So its time is early, which is the safe side.
+  if (const LinkId link = links(to).out; !link.is_none()) lease_.on_ping(to, link.value(), now);
+}
+
+GossipEntry Heartbeats::gossip_about(NodeIndex index, Now now) const {
+  const Node& node = topology_.node(index);
+  const NodeHealth& heard = health_.at(index);
+  return {.id = node.id,
+          .ping_sent_seconds = wire_seconds(heard.ping_sent, now),
+          .pong_received_seconds = wire_seconds(heard.pong_received, now),
+          .ip = node.address.ip,
+          .port = node.address.port,
+          .bus_port = node.address.bus_port,
+          .plain_port = node.address.plain_port,
+          .flags = node.flags};
+}
+
+// A heartbeat about these members alone.
+void Heartbeats::tell_about(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now) {
+  std::vector<GossipEntry> gossip;
+  gossip.reserve(about.size());
+  for (const NodeIndex index : about) gossip.push_back(gossip_about(index, now));
+  send_heartbeat(type, links(to).out, to, gossip, {}, now);
+}
+
+std::uint32_t Heartbeats::wire_seconds(MonoTime time, Now now) const {
+  if (time == MonoTime{}) return 0;
+  const auto ago = std::chrono::duration_cast<milliseconds>(now.mono - time);
+  return static_cast<std::uint32_t>((now.wall.value - ago.count()) / 1000);
+}
+
+PacketHeader Heartbeats::own_header(MessageType type) {
+  const Node& node = self();
+  const NodeIndex shown = node.is_replica() && !node.primary.is_none() ? node.primary : kSelf;
+  if (header_slots_revision_ != topology_.slots_revision() || header_slots_of_ != shown) {
+    header_slots_ = topology_.slots_of(shown);
+    header_slots_revision_ = topology_.slots_revision();
+    header_slots_of_ = shown;
+  }
+  PacketHeader header;
+  header.type = type;
+  header.sender = node.id;
+  header.current_epoch = voter_.current_epoch;
+  header.config_epoch = topology_.node(shown).config_epoch;
+  header.offset = data_.offset;
+  header.slots = header_slots_.wire();
+  if (shown != kSelf) header.replica_of = topology_.node(shown).id;
+  header.ip = uses_.own_address.announced_host();
+  header.port = node.address.port;
+  header.plain_port = node.address.plain_port;
+  header.bus_port = node.address.bus_port;
+  header.flags = node.flags;
+  header.state_ok = shared_.state == ClusterState::kOk;
+  header.hears_key_events = hears_key_events_;
+  header.disk_fails = data_.disk_fails;
+  return header;
+}
+
+// A packet that waited behind a slow disk for longer than this may be true no more.
+MonoTime Heartbeats::worth_until(MonoTime now) const {
+  return now + std::max(settings_.node_timeout, kLongestSave);
+}
+
+void Heartbeats::send(LinkId link, MessageType type, PacketBytes bytes, MonoTime deadline) {
+  if (may_speak_by(link)) outbox_.push(SendPacket{link, type, std::move(bytes)}, deadline);
+}
+
+void Heartbeats::send_at_once(LinkId link, MessageType type, PacketBytes bytes) {
+  if (may_speak_by(link)) outbox_.push_at_once(SendPacket{link, type, std::move(bytes)});
+}
+
+bool Heartbeats::may_speak_by(LinkId link) const {
+  return !link.is_none() && !uses_.caution_state.is_silent() && uses_.takeover.gone_to().is_none();
+}
+
+void Heartbeats::send_bare(MessageType type, NodeIndex to, MonoTime deadline) {
+  auto bytes = encode_bare(own_header(type), settings_.mark_packets);
+  send(links(to).out, type, std::make_shared<const std::string>(std::move(bytes)), deadline);
+}
+
+void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now) {
+  if (!links(to).out_is_up) return;
+  const SlotBitmap slots = topology_.slots_of(about);
+  const Node& node = topology_.node(about);
+  auto bytes = encode_update(own_header(MessageType::kUpdate), {node.id, node.config_epoch, slots.wire()},
+                             settings_.mark_packets);
+  send(links(to).out, MessageType::kUpdate, std::make_shared<const std::string>(std::move(bytes)),
+       worth_until(now));
+}
+
+void Heartbeats::broadcast_fail(NodeIndex failed, MonoTime now) {
+  const auto bytes = std::make_shared<const std::string>(
+      encode_fail(own_header(MessageType::kFail), topology_.node(failed).id, settings_.mark_packets));
+  each_other([&](NodeIndex index) {
+    if (links(index).out_is_up && !topology_.node(index).in_handshake()) {
+      send(links(index).out, MessageType::kFail, bytes, worth_until(now));
+    }
+  });
+}
+
+// The header is what there is to tell: the same bytes for everybody but replicas that are shown more, and
+// members of another kind, which would log each packet that has open slots.
+void Heartbeats::broadcast_pong(Now now) {
+  auto header = own_header(MessageType::kPong);
+  header.understands_extensions = true;
+  const std::vector<ShownSlot> open_slots = uses_.open_slots.open_slots_for_all();
+  const auto bytes = std::make_shared<const std::string>(
+      encode_heartbeat(header, {}, {.hostname = self().hostname, .forgotten = {}, .open_slots = open_slots},
+                       settings_.mark_packets));
+  each_other([&](NodeIndex index) {
+    if (!links(index).out_is_up || topology_.node(index).in_handshake()) return;
+    const bool knows_less = !open_slots.empty() && !health(index).marks_packets;
+    if (knows_less || uses_.open_slots.shows_open_slots_to(index)) {
+      return send_heartbeat(MessageType::kPong, links(index).out, index, {}, {}, now);
+    }
+    send(links(index).out, MessageType::kPong, bytes, worth_until(now.mono));
+  });
+}
+
+void Heartbeats::show_open_slots(Now now) {
+  each_other([&](NodeIndex index) {
+    if (!uses_.open_slots.shows_open_slots_to(index) || !links(index).out_is_up) return;
+    send_heartbeat(MessageType::kPong, links(index).out, index, {}, {}, now);
+  });
+}
+
+}  // namespace skein::member

@@ -1,0 +1,57 @@
+// A member tells its address with every PING: the host it announces or the one it calls from, and its ports.
+// The node that answers at an address tells whose address it is not.
+#include <fmt/format.h>
+
+#include "members/addresses.h"
+#include "members/links.h"
+#include "members/own_address.h"
+#include "members/rows.h"
+#include "shown/decisions.h"
+
+namespace skein::member {
+
+namespace {
+
+constexpr seconds kRefutedPause{1};
+
+}  // namespace
+
+void Addresses::update_address(const Arrival& arrival) {
+  // Only a packet that comes by the sender's link to this node shows where it is; this node's link to it
+  // goes where the table says.
+  if (!arrival.origin.link.is_inbound()) return;
+  adopt_address(arrival.sender, arrival.sender_address(), arrival.now.mono);
+}
+
+void Addresses::learn_address_from(const GossipEntry& entry, NodeIndex index, MonoTime now) {
+  const Node& node = topology_.node(index);
+  const bool is_lost = node.flags.has(NodeFlag::kNoAddress);
+  const bool looks_dead = node.flags.has_any(NodeFlag::kPfail | NodeFlag::kFail);
+  if (index == kSelf || !(is_lost || looks_dead)) return;
+  if (entry.flags.has_any(NodeFlag::kNoAddress | NodeFlag::kHandshake | NodeFlag::kPfail | NodeFlag::kFail))
+    return;
+  if (entry.ip.empty() || entry.bus_port == 0) return;
+  const NodeAddress address{std::string(entry.ip), entry.port, entry.plain_port, entry.bus_port};
+  // Other members may not have found out yet that another node is there.
+  const NodeLinks& link = links(index);
+  if (same_place(address, link.not_at) && now - link.not_at_since < settings_.node_timeout) return;
+  adopt_address(index, address, now);
+}
+
+void Addresses::adopt_address(NodeIndex index, const NodeAddress& address, MonoTime now) {
+  if (topology_.node(index).address == address || !is_host(address.ip) ||
+      uses_.own_address.is_own_place(address))
+    return;
+  // Nodes of several hosts that all seem to be at one address (behind NAT, without announcing their own)
+  // would be found and lost as fast as the network goes.
+  const bool just_refuted =
+      same_place(address, links(index).not_at) && now - links(index).not_at_since < kRefutedPause;
+  if (just_refuted || !uses_.decisions.note_address(index, address, now)) return;
+  uses_.rows.set_address(index, address);
+  uses_.bus_links.close_out_link(index, now);
+  uses_.bus_links.open_link(index, now);
+  log(EventLevel::kWarning, fmt::format("Address updated for node {}, now {}:{}",
+                                        topology_.node(index).id.view(), address.ip, address.port));
+}
+
+}  // namespace skein::member

@@ -1,0 +1,31 @@
+// The addresses of other members, and when a new one is believed. This node's own is in own_address.h.
+#pragma once
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class Decisions;
+class Links;
+class OwnAddress;
+class Rows;
+
+class Addresses final : public Part {
+ public:
+  struct Uses {
+    Links& bus_links;
+    Decisions& decisions;
+    const OwnAddress& own_address;
+    Rows& rows;
+  };
+  Addresses(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void update_address(const Arrival& arrival);
+  void learn_address_from(const GossipEntry& entry, NodeIndex index, MonoTime now);
+  void adopt_address(NodeIndex index, const NodeAddress& address, MonoTime now);
+
+ private:
+  const Uses uses_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,83 @@
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include <skein/cluster/node/twin_probe.h>
+
+#include "members/addresses.h"
+#include "members/links.h"
+#include "members/name_search.h"
+
+namespace skein::member {
+
+namespace {
+
+constexpr seconds kSilentFor{1};
+// Each search asks a name server.
+constexpr seconds kSearchEvery{2};
+constexpr std::size_t kMostSearches = 16;
+// A name server that does not answer is given up after five.
+constexpr seconds kLongestSearch{10};
+
+}  // namespace
+
+void NameSearch::on_tick(MonoTime now) {
+  std::erase_if(searches_, [&](const Search& search) {
+    if (now - search.begun < kLongestSearch) return false;
+    outbox_.push(CloseLink{search.link});
+    return true;
+  });
+  const std::size_t places = topology_.index_limit();
+  for (std::size_t i = 0; i < places && searches_.size() < kMostSearches; ++i) {
+    const NodeIndex index{static_cast<std::uint16_t>(next_++ % places)};
+    if (index != kSelf && topology_.contains(index) && is_missing(index, now)) begin(index, now);
+  }
+}
+
+bool NameSearch::is_missing(NodeIndex index, MonoTime now) const {
+  const Node& node = topology_.node(index);
+  if (node.hostname.empty() || node.hostname == node.address.ip || links(index).out_is_up) return false;
+  const NodeHealth& heard = health_.at(index);
+  if (!heard.ping_pending() || now - heard.ping_sent < kSilentFor) return false;
+  if (links(index).searched != MonoTime{} && now - links(index).searched < kSearchEvery) return false;
+  return std::none_of(searches_.begin(), searches_.end(),
+                      [&](const Search& one) { return one.wanted == node.id; });
+}
+
+void NameSearch::begin(NodeIndex index, MonoTime now) {
+  const Node& node = topology_.node(index);
+  // An address is lost with its ports. Members that have host names mostly have the same ports.
+  std::uint16_t port = node.address.bus_port;
+  if (port == 0) port = links(index).not_at.bus_port;
+  if (port == 0) port = self().address.bus_port;
+  links(index).searched = now;
+  searches_.push_back({uses_.bus_links.new_link(index), node.id, now});
+  outbox_.push(OpenLink{searches_.back().link, node.id, node.hostname, port});
+}
+
+void NameSearch::on_link_up(LinkId link) {
+  if (std::none_of(searches_.begin(), searches_.end(), [&](const Search& one) { return one.link == link; }))
+    return;
+  // The name may lead to another member, which would close this node's real link for one in its name.
+  auto bytes = std::make_shared<const std::string>(encode_ping_of_nobody(random_, settings_));
+  outbox_.push(SendPacket{link, MessageType::kPing, std::move(bytes)});
+}
+
+void NameSearch::on_link_down(LinkId link) {
+  std::erase_if(searches_, [&](const Search& one) { return one.link == link; });
+}
+
+// Only the member that is looked for is believed there, and only about where it is: the name may lead to a
+// node of another cluster by now.
+void NameSearch::on_packet(const Arrival& arrival) {
+  const auto search = std::find_if(searches_.begin(), searches_.end(),
+                                   [&](const Search& one) { return one.link == arrival.origin.link; });
+  if (search == searches_.end()) return;
+  const bool is_found = arrival.packet.sender == search->wanted && !arrival.sender.is_none();
+  outbox_.push(CloseLink{search->link});
+  searches_.erase(search);
+  if (is_found && !links(arrival.sender).out_is_up)
+    uses_.addresses.adopt_address(arrival.sender, arrival.sender_address(), arrival.now.mono);
+}
+
+}  // namespace skein::member

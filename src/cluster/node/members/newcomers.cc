@@ -1,0 +1,160 @@
+// Handshakes are with nodes that an operator has this node meet, and with strangers that send MEET. The nodes
+// of hearsay are bounded in how many there are at a time, and how fast they come: each takes a row and a
+// connection.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <skein/cluster/gossip/judgement.h>
+
+#include "heartbeats.h"
+#include "members/addresses.h"
+#include "members/bans.h"
+#include "members/handshake_places.h"
+#include "members/hearsay.h"
+#include "members/links.h"
+#include "members/newcomers.h"
+#include "members/removal.h"
+#include "members/rows.h"
+#include "shown/decisions.h"
+
+namespace skein::member {
+
+namespace {
+
+// A handshake lasts at most the node timeout, and long enough for a slow first answer.
+constexpr milliseconds kMinHandshake{1000};
+// A newcomer hears of further members by heartbeats.
+constexpr std::size_t kMostIntroduced = 64;
+
+// The most nodes of hearsay that wait for their answer at a time.
+constexpr std::size_t kMaxHearsay = 64;
+// As long as a handshake: a node that has not answered by then makes room for others.
+constexpr milliseconds kMinPatience{1000};
+// A node that nobody names for so many node timeouts was a mistake.
+constexpr int kLifetimes = 10;
+constexpr milliseconds kMinLifetime{60000};
+
+}  // namespace
+
+bool Newcomers::is_handshake_under_way(const NodeAddress& address) const {
+  bool found = false;
+  topology_.for_each_node([&](NodeIndex, const Node& node) {
+    found = found || (node.in_handshake() && node.address.ip == address.ip &&
+                      node.address.bus_port == address.bus_port);
+  });
+  return found;
+}
+
+// The node at the sender's address is asked at once: the place may be another's soon.
+void Newcomers::start_handshake_with_sender(const Arrival& arrival) {
+  Node node;
+  node.address = arrival.sender_address();
+  if (!is_host(node.address.ip) || is_handshake_under_way(node.address)) return;
+  auto origin = handshake_origin(arrival.origin.remote_ip, node.address.ip);
+  if (const auto oldest = uses_.places.choose_to_end(origin)) uses_.removal.remove_node(*oldest);
+  node.id = *NodeId::parse(random_.hex(NodeId::kSize));
+  node.flags = NodeFlag::kHandshake;
+  const auto index = uses_.rows.add(std::move(node), arrival.now.mono);
+  if (!index) return;
+  uses_.places.add(*index, std::move(origin));
+  uses_.bus_links.open_link(*index, arrival.now.mono);
+}
+
+bool Newcomers::finish_handshake(Arrival& arrival) {
+  const NodeIndex met = arrival.link_node;
+  uses_.places.remove(met);
+  // Hearsay about the sender does not count beside its own answer.
+  if (!arrival.sender.is_none() && health(arrival.sender).hearsay) {
+    uses_.removal.remove_node(arrival.sender);
+    arrival.sender = kNoNode;
+  }
+  if (!arrival.sender.is_none()) {
+    log(EventLevel::kVerbose,
+        fmt::format("Handshake: we already know node {}, updating the address if needed.",
+                    arrival.packet.sender.view()));
+    if (arrival.sender_is_settled)
+      uses_.addresses.adopt_address(arrival.sender, arrival.sender_address(), arrival.now.mono);
+    uses_.removal.remove_node(met);
+    return false;
+  }
+  uses_.rows.finish_handshake(met, arrival.packet);
+  // Meeting a node again on purpose ends its ban.
+  uses_.bans.erase(arrival.packet.sender);
+  health(met).data_received = arrival.now.mono;
+  health(met).marks_packets = arrival.packet.marked;
+  if (arrival.packet.marked) links(met).marked_out = arrival.origin.link;
+  uses_.bus_links.trust_caller(met);
+  log(EventLevel::kDebug, fmt::format("Handshake with node {} completed.", arrival.packet.sender.view()));
+  introduce_members_to(met, arrival.now);
+  save_lazily();
+  return true;
+}
+
+void Newcomers::expire_handshake(NodeIndex index, MonoTime now) {
+  const milliseconds limit = std::max(settings_.node_timeout, kMinHandshake);
+  if (now - health(index).added <= limit) return;
+  uses_.decisions.note_lost_handshake(index, uses_.places.has(index), now);
+  uses_.removal.remove_node(index);
+}
+
+void Newcomers::introduce_members_to(NodeIndex newcomer, Now now) {
+  std::vector<NodeIndex> members;
+  each_other([&](NodeIndex index) {
+    const Node& node = topology_.node(index);
+    if (index == newcomer || node.is_suspected() || members.size() == kMostIntroduced) return;
+    if (is_worth_telling(node, health(index), !links(index).out.is_none())) members.push_back(index);
+  });
+  if (!members.empty()) uses_.heartbeats.tell_about(MessageType::kPong, newcomer, members, now);
+}
+
+bool Newcomers::on_gossip_about_unknown(const Arrival& arrival, const GossipEntry& entry) {
+  if (entry.flags.has_any(NodeFlag::kNoAddress | NodeFlag::kHandshake) || entry.ip.empty() ||
+      entry.bus_port == 0) {
+    return true;
+  }
+  const bool primary = entry.flags.has(NodeFlag::kPrimary);
+  const bool replica = entry.flags.has(NodeFlag::kReplica);
+  if (entry.id.is_none() || (primary && replica) || uses_.bans.has(entry.id, arrival.now.mono)) return true;
+  Node node;
+  node.id = entry.id;
+  node.address = {std::string(entry.ip), entry.port, entry.plain_port, entry.bus_port};
+  // The named node's failure is for this node to find out, or for FAIL to tell.
+  if (primary) node.flags.set(NodeFlag::kPrimary);
+  if (replica) node.flags.set(NodeFlag::kReplica);
+  if (entry.flags.has(NodeFlag::kNoFailover)) node.flags.set(NodeFlag::kNoFailover);
+  return add_hearsay(std::move(node), arrival.now.mono);
+}
+
+bool Newcomers::add_hearsay(Node node, MonoTime now) {
+  const bool is_full = uses_.hearsay.count() >= kMaxHearsay;
+  const NodeIndex dropped = is_full ? choose_hearsay_to_drop(now) : kNoNode;
+  if ((is_full && dropped.is_none()) || !hearsay_rate_.take(now)) return false;
+  if (is_full) uses_.removal.remove_node(dropped);
+  const auto index = uses_.rows.add(std::move(node), now);
+  if (!index) return false;
+  uses_.bans.erase(topology_.node(*index).id);
+  uses_.hearsay.begin_hearsay(*index, now);
+  uses_.bus_links.open_link(*index, now);
+  return true;
+}
+
+// The oldest of the nodes of hearsay that have had their time to answer.
+NodeIndex Newcomers::choose_hearsay_to_drop(MonoTime now) const {
+  const milliseconds patience = std::max(settings_.node_timeout, kMinPatience);
+  NodeIndex oldest = kNoNode;
+  topology_.for_each_node([&](NodeIndex index, const Node&) {
+    const NodeHealth& heard = health_.at(index);
+    if (!uses_.hearsay.is_only_said(index) || now - heard.added <= patience) return;
+    if (oldest.is_none() || heard.added < health_.at(oldest).added) oldest = index;
+  });
+  return oldest;
+}
+
+void Newcomers::expire_hearsay(NodeIndex index, MonoTime now) {
+  const auto lifetime = std::max(kLifetimes * settings_.node_timeout, kMinLifetime);
+  if (uses_.hearsay.is_only_said(index) && now - health(index).named_at > lifetime)
+    uses_.removal.remove_node(index);
+}
+
+}  // namespace skein::member

@@ -1,0 +1,55 @@
+// Nodes that are no members yet: handshakes, and nodes that others have named (hearsay.h).
+#pragma once
+
+#include "member_part.h"
+#include "members/bans.h"
+#include "members/handshake_places.h"
+#include "members/hearsay_rate.h"
+
+namespace skein::member {
+
+class Addresses;
+class Decisions;
+class Hearsay;
+class Heartbeats;
+class Links;
+class Removal;
+class Rows;
+
+class Newcomers final : public Part {
+ public:
+  struct Uses {
+    Addresses& addresses;
+    Bans& bans;
+    Links& bus_links;
+    Decisions& decisions;
+    Hearsay& hearsay;
+    Heartbeats& heartbeats;
+    HandshakePlaces& places;
+    Removal& removal;
+    Rows& rows;
+  };
+  Newcomers(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  [[nodiscard]] bool is_handshake_under_way(const NodeAddress& address) const;
+  void start_handshake_with_sender(const Arrival& arrival);
+  // True when the node that was met has become a member; false ends the handling of its answer.
+  bool finish_handshake(Arrival& arrival);
+  void expire_handshake(NodeIndex index, MonoTime now);
+
+  // False when there is no room for more.
+  bool on_gossip_about_unknown(const Arrival& arrival, const GossipEntry& entry);
+  bool add_hearsay(Node node, MonoTime now);
+  void expire_hearsay(NodeIndex index, MonoTime now);
+
+ private:
+  // Tells the newcomer of the other members. Heartbeats name a few each, and whoever adds a replica names its
+  // primary a second later.
+  void introduce_members_to(NodeIndex newcomer, Now now);
+  [[nodiscard]] NodeIndex choose_hearsay_to_drop(MonoTime now) const;
+
+  const Uses uses_;
+  HearsayRate hearsay_rate_;
+};
+
+}  // namespace skein::member

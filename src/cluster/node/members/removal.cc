@@ -1,0 +1,31 @@
+#include "members/removal.h"
+#include "failure/inquiries.h"
+#include "failure/open_votes.h"
+#include "members/handshake_places.h"
+#include "members/hearsay.h"
+#include "members/links.h"
+#include "members/rows.h"
+#include "messages.h"
+#include "shown/decisions.h"
+#include "slots/epochs.h"
+#include "slots/roles.h"
+
+namespace skein::member {
+
+void Removal::remove_node(NodeIndex index) {
+  uses_.places.remove(index);
+  uses_.hearsay.forget(index);
+  if (topology_.node(index).slot_count > 0) save_first();
+  if (!topology_.node(index).in_handshake() && !health(index).hearsay) save_lazily();
+  uses_.decisions.note_removal(index);
+  uses_.inquiries.forget(index);
+  uses_.bus_links.close_links(index);
+  uses_.rows.remove(index);
+  uses_.epochs.forget(index);
+  uses_.open_votes.forget(index);
+  lease_.forget(index);
+  uses_.roles.forget(index);
+  uses_.messages.forget(index);
+}
+
+}  // namespace skein::member

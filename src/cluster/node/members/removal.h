@@ -1,0 +1,41 @@
+// A node leaves the table: each part that knows it by its index forgets it, as the index is used again.
+#pragma once
+
+#include "member_part.h"
+#include "members/handshake_places.h"
+
+namespace skein::member {
+
+class Decisions;
+class Epochs;
+class Hearsay;
+class Inquiries;
+class Links;
+class Messages;
+class OpenVotes;
+class Roles;
+class Rows;
+
+class Removal final : public Part {
+ public:
+  struct Uses {
+    Links& bus_links;
+    Decisions& decisions;
+    Epochs& epochs;
+    Hearsay& hearsay;
+    Inquiries& inquiries;
+    Messages& messages;
+    OpenVotes& open_votes;
+    HandshakePlaces& places;
+    Roles& roles;
+    Rows& rows;
+  };
+  Removal(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void remove_node(NodeIndex index);
+
+ private:
+  const Uses uses_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,152 @@
+#include <algorithm>
+
+#include "failure/takeover_state.h"
+#include "heartbeats.h"
+#include "messages.h"
+
+namespace skein::member {
+
+namespace {
+
+// One call may change a million keys, and the owner sends nothing before it is over.
+constexpr std::size_t kMostInATurn = std::size_t{256} * 1024 * 1024;
+// The bytes that may wait for a member without a link, and for how long: a link is made in a moment, or after
+// the second in which a lost first packet is sent again.
+constexpr std::size_t kMostWaiting = std::size_t{1024} * 1024;
+constexpr milliseconds kLongestWait{2000};
+// By then a member knows this node, or never opens a link of its own.
+constexpr milliseconds kKnownAfter{1000};
+
+}  // namespace
+
+bool Messages::is_for(NodeIndex index, Audience audience) const {
+  const Node& node = topology_.node(index);
+  if (audience == Audience::kKeyEventListeners) return health_.at(index).hears_key_events;
+  if (audience == Audience::kEverybody) return true;
+  const NodeIndex primary = self().is_replica() ? self().primary : kSelf;
+  return node.is_replica() ? node.primary == primary : index == primary;
+}
+
+// A message waits for no save: it shows no epoch that is not on disk.
+PacketHeader Messages::header(MessageType type) {
+  PacketHeader header = uses_.heartbeats.own_header(type);
+  if (!outbox_.has_barrier()) {
+    current_epoch_ = header.current_epoch;
+    config_epoch_ = header.config_epoch;
+  }
+  header.current_epoch = current_epoch_;
+  header.config_epoch = config_epoch_;
+  return header;
+}
+
+bool Messages::can_hear(NodeIndex index) const {
+  const NodeLinks& link = links(index);
+  return link.out_is_up && link.is_known_there && !health_.at(index).hearsay;
+}
+
+// A suspected member has been silent for long.
+bool Messages::may_hear_soon(NodeIndex index) const {
+  const Node& node = topology_.node(index);
+  return !node.is_suspected() && !node.has_failed() && node.address.is_known() &&
+         uses_.takeover.gone_to().is_none();
+}
+
+Messages::Queue* Messages::queue_for(NodeIndex index) {
+  const auto at =
+      std::find_if(queues_.begin(), queues_.end(), [&](const Queue& queue) { return queue.to == index; });
+  return at == queues_.end() ? nullptr : &*at;
+}
+
+void Messages::keep(NodeIndex index, MessageType type, const PacketBytes& bytes) {
+  Queue* queue = queue_for(index);
+  if (queue == nullptr) queue = &queues_.emplace_back(Queue{.to = index});
+  if (queue->size > 0 && queue->size + bytes->size() > kMostWaiting) {
+    ++dropped_;
+    return;
+  }
+  queue->size += bytes->size();
+  queue->messages.push_back({type, bytes, shared_.last_tick});
+}
+
+void Messages::publish(const PublishBody& message, Audience audience) {
+  if (unsent_ > kMostInATurn) {
+    ++dropped_;
+    return;
+  }
+  const MessageType type = audience == Audience::kShard ? MessageType::kPublishShard : MessageType::kPublish;
+  PacketBytes bytes;
+  each_other([&](NodeIndex index) {
+    if (topology_.node(index).in_handshake() || !is_for(index, audience)) return;
+    // Behind the messages that wait, so that they keep their order.
+    const bool leaves = can_hear(index) && (queues_.empty() || queue_for(index) == nullptr);
+    if (!leaves && !may_hear_soon(index)) return;
+    if (bytes == nullptr) {
+      bytes =
+          std::make_shared<const std::string>(encode_publish(header(type), message, settings_.mark_packets));
+      unsent_ += bytes->size();
+    }
+    leaves ? uses_.heartbeats.send_at_once(links(index).out, type, bytes) : keep(index, type, bytes);
+  });
+}
+
+// A member with a link to this node has its answer a moment later, by another way than messages take.
+void Messages::note_who_knows_us(MonoTime now) {
+  each_other([&](NodeIndex index) {
+    auto& link = links(index);
+    if (link.is_known_there || !link.out_is_up) return;
+    link.is_known_there = (!link.in.is_none() && now - link.in_created >= kClusterTick) ||
+                          now - link.out_created >= kKnownAfter;
+  });
+}
+
+void Messages::send_waiting(MonoTime now) {
+  for (Queue& queue : queues_) {
+    auto& messages = queue.messages;
+    if (can_hear(queue.to)) {
+      for (const Waiting& message : messages)
+        uses_.heartbeats.send_at_once(links(queue.to).out, message.type, message.bytes);
+      messages.clear();
+    }
+    while (!messages.empty() && now - messages.front().since > kLongestWait) {
+      queue.size -= messages.front().bytes->size();
+      messages.pop_front();
+      ++dropped_;
+    }
+  }
+  std::erase_if(queues_, [](const Queue& queue) { return queue.messages.empty(); });
+}
+
+void Messages::forget(NodeIndex index) {
+  std::erase_if(queues_, [&](const Queue& queue) { return queue.to == index; });
+}
+
+void Messages::on_message(const Arrival& arrival, const PublishBody& message) {
+  outbox_.push_at_once(MessageHeard{.channel = std::string(message.channel),
+                                    .text = std::string(message.message),
+                                    .to_shard = arrival.packet.type == MessageType::kPublishShard});
+}
+
+bool Messages::primary_tells_key_events() const {
+  return !self().primary.is_none() && health_.at(self().primary).marks_packets;
+}
+
+void Messages::on_heartbeat(const Arrival& arrival) {
+  health(arrival.sender).hears_key_events = arrival.packet.hears_key_events;
+  has_key_event_listeners_ = has_key_event_listeners_ || arrival.packet.hears_key_events;
+}
+
+void Messages::on_tick(Now now) {
+  note_who_knows_us(now.mono);
+  send_waiting(now.mono);
+  if (told_ != uses_.heartbeats.hears_key_events()) {
+    told_ = uses_.heartbeats.hears_key_events();
+    uses_.heartbeats.broadcast_pong(now);
+  }
+  if (!has_key_event_listeners_) return;
+  has_key_event_listeners_ = false;
+  each_other([&](NodeIndex index) {
+    has_key_event_listeners_ = has_key_event_listeners_ || health(index).hears_key_events;
+  });
+}
+
+}  // namespace skein::member

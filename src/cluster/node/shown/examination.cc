@@ -1,0 +1,71 @@
+#include <fmt/format.h>
+
+#include "failure/lost_data/caution_state.h"
+#include "failure/write_lease.h"
+#include "shown/decisions.h"
+#include "shown/examination.h"
+
+namespace skein::member {
+
+LinkFacts Examination::link_facts(NodeIndex index) const {
+  const NodeLinks& link = links(index);
+  return {.out_is_up = link.out_is_up,
+          .in_exists = !link.in.is_none(),
+          .out_created = link.out_created,
+          .out_lost = link.out_lost,
+          .open_slots = link.open_slots,
+          .open_since = link.open_since};
+}
+
+template <typename Look>
+auto Examination::look_at_self(MonoTime now, Look&& look) const {
+  DataFacts data = data_;
+  // A link that is new, to another primary perhaps, says nothing of how old the data is.
+  if (self().is_replica()) data.primary_silence = data_age_.at(now);
+  return look(Patient{.topology = topology_,
+                      .health = health_,
+                      .settings = settings_,
+                      .state = shared_.state,
+                      .data = data,
+                      .write_lease_end = uses_.write_lease.write_lease_end(),
+                      .voted_out = lease_.voted_out(),
+                      .holding_back = uses_.caution_state.is_holding_back(),
+                      .has_old_data = uses_.caution_state.has_old_data(),
+                      .links = [this](NodeIndex index) { return link_facts(index); },
+                      .lost_handshakes = uses_.decisions.lost_handshakes(),
+                      .twins = uses_.decisions.twins(),
+                      .started = shared_.started,
+                      .now = now});
+}
+
+FindingCounts Examination::count_own_findings(MonoTime now) const {
+  return look_at_self(now, [](const Patient& patient) { return skein::count_findings(examine(patient)); });
+}
+
+std::vector<Finding> Examination::find_closed_ports(MonoTime now) const {
+  return look_at_self(now, [](const Patient& patient) { return examine_bus_ports(patient); });
+}
+
+DoctorReport Examination::doctor_report(MonoTime now) const {
+  const Node& node = self();
+  DoctorReport report{.id = node.id,
+                      .ip = node.address.ip,
+                      .port = node.address.port,
+                      .is_primary = node.is_primary(),
+                      .slots = node.slot_count,
+                      .state = shared_.state,
+                      .nodes = topology_.node_count(),
+                      .primaries_with_slots = topology_.voter_count(),
+                      .current_epoch = voter_.current_epoch,
+                      .findings = {},
+                      .decisions = {}};
+  for (auto& found : look_at_self(now, [](const Patient& patient) { return examine(patient); })) {
+    report.findings.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
+                               std::move(found.text), std::move(found.cure)});
+  }
+  for (const Decisions::Decision& decision : uses_.decisions.last())
+    report.decisions.push_back({decision.at, decision.verdict, decision.text});
+  return report;
+}
+
+}  // namespace skein::member

@@ -1,0 +1,50 @@
+// Claims of others to slots: which of them win, and what becomes of this node when it loses.
+#pragma once
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class CautionState;
+class Epochs;
+class Heartbeats;
+class Owners;
+class Roles;
+class SlotMoves;
+class TakeoverState;
+class WriteLease;
+
+class Claims final : public Part {
+ public:
+  struct Uses {
+    const CautionState& caution_state;
+    Epochs& epochs;
+    Heartbeats& heartbeats;
+    SlotMoves& moves;
+    Owners& owners;
+    Roles& roles;
+    TakeoverState& takeover;
+    const WriteLease& write_lease;
+  };
+  Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void learn_claim(const Arrival& arrival, NodeIndex former);
+  void on_update(const Arrival& arrival, const UpdateBody& body);
+  void note_heir(NodeIndex former, NodeIndex heir, MonoTime now);  // of a place, after its claim
+
+ private:
+  void take_claim(const Claim& claim, std::string_view slots);
+  void drop_old_claim(const Arrival& arrival);
+  bool follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now);
+  void announce_winner(NodeIndex winner, MonoTime now);
+  bool follow_above(const Claim& claim, bool is_heir);
+  [[nodiscard]] bool is_newer(const Claim& claim, Slot slot) const;
+  [[nodiscard]] bool is_disowned(const Claim& claim, Slot slot) const;
+  void leave_all_to_heir();
+  [[nodiscard]] NodeIndex find_newer_owner(const Arrival& arrival) const;
+  [[nodiscard]] bool may_have_been_replaced(MonoTime now) const;
+
+  const Uses uses_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,140 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <skein/cluster/failover/epochs.h>
+
+#include "failure/takeover_state.h"
+#include "slots/epochs.h"
+
+namespace skein::member {
+
+void Epochs::restore(const SavedState& saved) {
+  edited_voter_.current_epoch = saved.current_epoch;
+  edited_voter_.last_vote_epoch = saved.last_vote_epoch;
+  // The newest epoch, and no vote was spent for it: whether anybody heard of it is not known any more.
+  const Epoch own = self().config_epoch;
+  const bool was_voted_for = voter_.last_vote_epoch >= own;
+  if (self().is_primary() && own == voter_.current_epoch && own.value > 0 && !was_voted_for) note_own_epoch();
+}
+
+void Epochs::reset() {
+  edited_voter_ = {};
+  set_config_epoch_of(kSelf, Epoch{});
+}
+
+void Epochs::forget(NodeIndex index) { edited_voter_.forget(index); }
+
+void Epochs::learn_current_epoch(Epoch epoch) {
+  if (epoch <= voter_.current_epoch) return;
+  edited_voter_.current_epoch = epoch;
+  save_first();
+}
+
+void Epochs::set_config_epoch_of(NodeIndex index, Epoch epoch) {
+  if (topology_.node(index).config_epoch == epoch) return;
+  edited_topology_.edit(index, [&](Node& node) { node.config_epoch = epoch; });
+  ++shared_.epoch_changes;
+}
+
+// Only where the claim beside it is learned too: what the sender has lost before it took the epoch would
+// count with it here, and be told to others so.
+void Epochs::learn_config_epoch(const Arrival& arrival) {
+  const Node& sender = topology_.node(arrival.sender);
+  // A replica shows its primary's, and is saved with that one. Once it speaks for itself its own counts, also
+  // where that is the lower one: kept, the other would be a claim it never made, and hold against newer ones.
+  const bool speaks_for_itself = sender.is_replica() && arrival.packet.replica_of.is_none();
+  if (!speaks_for_itself && arrival.packet.config_epoch <= sender.config_epoch) return;
+  if (sender.is_primary()) save_lazily();
+  set_config_epoch_of(arrival.sender, arrival.packet.config_epoch);
+}
+
+void Epochs::assign_epoch(NodeIndex index, Epoch epoch) {
+  set_config_epoch_of(index, epoch);
+  edited_voter_.current_epoch = std::max(voter_.current_epoch, epoch);
+  save_first();
+}
+
+void Epochs::leave_shared_epoch(NodeIndex other, Epoch others_epoch) {
+  if (!must_leave_epoch(topology_, other, others_epoch)) return;
+  // A primary that may have been replaced must not win its slots back by a new epoch.
+  if (uses_.takeover.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
+  take_unvoted_epoch();
+  log(EventLevel::kVerbose, fmt::format("WARNING: configEpoch collision with node {}. configEpoch set to {}",
+                                        topology_.node(other).id.view(), voter_.current_epoch.value));
+}
+
+// The epoch this node's claims have from now on; an error when they win already.
+Result<Epoch> Epochs::take_new_epoch() {
+  if (!needs_new_epoch(topology_, voter_.current_epoch))
+    return Error("the config epoch is the greatest already");
+  take_unvoted_epoch();
+  log(EventLevel::kWarning, fmt::format("New configEpoch set to {}", voter_.current_epoch.value));
+  return voter_.current_epoch;
+}
+
+void Epochs::take_unvoted_epoch() {
+  edited_voter_.current_epoch = max_epoch(topology_, voter_.current_epoch).next();
+  set_config_epoch_of(kSelf, voter_.current_epoch);
+  note_own_epoch();
+  save_first();
+}
+
+// A replica that has not heard of it may ask for votes in that very epoch.
+void Epochs::note_own_epoch() {
+  unheard_epoch_ = self().config_epoch;
+  lease_.set_unheard_epoch(unheard_epoch_);
+}
+
+void Epochs::forget_own_epoch() {
+  unheard_epoch_.reset();
+  lease_.set_unheard_epoch(unheard_epoch_);
+}
+
+// While the lease is held no replica of ours stands for election, so one that shows the epoch has it
+// from this node, and will ask in a later one.
+void Epochs::watch_own_epoch() {
+  if (!unheard_epoch_ || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
+  bool all_know = true;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.primary == kSelf && health(index).current_epoch < *unheard_epoch_) all_know = false;
+  });
+  if (all_know) forget_own_epoch();
+}
+
+void Epochs::begin_election(std::uint64_t gap) {
+  edited_voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};
+  // A candidate that has forgotten its request must never ask again in this epoch.
+  save_first();
+}
+
+void Epochs::begin_confirmation(std::uint64_t gap, MonoTime now) {
+  edited_voter_.current_epoch = {max_epoch(topology_, voter_.current_epoch).value + 1 + gap};
+  // This node's own vote, too, is one that none of its replicas can have any more.
+  give_confirmation(kSelf, voter_.current_epoch, now);
+}
+
+void Epochs::take_won_epoch(Epoch epoch) {
+  set_config_epoch_of(kSelf, epoch);
+  // The vote this node has from now on is spent in this epoch: with that of the primary it has
+  // replaced, and which does not know yet, another could win the epoch once more.
+  edited_voter_.spend(epoch);
+}
+
+void Epochs::take_confirmed_epoch(Epoch epoch) {
+  set_config_epoch_of(kSelf, epoch);
+  forget_own_epoch();
+  save_first();
+}
+
+void Epochs::give_vote(NodeIndex primary, NodeIndex candidate, MonoTime now) {
+  edited_voter_.note_vote(primary, candidate, now);
+  save_first();
+}
+
+void Epochs::give_confirmation(NodeIndex primary, Epoch epoch, MonoTime now) {
+  edited_voter_.note_confirmation(primary, epoch, now);
+  save_first();
+}
+
+}  // namespace skein::member

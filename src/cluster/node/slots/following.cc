@@ -1,0 +1,57 @@
+#include <algorithm>
+
+#include "failure/lost_data/caution.h"
+#include "failure/lost_data/caution_state.h"
+#include "failure/takeover_state.h"
+#include "failure/write_lease.h"
+#include "shown/views.h"
+#include "slots/following.h"
+
+namespace skein::member {
+
+void Following::refresh_replication() {
+  if (!uses_.takeover.gone_to().is_none()) return;
+  const NodeIndex source = self().is_primary() ? uses_.caution.copies_from() : self().primary;
+  if (self().is_primary() && source.is_none()) {
+    if (!replicating_) return;
+    replicating_.reset();
+    outbox_.push(StopReplicating{});
+    return;
+  }
+  if (source.is_none()) return;
+  const Node& primary = topology_.node(source);
+  // A primary without an address is followed once it has one.
+  if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
+  if (replicating_ && replicating_->primary == primary.id && replicating_->ip == primary.address.ip &&
+      replicating_->port == primary.address.port) {
+    return;
+  }
+  replicating_ = ReplicateFrom{primary.id, primary.address.ip, primary.address.port};
+  source_is_untold_ = true;
+  data_age_.on_new_link();
+  outbox_.push(*replicating_);
+}
+
+void Following::note_data(MonoTime now) {
+  if (const NodeIndex primary = self().primary; !primary.is_none()) {
+    note_progress(health(kSelf), data_.offset, uses_.views.shown_offset(primary), now);
+  }
+  if (!data_.is_whole) {
+    data_age_.on_lost();
+  } else if (self().is_replica()) {
+    // The stream of this node's former primary says nothing of the one it follows now.
+    if (!source_is_untold_) data_age_.on_silence(data_.primary_silence, now);
+  } else if (self().slot_count > 0 && !uses_.caution_state.is_holding_back() &&
+             uses_.write_lease.write_lease_end() > now) {
+    data_age_.on_serving(now);
+  }
+}
+
+void Following::on_taken(const Effects& effects) {
+  if (!source_is_untold_) return;
+  source_is_untold_ = std::none_of(effects.begin(), effects.end(), [](const Effect& effect) {
+    return std::holds_alternative<ReplicateFrom>(effect);
+  });
+}
+
+}  // namespace skein::member

@@ -1,0 +1,53 @@
+#include <algorithm>
+
+#include "members/hearsay.h"
+#include "shown/decisions.h"
+#include "slots/owners.h"
+
+namespace skein::member {
+
+void Owners::move_slot(Slot slot, NodeIndex to) {
+  if (topology_.owner(slot) == to) return;
+  uses_.decisions.note_slot_owner(slot, to);
+  // A slot that left is not leaving any more.
+  if (topology_.owner(slot) == kSelf) {
+    set_migrating(slot, kNoNode);
+    std::erase_if(taken_, [&](const Taken& taken) { return taken.slot == slot; });
+  }
+  edited_topology_.set_owner(slot, to);
+  if (!to.is_none()) uses_.hearsay.end_hearsay(to);
+  save_first();
+}
+
+void Owners::move_all_slots(NodeIndex from, NodeIndex to) {
+  topology_.slots_of(from).for_each([&](Slot slot) { move_slot(slot, to); });
+}
+
+void Owners::set_migrating(Slot slot, NodeIndex to) { edited_topology_.set_migrating(slot, to); }
+
+void Owners::set_importing(Slot slot, NodeIndex from) { edited_topology_.set_importing(slot, from); }
+
+void Owners::close_all_slots() {
+  while (!topology_.migrating().empty()) set_migrating(topology_.migrating().front().slot, kNoNode);
+  while (!topology_.importing().empty()) set_importing(topology_.importing().front().slot, kNoNode);
+}
+
+void Owners::forget_taken_from(const Arrival& arrival) {
+  if (taken_.empty()) return;
+  const SlotBitmap claimed = SlotBitmap::from_wire(arrival.packet.slots);
+  const NodeId& sender = topology_.node(arrival.sender).id;
+  std::erase_if(taken_, [&](const Taken& taken) { return taken.from == sender && !claimed.has(taken.slot); });
+}
+
+// SETSLOT NODE has given this node the slot, and its former owner, or the heir of that one, claims it with a
+// newer epoch because neither has heard of it: all keys are here.
+bool Owners::is_from_former_owner(const Claim& claim, Slot slot) const {
+  const auto is = [&](NodeIndex index, const NodeId& id) {
+    return !index.is_none() && topology_.node(index).id == id;
+  };
+  return std::any_of(taken_.begin(), taken_.end(), [&](const Taken& taken) {
+    return taken.slot == slot && (is(claim.claimant, taken.from) || is(claim.former, taken.from));
+  });
+}
+
+}  // namespace skein::member

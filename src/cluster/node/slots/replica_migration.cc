@@ -1,0 +1,21 @@
+#include <fmt/format.h>
+
+#include "shown/decisions.h"
+#include "slots/replica_migration.h"
+#include "slots/roles.h"
+
+namespace skein::member {
+
+void ReplicaMigration::follow_orphan(Now now) {
+  const auto choice =
+      orphans_.judge(topology_, settings_.allow_replica_migration, settings_.migration_barrier,
+                     shared_.state == ClusterState::kOk, now.mono);
+  if (choice.verdict != OrphanVerdict::kFollow) return;
+  uses_.decisions.decide(EventLevel::kWarning, "kFollowOrphan",
+                         fmt::format("Migrating to orphaned master {}",
+                                     topology_.node(choice.orphan).id.view()),
+                         now);
+  uses_.roles.become_replica_of(choice.orphan, Successor::kStranger, now.mono);
+}
+
+}  // namespace skein::member

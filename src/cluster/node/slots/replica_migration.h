@@ -1,0 +1,28 @@
+// Replicas that one primary does not need go to one that has none.
+#pragma once
+
+#include <skein/cluster/failover/orphans.h>
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class Decisions;
+class Roles;
+
+class ReplicaMigration final : public Part {
+ public:
+  struct Uses {
+    Decisions& decisions;
+    Roles& roles;
+  };
+  ReplicaMigration(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void follow_orphan(Now now);  // each tick
+
+ private:
+  const Uses uses_;
+  Orphans orphans_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,108 @@
+#include <fmt/format.h>
+
+#include "failure/elections.h"
+#include "failure/takeover_state.h"
+#include "failure/urgent_news.h"
+#include "members/hearsay.h"
+#include "slots/open_slots.h"
+#include "slots/owners.h"
+#include "slots/roles.h"
+#include "slots/slot_moves.h"
+
+namespace skein::member {
+
+void Roles::learn_role(const Arrival& arrival) {
+  if (arrival.packet.replica_of.is_none()) return set_primary(arrival.sender);
+  const Node& node = topology_.node(arrival.sender);
+  if (!node.is_replica()) {
+    log(EventLevel::kDebug,
+        fmt::format("Node {} is now a replica of {}", node.id.view(), arrival.packet.replica_of.view()));
+    if (node.slot_count > 0) {
+      uses_.moves.tell_heir_of_slots(arrival);
+      uses_.owners.move_all_slots(arrival.sender, kNoNode);
+    }
+    edited_topology_.edit(arrival.sender, [](Node& edited) {
+      edited.flags.clear(NodeFlag::kPrimary | NodeFlag::kMigrateTo).set(NodeFlag::kReplica);
+    });
+    save_first();
+  }
+  const NodeIndex primary = topology_.find(arrival.packet.replica_of);
+  if (!primary.is_none() && primary != arrival.sender) set_replica_of(arrival.sender, primary);
+}
+
+void Roles::set_primary(NodeIndex index) {
+  const Node& node = topology_.node(index);
+  if (node.is_primary()) return;
+  const bool had_primary = !node.primary.is_none();
+  if (had_primary) set_replica_of(index, kNoNode);
+  edited_topology_.edit(index, [&](Node& edited) {
+    edited.flags.clear(NodeFlag::kReplica).set(NodeFlag::kPrimary);
+    // A node that was promoted is worth being given replicas.
+    if (had_primary && index != kSelf) edited.flags.set(NodeFlag::kMigrateTo);
+  });
+  save_first();
+}
+
+// Role bits are the caller's; this keeps who follows whom, and who has ever been followed.
+void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
+  const NodeIndex before = topology_.node(index).primary;
+  if (before == primary) return;
+  edited_topology_.edit(index, [&](Node& node) { node.primary = primary; });
+  forget_progress(health(index));
+  health(index).follows_since = shared_.last_tick;
+  if (index == kSelf) uses_.moves.forget_shown_slots();
+  if (primary == kSelf) uses_.open_slots.show_open_slots_again();
+  // Slots that were to go to the node go to the primary it follows now.
+  if (!primary.is_none() && topology_.node(primary).is_primary())
+    uses_.moves.redirect_open_slots(index, primary);
+  if (!before.is_none() && topology_.replicas_of(before).empty()) {
+    edited_topology_.edit(before, [](Node& node) { node.flags.clear(NodeFlag::kMigrateTo); });
+  }
+  if (!primary.is_none()) {
+    edited_topology_.edit(primary, [](Node& node) { node.flags.set(NodeFlag::kMigrateTo); });
+    if (index == kSelf) uses_.hearsay.end_hearsay(primary);
+  }
+  ++shared_.epoch_changes;
+  save_lazily();
+}
+
+void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime now) {
+  uses_.takeover.end_takeovers();
+  if (primary != self().primary) {
+    successor == Successor::kHeir ? data_age_.on_heir(primary_dead_for(now), now) : data_age_.on_lost();
+    // Votes that are still on their way are for the place of the one before: with them it would take the
+    // slots of a primary that is up, and has nothing of its data.
+    uses_.elections.end_election();
+  }
+  heir_ = {};
+  shared_.was_elected = false;
+  shared_.replaced.reset();
+  uses_.news.note_new_primary();
+  if (self().is_primary()) {
+    edited_topology_.edit(kSelf, [](Node& node) {
+      node.flags.clear(NodeFlag::kPrimary | NodeFlag::kMigrateTo).set(NodeFlag::kReplica);
+    });
+    uses_.owners.close_all_slots();
+    uses_.moves.forget_moves();
+  }
+  set_replica_of(kSelf, primary);
+  save_first();
+}
+
+// When the primary was called failed a majority had not heard it for a node timeout: its lease was over, and
+// whoever else was in touch with it got nothing more that counts.
+nanoseconds Roles::primary_dead_for(MonoTime now) const {
+  const NodeIndex primary = self().primary;
+  if (primary.is_none() || !topology_.node(primary).has_failed()) return nanoseconds{0};
+  return now - health_.at(primary).failed_at;
+}
+
+// The node that has just taken our place. It leaves aside what our shard had given away at the end, which
+// this node may only hear of afterwards, from the new owner: that one is not whom to follow.
+NodeIndex Roles::find_heir() const {
+  const bool is_one = !heir_.index.is_none() && topology_.node(heir_.index).is_primary() &&
+                      topology_.node(heir_.index).slot_count > 0;
+  return is_one && shared_.last_tick - heir_.since <= 4 * settings_.node_timeout ? heir_.index : kNoNode;
+}
+
+}  // namespace skein::member

@@ -1,0 +1,61 @@
+#include <fmt/format.h>
+
+#include "failure/lost_data/caution.h"
+#include "failure/lost_data/caution_state.h"
+#include "slots/service.h"
+
+namespace skein::member {
+
+namespace {
+
+// A primary that starts waits this long before it serves, so that news of a failover while
+// it was away reach it first.
+constexpr milliseconds kStartDelay{2000};
+
+}  // namespace
+
+bool Service::is_starting(MonoTime now) const {
+  return now - shared_.started < kStartDelay && !shared_.was_elected &&
+         shared_.unchallenged_at < shared_.started;
+}
+
+bool Service::is_rejoining(MonoTime now) const {
+  return self().is_primary() && shared_.minority_at != MonoTime{} &&
+         now - shared_.minority_at < rejoin_delay(settings_.node_timeout) &&
+         shared_.unchallenged_at < shared_.minority_at;
+}
+
+// A new cluster has no heirs, and its links need the time.
+bool Service::waits_for_news(MonoTime now) const {
+  const Census& all = topology_.census();
+  const bool is_new = shared_.restarted == MonoTime{} && !shared_.has_served;
+  return shared_.state == ClusterState::kFail && self().is_voter() && !is_new &&
+         all.reachable_voters >= all.voters / 2 + 1 && (is_starting(now) || is_rejoining(now));
+}
+
+void Service::refresh_state(MonoTime now) {
+  if (shared_.state_revision == topology_.revision()) return;
+  shared_.state_revision = topology_.revision();
+  const ClusterState next = judge_state(now);
+  if (next == shared_.state) return;
+  shared_.state = next;
+  shared_.has_served = shared_.has_served || next == ClusterState::kOk;
+  log(EventLevel::kWarning,
+      fmt::format("Cluster state changed: {}", next == ClusterState::kOk ? "ok" : "fail"));
+  outbox_.push(StateChanged{next});
+}
+
+ClusterState Service::judge_state(MonoTime now) {
+  if (uses_.caution_state.is_holding_back() || uses_.caution.is_comparing(now)) return ClusterState::kFail;
+  if (self().is_primary() && shared_.state == ClusterState::kFail && is_starting(now)) return shared_.state;
+
+  const Census& all = topology_.census();
+  const bool covered = all.assigned_slots == kSlotCount && all.failed_owners == 0;
+  const bool minority = all.reachable_voters < all.voters / 2 + 1;
+  if (minority) shared_.minority_at = now;
+  if (minority || (settings_.require_full_coverage && !covered)) return ClusterState::kFail;
+
+  return is_rejoining(now) ? shared_.state : ClusterState::kOk;
+}
+
+}  // namespace skein::member

@@ -1,0 +1,239 @@
+// DEBUG: for tests of servers and clients. Guarded by enable-debug-command; its
+// subcommands are no commands of their own, so they stand in a table of their own.
+#include "debug.h"
+
+#include <cmath>
+
+#include <skein/base/text.h>
+#include <skein/command/handling/help.h>
+#include <skein/commands/debug/specs.h>
+#include <skein/services/append_only_actions.h>
+#include <skein/services/cluster_actions.h>
+#include <skein/services/config_actions.h>
+#include <skein/services/process_actions.h>
+#include <skein/services/replication_actions.h>
+#include <skein/services/services.h>
+#include <skein/services/snapshot_actions.h>
+
+#include "digest.h"
+
+namespace skein {
+
+namespace {
+
+void debug_segfault(Call& call) { services_of(call).process.crash(false); }
+
+void debug_panic(Call& call) { services_of(call).process.crash(true); }
+
+void debug_log(Call& call) {
+  services_of(call).process.log_warning(fmt::format("DEBUG LOG: {}", call.arg(2)));
+  call.reply.ok();
+}
+
+// The text is the whole reply, which need not be one that errors are counted by.
+void debug_error(Call& call) {
+  std::string text = fmt::format("-{}", call.arg(2));
+  for (char& c : text) {
+    if (c == '\r' || c == '\n') c = ' ';
+  }
+  call.reply.raw(text + "\r\n");
+}
+
+void debug_digest(Call& call) { call.reply.status(digest_of(call.keyspace).hex()); }
+
+// Of what is in the table, expired or not.
+void debug_digest_value(Call& call) {
+  call.reply.array(call.size() - 2);
+  for (std::size_t i = 2; i < call.size(); ++i) {
+    Digest digest;
+    if (const Entry* entry = call.db().peek(call.key(i))) mix_value(digest, *entry);
+    call.reply.status(digest.hex());
+  }
+}
+
+void debug_sleep(Call& call) {
+  constexpr double kLongest = 100.0 * 365 * 24 * 3600;
+  const auto given = parse_double(call.arg(2));
+  if (!given) {
+    call.reply.error(errors::kNotFloat);
+    return;
+  }
+  if (*given > 0) {
+    services_of(call).process.sleep(
+        microseconds{static_cast<std::int64_t>(std::min(*given, kLongest) * 1e6)});
+  }
+  call.reply.ok();
+}
+
+void debug_set_active_expire(Call& call) {
+  const auto on = call.integer(2);
+  if (!on) return;
+  services_of(call).process.set_active_expire(*on != 0);
+  call.reply.ok();
+}
+
+void debug_pause_cron(Call& call) {
+  const auto on = call.integer(2);
+  if (!on) return;
+  services_of(call).process.pause_cron(*on != 0);
+  call.reply.ok();
+}
+
+void debug_rewrite_config(Call& call) {
+  const auto written = services_of(call).config_actions.rewrite_config(RewriteExtent::kEverything);
+  if (!written) return call.reply.error("ERR CONFIG-REWRITE-FORCE-ALL failed");
+  call.reply.ok();
+}
+
+// There is none that would grow and shrink.
+void debug_reply_buffer(Call& call) {
+  if (call.is_word(2, "resizing") || call.is_word(2, "peak-reset-time")) return call.reply.ok();
+  refuse_subcommand(call);
+}
+
+void debug_skip_checksums(Call& call) {
+  const auto on = call.integer(2);
+  if (!on) return;
+  services_of(call).process.skips_payload_sums = *on != 0;
+  call.reply.ok();
+}
+
+void debug_change_repl_id(Call& call) {
+  services_of(call).replication.change_id();
+  call.reply.ok();
+}
+
+void debug_ignore_packets(Call& call) {
+  const auto type = call.integer(2);
+  if (!type) return;
+  if (ClusterActions* cluster = services_of(call).cluster_actions) cluster->ignore_packets_of(*type);
+  call.reply.ok();
+}
+
+// The count of changes begins anew, which is no change for replicas.
+void debug_reload(Call& call) {
+  call.propagate_nothing();
+  SnapshotActions::Reload how;
+  for (std::size_t i = 2; i < call.size(); ++i) {
+    if (call.is_word(i, "merge")) {
+      how.merge = true;
+    } else if (call.is_word(i, "noflush")) {
+      how.flush = false;
+    } else if (call.is_word(i, "nosave")) {
+      how.save = false;
+    } else {
+      call.reply.error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.");
+      return;
+    }
+  }
+  // Merged keys may replace keys that are in flight.
+  call.keyspace.context().flying.before_flush(-1);
+  if (const auto done = services_of(call).snapshots.reload(how); !done) {
+    call.reply.error(done.error().message());
+  } else {
+    call.reply.ok();
+  }
+}
+
+void debug_load_append_only(Call& call) {
+  call.propagate_nothing();
+  call.keyspace.context().flying.before_flush(-1);
+  const auto done = services_of(call).append_only.reload_append_only();
+  done ? call.reply.ok()
+       : call.reply.error("ERR Error trying to load the AOF files: " + done.error().message());
+}
+
+void debug_help(Call& call);
+
+struct DebugCommand {
+  std::string_view name;
+  std::size_t fewest;  // words, DEBUG and the name included
+  std::size_t most;
+  void (*run)(Call&);
+  std::string_view syntax;
+  std::string_view summary;
+};
+
+constexpr std::size_t kAny = SIZE_MAX;
+constexpr DebugCommand kCommands[] = {
+    {"ASSERT", 2, kAny, debug_panic, "", "Ends the process by a failed assertion."},
+    {"CHANGE-REPL-ID", 2, 2, debug_change_repl_id, "", "Begins a new replication history."},
+    {"CONFIG-REWRITE-FORCE-ALL", 2, 2, debug_rewrite_config, "",
+     "Writes each directive to the configuration file, those with their defaults too."},
+    {"DIGEST", 2, 2, debug_digest, "", "Returns a sum over all data."},
+    {"DIGEST-VALUE", 2, kAny, debug_digest_value, "<key> [<key> ...]", "Returns a sum over each value."},
+    {"DROP-CLUSTER-PACKET-FILTER", 3, 3, debug_ignore_packets, "<packet-type>",
+     "Ignores packets of the cluster bus that have this type; -1 for none."},
+    {"ERROR", 3, 3, debug_error, "<string>", "Answers with this error."},
+    {"HELP", 2, 2, debug_help, "", "Lists the subcommands."},
+    {"HTSTATS", 3, 3, debug_htstats, "<dbid>", "Tells how large the tables of a database are."},
+    {"HTSTATS-KEY", 3, 3, debug_htstats_key, "<key>", "Tells how large the table of a hash or set is."},
+    {"LISTPACK", 3, 3, debug_listpack, "<key>", "Writes a packed value to the log, element by element."},
+    {"LOADAOF", 2, 2, debug_load_append_only, "",
+     "Empties the databases and loads what the append-only file holds."},
+    {"LOG", 3, 3, debug_log, "<message>", "Writes a line to the log."},
+    {"MALLCTL", 3, 4, debug_allocator_number, "<name> [<value>]",
+     "Reads a number of the allocator's by its name in jemalloc's manual, or changes it."},
+    {"MALLCTL-STR", 3, 4, debug_allocator_text, "<name> [<value>|VOID]",
+     "The same for texts; VOID does what the name stands for."},
+    {"OBJECT", 3, 3, debug_object, "<key>", "Tells how a value is held."},
+    {"PANIC", 2, kAny, debug_panic, "", "Ends the process as a bug of its own would."},
+    {"PAUSE-CRON", 3, 3, debug_pause_cron, "<0|1>", "Leaves out what is done ten times a second."},
+    {"POPULATE", 3, 5, debug_populate, "<count> [<prefix>] [<size>]",
+     "Makes keys that replicas do not hear of, whatever their slot."},
+    {"PROTOCOL", 3, 3, debug_protocol, "<type>", "Answers with a value of this type."},
+    {"QUICKLIST-PACKED-THRESHOLD", 3, 3, debug_packed_threshold, "<size>",
+     "Taken for tests of redis-server; elements of any size lie in a list's buffers here."},
+    {"RELOAD", 2, kAny, debug_reload, "[MERGE] [NOFLUSH] [NOSAVE]",
+     "Saves the data, empties the databases and loads them again. MERGE overwrites what is there."},
+    {"REPLYBUFFER", 4, 4, debug_reply_buffer, "RESIZING|PEAK-RESET-TIME <value>",
+     "Taken for tests of redis-server; reply buffers take what they hold."},
+    {"SEGFAULT", 2, kAny, debug_segfault, "", "Ends the process by an invalid access."},
+    {"SET-ACTIVE-EXPIRE", 3, 3, debug_set_active_expire, "<0|1>",
+     "Switches off and on that expired keys are looked for."},
+    {"SET-SKIP-CHECKSUM-VALIDATION", 3, 3, debug_skip_checksums, "<0|1>",
+     "Has RESTORE take payloads whose checksum is wrong."},
+    {"SLEEP", 3, 3, debug_sleep, "<seconds>", "Stops the server for a time, which may have decimals."},
+};
+
+void debug_help(Call& call) {
+  call.reply.array(std::size(kCommands) * 2 + 1);
+  call.reply.status("DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+  for (const DebugCommand& command : kCommands) {
+    call.reply.status(command.syntax.empty() ? std::string(command.name)
+                                             : fmt::format("{} {}", command.name, command.syntax));
+    call.reply.status(fmt::format("    {}", command.summary));
+  }
+}
+
+void debug(Call& call) {
+  for (const DebugCommand& command : kCommands) {
+    if (!equals_ignore_case(command.name, call.arg(1))) continue;
+    if (call.size() < command.fewest || call.size() > command.most) break;
+    command.run(call);
+    return;
+  }
+  refuse_subcommand(call);
+}
+
+}  // namespace
+
+constexpr CommandSpec kDebugCommand{
+    .name = "DEBUG",
+    .summary = "For tests of the server.",
+    .complexity = "Depends on the subcommand.",
+    .since = "1.0.0",
+    .group = Group::kServer,
+    .arity = at_least(2),
+    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.is_debug = true},
+    .doc_flags = doc_flag::kSysCmd,
+    .handler = debug,
+};
+
+SpecList debug_commands() {
+  static constexpr const CommandSpec* kSpecs[] = {&kDebugCommand};
+  return kSpecs;
+}
+
+}  // namespace skein

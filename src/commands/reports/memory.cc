@@ -1,0 +1,232 @@
+// MEMORY: what a key takes, and where the rest goes.
+#include <skein/base/memory.h>
+#include <skein/base/text.h>
+#include <skein/command/handling/help.h>
+#include <skein/services/process_actions.h>
+#include <skein/services/replication_actions.h>
+#include <skein/services/services.h>
+
+#include "family.h"
+#include "memory_figures.h"
+
+namespace skein {
+
+namespace {
+
+// A value is one allocation whose size is known, so there is nothing to sample; the number
+// is read because clients send it.
+bool read_samples(Call& call) {
+  for (std::size_t i = 3; i < call.size(); i += 2) {
+    if (!call.is_word(i, "samples") || i + 1 >= call.size()) {
+      call.reply.error(errors::kSyntax);
+      return false;
+    }
+    const auto samples = call.integer(i + 1);
+    if (!samples) return false;
+    if (*samples < 0) {
+      call.reply.error(errors::kSyntax);
+      return false;
+    }
+  }
+  return true;
+}
+
+void memory_usage(Call& call) {
+  // A table's buckets hold seven entries in 64 bytes and are half to fully used.
+  constexpr std::size_t kShareOfBucket = 12;
+  if (!read_samples(call)) return;
+  const Entry* entry = call.db().find(call.key(2), Use::kCheck);
+  if (entry == nullptr) {
+    call.reply.null();
+  } else {
+    call.reply.integer(static_cast<std::int64_t>(entry->memory() + kShareOfBucket));
+  }
+}
+
+constexpr ArgSpec kMemoryUsageArgs[] = {
+    {.name = "key", .type = ArgType::kKey, .key_spec = 0},
+    {.name = "count", .type = ArgType::kInteger, .token = "SAMPLES", .flags = arg_flag::kOptional},
+};
+constexpr CommandSpec kMemoryUsage{
+    .name = "USAGE",
+    .summary = "Returns the memory a key takes.",
+    .complexity = "O(N), N being the samples",
+    .since = "4.0.0",
+    .group = Group::kServer,
+    .arity = at_least(3),
+    .flags = flag::kReadOnly,
+    .keys = {key_at(2, key_use::kReadOnly)},
+    .args = kMemoryUsageArgs,
+    .handler = memory_usage,
+};
+
+void memory_doctor(Call& call) {
+  constexpr std::uint64_t kTooLittle = 5 * 1024 * 1024;
+  const InfoFacts facts = services_of(call).process.info_facts();
+  std::string report;
+  const auto used = static_cast<double>(facts.used_memory);
+  if (facts.used_memory < kTooLittle) {
+    report = "So little memory is in use that its figures say nothing.\n";
+  } else {
+    if (static_cast<double>(facts.peak_memory) > used * 1.5) {
+      report +=
+          "More than one and a half times as much was in use at the peak: the process may keep what it got "
+          "then.\n";
+    }
+    if (static_cast<double>(facts.resident) > used * 1.4) {
+      report += "The process takes much more than is in use: memory is fragmented, or was freed lately.\n";
+    }
+    if (report.empty()) report = "Nothing unusual is seen in the figures of memory.\n";
+  }
+  call.reply.verbatim("txt", report);
+}
+
+constexpr CommandSpec kMemoryDoctor{
+    .name = "DOCTOR",
+    .summary = "Reports what the figures say.",
+    .complexity = "O(1)",
+    .since = "4.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .tips = {"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
+    .handler = memory_doctor,
+};
+
+void field(ReplyWriter& reply, std::string_view name, std::uint64_t value) {
+  reply.bulk(name);
+  reply.integer(static_cast<std::int64_t>(value));
+}
+void field(ReplyWriter& reply, std::string_view name, double value) {
+  reply.bulk(name);
+  reply.real(value);
+}
+// By how much the first is more than the second.
+void excess(ReplyWriter& reply, std::string_view name, std::uint64_t more, std::uint64_t less) {
+  field(reply, fmt::format("{}.ratio", name), ratio(more, less));
+  reply.bulk(fmt::format("{}.bytes", name));
+  reply.integer(difference(more, less));
+}
+
+void reply_databases(Call& call) {
+  for (int i = 0; i < call.keyspace.count(); ++i) {
+    const Database& db = call.keyspace.db(i);
+    if (db.size() == 0) continue;
+    call.reply.bulk(fmt::format("db.{}", i));
+    call.reply.map(3);
+    field(call.reply, "overhead.hashtable.main", table_memory(db));
+    // When a key expires stands with the key, and each slot has a table of its own.
+    field(call.reply, "overhead.hashtable.expires", std::uint64_t{0});
+    field(call.reply, "overhead.hashtable.slot-to-keys", std::uint64_t{0});
+  }
+}
+
+void memory_stats(Call& call) {
+  const InfoFacts facts = services_of(call).process.info_facts();
+  const InfoSource from{.call = call, .services = services_of(call), .facts = facts};
+  const ReplicationFacts replication = from.services.replication.replication_facts();
+  const std::uint64_t used = facts.used_memory;
+  const std::uint64_t beside_data = memory_beside_data(from);
+  const std::uint64_t since_start = used - std::min(facts.startup_memory, used);
+  std::size_t databases = 0;
+  std::size_t keys = 0;
+  for (int i = 0; i < call.keyspace.count(); ++i) {
+    keys += call.keyspace.db(i).size();
+    databases += call.keyspace.db(i).size() != 0 ? 1 : 0;
+  }
+  constexpr std::size_t kFields = 27;
+  ReplyWriter& reply = call.reply;
+  reply.map(kFields + databases);
+  field(reply, "peak.allocated", std::max(facts.peak_memory, used));
+  field(reply, "total.allocated", used);
+  field(reply, "startup.allocated", facts.startup_memory);
+  field(reply, "replication.backlog", replication.log_memory - replication.memory_beyond_backlog);
+  field(reply, "clients.slaves", replication.replicas_memory + replication.memory_beyond_backlog);
+  field(reply, "clients.normal", clients_memory(from.services));
+  field(reply, "cluster.links", facts.cluster_links_memory);
+  for (const std::string_view name : {"aof.buffer", "lua.caches", "functions.caches"})
+    field(reply, name, std::uint64_t{0});
+  reply_databases(call);
+  field(reply, "overhead.total", beside_data);
+  field(reply, "keys.count", std::uint64_t{keys});
+  field(reply, "keys.bytes-per-key", keys != 0 ? since_start / keys : 0);
+  field(reply, "dataset.bytes", used - beside_data);
+  field(reply, "dataset.percentage", ratio(used - beside_data, since_start) * 100);
+  field(reply, "peak.percentage", ratio(used, std::max(facts.peak_memory, used)) * 100);
+  field(reply, "allocator.allocated", facts.allocator_allocated);
+  field(reply, "allocator.active", facts.allocator_active);
+  field(reply, "allocator.resident", facts.allocator_resident);
+  excess(reply, "allocator-fragmentation", facts.allocator_active, facts.allocator_allocated);
+  excess(reply, "allocator-rss", facts.allocator_resident, facts.allocator_active);
+  excess(reply, "rss-overhead", facts.resident, facts.allocator_resident);
+  field(reply, "fragmentation", ratio(facts.resident, used));
+  reply.bulk("fragmentation.bytes");
+  reply.integer(difference(facts.resident, used));
+}
+
+constexpr CommandSpec kMemoryStats{
+    .name = "STATS",
+    .summary = "Returns where memory goes.",
+    .complexity = "O(1)",
+    .since = "4.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .tips = {"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
+    .handler = memory_stats,
+};
+
+void memory_purge(Call& call) {
+  give_back_unused_memory();
+  call.reply.ok();
+}
+
+constexpr CommandSpec kMemoryPurge{
+    .name = "PURGE",
+    .summary = "Has the allocator give back memory that it keeps for later.",
+    .complexity = "Depends on how much that is",
+    .since = "4.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .tips = {"request_policy:all_shards", "response_policy:all_succeeded"},
+    .handler = memory_purge,
+};
+
+void memory_malloc_stats(Call& call) { call.reply.verbatim("txt", allocator_report()); }
+
+constexpr CommandSpec kMemoryMallocStats{
+    .name = "MALLOC-STATS",
+    .summary = "Returns the allocator's own report.",
+    .complexity = "Depends on the allocator",
+    .since = "4.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .tips = {"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
+    .handler = memory_malloc_stats,
+};
+
+constexpr CommandSpec kMemoryHelp{
+    .name = "HELP",
+    .summary = "Lists the subcommands.",
+    .complexity = "O(1)",
+    .since = "4.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .flags = flag::kLoading | flag::kStale,
+    .handler = reply_help,
+};
+
+constexpr const CommandSpec* kMemorySubcommands[] = {&kMemoryDoctor, &kMemoryHelp,  &kMemoryMallocStats,
+                                                     &kMemoryPurge,  &kMemoryStats, &kMemoryUsage};
+
+}  // namespace
+
+constexpr CommandSpec kMemoryCommand{
+    .name = "MEMORY",
+    .summary = "Tells where memory went.",
+    .complexity = "Depends on the subcommand.",
+    .since = "4.0.0",
+    .group = Group::kServer,
+    .arity = at_least(2),
+    .subcommands = kMemorySubcommands,
+};
+
+}  // namespace skein

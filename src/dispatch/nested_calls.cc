@@ -1,0 +1,52 @@
+#include <skein/dispatch/nested_calls.h>
+
+namespace skein {
+
+NestedCalls::NestedCalls(Dispatcher& dispatcher, Call& caller)
+    : dispatcher_(dispatcher),
+      caller_(caller),
+      effects_(caller.origin == CallOrigin::kPrimary ? nullptr : dispatcher.effects_),
+      begins_at_(effects_ != nullptr ? effects_->position() : ReplOffset{}),
+      began_(dispatcher.ticks_),
+      errors_before_(caller.reply.errors()) {
+  ++dispatcher_.depth_;
+  if (effects_ != nullptr) effects_->begin_unit();
+}
+
+NestedCalls::~NestedCalls() {
+  if (effects_ != nullptr) {
+    effects_->end_unit();
+    // The calls' effects get their places in the stream only here. Without any there is nothing to wait for.
+    if (effects_->position() != begins_at_) caller_.session.written = effects_->position();
+  }
+  --dispatcher_.depth_;
+  caller_.counted_errors += caller_.reply.errors() - errors_before_;
+  dispatcher_.ticks_ = began_;
+}
+
+void NestedCalls::run(const Command& command, std::span<const std::string_view> arguments) {
+  Prepared request{.arguments = arguments, .command = &command};
+  dispatcher_.hint(request, caller_.session.db);
+  const CallOrigin origin =
+      caller_.origin == CallOrigin::kPrimary ? CallOrigin::kPrimary : CallOrigin::kNested;
+  dispatcher_.run(caller_.session, request, origin, &caller_);
+}
+
+void run_transaction(Dispatcher& dispatcher, Call& exec) {
+  Session& session = exec.session;
+  // The transaction stays the session's until its calls have run: CLIENT INFO shows it.
+  session.shut(gate::kMulti, false);
+  const auto& calls = session.transaction->calls;
+  exec.reply.array(calls.size());
+  {
+    NestedCalls nested(dispatcher, exec);
+    std::vector<std::string_view> words;
+    for (const OwnedCall& call : calls) {
+      words.assign(call.arguments.begin(), call.arguments.end());
+      nested.run(*call.command, words);
+    }
+  }
+  session.end_transaction();
+}
+
+}  // namespace skein

@@ -1,0 +1,108 @@
+// Lists: how they are made and written.
+#include <skein/keyspace/list_entry.h>
+#include <skein/keyspace/packed/legacy.h>
+
+#include "rdb_types.h"
+
+namespace skein::rdb {
+
+namespace {
+
+// The kind of one piece in a list of pieces.
+enum class Piece : std::uint8_t { kPlain = 1, kListpack = 2, kZiplist };
+
+void push(const ValueTarget& target, Made& list, const packed::Element& element) {
+  list.is_empty = false;
+  if (!target.keep) return;
+  packed::Element::Scratch scratch;
+  ListEditor editor(target.key, list.entry.release(), *target.rules);
+  editor.push(ListEditor::End::kTail, element.bytes(scratch));
+  list.entry.reset(editor.entry());
+}
+
+const char* push_listpack(const ValueTarget& target, Made& list, std::string_view bytes) {
+  if (const char* problem = packed::check_listpack(bytes)) return problem;
+  if (packed::Listpack(bytes).empty()) return nullptr;
+  list.is_empty = false;
+  if (!target.keep) return nullptr;
+  ListEditor editor(target.key, list.entry.release(), *target.rules);
+  editor.append(bytes);
+  list.entry.reset(editor.entry());
+  return nullptr;
+}
+
+const char* push_ziplist(const ValueTarget& target, Made& list, std::string_view bytes) {
+  return packed::read_ziplist(bytes, [&](const packed::Element& element) {
+    push(target, list, element);
+    return nullptr;
+  });
+}
+
+class ListBuilder final : public ValueBuilder {
+ public:
+  explicit ListBuilder(Piece piece) : pieces_are_(piece) {}
+  void begin() override { list_ = {.entry = {}, .is_empty = true}; }
+
+  const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
+    if (index == 0) return nullptr;
+    // Before the string stands what it is, where there are two kinds.
+    if (pieces_are_ == Piece::kListpack && index == 1) {
+      if (part.number != 1 && part.number != 2) return "a piece of no kind";
+      piece_ = static_cast<Piece>(part.number);
+      return nullptr;
+    }
+    const Piece piece = pieces_are_ == Piece::kListpack ? piece_ : pieces_are_;
+    if (piece == Piece::kListpack) return push_listpack(target, list_, part.bytes);
+    if (piece == Piece::kZiplist) return push_ziplist(target, list_, part.bytes);
+    // Only what is too long for a listpack stands alone in a piece.
+    if (pieces_are_ == Piece::kListpack && part.bytes.empty() && !part.integer)
+      return "a piece that is empty";
+    push(target, list_,
+         {.text = part.bytes, .number = part.integer.value_or(0), .is_number = part.integer.has_value()});
+    return nullptr;
+  }
+
+  [[nodiscard]] bool is_empty() const override { return list_.is_empty; }
+  OwnedEntry finish(const ValueTarget& target) override { return expiring(std::move(list_.entry), target); }
+
+ private:
+  Piece pieces_are_;
+  Piece piece_ = Piece::kListpack;
+  Made list_;
+};
+
+void write_piece(Encoder& encoder, std::string_view listpack) {
+  encoder.length(static_cast<std::uint64_t>(Piece::kListpack));
+  encoder.string(listpack);
+}
+
+}  // namespace
+
+std::unique_ptr<ValueBuilder> make_list_builder() { return std::make_unique<ListBuilder>(Piece::kPlain); }
+std::unique_ptr<ValueBuilder> make_list_of_ziplists_builder() {
+  return std::make_unique<ListBuilder>(Piece::kZiplist);
+}
+std::unique_ptr<ValueBuilder> make_list_of_listpacks_builder() {
+  return std::make_unique<ListBuilder>(Piece::kListpack);
+}
+
+const char* make_list_of_ziplist(const ValueTarget& target, const PartValue& ziplist, Made& into) {
+  into.is_empty = true;
+  const char* problem = push_ziplist(target, into, ziplist.bytes);
+  into.entry = expiring(std::move(into.entry), target);
+  return problem;
+}
+
+void write_list(Encoder& encoder, const Entry& entry) {
+  const auto* list = static_cast<const List*>(entry.object());
+  if (list == nullptr) {
+    encoder.length(1);
+    return write_piece(encoder, packed_bytes(entry));
+  }
+  encoder.length(list->pieces());
+  list->each_piece([&](const List::Piece& piece) {
+    write_piece(encoder, packed::make_listpack(piece.elements, piece.count));
+  });
+}
+
+}  // namespace skein::rdb

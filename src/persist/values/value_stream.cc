@@ -1,0 +1,192 @@
+// Streams: how they are made and written, with their groups.
+#include <cstring>
+
+#include <skein/keyspace/stream_entry.h>
+
+#include "rdb_types.h"
+#include "value_stream.h"
+
+namespace skein::rdb {
+
+namespace {
+
+constexpr std::size_t kIdBytes = 16;
+constexpr std::uint64_t kUnknown = UINT64_MAX;  // of entries read
+
+std::uint64_t big_endian(const char* bytes) {
+  std::uint64_t number = 0;
+  std::memcpy(&number, bytes, sizeof number);
+  return __builtin_bswap64(number);
+}
+StreamId read_id(std::string_view bytes) { return {big_endian(bytes.data()), big_endian(bytes.data() + 8)}; }
+
+std::string id_bytes(StreamId id) {
+  const std::uint64_t words[] = {__builtin_bswap64(id.ms), __builtin_bswap64(id.seq)};
+  return {reinterpret_cast<const char*>(words), kIdBytes};
+}
+
+UnixMillis read_time(std::string_view bytes) {
+  std::int64_t time = 0;
+  std::memcpy(&time, bytes.data(), sizeof time);
+  return UnixMillis{time};
+}
+
+class StreamBuilder final : public ValueBuilder {
+ public:
+  explicit StreamBuilder(std::span<const StreamFieldRow> fields) : fields_(fields) {}
+
+  void begin() override {
+    stream_ = std::make_unique<Stream>();
+    group_ = nullptr;
+    consumer_ = nullptr;
+  }
+
+  const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
+    packed::Element::Scratch scratch;
+    switch (fields_[index].field) {
+      case StreamField::kCount: return nullptr;
+      case StreamField::kNodeId:
+        if (part.integer || part.bytes.size() != kIdBytes)
+          return "a listpack of a stream without its first id";
+        first_ = read_id(part.bytes);
+        return nullptr;
+      case StreamField::kNode: return take_node(target, part.bytes);
+      // The stored length is ignored: the entries that are there are counted anew.
+      case StreamField::kLength: return nullptr;
+      case StreamField::kLastMs: last_.ms = part.number; return nullptr;
+      case StreamField::kLastSeq:
+        last_.seq = part.number;
+        if (stream_->newest_id() > last_) return "a stream with entries behind its last id";
+        stream_->set_last_id(last_);
+        stream_->set_entries_added(stream_->size());
+        return nullptr;
+      case StreamField::kFirstId: return nullptr;
+      case StreamField::kDeletedMs: deleted_.ms = part.number; return nullptr;
+      case StreamField::kDeletedSeq:
+        deleted_.seq = part.number;
+        stream_->set_max_deleted_id(deleted_);
+        return nullptr;
+      case StreamField::kAdded: stream_->set_entries_added(part.number); return nullptr;
+      case StreamField::kGroup: return begin_group(part.text(scratch));
+      case StreamField::kGroupMs: group_->last_id.ms = part.number; return nullptr;
+      case StreamField::kGroupSeq:
+        group_->last_id.seq = part.number;
+        // Old versions do not say it.
+        group_->entries_read = stream_->count_up_to(group_->last_id);
+        return nullptr;
+      case StreamField::kGroupRead:
+        group_->entries_read = part.number <= INT64_MAX ? std::optional(part.number) : std::nullopt;
+        return nullptr;
+      case StreamField::kPendingId: pending_ = {.id = read_id(part.bytes)}; return nullptr;
+      case StreamField::kPendingTime: pending_.delivered = read_time(part.bytes); return nullptr;
+      case StreamField::kPendingCount:
+        pending_.deliveries = part.number;
+        if (unowned_.find(pending_.id) != nullptr) return "an entry waits twice in a group of a stream";
+        unowned_.insert(pending_);
+        return nullptr;
+      case StreamField::kConsumer: return begin_consumer(part.text(scratch));
+      case StreamField::kConsumerSeen: consumer_->seen = read_time(part.bytes); return nullptr;
+      case StreamField::kConsumerActive: return nullptr;
+      case StreamField::kOwnId: return take_own(read_id(part.bytes));
+    }
+    return nullptr;
+  }
+
+  // A stream without entries is a value as well.
+  [[nodiscard]] bool is_empty() const override { return false; }
+  [[nodiscard]] const char* end() override {
+    return unowned_.empty() ? nullptr : "entries wait in a group of a stream for no consumer";
+  }
+  OwnedEntry finish(const ValueTarget& target) override {
+    return OwnedEntry(Entry::create_object(target.key, Encoding::kStream, std::move(stream_), target.expiry));
+  }
+
+ private:
+  const char* take_node(const ValueTarget& target, std::string_view bytes) {
+    if (const char* problem = stream_->add_node(first_, bytes)) return problem;
+    // A stream that is only checked need not keep its earlier nodes beside the next.
+    if (!target.keep) stream_->trim({.before = first_, .whole_nodes = true});
+    return nullptr;
+  }
+  const char* begin_group(std::string_view name) {
+    if (const char* problem = end()) return problem;
+    const auto [at, is_new] = stream_->groups().try_emplace(std::string(name));
+    group_ = &at->second;
+    return is_new ? nullptr : "a group of a stream is there twice";
+  }
+  const char* begin_consumer(std::string_view name) {
+    consumer_ = group_->add_consumer(name, {});
+    return consumer_ != nullptr ? nullptr : "a consumer of a stream is there twice";
+  }
+  const char* take_own(StreamId id) {
+    PendingEntry* entry = unowned_.find(id);
+    if (entry == nullptr) return "a consumer of a stream has an entry that its group has not";
+    entry->consumer = consumer_;
+    group_->add_pending(*entry);
+    unowned_.erase(id);
+    return nullptr;
+  }
+
+  std::span<const StreamFieldRow> fields_;
+  std::unique_ptr<Stream> stream_;
+  StreamId first_;
+  StreamId last_;
+  StreamId deleted_;
+  StreamGroup* group_ = nullptr;
+  StreamConsumer* consumer_ = nullptr;
+  PendingEntry pending_;
+  SortedRuns<PendingEntry> unowned_;  // of the group under way, until their consumers come
+};
+
+void write_group(Encoder& encoder, std::string_view name, const StreamGroup& group) {
+  encoder.string(name);
+  encoder.length(group.last_id.ms);
+  encoder.length(group.last_id.seq);
+  encoder.length(group.entries_read.value_or(kUnknown));
+  encoder.length(group.pending().size());
+  group.pending().walk({}, [&](const PendingEntry& entry) {
+    encoder.raw(id_bytes(entry.id));
+    encoder.little_endian(entry.delivered.value);
+    encoder.length(entry.deliveries);
+    return true;
+  });
+  encoder.length(group.consumers().size());
+  for (const auto& [consumer_name, consumer] : group.consumers()) {
+    encoder.string(consumer_name);
+    encoder.little_endian(consumer.seen.value);
+    encoder.length(consumer.pending.size());
+    consumer.pending.walk({}, [&](const StreamConsumer::Own& own) {
+      encoder.raw(id_bytes(own.id));
+      return true;
+    });
+  }
+}
+
+}  // namespace
+
+template <std::uint8_t kType>
+std::unique_ptr<ValueBuilder> make_stream_builder() {
+  return std::make_unique<StreamBuilder>(StreamShape<kType>::kRows);
+}
+template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteBefore7>();
+template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByte>();
+template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince72>();
+
+void write_stream(Encoder& encoder, const Entry& entry) {
+  const Stream& stream = stream_of(entry);
+  encoder.length(stream.nodes());
+  stream.each_node([&](StreamId first, std::string_view bytes) {
+    encoder.string(id_bytes(first));
+    encoder.string(bytes);
+  });
+  const StreamId first = stream.first_id();
+  for (const std::uint64_t number :
+       {std::uint64_t{stream.size()}, stream.last_id().ms, stream.last_id().seq, first.ms, first.seq,
+        stream.max_deleted_id().ms, stream.max_deleted_id().seq, stream.entries_added(),
+        std::uint64_t{stream.groups().size()}}) {
+    encoder.length(number);
+  }
+  for (const auto& [name, group] : stream.groups()) write_group(encoder, name, group);
+}
+
+}  // namespace skein::rdb

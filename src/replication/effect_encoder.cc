@@ -1,0 +1,138 @@
+#include <skein/replication/effect_encoder.h>
+
+#include <cstring>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/base/assert.h>
+#include <skein/resp/request_text.h>
+
+namespace skein {
+
+namespace {
+
+using namespace request_text;
+
+// A word this long is copied into the log at once, not by way of the scratch.
+constexpr std::size_t kLongWord = 4096;
+// A scratch that grew for a large unit is not kept.
+constexpr std::size_t kKept = 1024UL * 1024;
+
+std::string alone(std::string_view name) {
+  std::string bytes;
+  request_text::append(bytes, {name});
+  return bytes;
+}
+
+}  // namespace
+
+void EffectEncoder::set_names(EffectNames names) {
+  names_ = std::move(names);
+  multi_ = alone(names_.of("MULTI"));
+  exec_ = alone(names_.of("EXEC"));
+  select_ = names_.of("SELECT");
+}
+
+// Most effects fit into the block that is being filled, and are written once.
+bool EffectEncoder::write_straight(std::string_view name, std::span<const std::string_view> arguments) {
+  std::size_t most = kHeadRoom + (kHeadRoom + kTailRoom) * arguments.size() + name.size();
+  for (const std::string_view word : arguments.subspan(1)) most += word.size();
+  char* const begin = log_.room(most);
+  if (begin == nullptr) return false;
+  char* at = write_word(write_head(begin, '*', arguments.size()), name);
+  for (const std::string_view word : arguments.subspan(1)) at = write_word(at, word);
+  log_.grow(static_cast<std::size_t>(at - begin));
+  return true;
+}
+
+void EffectEncoder::put_words(std::string_view name, std::span<const std::string_view> arguments) {
+  append_head(scratch_, '*', arguments.size());
+  append_word(scratch_, name);
+  for (const std::string_view word : arguments.subspan(1)) {
+    if (units_ > 0 || word.size() < kLongWord) {
+      append_word(scratch_, word);
+      continue;
+    }
+    append_head(scratch_, '$', word.size());
+    append_scratch();
+    log_.append(word);
+    scratch_.append("\r\n", kTailRoom);
+  }
+}
+
+void EffectEncoder::append_scratch() {
+  if (!asides_.empty()) [[unlikely]] {
+    const ReplOffset begin = log_.end();
+    for (const auto& [from, to] : std::exchange(asides_, {})) {
+      if (log_.asides() != nullptr)
+        log_.asides()->add(begin + static_cast<std::int64_t>(from), begin + static_cast<std::int64_t>(to));
+    }
+  }
+  log_.append(scratch_);
+  scratch_.clear();
+  if (scratch_.capacity() > kKept) scratch_.shrink_to_fit();
+}
+
+void EffectEncoder::put_select(int db) {
+  const std::string number = fmt::format("{}", db);
+  append_head(scratch_, '*', 2);
+  append_word(scratch_, select_);
+  append_word(scratch_, number);
+  selected_ = db;
+}
+
+void EffectEncoder::put(int db, std::string_view name, std::span<const std::string_view> arguments) {
+  if (units_ > 0 && in_unit_count_++ == 1) {
+    scratch_.insert(unit_begins_at_, multi_);
+    for (auto& [from, to] : asides_) {
+      from += multi_.size();
+      to += multi_.size();
+    }
+  }
+  if (db != selected_) [[unlikely]]
+    put_select(db);
+  // A unit's first database is selected before its MULTI, as redis does.
+  if (units_ > 0 && in_unit_count_ == 1) unit_begins_at_ = scratch_.size();
+  if (units_ == 0 && scratch_.empty() && write_straight(name, arguments)) return;
+  effect_begins_at_ = scratch_.size();
+  put_words(name, arguments);
+  if (units_ == 0) append_scratch();
+}
+
+void EffectEncoder::add(int db, std::span<const std::string_view> arguments) {
+  put(db, names_.empty() ? arguments[0] : names_.of(arguments[0]), arguments);
+}
+
+void EffectEncoder::add_call(int db, std::span<const std::string_view> arguments) {
+  put(db, arguments[0], arguments);
+}
+
+void EffectEncoder::add_for_replicas(int db, std::span<const std::string_view> arguments) {
+  if (log_.asides() == nullptr) return add(db, arguments);
+  // In the scratch, where its place is known.
+  begin_unit();
+  add(db, arguments);
+  asides_.emplace_back(effect_begins_at_, scratch_.size());
+  end_unit();
+}
+
+void EffectEncoder::begin_unit() {
+  if (units_++ == 0) in_unit_count_ = 0;
+}
+
+void EffectEncoder::end_unit() {
+  if (--units_ > 0) return;
+  if (in_unit_count_ > 1) scratch_.append(exec_);
+  append_scratch();
+}
+
+void EffectEncoder::add_bare(std::span<const std::string_view> arguments) {
+  SKEIN_ASSERT(units_ == 0);
+  const ReplOffset begin = log_.end();
+  put_words(names_.of(arguments[0]), arguments);
+  append_scratch();
+  if (log_.asides() != nullptr) log_.asides()->add(begin, log_.end());
+}
+
+}  // namespace skein

@@ -1,0 +1,91 @@
+#include "elections.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+#include <skein/base/text.h>
+#include <skein/sentinel/hello.h>
+#include <skein/sentinel/promotion.h>
+
+namespace skein::sentinel {
+
+namespace {
+
+// No epoch gets this far by failovers. A Sentinel that was led there all the same goes on from there, a few
+// epochs at a time.
+constexpr std::uint64_t kFarEpoch = 1ULL << 62;
+constexpr std::uint64_t kFewEpochs = 1ULL << 20;
+
+}  // namespace
+
+bool Elections::is_credible(Epoch epoch) const {
+  return epoch.value < kFarEpoch || epoch.value <= state_.current_epoch.value + kFewEpochs;
+}
+
+void Elections::learn_epoch(Epoch epoch, const Shard& shard) {
+  if (epoch <= state_.current_epoch) return;
+  state_.current_epoch = epoch;
+  state_.save_soon();
+  state_.tell_of(Level::kWarning, "+new-epoch", &shard, fmt::format("{}", epoch.value));
+}
+
+Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& candidate) {
+  if (!is_credible(epoch) || !is_run_id(candidate)) return {};
+  learn_epoch(epoch, shard);
+  const bool is_own = equals_ignore_case(candidate, state_.run_id);
+  if (!is_own && (leads_another(shard, candidate) || would_lose_data(shard)))
+    return {shard.vote, shard.vote_epoch};
+  if (shard.vote_epoch < epoch && state_.current_epoch <= epoch) {
+    shard.vote = candidate;
+    shard.vote_epoch = state_.current_epoch;
+    state_.save();
+    state_.tell_of(Level::kWarning, "+vote-for-leader", &shard,
+                   fmt::format("{} {}", shard.vote, shard.vote_epoch.value));
+    // Another leads: it gets its time before we try ourselves.
+    if (!is_own) {
+      shard.last_attempt = state_.begins_about_now();
+      shard.voted_at = state_.now.mono;
+    }
+  }
+  return {shard.vote, shard.vote_epoch};
+}
+
+// The Sentinel that has our vote is about to promote a replica, or we are. Another one that was late to hear
+// of that may ask for votes in a newer epoch: both would lead.
+bool Elections::leads_another(const Shard& shard, const std::string& candidate) const {
+  if (shard.fails_over() && shard.step != FailoverStep::kWaitStart) return true;
+  return shard.voted_at && state_.since(*shard.voted_at) < state_.periods.election / 2 &&
+         !equals_ignore_case(shard.vote, candidate);
+}
+
+// A redis-sentinel promotes a replica that has no data yet, and does not wait for the primary that has them.
+bool Elections::would_lose_data(const Shard& shard) const {
+  const auto& replicas = shard.replicas;
+  const bool all_lack_it = std::all_of(replicas.begin(), replicas.end(), [](const auto& replica) {
+    return !replica->is_down && !replica->is_loading && replica->lacks_data;
+  });
+  if (replicas.empty() || !all_lack_it) return false;
+  if (!shard.primary->is_down) return true;
+  // The others have not found it down at the very same time.
+  const auto until = data_awaited_until(shard, state_.periods, state_.now.mono);
+  return until && *until - state_.now.mono > state_.periods.election / 2;
+}
+
+std::optional<std::string> Elections::leader(Shard& shard, Epoch epoch) {
+  std::map<std::string, std::size_t> votes;
+  for (const auto& sentinel : shard.sentinels) {
+    if (!sentinel->vote.empty() && sentinel->vote_epoch == state_.current_epoch) ++votes[sentinel->vote];
+  }
+  const auto fewer = [](const auto& a, const auto& b) { return a.second < b.second; };
+  const auto favourite = std::max_element(votes.begin(), votes.end(), fewer);
+  const Vote ours = vote(shard, epoch, favourite == votes.end() ? state_.run_id : favourite->first);
+  if (!ours.leader.empty() && ours.epoch == epoch) ++votes[ours.leader];
+  const auto winner = std::max_element(votes.begin(), votes.end(), fewer);
+  if (winner == votes.end()) return std::nullopt;
+  if (winner->second < shard.votes_needed()) return std::nullopt;
+  return winner->first;
+}
+
+}  // namespace skein::sentinel

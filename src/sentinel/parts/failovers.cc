@@ -1,0 +1,340 @@
+#include "failovers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/base/text.h>
+#include <skein/sentinel/attempt.h>
+#include <skein/sentinel/promotion.h>
+
+namespace skein::sentinel {
+
+using Reconfiguration = Instance::Reconfiguration;
+
+namespace {
+
+// Writers stand still meanwhile.
+constexpr milliseconds kHandoverTime{5000};
+constexpr milliseconds kHandoverEnd{1000};  // that its end is heard of
+
+milliseconds handover_time(const Shard& shard) {
+  return std::min(kHandoverTime, std::max(shard.settings.failover_timeout / 2, milliseconds{1}));
+}
+
+// Also under another name.
+bool is_heir(const Instance& replica) {
+  const auto& promoted = replica.shard.promoted;
+  return replica.is_promoted || (promoted != nullptr && replica.address.is_same_place(promoted->address));
+}
+
+bool is_on_its_way(const Instance& replica) {
+  return replica.reconfiguration == Reconfiguration::kSent ||
+         replica.reconfiguration == Reconfiguration::kUnderWay;
+}
+
+}  // namespace
+
+std::string_view step_name(FailoverStep step) {
+  switch (step) {
+    case FailoverStep::kNone: return "none";
+    case FailoverStep::kWaitStart: return "wait_start";
+    case FailoverStep::kSelectReplica: return "select_slave";
+    case FailoverStep::kSendPromotion: return "send_slaveof_noone";
+    case FailoverStep::kWaitPromotion: return "wait_promotion";
+    case FailoverStep::kTurnPrimary: return "turn_master";
+    case FailoverStep::kReconfigureReplicas: return "reconf_slaves";
+    case FailoverStep::kUpdateConfig: return "update_config";
+  }
+  return "unknown";
+}
+
+void Failovers::enter(Shard& shard, FailoverStep step) {
+  shard.step = step;
+  shard.step_since = state_.now.mono;
+}
+
+bool Failovers::begin_if_needed(Shard& shard) {
+  const MonoTime now = state_.now.mono;
+  if (is_attempt_forgotten(shard, state_.periods, now)) shard.last_attempt.reset();
+  if (!shard.is_objectively_down || shard.fails_over()) return false;
+  const NextAttempt next = judge_next_attempt(shard, state_.periods, now);
+  if (next == NextAttempt::kNow) {
+    begin(shard, false);
+    return true;
+  }
+  if (next == NextAttempt::kNoData) {
+    tell_of_lack(shard);
+  } else if (next != NextAttempt::kPrimaryIsBack) {
+    tell_to_wait(shard);
+  }
+  return false;
+}
+
+void Failovers::tell_of_lack(Shard& shard) {
+  const auto until = data_awaited_until(shard, state_.periods, state_.now.mono);
+  // The replicas' last INFO may be older than the primary's end.
+  constexpr seconds kToHearThem{2};
+  if (!until || until == shard.told_of_lack || state_.since(shard.objectively_down_since) < kToHearThem)
+    return;
+  shard.told_of_lack = until;
+  const auto left = std::chrono::duration_cast<milliseconds>(*until - state_.now.mono);
+  state_.say(fmt::format(
+      "No replica of '{}' that could take over has got the data of the primary yet. It has until {} to come back "
+      "with them; then one takes over without. SENTINEL FAILOVER {} does that at once ({})",
+      shard.name, local_time(state_.now.wall + left), shard.name,
+      reasons_against(shard, state_.periods, state_.now.mono)));
+}
+
+void Failovers::tell_to_wait(Shard& shard) {
+  if (shard.told_to_wait == shard.last_attempt) return;
+  shard.told_to_wait = shard.last_attempt;
+  const auto when = [&](milliseconds pause) {
+    const auto left = *shard.last_attempt + pause - state_.now.mono;
+    return local_time(state_.now.wall + std::chrono::duration_cast<milliseconds>(left));
+  };
+  state_.say(fmt::format(
+      "Next failover delay: I will not start a failover before {}, and until {} only when nobody leads "
+      "one and a replica can take over",
+      when(shortest_pause(shard.settings, state_.periods)), when(longest_pause(shard.settings))));
+}
+
+void Failovers::begin(Shard& shard, bool is_forced) {
+  shard.is_forced = is_forced;
+  shard.failover_epoch = state_.current_epoch = state_.current_epoch.next();
+  state_.tell_of(Level::kWarning, "+new-epoch", &shard, fmt::format("{}", state_.current_epoch.value));
+  state_.tell(Level::kWarning, "+try-failover", *shard.primary);
+  enter(shard, FailoverStep::kWaitStart);
+  shard.last_attempt = state_.begins_about_now();
+}
+
+void Failovers::give_up(Shard& shard, std::string_view event) {
+  state_.tell(Level::kWarning, event, *shard.primary);
+  enter(shard, FailoverStep::kNone);
+  shard.is_forced = shard.is_handed_over = false;
+  if (shard.promoted != nullptr) shard.promoted->is_promoted = false;
+  shard.promoted.reset();
+}
+
+void Failovers::go_on(Shard& shard) {
+  switch (shard.step) {
+    case FailoverStep::kNone:
+    case FailoverStep::kTurnPrimary:  // Rivals
+    case FailoverStep::kUpdateConfig: return;
+    case FailoverStep::kWaitStart: return wait_for_votes(shard);
+    case FailoverStep::kSelectReplica: return choose(shard);
+    case FailoverStep::kSendPromotion: return promote(shard);
+    case FailoverStep::kWaitPromotion: return wait_for_promotion(shard);
+    case FailoverStep::kReconfigureReplicas: return lead_replicas(shard);
+  }
+}
+
+void Failovers::wait_for_votes(Shard& shard) {
+  // Votes are asked for in the current epoch, which the failover of another primary may have raised.
+  if (!shard.is_forced) shard.failover_epoch = state_.current_epoch;
+  const auto leader = elections_.leader(shard, shard.failover_epoch);
+  if (!shard.is_forced && !(leader && equals_ignore_case(*leader, state_.run_id))) {
+    const milliseconds patience = std::min(state_.periods.election, shard.settings.failover_timeout);
+    if (state_.since(*shard.last_attempt) > patience) give_up(shard, "-failover-abort-not-elected");
+    return;
+  }
+  if (shard.is_forced) {
+    const ByHand verdict = judge_failover_by_hand(shard, state_.run_id, state_.now.mono);
+    if (verdict == ByHand::kGiveWay) {
+      state_.say(
+          fmt::format("Another Sentinel fails over '{}' already: this one leaves it to that", shard.name));
+      give_up(shard, "-failover-abort-not-elected");
+    }
+    if (verdict != ByHand::kLead) return;
+    if (const std::uint64_t left = epochs_to_leave(shard, state_.run_id); left > 0) {
+      shard.failover_epoch = {shard.failover_epoch.value + left};
+      elections_.learn_epoch(shard.failover_epoch, shard);
+    }
+  }
+  state_.tell(Level::kWarning, "+elected-leader", *shard.primary);
+  if (state_.crashes_when_elected) state_.effects.emplace_back(Crash{});
+  enter(shard, FailoverStep::kSelectReplica);
+  state_.tell(Level::kWarning, "+failover-state-select-slave", *shard.primary);
+  for (const auto& replica : shard.replicas) {
+    if (replica->link->is_whole()) links_.ask(*replica, AnswerUse::kInfo, {"INFO"});
+  }
+}
+
+void Failovers::choose(Shard& shard) {
+  const auto replica = choose_replica(shard, state_.periods, state_.now.mono);
+  const bool is_by_hand = replica != nullptr && replica == find_heir_by_hand(shard);
+  if (replica == nullptr || (shard.handback.is_reason && !is_by_hand)) {
+    state_.say(fmt::format("No replica of '{}' is promoted: {}", shard.name,
+                           reasons_against(shard, state_.periods, state_.now.mono)));
+    return give_up(shard, "-failover-abort-no-good-slave");
+  }
+  // A replica that fell silent together with its primary would take over when both are back, and all is well.
+  if (shard.primary->is_down && replica->info_at <= shard.step_since) {
+    if (state_.since(shard.step_since) > 3 * state_.periods.ping)
+      give_up(shard, "-failover-abort-no-good-slave");
+    return;
+  }
+  state_.tell(Level::kWarning, "+selected-slave", *replica);
+  replica->is_promoted = true;
+  shard.promoted = replica;
+  const Instance& primary = *shard.primary;
+  if (is_by_hand && !primary.is_down && primary.role == Role::kPrimary)
+    return enter(shard, FailoverStep::kTurnPrimary);
+  enter(shard, FailoverStep::kSendPromotion);
+  state_.tell(Level::kNotice, "+failover-state-send-slaveof-noone", *replica);
+}
+
+void Failovers::promote(Shard& shard) {
+  const Instance& primary = *shard.primary;
+  const bool answers = !primary.is_down && primary.role == Role::kPrimary && primary.link->is_whole();
+  // A primary that is back would lose what it has taken since.
+  if (answers && !shard.is_forced) return give_up(shard, "-failover-abort-master-is-back");
+  // The only data may be where nobody answers for a moment.
+  const bool is_unclear = shard.promoted->lacks_data && !primary.is_down && !answers;
+  if (is_unclear || !shard.promoted->link->is_whole()) return wait_for_promotion(shard);
+  shard.is_handed_over = shard.is_forced && answers;
+  if (shard.promoted->lacks_data && !answers) {
+    state_.say(
+        fmt::format("WARNING: {} takes over without the data of the primary, which is down and the only one "
+                    "that has them",
+                    state_.describe(*shard.promoted)));
+  }
+  shard.is_handed_over ? ask_to_hand_over(shard) : send_role(*shard.promoted, nullptr);
+  // Clients are led to it once it says that it is a primary.
+  if (!shard.is_handed_over) links_.ask(*shard.promoted, AnswerUse::kInfo, {"INFO"});
+  state_.tell(Level::kNotice, "+failover-state-wait-promotion", *shard.promoted);
+  enter(shard, FailoverStep::kWaitPromotion);
+}
+
+// The primary holds its writers until the replica has everything, and nothing that was acknowledged is lost.
+void Failovers::ask_to_hand_over(Shard& shard) {
+  const Address& heir = shard.promoted->address;
+  links_.ask(*shard.primary, AnswerUse::kHandover,
+             {"FAILOVER", "TO", state_.shown(heir), fmt::format("{}", heir.port), "TIMEOUT",
+              fmt::format("{}", handover_time(shard).count())});
+}
+
+// A primary that cannot hand over, as it is older or we may not ask it, is passed by, as ever. A primary that
+// will not has its reason: it serves, and a replica that took over from it now would lose what the primary
+// has acknowledged.
+void Failovers::on_not_handed_over(Shard& shard, std::string_view why) {
+  if (shard.step != FailoverStep::kWaitPromotion || !std::exchange(shard.is_handed_over, false)) return;
+  const bool can_be_asked = !why.starts_with("NOPERM") && !is_unknown_command(why);
+  if (!can_be_asked && !shard.promoted->lacks_data) {
+    state_.say(fmt::format(
+        "The primary of '{}' cannot be asked to hand over ({}): the replica is promoted without it, and "
+        "what it has not got yet is lost",
+        shard.name, why));
+    return send_role(*shard.promoted, nullptr);
+  }
+  state_.say(fmt::format("The primary of '{}' does not hand over, and stays: {}", shard.name, why));
+  give_up(shard, "-failover-abort-slave-timeout");
+}
+
+void Failovers::wait_for_promotion(Shard& shard) {
+  // The primary may come back without data before another attempt begins, and its replicas would copy that.
+  if (shard.is_handed_over && shard.primary->is_down && !shard.promoted->lacks_data) {
+    shard.is_handed_over = false;
+    state_.say(
+        fmt::format("The primary of '{}' went down before it had handed over: {} is promoted without it",
+                    shard.name, state_.describe(*shard.promoted)));
+    return send_role(*shard.promoted, nullptr);
+  }
+  // A primary that still answers has called it off by then; one that is silent is about to be down.
+  const MonoTime called_off = shard.step_since + handover_time(shard);
+  if (shard.primary->link->last_answer > called_off && state_.since(called_off) > kHandoverEnd) {
+    on_not_handed_over(shard, "the replica was not in sync in time");
+    if (!shard.fails_over()) return;
+  }
+  if (state_.since(shard.step_since) > shard.settings.failover_timeout)
+    give_up(shard, "-failover-abort-slave-timeout");
+}
+
+void Failovers::on_promoted(Instance& replica) {
+  Shard& shard = replica.shard;
+  if (std::exchange(shard.is_handed_over, false)) {
+    roles_.note_own_change(replica);
+    roles_.note_own_change(*shard.primary);
+  }
+  // The others follow whoever shows the newest one.
+  shard.config_epoch = shard.failover_epoch;
+  enter(shard, FailoverStep::kReconfigureReplicas);
+  state_.save();
+  state_.tell(Level::kWarning, "+promoted-slave", replica);
+  if (state_.crashes_after_promotion) state_.effects.emplace_back(Crash{});
+  state_.tell(Level::kWarning, "+failover-state-reconf-slaves", *shard.primary);
+  call_clients_script(shard, "leader", shard.primary->address, replica.address);
+  links_.greet_soon(shard);
+}
+
+void Failovers::lead_replicas(Shard& shard) {
+  auto under_way = std::count_if(shard.replicas.begin(), shard.replicas.end(),
+                                 [](const auto& replica) { return is_on_its_way(*replica); });
+  for (const auto& replica : shard.replicas) {
+    if (under_way >= shard.settings.parallel_syncs) break;
+    if (is_heir(*replica) || replica->reconfiguration == Reconfiguration::kDone) continue;
+    if (replica->rivalry != Rivalry::kNone) {  // a person decides
+      replica->reconfiguration = Reconfiguration::kDone;
+      continue;
+    }
+    if (replica->reconfiguration == Reconfiguration::kSent &&
+        state_.since(replica->reconfiguration_sent) > state_.periods.replica_reconfiguration) {
+      state_.tell(Level::kNotice, "-slave-reconf-sent-timeout", *replica);
+      // The replica will be found to follow the wrong primary, and mended then.
+      replica->reconfiguration = Reconfiguration::kDone;
+      continue;
+    }
+    if (is_on_its_way(*replica) || !replica->link->is_whole() || !replica->is_introduced()) continue;
+    send_role(*replica, &shard.promoted->address);
+    replica->reconfiguration = Reconfiguration::kSent;
+    replica->reconfiguration_sent = state_.now.mono;
+    state_.tell(Level::kNotice, "+slave-reconf-sent", *replica);
+    ++under_way;
+  }
+  end_if_done(shard);
+}
+
+void Failovers::end_if_done(Shard& shard) {
+  const bool is_late = state_.since(shard.step_since) > shard.settings.failover_timeout;
+  // Should it stay away, another one takes over from it.
+  if (shard.promoted->is_down && !is_late) return;
+  const bool is_done = std::all_of(shard.replicas.begin(), shard.replicas.end(), [](const auto& replica) {
+    return is_heir(*replica) || replica->is_down || replica->reconfiguration == Reconfiguration::kDone;
+  });
+  if (is_late) state_.tell(Level::kWarning, "+failover-end-for-timeout", *shard.primary);
+  if (!is_late && !is_done) return;
+  state_.tell(Level::kWarning, "+failover-end", *shard.primary);
+  enter(shard, FailoverStep::kUpdateConfig);
+  if (!is_late) return;
+  for (const auto& replica : shard.replicas) {
+    if (is_heir(*replica) || replica->reconfiguration == Reconfiguration::kDone ||
+        replica->reconfiguration == Reconfiguration::kSent || !replica->link->is_whole() ||
+        !replica->is_introduced())
+      continue;
+    send_role(*replica, &shard.promoted->address);
+    replica->reconfiguration = Reconfiguration::kSent;
+    state_.tell(Level::kNotice, "+slave-reconf-sent-be", *replica);
+  }
+}
+
+void Failovers::end(Shard& shard) {
+  const Address& from = shard.primary->address;
+  const Address& to = shard.current_address();
+  state_.tell_of(Level::kWarning, "+switch-master", &shard,
+                 fmt::format("{} {} {} {} {}", shard.name, state_.shown(from), from.port, state_.shown(to),
+                             to.port));
+  members_.switch_primary(shard, to);
+}
+
+void Failovers::send_role(Instance& server, const Address* primary) { roles_.send(server, primary); }
+
+void Failovers::call_clients_script(const Shard& shard, std::string_view role, const Address& from,
+                                    const Address& to) {
+  const std::string& script = shard.settings.client_reconfig_script;
+  if (script.empty()) return;
+  state_.scripts.add({script, shard.name, std::string(role), "start", state_.shown(from),
+                      fmt::format("{}", from.port), state_.shown(to), fmt::format("{}", to.port)});
+}
+
+}  // namespace skein::sentinel

@@ -1,0 +1,35 @@
+// Acts on the hello messages of other Sentinels: their senders are met, found again after a move, and
+// followed when they show a newer configuration.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <skein/sentinel/hello.h>
+
+#include "elections.h"
+#include "failovers.h"
+#include "members.h"
+#include "state.h"
+
+namespace skein::sentinel {
+
+class Greetings {
+ public:
+  Greetings(State& state, Members& members, Elections& elections, Failovers& failovers)
+      : state_(state), members_(members), elections_(elections), failovers_(failovers) {}
+
+  void on_hello(std::string_view text);
+
+ private:
+  void note_twin(const Hello& hello);
+  Instance* meet(Shard& shard, const Hello& hello);
+  void follow(Shard& shard, const Instance& sentinel, const Hello& hello);
+
+  State& state_;
+  Members& members_;
+  Elections& elections_;
+  Failovers& failovers_;
+};
+
+}  // namespace skein::sentinel

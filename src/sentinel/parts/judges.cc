@@ -1,0 +1,173 @@
+#include "judges.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/sentinel/hello.h>
+#include <skein/sentinel/promotion.h>
+
+namespace skein::sentinel {
+
+namespace {
+
+// A primary waits five seconds for the failover that it has asked for. A primary that answers later has not
+// ended.
+constexpr milliseconds kGoodbyeTime{5500};
+// By then it has been asked again.
+constexpr seconds kGoodbyeOver{8};
+
+}  // namespace
+
+bool Judges::is_silent(const Instance& instance) const {
+  const Link& link = *instance.link;
+  nanoseconds silent{0};
+  if (link.ping_since) {
+    silent = state_.since(*link.ping_since);
+  } else if (!link.is_whole()) {
+    silent = state_.since(link.last_good);
+  }
+  return silent > instance.shard.settings.down_after;
+}
+
+void Judges::on_goodbye(std::string_view run_id) {
+  for (const auto& shard : state_.shards) {
+    Instance& primary = *shard->primary;
+    if (primary.run_id != run_id || primary.goodbye || state_.tilts()) continue;
+    primary.goodbye = state_.now.mono;
+    state_.say(fmt::format("{} says that it ends", state_.describe(primary)));
+    judge(primary);
+    for (const auto& replica : shard->replicas) {
+      if (replica->link->is_whole()) links_.ask(*replica, AnswerUse::kInfo, {"INFO"});
+    }
+  }
+}
+
+void Judges::on_stay(std::string_view run_id) {
+  for (const auto& shard : state_.shards) {
+    Instance& primary = *shard->primary;
+    if (primary.run_id != run_id || !primary.goodbye) continue;
+    primary.goodbye.reset();
+    judge(primary);
+  }
+}
+
+void Judges::on_pong(Instance& instance) const {
+  if (!instance.goodbye) return;
+  if (instance.link->requests.since > *instance.goodbye || state_.since(*instance.goodbye) > kGoodbyeTime)
+    instance.goodbye.reset();
+}
+
+bool Judges::leaves_it_to_primary(const Shard& shard) const {
+  const Instance& primary = *shard.primary;
+  return primary.goodbye && state_.since(*primary.goodbye) < kGoodbyeOver && !is_silent(primary);
+}
+
+bool Judges::seems_down(const Instance& instance) const {
+  const ShardSettings& settings = instance.shard.settings;
+  if (is_silent(instance) || instance.goodbye) return true;
+  if (instance.kind != Instance::Kind::kPrimary) return false;
+  if (instance.lost_data && state_.since(*instance.lost_data) < settings.failover_timeout) return true;
+  // A server that says for long that it is a replica is of no use as a primary. Where another has taken over
+  // by the hand of a Sentinel that has ended since, nobody tells us.
+  const nanoseconds patience = find_successor(instance.shard) != nullptr
+                                   ? nanoseconds(2 * state_.periods.publish)
+                                   : settings.down_after + 2 * state_.periods.info;
+  if (instance.role == Role::kReplica && state_.since(instance.role_since) > patience) return true;
+  return instance.restarted && state_.since(*instance.restarted) > settings.reboot_down_after;
+}
+
+void Judges::judge(Instance& instance) {
+  links_.close_if_silent(instance);
+  const bool was_down = instance.is_down;
+  instance.is_down = seems_down(instance);
+  if (instance.is_down == was_down) return;
+  if (instance.is_down) {
+    state_.tell(Level::kWarning, "+sdown", instance);
+    instance.went_down = state_.now.mono;
+  } else {
+    state_.tell(Level::kWarning, "-sdown", instance);
+    instance.has_killed_script = false;
+  }
+}
+
+void Judges::judge_with_others(Shard& shard) {
+  const auto agree = 1 + std::count_if(shard.sentinels.begin(), shard.sentinels.end(),
+                                       [](const auto& sentinel) { return sentinel->says_down; });
+  const bool is_down = shard.primary->is_down && agree >= static_cast<std::ptrdiff_t>(shard.settings.quorum);
+  if (is_down == shard.is_objectively_down) return;
+  shard.is_objectively_down = is_down;
+  if (is_down) {
+    shard.objectively_down_since = state_.now.mono;
+    state_.tell(Level::kWarning, "+odown", *shard.primary,
+                fmt::format("#quorum {}/{}", agree, shard.settings.quorum));
+  } else {
+    state_.tell(Level::kWarning, "-odown", *shard.primary);
+  }
+}
+
+void Judges::ask_others(Shard& shard, bool at_once) {
+  for (const auto& sentinel : shard.sentinels) {
+    const nanoseconds age = state_.since(sentinel->last_word);
+    if (age > 5 * state_.periods.ask) {
+      sentinel->says_down = false;
+      sentinel->vote.clear();
+    }
+    if (!(shard.primary->is_down || shard.handback.is_reason) || !sentinel->link->is_whole()) continue;
+    if (!at_once && age < state_.periods.ask) continue;
+    const Address& address = shard.primary->address;
+    links_.ask(*sentinel, AnswerUse::kIsDown,
+               {"SENTINEL", "is-master-down-by-addr", state_.shown(address), fmt::format("{}", address.port),
+                fmt::format("{}", state_.current_epoch.value), shard.fails_over() ? state_.run_id : "*"});
+  }
+}
+
+// [whether it is down, the run id that was voted for or "*", the epoch of that vote]
+void Judges::on_word(Instance& sentinel, const Reply& reply) {
+  using enum Reply::Kind;
+  const auto& parts = reply.parts;
+  if (reply.kind != kList || parts.size() != 3 || parts[0].kind != kNumber || parts[1].kind != kText ||
+      parts[2].kind != kNumber || parts[2].number < 0)
+    return;
+  sentinel.last_word = state_.now.mono;
+  sentinel.says_down = parts[0].number == 1;
+  if (!is_run_id(parts[1].text)) return;
+  const Epoch epoch{static_cast<std::uint64_t>(parts[2].number)};
+  if (sentinel.vote_epoch != epoch) {
+    state_.say(fmt::format("{} voted for {} {}", sentinel.name, parts[1].text, epoch.value));
+  }
+  sentinel.vote = parts[1].text;
+  sentinel.vote_epoch = epoch;
+}
+
+void Judges::ask_for_leaders(Shard& shard) {
+  // A Sentinel that is told by hand to fail over must know at once.
+  const bool is_urgent = shard.is_forced && shard.step == FailoverStep::kWaitStart;
+  if (!is_urgent && (!shard.last_attempt || shard.fails_over())) return;
+  const milliseconds period = is_urgent ? milliseconds{100} : state_.periods.ask;
+  for (const auto& sentinel : shard.sentinels) {
+    if (!sentinel->link->is_whole() || state_.since(sentinel->leads_asked) < period) continue;
+    sentinel->leads_asked = state_.now.mono;
+    links_.ask(*sentinel, AnswerUse::kLeads, {"SENTINEL", "master", shard.name});
+  }
+}
+
+// [name, value, name, value...], as redis-sentinel answers, too.
+void Judges::on_facts(Instance& sentinel, const Reply& reply) {
+  const std::string_view flags = reply.field("flags");
+  if (flags.empty()) return;
+  const std::string_view step = reply.field("failover-state");
+  const bool has_promoted =
+      step == step_name(FailoverStep::kReconfigureReplicas) || step == step_name(FailoverStep::kUpdateConfig);
+  const bool needs_votes =
+      step == step_name(FailoverStep::kWaitStart) && flags.find("force_failover") == std::string_view::npos;
+  using enum Instance::Leading;
+  sentinel.leads_heard = state_.now.mono;
+  sentinel.config_epoch = {parse_uint64(reply.field("config-epoch")).value_or(0)};
+  sentinel.leads = flags.find("failover_in_progress") == std::string_view::npos ? kNothing
+                   : has_promoted                                               ? kPromoted
+                   : needs_votes                                                ? kToElection
+                                                                                : kToPromotion;
+}
+
+}  // namespace skein::sentinel

@@ -1,0 +1,210 @@
+#include "links.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/base/text.h>
+#include <skein/sentinel/hello.h>
+
+namespace skein::sentinel {
+
+namespace {
+
+// A link that does not answer is not filled any further.
+constexpr std::size_t kMostAwaited = 100;
+
+Link::Connection& connection_of(Link& link, Channel channel) {
+  return channel == Channel::kRequests ? link.requests : link.messages;
+}
+
+bool awaits(const Instance& instance, AnswerUse use) {
+  const auto& awaited = instance.link->requests.awaited;
+  return std::any_of(awaited.begin(), awaited.end(), [&](const Awaited& one) {
+    return one.use == use && one.asker.lock().get() == &instance;
+  });
+}
+
+}  // namespace
+
+void Links::give(Instance& instance) {
+  if (instance.kind == Instance::Kind::kSentinel) {
+    for (const auto& shard : state_.shards) {
+      if (shard.get() == &instance.shard) continue;
+      for (const auto& other : shard->sentinels) {
+        if (other->run_id == instance.run_id) {
+          instance.link = other->link;
+          return;
+        }
+      }
+    }
+  }
+  const MonoTime now = state_.now.mono;
+  instance.link = std::make_shared<Link>();
+  instance.link->id = {++state_.last_number};
+  instance.link->listens = instance.is_server();
+  // An instance that cannot be reached at all is down after a while, too.
+  instance.link->ping_since = now;
+  instance.link->last_answer = instance.link->last_good = now;
+}
+
+void Links::release(Instance& instance) {
+  if (instance.link == nullptr) return;
+  if (instance.link.use_count() == 1) close(*instance.link);
+  instance.link.reset();
+}
+
+void Links::close(Link& link, Channel channel) {
+  Link::Connection& connection = connection_of(link, channel);
+  if (!connection.is_there) return;
+  connection = {};
+  state_.effects.emplace_back(Close{link.id, channel});
+}
+
+void Links::close(Link& link) {
+  close(link, Channel::kRequests);
+  close(link, Channel::kMessages);
+}
+
+Link* Links::find(LinkId id) {
+  for (const auto& shard : state_.shards) {
+    if (shard->primary->link->id == id) return shard->primary->link.get();
+    for (const auto* members : {&shard->replicas, &shard->sentinels, &shard->aliases}) {
+      for (const auto& member : *members) {
+        if (member->link->id == id) return member->link.get();
+      }
+    }
+  }
+  return nullptr;
+}
+
+void Links::tend(Instance& instance) {
+  Link& link = *instance.link;
+  if (!link.is_whole() && instance.address.port != 0 && state_.since(link.last_try) >= state_.periods.ping) {
+    link.last_try = state_.now.mono;
+    if (state_.settings.resolve_hostnames) state_.effects.emplace_back(Resolve{instance.address.host});
+    if (!link.requests.is_there) {
+      open(instance, Channel::kRequests);
+      send_ping(instance);
+    }
+    if (link.listens && !link.messages.is_there) {
+      open(instance, Channel::kMessages);
+      send(instance, Channel::kMessages, AnswerUse::kNone, {"SUBSCRIBE", std::string(kHelloChannel)});
+    }
+  }
+  if (link.is_whole()) send_due(instance);
+}
+
+void Links::open(Instance& instance, Channel channel) {
+  Link::Connection& connection = connection_of(*instance.link, channel);
+  connection = {.is_there = true, .since = state_.now.mono, .awaited = {}};
+  state_.effects.emplace_back(Open{instance.link->id, channel, instance.address});
+  introduce(instance, channel);
+}
+
+void Links::introduce(Instance& instance, Channel channel) {
+  const bool is_server = instance.is_server();
+  const std::string& user = is_server ? instance.shard.settings.user : state_.settings.user;
+  const std::string& own =
+      state_.settings.password.empty() ? state_.settings.requirepass : state_.settings.password;
+  const std::string& password = is_server ? instance.shard.settings.password : own;
+  if (!password.empty()) {
+    std::vector<std::string> words{"AUTH"};
+    if (!user.empty()) words.push_back(user);
+    words.push_back(password);
+    send(instance, channel, AnswerUse::kNone, std::move(words));
+  }
+  send(instance, channel, AnswerUse::kNone,
+       {"CLIENT", "SETNAME",
+        fmt::format("sentinel-{}-{}", state_.run_id.substr(0, 8),
+                    channel == Channel::kRequests ? "cmd" : "pubsub")});
+}
+
+void Links::send(Instance& instance, Channel channel, AnswerUse use, std::vector<std::string> words) {
+  connection_of(*instance.link, channel).awaited.push_back({use, instance.weak_from_this(), words[0]});
+  if (instance.is_server()) words[0] = instance.shard.name_there(words[0]);
+  state_.effects.emplace_back(Send{instance.link->id, channel, std::move(words)});
+}
+
+void Links::ask(Instance& instance, AnswerUse use, std::vector<std::string> words) {
+  send(instance, Channel::kRequests, use, std::move(words));
+}
+
+void Links::send_ping(Instance& instance) {
+  Link& link = *instance.link;
+  ask(instance, AnswerUse::kPing, {"PING"});
+  link.last_ping = state_.now.mono;
+  if (!link.ping_since) link.ping_since = link.last_ping;
+}
+
+void Links::send_due(Instance& instance) {
+  Link& link = *instance.link;
+  const Shard& shard = instance.shard;
+  if (link.requests.awaited.size() >= kMostAwaited * static_cast<std::size_t>(instance.link.use_count()))
+    return;
+
+  // Replicas are watched closely while one may have to take over, or has done so by another's hand.
+  // So is a primary that loads: its replicas copy what it has found a few seconds later.
+  const bool closely = instance.kind == Instance::Kind::kReplica
+                           ? shard.is_objectively_down || shard.fails_over() ||
+                                 instance.link_down.count() != 0 || instance.lacks_data ||
+                                 instance.role == Role::kPrimary
+                           : instance.is_loading;
+  // After a handover clients are led to nobody who takes writes until we know of it.
+  const milliseconds info_period = shard.is_handed_over ? milliseconds{100}
+                                   : closely            ? milliseconds{1000}
+                                                        : state_.periods.info;
+  const bool is_due = !instance.is_introduced() || state_.since(*instance.info_at) > info_period;
+  if (instance.is_server() && is_due && !awaits(instance, AnswerUse::kInfo))
+    ask(instance, AnswerUse::kInfo, {"INFO"});
+
+  const milliseconds ping_period = std::min(shard.settings.down_after, state_.periods.ping);
+  if (state_.since(link.last_answer) > ping_period && state_.since(link.last_ping) > ping_period / 2)
+    send_ping(instance);
+
+  // Where writers are paused, redis-server holds a PUBLISH back, and all that we send behind it.
+  const bool is_paused = instance.kind == Instance::Kind::kPrimary && shard.handback.holds_writers();
+  if (state_.since(instance.hello_sent) > state_.periods.publish && !is_paused &&
+      !awaits(instance, AnswerUse::kHello))
+    greet(instance);
+}
+
+void Links::greet(Instance& instance) {
+  const Shard& shard = instance.shard;
+  const Address& primary = shard.current_address();
+  const Settings& settings = state_.settings;
+  ask(instance, AnswerUse::kHello,
+      {"PUBLISH", std::string(kHelloChannel),
+       write_hello({.host = settings.announce_ip.empty() ? kOwnIp : settings.announce_ip,
+                    .port = state_.own_port(),
+                    .run_id = state_.run_id,
+                    .current_epoch = state_.current_epoch,
+                    .shard = shard.name,
+                    .primary_host = state_.shown(primary),
+                    .primary_port = primary.port,
+                    .config_epoch = shard.config_epoch})});
+}
+
+void Links::greet_soon(Shard& shard) {
+  shard.primary->hello_sent = {};
+  for (const auto* members : {&shard.replicas, &shard.sentinels}) {
+    for (const auto& member : *members) member->hello_sent = {};
+  }
+}
+
+void Links::close_if_silent(Instance& instance) {
+  Link& link = *instance.link;
+  const Periods& periods = state_.periods;
+  const milliseconds patience = instance.shard.settings.down_after / 2;
+  if (link.requests.is_there && state_.since(link.requests.since) > periods.least_between_reconnects &&
+      link.ping_since && state_.since(*link.ping_since) > patience &&
+      state_.since(link.last_answer) > patience)
+    close(link, Channel::kRequests);
+  // Our own hello comes back there.
+  if (link.messages.is_there && state_.since(link.messages.since) > periods.least_between_reconnects &&
+      state_.since(link.last_message) > 3 * periods.publish)
+    close(link, Channel::kMessages);
+}
+
+}  // namespace skein::sentinel

@@ -1,0 +1,45 @@
+// Acts on the reports that servers give of themselves: replicas that come, roles that are not as they should
+// be, replicas that have reached their new primary.
+#pragma once
+
+#include <skein/sentinel/info_report.h>
+
+#include "aliases.h"
+#include "failovers.h"
+#include "members.h"
+#include "rivals.h"
+#include "state.h"
+
+namespace skein::sentinel {
+
+class Reports {
+ public:
+  Reports(State& state, Members& members, Aliases& aliases, Failovers& failovers, Rivals& rivals)
+      : state_(state), members_(members), aliases_(aliases), failovers_(failovers), rivals_(rivals) {}
+
+  void on_info(Instance& server, const std::string& text);
+
+ private:
+  void note(Instance& server, const InfoReport& report);
+  // Whether it is another process than before.
+  bool note_run_id(Instance& server, const std::string& run_id);
+  void note_history(Shard& shard, const std::string& id);
+  void note_sync(Instance& server, const InfoReport& report);
+  void note_data(Instance& server, const InfoReport& report);
+  void note_unseen_restart(Shard& shard);
+  void note_loss(Instance& primary);
+  void note_role(Instance& server, Role role);
+  void on_false_primary(Instance& replica);
+  void on_false_allegiance(Instance& replica);
+  void follow_reconfiguration(Instance& replica);
+  [[nodiscard]] bool is_sane(const Instance& primary) const;
+  [[nodiscard]] bool was_up_for(const Instance& replica, milliseconds time) const;
+
+  State& state_;
+  Members& members_;
+  Aliases& aliases_;
+  Failovers& failovers_;
+  Rivals& rivals_;
+};
+
+}  // namespace skein::sentinel

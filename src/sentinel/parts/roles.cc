@@ -1,0 +1,91 @@
+#include "roles.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace skein::sentinel {
+
+namespace {
+
+// A refusal that comes later is of a decision that may not stand any more.
+constexpr seconds kOrderStands{2};
+
+}  // namespace
+
+void Roles::send(Instance& server, const Address* primary) {
+  if (primary == nullptr) return order(server, {"SLAVEOF", "NO", "ONE"});
+  order(server, {"SLAVEOF", state_.shown(*primary), fmt::format("{}", primary->port)});
+}
+
+void Roles::note_own_change(Instance& server) { order(server, {}); }
+
+void Roles::order(Instance& server, std::vector<std::string> slaveof) {
+  server.order = {.slaveof = std::move(slaveof), .sent = state_.now.mono};
+  if (server.lacks_exec) return send_parts(server, AnswerUse::kNone);
+  links_.ask(server, AnswerUse::kNone, {"MULTI"});
+  send_parts(server, AnswerUse::kRole);
+  links_.ask(server, AnswerUse::kExec, {"EXEC"});
+}
+
+void Roles::send_parts(Instance& server, AnswerUse of_slaveof) {
+  if (!server.order.slaveof.empty()) links_.ask(server, of_slaveof, server.order.slaveof);
+  links_.ask(server, AnswerUse::kNone, {"CONFIG", "REWRITE"});
+  links_.ask(server, AnswerUse::kNone, {"CLIENT", "KILL", "TYPE", "normal"});
+  links_.ask(server, AnswerUse::kNone, {"CLIENT", "KILL", "TYPE", "pubsub"});
+}
+
+// redis-server queues nothing while its memory is full, and takes SLAVEOF alone.
+void Roles::on_role(Instance& server, const Reply& reply) {
+  server.order.is_refused = reply.kind == Reply::Kind::kError && !reply.text.starts_with("OOM");
+}
+
+void Roles::on_exec(Instance& server, const Reply& reply) {
+  if (reply.kind != Reply::Kind::kError) return;
+  if (is_unknown_command(reply.text)) {
+    // Where MULTI was taken the connection would queue all that follows.
+    server.lacks_exec = true;
+    return links_.close(*server.link, Channel::kRequests);
+  }
+  const auto& awaited = server.link->requests.awaited;
+  const bool is_last = std::none_of(awaited.begin(), awaited.end(),
+                                    [](const Awaited& one) { return one.use == AnswerUse::kExec; });
+  if (reply.text.starts_with("EXECABORT") && is_last && !server.order.is_refused &&
+      state_.since(server.order.sent) < kOrderStands)
+    send_parts(server, AnswerUse::kNone);
+}
+
+void Roles::note_refusal(const Instance& server, const Awaited& awaited, const Reply& reply) {
+  Shard& shard = server.shard;
+  // Not its name: that of a primary is the shard's.
+  const auto place = [&] { return fmt::format("{}:{}", server.address.host, server.address.port); };
+  if (reply.kind != Reply::Kind::kError) {
+    const auto known = shard.refusals.find(awaited.command);
+    if (known != shard.refusals.end() && known->second.server == place()) shard.refusals.erase(known);
+    return;
+  }
+  const bool is_unknown = is_unknown_command(reply.text);
+  if (!is_unknown && !reply.text.starts_with("NOPERM")) return;
+  const Shard::Refusal refusal{place(), shard.name_there(awaited.command), is_unknown};
+  const auto [known, is_new] = shard.refusals.try_emplace(awaited.command, refusal);
+  if (!is_new && known->second.sent_as == refusal.sent_as) return;
+  known->second = refusal;
+  state_.say(fmt::format("{}: {}", describe_refusal(awaited.command, refusal),
+                         cure_refusal(shard, awaited.command, refusal)));
+}
+
+std::string describe_refusal(const std::string& command, const Shard::Refusal& refusal) {
+  return fmt::format("{} does not {} the command {}", refusal.server, refusal.is_unknown ? "know" : "allow",
+                     command);
+}
+
+std::string cure_refusal(const Shard& shard, const std::string& command, const Shard::Refusal& refusal) {
+  if (!refusal.is_unknown) return "give the Sentinel's user (auth-user) the right to it";
+  return fmt::format(
+      "where it is renamed there, SENTINEL SET {0} rename-command {1} <its name>, which is 'sentinel "
+      "rename-command {0} {1} <its name>' in the file",
+      shard.name, command);
+}
+
+}  // namespace skein::sentinel

@@ -1,0 +1,404 @@
+#include "file_appender.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/command/replica_session.h>
+
+namespace skein {
+
+namespace {
+
+constexpr seconds kSyncEvery{1};
+constexpr seconds kRetryEvery{1};
+constexpr seconds kLookEvery{1};
+
+}  // namespace
+
+FileAppender::FileAppender(Parts parts, Hooks hooks)
+    : parts_(parts), hooks_(std::move(hooks)), slow_sync_(parts.loop, [this] { on_slow_sync(); }) {}
+
+// Waits for the jobs: the bytes that they write belong to the stream.
+FileAppender::~FileAppender() {
+  for (const auto& job : {write_, sync_}) {
+    if (job != nullptr) (void)job->wait(kLongestWait);
+  }
+}
+
+void FileAppender::begin(Source from, std::unique_ptr<Increment> file, bool waits_for_base) {
+  SKEIN_ASSERT(!is_on());
+  stream_.emplace(std::move(from.stream));
+  asides_ = &from.asides;
+  history_ = &from.history;
+  waits_for_base_ = waits_for_base;
+  was_always_ = is_always();
+  ahead_ = {};
+  last_sync_ = read_boot_clock();
+  take_file(std::move(file));
+  safe_ = written_;
+  judge_guard();
+  told_kept_ = waits_for_base ? kNothingKept : synced_;
+  hooks_.kept(told_kept_);
+}
+
+void FileAppender::take_file(std::unique_ptr<Increment> file) {
+  file_ = std::move(file);
+  size_ = file_->size();
+  begins_at_ = written_ = stream_->at();
+  synced_ = {};
+}
+
+void FileAppender::start_over_in(std::unique_ptr<Increment> file, ReplOffset from) {
+  (void)wait_for(write_, kLongestWait);
+  (void)wait_for(sync_, kLongestWait);
+  SKEIN_ASSERT(stream_->at() <= from);
+  stream_->advance(static_cast<std::size_t>(from - stream_->at()));
+  asides_->forget_before(from);
+  take_file(std::move(file));
+  is_lost_ = false;
+  waits_for_base_ = true;
+}
+
+void FileAppender::on_base_written() {
+  if (!std::exchange(waits_for_base_, false)) return;
+  clear_trouble();
+  judge_guard();
+  last_sync_ = {};  // at once
+  // With trouble some of it still waits, and with it who wrote it.
+  if (!is_always() && !is_at_work() && stream_->behind() > 0) write_now();
+  // Writes that came meanwhile may have been synced already, and nothing would report that again.
+  if (trouble_.empty() && (!is_always() || synced_ == written_)) note_safe();
+}
+
+void FileAppender::end() {
+  if (!is_on()) return;
+  (void)wait_for(write_, kLongestWait);
+  (void)wait_for(sync_, kLongestWait);
+  when_quiet_ = {};
+  stream_.reset();
+  file_.reset();
+  trouble_.clear();
+  is_lost_ = waits_for_base_ = false;
+  judge_guard();
+  parts_.turns.on_file_safe(ReplOffset{INT64_MAX});
+  told_kept_.reset();
+  hooks_.kept(std::nullopt);
+  hooks_.changed();
+}
+
+ReplOffset FileAppender::end_of_stream() const {
+  return stream_->at() + static_cast<std::int64_t>(stream_->behind());
+}
+
+std::size_t FileAppender::waiting() const { return stream_ ? stream_->behind() : 0; }
+
+// Gathers the parts of the stream that are for the file, behind a timestamp if one is wanted.
+void FileAppender::gather() {
+  stream_->pieces(SIZE_MAX, blocks_);
+  pieces_.clear();
+  ReplOffset at = stream_->at();
+  for (const std::string_view block : blocks_) {
+    asides_->strip(at, block, [&](std::string_view piece) { pieces_.push_back(piece); });
+    at = at + static_cast<std::int64_t>(block.size());
+  }
+  timestamp_.clear();
+  const std::int64_t second = parts_.keyspace.context().now.value / 1000;
+  if (pieces_.empty() || !parts_.settings.aof_timestamp_enabled || second == second_) return;
+  timestamp_ = fmt::format("#TS:{}\r\n", second);
+  pieces_.insert(pieces_.begin(), timestamp_);
+}
+
+void FileAppender::note_written(ReplOffset end) {
+  if (!timestamp_.empty()) second_ = parts_.keyspace.context().now.value / 1000;
+  stream_->advance(static_cast<std::size_t>(end - stream_->at()));
+  asides_->forget_before(end);
+  written_ = end;
+  size_ = file_->size();
+  if (!waits_for_base_ && !is_lost_) clear_trouble();
+}
+
+void FileAppender::note_safe() {
+  if (waits_for_base_) return;
+  safe_ = is_always() ? synced_ : written_;
+  parts_.turns.on_file_safe(safe_);
+  if (std::exchange(told_kept_, synced_) != synced_) hooks_.kept(synced_);
+}
+
+void FileAppender::write_now() {
+  const ReplOffset end = end_of_stream();
+  gather();
+  const MonoTime begun = read_boot_clock();
+  // Behind an error a seal shows whether there is room again, also where nothing else is to be written.
+  const bool seals = !trouble_.empty();
+  if (!pieces_.empty() || seals) {
+    if (auto written = file_->write(pieces_, {history_->id, end}, seals); !written)
+      return fail(written.error());
+  }
+  const auto took = std::chrono::duration_cast<microseconds>(read_boot_clock() - begun);
+  parts_.events.add("aof-write", took, parts_.keyspace.context().now);
+  note_written(end);
+  safe_ = written_;
+}
+
+std::shared_ptr<FileJob> FileAppender::job_for_file() const {
+  auto job = std::make_shared<FileJob>();
+  job->file = file_;
+  job->size = file_->size();
+  job->end = {history_->id, written_};
+  return job;
+}
+
+void FileAppender::write_elsewhere(bool syncs) {
+  gather();
+  auto job = job_for_file();
+  job->pieces = pieces_;
+  job->end.offset = end_of_stream();
+  job->writes = true;
+  job->syncs = syncs;
+  if (syncs) unsafe_.begin_sync();
+  run(write_, write_thread_, job);
+}
+
+// Behind a seal the file is whole, and says where the stream stands.
+void FileAppender::seal_and_sync(bool syncs) {
+  last_sync_ = read_boot_clock();
+  pieces_.clear();
+  if (!file_->is_sealed()) {
+    if (auto sealed = file_->write(pieces_, {history_->id, written_}, true); !sealed)
+      return fail(sealed.error());
+    size_ = file_->size();
+  }
+  if (!syncs) return;
+  auto job = job_for_file();
+  job->syncs = true;
+  run(sync_, sync_thread_, job);
+}
+
+void FileAppender::run(std::shared_ptr<FileJob>& place, std::unique_ptr<JobThread>& thread,
+                       const std::shared_ptr<FileJob>& job) {
+  SKEIN_ASSERT(place == nullptr);
+  if (thread == nullptr) thread = std::make_unique<JobThread>(parts_.loop);
+  place = job;
+  judge_guard();
+  thread->submit([job] { job->run(); },
+                 [this, &place, job, alive = std::weak_ptr(alive_)] {
+                   if (alive.expired() || place != job) return;
+                   place.reset();
+                   take_outcome(*job);
+                   act_if_quiet();
+                   on_end_of_turn();
+                   // A client that wrote while the job ran waits for bytes that may have been written just
+                   // now.
+                   if (is_on() && trouble_.empty()) note_safe();
+                 });
+}
+
+void FileAppender::when_quiet(std::function<void()> act) {
+  when_quiet_ = std::move(act);
+  act_if_quiet();
+}
+
+void FileAppender::act_if_quiet() {
+  if (when_quiet_ && !is_at_work()) std::exchange(when_quiet_, {})();
+}
+
+bool FileAppender::wait_for(std::shared_ptr<FileJob>& place, nanoseconds patience) {
+  while (place != nullptr) {
+    if (!place->wait(patience)) return false;
+    const auto job = std::exchange(place, nullptr);
+    take_outcome(*job);
+  }
+  return true;
+}
+
+Error FileAppender::does_not_answer(seconds patience) {
+  return Error(fmt::format("the disk has not answered for {} seconds", patience.count()));
+}
+
+Result<void> FileAppender::wait_for_disk(seconds patience) {
+  if (wait_for(write_, patience) && wait_for(sync_, patience)) return {};
+  return does_not_answer(patience);
+}
+
+bool FileAppender::is_stuck() const {
+  const auto waits = [](const std::shared_ptr<FileJob>& job) {
+    return job != nullptr && !job->wait(FileJob::kLongest);
+  };
+  return waits(write_) || waits(sync_);
+}
+
+void FileAppender::take_outcome(FileJob& job) {
+  const UnixMillis now = parts_.keyspace.context().now;
+  if (!is_at_work()) slow_sync_.on_end();
+  judge_guard();
+  if (!job.written) return fail(job.written.error());
+  if (job.writes) {
+    parts_.events.add("aof-write", job.write_took, now);
+    if (!job.syncs) parts_.events.add("aof-write-pending-fsync", job.write_took, now);
+    note_written(job.end.offset);
+  }
+  if (job.syncs) {
+    if (job.make) take_made(job);
+    if (!job.synced) return lose_file(job.synced.error());
+    if (is_always()) parts_.events.add("aof-fsync-always", job.sync_took, now);
+    synced_ = std::max(synced_, job.end.offset);
+    if (job.writes) unsafe_.end_sync();
+  }
+  note_safe();
+}
+
+void FileAppender::take_made(FileJob& job) {
+  Result<void> outcome = job.synced;
+  if (outcome && !job.made) outcome = job.made.error();
+  if (outcome) {
+    file_ = std::move(*job.made);
+    size_ = file_->size();
+  }
+  job.on_made(std::move(outcome));
+}
+
+void FileAppender::fail(const Error& error) {
+  last_try_ = read_boot_clock();
+  const bool is_new = trouble_.empty();
+  trouble_ = error.message();
+  if (is_new) last_write_ = end_of_stream();
+  ahead_.let_go(safe_);
+  ahead_.on_trouble(is_lost_ ? std::max(synced_, begins_at_) : written_);
+  if (tells_unwritten()) ahead_.let_go(last_told());
+  if (is_new) {
+    parts_.logger.warning(fmt::format(
+        "Error writing to the AOF file: {}. Writes are refused until it can be written. {} What helps: "
+        "room on its disk, BGREWRITEAOF where only this file takes no more, or CONFIG SET appendonly no.",
+        trouble_, describe_wait()));
+    judge_guard();
+    hooks_.changed();
+  }
+  if (tells_unwritten()) parts_.turns.on_file_safe(end_of_stream());
+}
+
+// The system has forgotten what it could not write, and the next sync would say that all is well.
+void FileAppender::lose_file(const Error& error) {
+  is_lost_ = true;
+  fail(error);
+  hooks_.sync_failed();
+}
+
+void FileAppender::clear_trouble() {
+  if (trouble_.empty()) return;
+  trouble_.clear();
+  ahead_.on_written();
+  parts_.logger.warning("The append-only file can be written again.");
+  judge_guard();
+  hooks_.changed();
+}
+
+void FileAppender::on_end_of_turn() {
+  if (!stream_ || stream_->behind() == 0) [[likely]]
+    return;
+  if (!is_always() && is_at_work()) slow_sync_.on_write();
+  if (write_ != nullptr) return;
+  if (!trouble_.empty()) return;  // tried again by time
+  if (is_always()) {
+    write_elsewhere(true);
+  } else if (sync_ != nullptr) {
+    ++delayed_;
+    write_elsewhere(false);
+  } else {
+    write_now();
+  }
+}
+
+void FileAppender::on_slow_sync() {
+  if (is_always() || !trouble_.empty()) return;
+  parts_.logger.verbose(
+      "A sync of the append-only file is slow: replies leave before it has what they tell of.");
+  judge_guard();
+  ahead_.let_go(end_of_stream());
+  parts_.turns.on_file_safe(ahead_.told());
+}
+
+// A primary refuses writes as long as it cannot write; a replica goes on, and must not hold the stream for
+// ever.
+void FileAppender::drop_what_waits() {
+  if (!is_lost_ && stream_->behind() > kMostWaiting) lose_file(Error(trouble_));
+  if (!is_lost_) return;
+  const ReplOffset end = end_of_stream();
+  stream_->advance(stream_->behind());
+  asides_->forget_before(end);
+}
+
+void FileAppender::try_again(MonoTime now) {
+  drop_what_waits();
+  const bool has_nothing = waits_for_base_ && stream_->behind() == 0;
+  if (is_lost_ || has_nothing || now - last_try_ < kRetryEvery) return;
+  last_try_ = now;
+  if (is_always()) return write_elsewhere(true);
+  write_now();
+  if (trouble_.empty()) note_safe();
+}
+
+void FileAppender::on_cron(MonoTime now, bool may_sync) {
+  if (!stream_) return;
+  let_go_waiting(now);
+  if (now - last_look_ >= kLookEvery && !is_lost_) {
+    last_look_ = now;
+    if (!file_->has_name()) {
+      synced_ = {};
+      lose_file(Error("it has been removed"));
+    }
+  }
+  act_if_quiet();
+  if (slow_sync_.is_on()) {
+    if (!guards_) ahead_.let_go(end_of_stream());
+    judge_guard();
+  }
+  if (is_at_work()) return;
+  if (!trouble_.empty()) return try_again(now);
+  const bool syncs = is_always() || (may_sync && parts_.settings.appendfsync != AppendFsync::kNo);
+  const bool is_done = file_->is_sealed() && (!syncs || synced_ == written_);
+  if (!is_done && now - last_sync_ >= kSyncEvery) seal_and_sync(syncs);
+}
+
+Result<void> FileAppender::write_out(bool sync) {
+  if (!is_on()) return {};
+  if (auto waited = wait_for_disk(FileJob::kLongest); !waited) return waited;
+  if (is_lost_) return Error(trouble_);
+  gather();
+  const Increment::Stand end{history_->id, end_of_stream()};
+  if (pieces_.empty() && file_->is_sealed()) {
+    note_written(end.offset);
+  } else {
+    auto written = file_->write(pieces_, end, true);
+    // At the end nothing is lost with a seal that has no room.
+    const bool lacks_seal_only = !written && sync && pieces_.empty();
+    if (!written && !lacks_seal_only) {
+      fail(written.error());
+      return written;
+    }
+    if (written) note_written(end.offset);
+  }
+  if (sync && synced_ != written_) {
+    if (auto synced = file_->sync(file_->size()); !synced) {
+      lose_file(synced.error());
+      return synced;
+    }
+    synced_ = written_;
+  }
+  note_safe();
+  // All is there with or without the line.
+  if (sync) (void)file_->close(end);
+  return {};
+}
+
+void FileAppender::go_on_in(FileJob::MakeFile make, std::function<void(Result<void>)> done) {
+  auto job = job_for_file();
+  job->syncs = true;
+  job->make = std::move(make);
+  job->on_made = std::move(done);
+  run(write_, write_thread_, job);
+}
+
+}  // namespace skein

@@ -1,0 +1,70 @@
+#include "closing.h"
+
+#include <utility>
+
+namespace skein {
+
+using append_only::Manifest;
+
+namespace {
+
+// All data become a base, behind which nothing comes any more.
+Result<void> close_with_base(LiveFiles& files, Rewriting& rewriting, Snapshots& snapshots) {
+  // A base that is being put in place would take the same name.
+  files.wait_for_jobs();
+  rewriting.keep_put_there();
+  const AppendFolder& folder = files.folder();
+  const auto& known = rewriting.machine().manifest();
+  auto found = folder.read();
+  if (!found && !known) return found.error();
+  Manifest last = found ? found->value_or(folder.empty_manifest()) : *known;
+  const std::string path = folder.path_of(last.replace_base(snapshots.base_is_snapshot(), 0));
+  if (auto written = snapshots.write_base(path); !written) return written;
+  files.keeper().keep_owed_copy(last);
+  auto named = folder.write(last);
+  if (!named) remove_unnamed(folder, *last.base());
+  return named;
+}
+
+// A start that finds the last increment shorter one day knows that something is missing.
+Result<void> note_last_size(LiveFiles& files, append_only::RewriteMachine& machine) {
+  files.wait_for_jobs();
+  Manifest last = *machine.manifest();
+  // A rewrite has just ended, and the machine will not hear of it any more: the disk's manifest is newer.
+  if (machine.status().is_changing_files) {
+    auto found = files.folder().read();
+    if (!found) return found.error();
+    if (*found) last = std::move(**found);
+  }
+  last.set_closed_size(files.stream().size());
+  (void)files.folder().write(last);
+  machine.know_manifest(std::move(last));
+  return {};
+}
+
+}  // namespace
+
+Result<void> close_files(LiveFiles& files, Rewriting& rewriting, Snapshots& snapshots, bool may_lack) {
+  using FilePhase = append_only::RewriteMachine::Phase;
+  // The phase changes when a sync fails on the way.
+  const auto phase = [&] { return rewriting.machine().status().phase; };
+  const auto with_base = [&] { return close_with_base(files, rewriting, snapshots); };
+  FileAppender& stream = files.stream();
+
+  if (phase() == FilePhase::kOff) return {};
+  files.keeper().note_dump();
+  // Neither the old data nor the new is here.
+  if (phase() == FilePhase::kAwaitingData) return {};
+  const seconds patience = may_lack ? FileJob::kLongest : FileJob::kLongestAtEnd;
+  if (auto waited = stream.wait_for_disk(patience); !waited) return waited;
+  if (phase() != FilePhase::kOn) return with_base();
+  auto written = stream.write_out(true);
+  // A new base has room where the file is as large as it may be.
+  if (!written && with_base()) return {};
+  if (written && (rewriting.put_there() || !stream.has_name())) return with_base();
+  // Writes that no client was told of may be missing.
+  if (!written && (phase() != FilePhase::kOn || stream.unwritten_told() > 0)) return written;
+  return note_last_size(files, rewriting.machine());
+}
+
+}  // namespace skein

@@ -1,0 +1,173 @@
+#include <skein/server/clients/batches.h>
+
+#include <fmt/format.h>
+
+namespace skein {
+
+namespace {
+// After a batch that has sent so many bytes the next client is served. Megabytes in a row into one socket
+// fight with its reader for the socket's lock, which costs a sixth more processor time.
+constexpr std::uint64_t kSentInARow = 256 * 1024;
+}  // namespace
+
+std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
+  // Each round fills batches from one client after the other. A client comes round again when it stopped at a
+  // request that must run before more is parsed, or has been sent its share.
+  bool again = true;
+  while (again) {
+    again = false;
+    for (std::size_t i = 0; i < ready.size(); ++i) {
+      Client& client = Client::of(*ready[i]);
+      while (gather(client)) {
+        if (!batch_.is_full()) {
+          again = true;
+          break;
+        }
+        const std::uint64_t sent_before = parts_.clients.net().bytes_out;
+        run_batch();
+        if (parts_.time.is_over()) return i + 1;
+        if (parts_.clients.net().bytes_out - sent_before >= kSentInARow) {
+          again = true;
+          break;
+        }
+      }
+    }
+    if (!batch_.empty()) run_batch();
+    if (again && parts_.time.is_over()) return 0;
+  }
+  return 0;
+}
+
+// Parses requests of a client into the batch. True while there may be more to take from it
+// once the batch has run.
+bool Batches::gather(Client& client) {
+  Session& session = client.session;
+  if (!may_execute(client)) return false;
+  const bool unauthenticated = !session.authenticated();
+  const OutputRoom room = parts_.outputs.room_of(session);
+  session.output().set_bound(room.bound);
+  if (session.output().size() >= room.take_below && !client.connection.waits_to_send()) return false;
+  const RequestLimits limits{.max_bulk = parts_.settings.proto_max_bulk_len,
+                             .unauthenticated = unauthenticated};
+  const std::string_view whole = client.connection.input();
+  // A request is parsed on where it stopped, and not before the large argument it stopped at is whole.
+  if (client.connection.awaits_large() && client.parser.in_request()) {
+    client.turn.starved = true;
+    return false;
+  }
+  while (!batch_.is_full()) {
+    const std::string_view input = whole.substr(client.batch.parsed);
+    if (input.empty()) {
+      return false;
+    }
+    const std::size_t first = batch_.arguments().size();
+    const SetAsides asides = client.connection.asides(client.batch.parsed);
+    switch (client.parser.parse(input, limits, batch_.arguments(), asides)) {
+      case RequestParser::Status::kNeedMore: client.turn.starved = true; return false;
+      case RequestParser::Status::kNothing: client.batch.parsed += client.parser.consumed(); continue;
+      case RequestParser::Status::kError:
+        // The requests before it are executed first.
+        if (has_items(client)) return true;
+        refuse_input(client);
+        return false;
+      case RequestParser::Status::kRequest: break;
+    }
+    client.batch.parsed += client.parser.consumed();
+    Prepared& request = batch_.add(session, first, client.batch.parsed).request;
+    request.may_be_large = !asides.list.empty();
+    parts_.dispatcher.prepare(request, session.db);
+    const Command* command = request.command;
+    if (unauthenticated || client.parser.was_inline() || command == nullptr || command->changes_connection)
+      return true;
+  }
+  return true;
+}
+
+bool Batches::has_items(Client& client) const {
+  return !batch_.empty() && batch_.back().session == &client.session;
+}
+
+// The client's bytes are no request, and so nobody knows where the next begins.
+void Batches::refuse_input(Client& client) {
+  Session& session = client.session;
+  session.begin_reply();  // CLIENT REPLY SKIP holds for it, too
+  session.writer().error(client.parser.error());
+  parts_.log("protocol errors", LogLevel::kVerbose,
+             fmt::format("{} from client: {}", client.parser.error().substr(4), Clients::describe(session)));
+  parts_.clients.close(client, true);
+}
+
+// Inline: once for each request.
+[[gnu::always_inline]] inline void Batches::run(RequestBatch::Item& item, std::size_t index) {
+  Client& client = Client::of(*item.session);
+  // A call that waited may have been served in between: later requests still come after those left out.
+  if (client.batch.left_out || !may_execute(client)) {
+    client.batch.left_out = true;
+    if (client.session.output().has_loans()) parts_.outputs.flush_early(client, false);
+    return;
+  }
+  Output& output = client.session.output();
+  const Command* command = item.request.command;
+  client.turn.only_read = client.turn.only_read && command != nullptr && command->is(flag::kReadOnly) &&
+                          !command->traits.keeps_notes;
+  parts_.judge.before_request(client, item.request);
+  output.set_lending(client.turn.only_read);
+  parts_.dispatcher.dispatch(client.session, item.request);
+  output.set_lending(false);
+  client.batch.executed = item.end;
+  if (parts_.waiting.has_ready_keys()) [[unlikely]] {
+    // Serving may begin a new turn, in which what was lent expires or is evicted.
+    if (output.has_loans()) output.copy_loans();
+    parts_.waiting.serve_ready_keys();
+  }
+  parts_.judge.after_request(client, item.request);
+  if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
+    return;
+  // The reply leaves when the disk has what it shows; by then the bytes lent for it may be another value's.
+  if (client.turn.shows_unsafe) {
+    if (output.has_loans()) output.copy_loans();
+    return;
+  }
+  const bool is_last = index + 1 == batch_.size() || batch_[index + 1].session != &client.session;
+  // More calls of one command that only reads change no value that was lent, as more keys of one MGET do not.
+  if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
+  parts_.outputs.flush_early(client, is_last && client.batch.parsed == client.connection.input().size());
+}
+
+void Batches::run_batch() {
+  parts_.turn.begin_batch();
+  batch_.start();
+  parts_.dispatcher.begin_batch();
+  parts_.time.begin_anew_if_over();
+  const bool could_write = parts_.judge.may_write();
+  for (std::size_t i = 0; i < batch_.size(); ++i) {
+    batch_.fetch_ahead(i);
+    run(batch_[i], i);
+  }
+  batch_.finish();
+  // A call in it may have had the lease judged again, and what was written before that must not be forgotten.
+  finish_batch(could_write || parts_.judge.may_write());
+}
+
+void Batches::finish_batch(bool may_have_written) {
+  for (const RequestBatch::Item& item : batch_) {
+    Client& client = Client::of(*item.session);
+    if (may_have_written) parts_.judge.note_write(client, item.request.command);
+    if (parts_.settings.maxmemory != 0) [[unlikely]]
+      parts_.clients.count_unsent(client);
+    parts_.clients.count_queued(client);
+    if (client.batch.parsed == 0) continue;  // an earlier item of the same client has done it
+    if (client.batch.left_out) {
+      // The parser is ahead of what has run: what was left out is parsed again when its time comes.
+      client.connection.consume(client.batch.executed);
+      client.parser.start_over();
+      client.turn.starved = false;
+    } else {
+      client.connection.consume(client.batch.parsed);
+    }
+    client.batch = {};
+  }
+  batch_.clear();
+}
+
+}  // namespace skein

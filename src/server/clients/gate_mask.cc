@@ -1,0 +1,41 @@
+#include <skein/server/clients/gate_mask.h>
+
+namespace skein {
+
+namespace {
+
+std::uint32_t gate_of(GateCause cause) {
+  switch (cause) {
+    case GateCause::kDebugGuarded: return gate::kDebug;
+    case GateCause::kInCluster: return gate::kCluster;
+    case GateCause::kAllPaused: return gate::kPauseAll;
+    case GateCause::kWritesPaused:
+    case GateCause::kWritersHeld:
+    case GateCause::kBeingPromoted: return gate::kPauseWrite;
+    case GateCause::kLoading:
+    case GateCause::kHoldingBack: return gate::kLoading;
+    case GateCause::kSnapshotsFail:
+    case GateCause::kFileFails: return gate::kDisk;
+    case GateCause::kFileLacksChanges: return gate::kUnwritten;
+    case GateCause::kMemoryShort: return gate::kMemory;
+    case GateCause::kReadOnlyReplica:
+    case GateCause::kResigned: return gate::kReadOnly;
+    case GateCause::kPrimaryLost: return gate::kStale;
+    case GateCause::kFewReplicas: return gate::kFewReplicas;
+    case GateCause::kLeaseLapsed: return gate::kLease;
+    case GateCause::kKeysInFlight: return gate::kFlight;
+  }
+  return 0;
+}
+
+}  // namespace
+
+void GateMask::flip(GateCause cause) {
+  causes_.flip(static_cast<std::size_t>(cause));
+  gates_ = 0;
+  for (std::size_t i = 0; i < causes_.size(); ++i) {
+    if (causes_[i]) gates_ |= gate_of(static_cast<GateCause>(i));
+  }
+}
+
+}  // namespace skein

@@ -1,0 +1,169 @@
+#include "data_at_start.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <skein/base/clock.h>
+#include <skein/config/config.h>
+#include <skein/disk/dump_place.h>
+#include <skein/disk/leftovers.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/server/append_only/unloaded_data.h>
+#include <skein/server/clients/turn.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/snapshots/snapshots.h>
+
+#include "front.h"
+#include "held_slots.h"
+#include "node/role.h"
+
+namespace skein {
+
+void DataAtStart::prepare() {
+  const Settings& settings = parts_.config.settings();
+  remove_unfinished_dumps(settings.dir, settings.dbfilename);
+  if (const DumpPlace place(parts_.snapshots.path()); place.kind() == DumpPlace::Kind::kOwnLink)
+    remove_unfinished_dumps(place.folder(), place.file().substr(place.folder().size()));
+  if (!parts_.role.is_sentinel()) parts_.snapshots.look_at_place();
+}
+
+void DataAtStart::remove_unfinished_dumps(const std::string& folder, std::string_view dump) {
+  for (const Leftover& file : remove_leftovers(folder, dump)) {
+    parts_.log.notice(fmt::format("Removed {}, {} bytes, which a process that was killed had not finished",
+                                  file.name, file.bytes));
+  }
+}
+
+void DataAtStart::load(Done done) {
+  done_ = std::move(done);
+  if (parts_.role.is_sentinel()) return done_({});
+  parts_.sentinels.resignation().load();
+  if (!parts_.config->appendonly) return load_dump();
+  // A mounted dump that a kill has cut is mended, though nothing is loaded from it.
+  if (!parts_.config->dbfilename.empty()) (void)parts_.snapshots.find_dump();
+  const MonoTime begun = read_boot_clock();
+  parts_.append_only.load(
+      [this, begun](const AppendOnly::Loaded& loaded) { on_append_only_loaded(loaded, begun); });
+}
+
+void DataAtStart::on_append_only_loaded(const AppendOnly::Loaded& loaded, MonoTime begun) {
+  parts_.turn.begin();
+  if (!loaded.outcome) {
+    // The files stay as they are: whoever runs us decides what becomes of them.
+    done_(Error(fmt::format("Fatal error loading the append-only file: {}. Exiting.",
+                            loaded.outcome.error().message())));
+    return;
+  }
+  // An operator who has just switched it on has the data in a dump.
+  if (!loaded.found) return loaded.is_lost ? finish({}) : load_dump();
+  parts_.keyspace.libraries() = loaded.facts.functions;
+  parts_.replication.on_loaded(loaded.facts, starts_as_replica());
+  parts_.log.notice(fmt::format("DB loaded from append only file: {:.3f} seconds",
+                                std::chrono::duration<double>(read_boot_clock() - begun).count()));
+  if (parts_.keyspace.total_keys() > 0) tell_unloaded_dump();
+  finish({});
+}
+
+// The data are there, from `dump` if that is a file: what is written from now on is kept.
+void DataAtStart::finish(const std::string& dump, bool can_be_base) {
+  if (parts_.keyspace.total_keys() == 0) tell_unloaded_data(dump);
+  Result<void> outcome =
+      parts_.role.is_in_cluster()
+          ? claim_held_slots(parts_.role.cluster(), parts_.keyspace, parts_.front.facts.now, parts_.log)
+          : Result<void>{};
+  if (outcome && parts_.config->appendonly) {
+    if (auto begun = parts_.append_only.begin(can_be_base ? dump : ""); !begun)
+      outcome = Error(
+          fmt::format("Fatal error beginning the append-only file: {}. Exiting.", begun.error().message()));
+  }
+  done_(outcome);
+}
+
+void DataAtStart::tell_unloaded_data(const std::string& dump) {
+  const auto found = find_unloaded_data(parts_.config.settings(), dump);
+  if (found.empty()) return;
+  parts_.log.warning(fmt::format(
+      "This server starts without data. There is some that its settings do not lead to, and it is left as it is: {}. See "
+      "'appendonly', 'dbfilename', 'appenddirname' and 'appendfilename'.",
+      fmt::join(found, ", ")));
+}
+
+// People who restore a backup put it there, and find the data of before.
+void DataAtStart::tell_unloaded_dump() {
+  const std::string dump = parts_.snapshots.path();
+  if (parts_.config->dbfilename.empty() || parts_.snapshots.dumps().judge(dump) != OldDump::kOfOthers) return;
+  parts_.log.warning(fmt::format(
+      "{} was put there, or saved by another server or without the append-only file, and is not loaded: with "
+      "'appendonly yes' the data come from '{}'. To have what the dump holds instead: "
+      "SHUTDOWN NOSAVE, move that folder away, start again.",
+      dump, parts_.config->appenddirname));
+}
+
+bool DataAtStart::starts_as_replica() const {
+  return parts_.role.is_in_cluster() ? parts_.role.is_replica() : !parts_.config->replicaof.host.empty();
+}
+
+void DataAtStart::load_dump() {
+  if (parts_.config->dbfilename.empty()) return finish({});
+  const std::string path = parts_.snapshots.find_dump();
+  struct stat facts {};
+  if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT) return finish({});
+  const MonoTime begun = read_boot_clock();
+  parts_.loading.load_file(
+      path,
+      {.now = read_wall_clock(),
+       .drop_expired = parts_.keyspace.context().rules.delete_expired,
+       .owed_removals = parts_.keyspace.context().rules.delete_expired ? parts_.config->repl_backlog_size : 0,
+       .verify_checksum = parts_.config->rdbchecksum,
+       .allows_scraps = true},
+      [this, path, begun](const Loading::Loaded& loaded) { on_loaded(path, loaded, begun); });
+}
+
+void DataAtStart::on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun) {
+  parts_.turn.begin();
+  if (!loaded.outcome) {
+    // The file stays as it is: whoever runs us decides what becomes of it.
+    done_(Error(fmt::format("Fatal error loading the DB: {}. Exiting.", loaded.outcome.error().message())));
+    return;
+  }
+  if (!loaded.facts.writer.empty())
+    parts_.log.notice(fmt::format("Loading RDB produced by version {}", loaded.facts.writer));
+  if (loaded.facts.created.value > 0) {
+    parts_.log.notice(fmt::format(
+        "RDB age {} seconds",
+        std::max<std::int64_t>(0, (parts_.front.facts.now.wall - loaded.facts.created).count() / 1000)));
+  }
+  if (loaded.facts.used_memory > 0) {
+    parts_.log.notice(fmt::format("RDB memory usage when created {:.2f} Mb",
+                                  static_cast<double>(loaded.facts.used_memory) / (1024 * 1024)));
+  }
+  parts_.log.notice(
+      fmt::format("Done loading RDB, keys loaded: {}, keys expired: {}.", loaded.keys, loaded.expired));
+  if (loaded.scraps > 0)
+    parts_.log.warning(
+        fmt::format("{} has {} bytes behind its end, which are passed over", dump, loaded.scraps));
+  // A dump whose keys had all expired, or with much behind its end, may be what somebody wants to look into.
+  if ((loaded.keys > 0 || loaded.expired == 0) && loaded.scraps <= RdbLoadOptions::kFewScraps)
+    parts_.snapshots.dumps().note(dump, loaded.keys);
+  parts_.keyspace.libraries() = loaded.facts.functions;
+  auto& owed = parts_.keyspace.context().owed.removals;
+  const bool as_replica = starts_as_replica();
+  // Replicas that go on where they were have to hear what has expired since. Where the backlog could not tell
+  // them all of it they take everything anew.
+  if (as_replica || owed.size() == loaded.expired) parts_.replication.on_loaded(loaded.facts, as_replica);
+  as_replica ? owed.clear() : parts_.replication.tell_owed_removals();
+  parts_.log.notice(fmt::format("DB loaded from disk: {:.3f} seconds",
+                                std::chrono::duration<double>(read_boot_clock() - begun).count()));
+  // Bytes behind the end of a base would be read as commands.
+  finish(dump, loaded.scraps == 0);
+}
+
+}  // namespace skein

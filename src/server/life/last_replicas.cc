@@ -1,0 +1,64 @@
+#include "last_replicas.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace skein {
+
+namespace {
+
+// Replicas tell how far they are once a second.
+constexpr std::int64_t kFreshSeconds = 2;
+
+}  // namespace
+
+// A replica that waits for its first full sync has nothing of ours, whatever its offset says; of an empty
+// primary there is nothing to have.
+bool LastReplicas::lacks_data(const Replica& replica) const {
+  return replica.has_data_set ? replica.offset < last_offset_ : primary_has_keys_;
+}
+
+bool LastReplicas::any_lacks_data() const {
+  return std::any_of(replicas_.begin(), replicas_.end(),
+                     [&](const Replica& replica) { return lacks_data(replica); });
+}
+
+bool LastReplicas::any_can_catch_up() const {
+  return std::any_of(replicas_.begin(), replicas_.end(), [](const Replica& replica) {
+    return replica.has_data_set && replica.lag_seconds <= kFreshSeconds;
+  });
+}
+
+bool LastReplicas::may_sentinel_choose() const {
+  const auto has_all = [&](const Replica& replica) { return has_everything(replica); };
+  const auto is_behind = [&](const Replica& replica) {
+    return lacks_data(replica) && replica.lag_seconds <= kFreshSeconds;
+  };
+  return std::any_of(replicas_.begin(), replicas_.end(), has_all) &&
+         std::none_of(replicas_.begin(), replicas_.end(), is_behind);
+}
+
+std::size_t LastReplicas::without_data_set() const {
+  return static_cast<std::size_t>(
+      std::count_if(replicas_.begin(), replicas_.end(),
+                    [](const Replica& replica) { return !replica.has_data_set; }));
+}
+
+std::vector<std::string> LastReplicas::warnings() const {
+  std::vector<std::string> lines;
+  for (const Replica& replica : replicas_) {
+    if (!lacks_data(replica)) continue;
+    if (replica.has_data_set) {
+      lines.push_back(fmt::format("Lagging replica {}:{} reported offset {} behind master, lag={}, state={}.",
+                                  replica.ip, replica.port, last_offset_ - replica.offset,
+                                  replica.lag_seconds, replica.state));
+    } else {
+      lines.push_back(fmt::format("Replica {}:{} has not got a whole data set, state={}: do not promote it.",
+                                  replica.ip, replica.port, replica.state));
+    }
+  }
+  return lines;
+}
+
+}  // namespace skein

@@ -1,0 +1,48 @@
+// Puts the data on the disk before the node ends, and says whether it may end where that fails.
+#pragma once
+
+#include <skein/services/process_actions.h>
+
+namespace skein {
+
+class AppendOnly;
+class Config;
+class Keyspace;
+class Loading;
+class Log;
+class Replication;
+class Role;
+class Snapshots;
+struct Departure;
+struct ProcessFacts;
+
+class LastSave {
+ public:
+  struct Parts {
+    const Config& config;
+    Log& log;
+    const ProcessFacts& process;
+    Keyspace& keyspace;
+    const Role& role;
+    Loading& loading;
+    Snapshots& snapshots;
+    Replication& replication;
+    AppendOnly& append_only;
+    const Departure& departure;
+  };
+  explicit LastSave(Parts parts) : parts_(parts) {}
+
+  // The error is the reply to the client that asked for the end.
+  [[nodiscard]] Result<void> save(const ShutdownRequest& request);
+
+ private:
+  [[nodiscard]] Result<void> save_dump(const ShutdownRequest& request);
+  [[nodiscard]] Result<void> finish_append_only(const ShutdownRequest& request);
+  [[nodiscard]] bool is_data_elsewhere() const;
+  [[nodiscard]] bool is_data_in_dump();
+  [[nodiscard]] Error refuse_to_end(std::string_view why);
+
+  Parts parts_;
+};
+
+}  // namespace skein

@@ -1,0 +1,108 @@
+#include "role_changes.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+#include <asio/post.hpp>
+
+#include <skein/base/clock.h>
+#include <skein/config/config.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/snapshots/loading.h>
+
+#include "departure.h"
+#include "front.h"
+#include "held_slots.h"
+#include "node/gatekeeper.h"
+#include "node/role.h"
+
+namespace skein {
+
+void RoleChanges::begin() {
+  hold_back_without_newest_data();
+  has_begun_ = true;
+  if (parts_.role.is_sentinel()) return;
+  parts_.role.is_in_cluster() ? follow_cluster() : parts_.replication.start();
+  serve_resigned();
+}
+
+// A cluster's primary whose data are gone, or older than its replicas', must not make them copy that.
+void RoleChanges::hold_back_without_newest_data() {
+  if (!parts_.role.is_in_cluster()) return;
+  const auto& loaded = parts_.replication.history().former;
+  if (parts_.keyspace.total_keys() == 0) {
+    parts_.role.cluster().node().hold_back_without_data(read_clocks());
+  } else if (loaded) {
+    parts_.role.cluster().node().compare_data({loaded->id, loaded->until}, read_clocks());
+  }
+  parts_.role.cluster().carry_out_effects(false);
+}
+
+void RoleChanges::follow_cluster() {
+  if (!parts_.role.is_in_cluster() || !has_begun_) return;
+  is_due_ = parts_.loading.is_loading();
+  if (is_due_) return;
+  // A node that is about to end copies nobody's data: its replica has taken over, or will.
+  if (parts_.departure.handed_over || parts_.departure.is_handing_over()) return;
+  if (const auto& source = parts_.role.cluster().replication_source()) {
+    (void)parts_.replication.follow(source->ip, source->port);
+  } else if (parts_.replication.follows_primary()) {
+    parts_.replication.stop_following();
+    parts_.front.resume_later(SuspendReason::kPaused);
+    // Keys that a slot move has left here while its ends were dying are found by their open slot.
+    asio::post(parts_.loop, [this] {
+      if (!parts_.departure.is_final)
+        (void)claim_held_slots(parts_.role.cluster(), parts_.keyspace, parts_.front.facts.now, parts_.log);
+    });
+  }
+}
+
+void RoleChanges::on_loading_changed() {
+  parts_.gatekeeper.refresh();
+  if (parts_.loading.is_loading() || !std::exchange(is_due_, false)) return;
+  asio::post(parts_.loop, [this] {
+    if (!parts_.departure.is_final) follow_cluster();
+  });
+}
+
+void RoleChanges::route_key_notices() {
+  const bool is_told = parts_.config->notify_cluster_wide && parts_.role.is_in_cluster();
+  parts_.front.key_notices.set_elsewhere(is_told && !parts_.role.is_replica() ? &parts_.role.cluster()
+                                                                              : nullptr);
+  parts_.front.key_notices.set_silent(is_told && parts_.role.cluster().is_told_by_primary());
+}
+
+void RoleChanges::serve_resigned() {
+  Resignation& resignation = parts_.sentinels.resignation();
+  if (!resignation.is_signed()) return;
+  if (parts_.role.is_replica() || parts_.role.is_in_cluster()) return resignation.withdraw();
+  resignation.take_effect(read_boot_clock());
+  parts_.gatekeeper.refresh();
+  parts_.log.warning(fmt::format(
+      "This server has asked a Sentinel for a failover a moment ago. It refuses writes until it is told its role, for {} "
+      "seconds at most. REPLICAOF NO ONE ends that.",
+      Resignation::kRefusesFor.count()));
+}
+
+void RoleChanges::judge_resignation() {
+  Resignation& resignation = parts_.sentinels.resignation();
+  if (!resignation.refuses_until() || parts_.departure.ending.is_under_way()) return;
+  if (parts_.role.is_replica()) return resignation.withdraw();
+  std::vector<sentinel::Address> replicas;
+  for (const auto& replica : parts_.replication.replication_facts().replicas)
+    replicas.push_back({replica.ip, {}, replica.port});
+  if (resignation.is_over(replicas, parts_.front.facts.now.mono)) end_resignation();
+}
+
+void RoleChanges::end_resignation() {
+  if (!parts_.sentinels.resignation().refuses_until()) return;
+  parts_.sentinels.resignation().withdraw();
+  parts_.gatekeeper.refresh();
+  parts_.log.notice("This server takes writes again.");
+}
+
+}  // namespace skein

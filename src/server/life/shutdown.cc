@@ -1,0 +1,307 @@
+#include "shutdown.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <asio/post.hpp>
+
+#include <skein/base/clock.h>
+#include <skein/config/config.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/server/clients/turn.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/process.h>
+#include <skein/server/process/stop_signals.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/replication/takeover_request.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+
+#include "front.h"
+#include "last_save.h"
+#include "node/gatekeeper.h"
+#include "node/role.h"
+#include "node/writer_holds.h"
+#include "process_facts.h"
+#include "role_changes.h"
+
+namespace skein {
+
+Result<void> Shutdown::begin(const ShutdownRequest& request) {
+  if (parts_.departure.is_final) return {};
+  if (parts_.departure.ending.is_under_way()) {
+    // A client that asks again wants to wait as well, or no longer.
+    return request.now ? end(request) : Result<void>{};
+  }
+  parts_.log.warning("User requested shutdown...");
+  parts_.departure.refused_at.reset();
+  last_offset_ = parts_.replication.offset();
+  return take_step(parts_.departure.ending.begin(request, ending_facts(), parts_.front.facts.now.mono));
+}
+
+bool Shutdown::abort() {
+  if (!parts_.departure.ending.is_under_way() || parts_.departure.handed_over || parts_.departure.is_final)
+    return false;
+  // A replica may be taking over, and would lack what is written here from now on.
+  if (has_said_goodbye_ && parts_.sentinels.resignation().is_signed()) return false;
+  call_off_ending(errors::kShutdownFailed);
+  parts_.log.notice("Shutdown manually aborted.");
+  return true;
+}
+
+LastReplicas Shutdown::last_replicas() const {
+  return {parts_.replication.replication_facts().replicas, last_offset_, parts_.keyspace.total_keys() > 0};
+}
+
+EndingFacts Shutdown::ending_facts() {
+  const LastReplicas replicas = last_replicas();
+  return {.can_hand_over = parts_.config->cluster_handover_on_shutdown && replicas.any_can_catch_up() &&
+                           parts_.role.is_in_cluster() &&
+                           parts_.role.cluster().node().state() == ClusterState::kOk &&
+                           parts_.role.cluster().node().topology().self().is_voter(),
+          .can_ask_sentinel = parts_.sentinels.is_under_way() || can_ask_sentinel(replicas),
+          .replicas_lag = replicas.any_lacks_data(),
+          .timeout = std::chrono::duration_cast<milliseconds>(as_timeout(parts_.config->shutdown_timeout))};
+}
+
+bool Shutdown::can_ask_sentinel(const LastReplicas& replicas) {
+  if (parts_.role.is_in_cluster() || parts_.role.is_replica() ||
+      !parts_.config->sentinel_handover_on_shutdown)
+    return false;
+  // This node has been replaced already, for all it knows.
+  if (parts_.sentinels.resignation().is_signed()) return false;
+  return replicas.may_sentinel_choose() &&
+         !parts_.sentinels.watchers().recent(parts_.front.facts.now.mono).empty();
+}
+
+void Shutdown::ask_sentinel() {
+  parts_.writers.hold(WriterHolds::kEnding, true);
+  (void)parts_.front.channels.publish(sentinel::kHelloChannel,
+                                      sentinel::write_goodbye(parts_.process.run_id));
+  has_said_goodbye_ = true;
+  sentinel::FailoverWish::Primary self{parts_.process.run_id, parts_.front.access.password(), {}};
+  const LastReplicas replicas = last_replicas();
+  for (const auto& replica : replicas.all()) {
+    if (replicas.has_everything(replica)) self.complete.push_back({replica.ip, {}, replica.port});
+  }
+  parts_.sentinels.begin(std::move(self), parts_.front.facts.now.mono,
+                         [this](const Result<sentinel::Address>& heir) { on_sentinel_answered(heir); });
+}
+
+// Else Sentinels would soon make the failover that none was asked for, perhaps to a replica that lacks data.
+void Shutdown::take_goodbye_back() {
+  if (!has_said_goodbye_ || parts_.sentinels.resignation().is_signed()) return;
+  has_said_goodbye_ = false;
+  (void)parts_.front.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(parts_.process.run_id));
+}
+
+void Shutdown::on_sentinel_answered(const Result<sentinel::Address>& heir) {
+  if (!heir) return on_not_handed_over(heir.error().message());
+  parts_.log.notice(fmt::format("The Sentinel names {}:{} as the primary now.", heir->host, heir->port));
+  parts_.departure.named_heir = *heir;
+  // Mostly this node is a primary still: then its writers wait until it has gone, and ask the Sentinel.
+  if (parts_.role.is_replica()) parts_.writers.hold(WriterHolds::kEnding, false);
+  end_behind_writers();
+}
+
+Result<void> Shutdown::take_step(Ending::Step step) {
+  switch (step) {
+    case Ending::Step::kNothing: return {};
+    case Ending::Step::kHandOver: hand_over(); return {};
+    case Ending::Step::kWait: wait_for_replicas(); return {};
+    case Ending::Step::kEnd: return end(parts_.departure.ending.request());
+  }
+  return {};
+}
+
+// Not from inside of what led to it. The client that asked for the end hears of a failure when it is called
+// off.
+void Shutdown::take_step_later(Ending::Step step) {
+  if (step == Ending::Step::kNothing) return;
+  asio::post(parts_.loop, [this, step] {
+    parts_.turn.begin();
+    abandon_handover();
+    if (parts_.departure.ending.is_under_way()) (void)take_step(step);
+  });
+}
+
+void Shutdown::judge() {
+  if (!parts_.departure.ending.is_under_way() || parts_.departure.has_heir()) return;
+  const bool hands_over = parts_.departure.is_handing_over();
+  const Ending::Step step = parts_.departure.ending.judge(ending_facts(), read_boot_clock());
+  if (hands_over && step != Ending::Step::kNothing) parts_.log.warning("No replica has taken over in time.");
+  take_step_later(step);
+}
+
+// With the end of this turn everything is in the stream that a replica has to have.
+void Shutdown::hand_over() {
+  parts_.log.notice("A replica is to take over before this node ends.");
+  if (!parts_.role.is_in_cluster()) return ask_sentinel();
+  asio::post(parts_.loop, [this] {
+    if (!parts_.departure.is_handing_over()) return;
+    handover_begun_ = true;
+    parts_.role.cluster().tell_data();
+    std::vector<AcknowledgedOffset> acknowledged;
+    for (const auto& replica : parts_.replication.replication_facts().replicas) {
+      // 0 says that it has no data set of ours. One as of offset 0 is a data set all the same.
+      acknowledged.push_back({replica.ip, replica.port,
+                              replica.has_data_set ? std::max(replica.offset, ReplOffset{1}) : ReplOffset{}});
+    }
+    parts_.role.cluster().node().begin_handover(read_clocks(), acknowledged);
+    parts_.role.cluster().carry_out_effects(false);
+  });
+}
+
+void Shutdown::on_handover_ended(const HandoverEnded& outcome) {
+  if (!parts_.departure.is_handing_over()) return;
+  if (outcome.handed_over) {
+    on_handed_over();
+  } else if (outcome.ask_as_client) {
+    ask_to_take_over(*outcome.ask_as_client);
+  } else {
+    on_not_handed_over(outcome.why);
+  }
+}
+
+void Shutdown::ask_to_take_over(const HandoverEnded::AskAsClient& whom) {
+  const std::string name = fmt::format("{}:{}", whom.ip, whom.port);
+  parts_.log.notice(fmt::format("Asking {} to take over", name));
+  takeover_request_ = TakeoverRequest::send(parts_.loop,
+                                            {.host = whom.ip,
+                                             .port = whom.port,
+                                             .source = parts_.config->bind_source_addr,
+                                             .user = parts_.config->masteruser,
+                                             .password = parts_.config->masterauth},
+                                            [this, name](const std::string& why) {
+                                              on_not_handed_over(fmt::format("{}: {}", name, why));
+                                            });
+}
+
+// The other members are to remember this node as a primary that has gone: nothing is said any more. Writers
+// that waited are told where to go, and only then it ends.
+void Shutdown::on_handed_over() {
+  if (std::exchange(parts_.departure.handed_over, true)) return;
+  handover_begun_ = false;
+  takeover_request_.reset();
+  parts_.role.cluster().fall_silent(true);
+  parts_.log.notice("A replica owns the slots of this node now.");
+  parts_.writers.hold(WriterHolds::kTakeover, false);
+  parts_.writers.hold(WriterHolds::kEnding, false);  // where it waited for replicas first
+  end_behind_writers();
+}
+
+void Shutdown::end_behind_writers() {
+  parts_.front.resume_later(SuspendReason::kPaused);
+  asio::post(parts_.loop, [this] {
+    asio::post(parts_.loop, [this] {
+      parts_.turn.begin();
+      if (parts_.departure.ending.is_under_way()) (void)end(parts_.departure.ending.request());
+    });
+  });
+}
+
+void Shutdown::on_not_handed_over(std::string_view why) {
+  parts_.log.warning(fmt::format("No replica takes over: {}", why));
+  take_goodbye_back();
+  take_step_later(parts_.departure.ending.on_not_handed_over(ending_facts(), read_boot_clock()));
+}
+
+void Shutdown::abandon_handover() {
+  parts_.sentinels.drop();
+  take_goodbye_back();
+  takeover_request_.reset();
+  if (!std::exchange(handover_begun_, false)) return;
+  parts_.role.cluster().node().abandon_handover(read_clocks());
+  parts_.role.cluster().carry_out_effects(false);
+}
+
+void Shutdown::wait_for_replicas() {
+  parts_.writers.hold(WriterHolds::kEnding, true);
+  last_offset_ = parts_.replication.ask_for_last_acknowledgements();
+  parts_.log.notice("Waiting for replicas before shutting down.");
+  const std::size_t without = last_replicas().without_data_set();
+  if (without == 0) return;
+  parts_.replication.replicas().hurry_full_syncs(true);
+  parts_.log.notice(
+      fmt::format("{} of them have not got a whole data set yet: their full sync begins now. "
+                  "'shutdown-timeout' bounds the wait, SHUTDOWN NOW ends it.",
+                  without));
+}
+
+void Shutdown::on_cluster_changed() {
+  // A replica that was asked to as a client has taken over: this node's slots are its.
+  if (parts_.departure.is_handing_over() && parts_.role.is_replica()) on_handed_over();
+}
+
+void Shutdown::tell_lagging_replicas() {
+  const LastReplicas replicas = last_replicas();
+  if (replicas.all().empty()) return;
+  const auto warnings = replicas.warnings();
+  for (const std::string& line : warnings) parts_.log.warning(line);
+  parts_.log.notice(fmt::format("{} of {} replicas are in sync when shutting down.",
+                                replicas.all().size() - warnings.size(), replicas.all().size()));
+}
+
+Result<void> Shutdown::end(const ShutdownRequest& request) {
+  if (parts_.departure.is_final) return {};
+  // Writers that waited for an heir in vain would go on behind the last save, be told OK, and lose it.
+  parts_.writers.hold(WriterHolds::kEnding, true);
+  if (!parts_.departure.handed_over) tell_lagging_replicas();
+  save_to_stop();
+  if (auto saved = parts_.last_save.save(request); !saved) {
+    parts_.departure.refused_at = read_boot_clock();
+    call_off_ending(saved.error().message());
+    return saved;
+  }
+  parts_.sentinels.resignation().renew();
+  stop_for_good();
+  parts_.departure.is_final = true;
+  // The turn that asked for it ends first.
+  asio::post(parts_.loop, [this] { finish(); });
+  return {};
+}
+
+// The node goes on: as a primary, or as the replica of the one that has taken over.
+void Shutdown::call_off_ending(std::string_view answer) {
+  serve_on();
+  parts_.replication.replicas().hurry_full_syncs(false);
+  parts_.departure.ending.end();
+  abandon_handover();
+  if (std::exchange(parts_.departure.handed_over, false)) {
+    parts_.role.cluster().fall_silent(false);
+    parts_.role.cluster().node().abandon_handover(read_clocks());
+    parts_.role.cluster().carry_out_effects(false);
+    parts_.role_changes.follow_cluster();
+    parts_.gatekeeper.refresh();
+  }
+  if (const auto heir = std::exchange(parts_.departure.named_heir, std::nullopt);
+      heir && !parts_.role.is_replica())
+    (void)parts_.replication.follow(heir->host, static_cast<std::uint16_t>(heir->port));
+  has_said_goodbye_ = false;
+  parts_.role_changes.serve_resigned();
+  parts_.writers.hold(WriterHolds::kEnding, false);
+  parts_.front.waiting.each(SuspendReason::kHandover, [answer](SuspendedCall& wait) {
+    WaitingRoom::answer(wait, [answer](ReplyWriter& reply) { reply.error(answer); });
+  });
+}
+
+void Shutdown::finish() {
+  notify_supervisor(parts_.process.supervised, "STOPPING=1\n");
+  // As whose replica it comes back is on disk before it goes.
+  if (parts_.departure.handed_over) parts_.role.cluster().carry_out_effects(true);
+  stop_serving();
+  if (!parts_.config->pidfile.empty()) parts_.log.notice("Removing the pid file.");
+  parts_.log.warning(parts_.role.is_sentinel() ? "Sentinel is now ready to exit, bye bye..."
+                                               : "Skein is now ready to exit, bye bye...");
+}
+
+void Shutdown::stop_serving() {
+  parts_.front.listeners.close();
+  parts_.replication.stop();
+  parts_.front.turns.close_all();
+  if (parts_.role.is_in_cluster()) parts_.role.cluster().stop();
+  parts_.loop.stop();
+}
+
+}  // namespace skein

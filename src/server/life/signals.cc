@@ -1,0 +1,74 @@
+#include "signals.h"
+
+#include <csignal>
+
+#include <fmt/format.h>
+#include <asio/buffer.hpp>
+
+#include <skein/config/config.h>
+#include <skein/server/clients/turn.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/process.h>
+#include <skein/server/process/stop_signals.h>
+
+#include "departure.h"
+#include "shutdown.h"
+
+namespace skein {
+
+Result<void> Signals::start() {
+  const auto descriptor = catch_signals();
+  if (!descriptor) return descriptor.error().within("signal handlers");
+  signals_.assign(*descriptor);
+  wait_for_signal();
+  return {};
+}
+
+void Signals::wait_for_signal() {
+  signals_.async_read_some(asio::buffer(&signal_, 1), [this](const asio::error_code& error, std::size_t) {
+    if (error) return;
+    if (signal_ == SIGHUP) {
+      reopen_log();
+    } else {
+      on_stop_signal(signal_);
+    }
+    wait_for_signal();
+  });
+}
+
+void Signals::on_stop_signal(int signal) {
+  const std::string_view name = signal == SIGINT ? "SIGINT" : signal == SIGQUIT ? "SIGQUIT" : "SIGTERM";
+  parts_.turn.begin();
+  if (parts_.departure.ending.is_under_way() && signal != SIGINT) {
+    parts_.log.notice(fmt::format("Received {}: shutting down already", name));
+  } else {
+    parts_.log.warning(fmt::format("Received {} scheduling shutdown...", name));
+    const std::uint8_t how =
+        signal == SIGINT ? parts_.config->shutdown_on_sigint : parts_.config->shutdown_on_sigterm;
+    const ShutdownRequest request{.save = (how & kShutdownSave) != 0,
+                                  .nosave = (how & kShutdownNosave) != 0,
+                                  .now = (how & kShutdownNow) != 0 || parts_.departure.ending.is_under_way(),
+                                  .force = (how & kShutdownForce) != 0};
+    if (auto result = parts_.shutdown.begin(request); !result) {
+      parts_.log.warning(fmt::format(
+          "{} received but errors trying to shut down the server, check the logs for more information",
+          name));
+    }
+  }
+  if (parts_.departure.is_final) return;
+  if (parts_.departure.ending.is_under_way()) {
+    wait_to_stop();
+  } else {
+    serve_on();
+  }
+}
+
+void Signals::reopen_log() {
+  if (auto result = parts_.log.reopen(); !result) {
+    parts_.log.warning(result.error().message());
+    return;
+  }
+  parts_.log.notice("Received SIGHUP, log file opened again");
+}
+
+}  // namespace skein

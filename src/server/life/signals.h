@@ -1,0 +1,41 @@
+// Takes the signals of the process in the event loop: those that ask for the end, and HUP.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
+
+#include <skein/base/result.h>
+
+namespace skein {
+
+class Config;
+class Log;
+class Shutdown;
+class Turn;
+struct Departure;
+
+class Signals {
+ public:
+  struct Parts {
+    asio::io_context& loop;
+    const Config& config;
+    Log& log;
+    Turn& turn;
+    Shutdown& shutdown;
+    const Departure& departure;
+  };
+  explicit Signals(Parts parts) : parts_(parts), signals_(parts.loop) {}
+
+  [[nodiscard]] Result<void> start();
+
+ private:
+  void wait_for_signal();
+  void on_stop_signal(int signal);
+  void reopen_log();
+
+  Parts parts_;
+  asio::posix::stream_descriptor signals_;
+  char signal_ = 0;  // the last one
+};
+
+}  // namespace skein

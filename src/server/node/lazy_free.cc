@@ -1,0 +1,46 @@
+#include "lazy_free.h"
+
+#include <utility>
+
+namespace skein {
+
+void LazyFree::free_tables(std::vector<DetachedTables> tables) {
+  std::size_t keys = 0;
+  for (const auto& table : tables) keys += table.keys();
+  if (keys == 0) return;
+  ++flushes_pending_;
+  free_elsewhere(std::move(tables), keys, {}, [this] { --flushes_pending_; });
+}
+
+void LazyFree::free_discarded() {
+  auto values = std::exchange(parts_.keyspace.context().owed.discarded, {});
+  const std::size_t count = values.size();
+  const std::size_t bytes = std::exchange(parts_.keyspace.context().owed.discarded_bytes, 0);
+  *being_freed_ += bytes;
+  free_elsewhere(
+      std::move(values), count, [left = being_freed_, bytes] { *left -= bytes; }, [] {});
+}
+
+template <typename Thing>
+void LazyFree::free_elsewhere(std::vector<Thing> things, std::size_t count, JobThread::Job freed,
+                              JobThread::Job done) {
+  pending_ += count;
+  // A job must be copyable; the things travel in a shared box and die on the helper thread.
+  auto box = std::make_shared<std::vector<Thing>>(std::move(things));
+  parts_.jobs.submit(
+      [box, freed = std::move(freed)] {
+        box->clear();
+        if (freed) freed();
+      },
+      [this, count, done = std::move(done)] {
+        pending_ -= count;
+        freed_ += count;
+        done();
+      });
+}
+
+std::size_t LazyFree::bytes_pending() const {
+  return parts_.keyspace.context().owed.discarded_bytes + being_freed_->load();
+}
+
+}  // namespace skein

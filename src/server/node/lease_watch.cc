@@ -1,0 +1,45 @@
+#include "lease_watch.h"
+
+#include <skein/base/clock.h>
+#include <skein/server/cluster/cluster_runner.h>
+
+#include "front.h"
+#include "role.h"
+
+namespace skein {
+
+void LeaseWatch::judge(MonoTime now) {
+  if (!parts_.role.is_in_cluster()) return;
+  parts_.front.gates.set(GateCause::kLeaseLapsed, now >= parts_.role.cluster().node().write_lease_end());
+}
+
+bool LeaseWatch::may_acknowledge() const {
+  if (!parts_.role.is_in_cluster()) return true;
+  const MonoTime end = parts_.role.cluster().node().write_lease_end();
+  return end == MonoTime::max() || read_boot_clock() < end;
+}
+
+// A write that was executed and not
+// acknowledged in time never is once the slots are another's, or when the majority stays out of reach: its
+// clients are let go and may ask elsewhere. A call that waits unexecuted is judged again.
+void LeaseWatch::follow() {
+  if (!parts_.role.is_in_cluster()) return;
+  const Topology& topology = parts_.role.cluster().node().topology();
+  const bool owns_slots = topology.self().is_voter();
+  const bool serves = parts_.role.cluster().node().state() == ClusterState::kOk;
+  judge(read_boot_clock());
+  const bool held = !parts_.front.gates.holds(GateCause::kLeaseLapsed);
+  if ((owned_slots_ && !owns_slots) || (!held && !serves)) {
+    parts_.front.turns.drop_unacknowledged();
+  } else if (held) {
+    parts_.front.turns.gate().on_lease_renewed();
+  }
+  owned_slots_ = owns_slots;
+  if (parts_.front.waiting.has(SuspendReason::kNoLease) &&
+      (held || !serves || topology.slots_revision() != slots_seen_)) {
+    parts_.front.resume_later(SuspendReason::kNoLease);
+  }
+  slots_seen_ = topology.slots_revision();
+}
+
+}  // namespace skein

@@ -1,0 +1,59 @@
+#include "process_tuning.h"
+
+#include <algorithm>
+
+#include <skein/base/memory.h>
+#include <skein/base/system_filter.h>
+#include <skein/config/config.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/cpu_list.h>
+#include <skein/server/process/job_thread.h>
+#include <skein/server/process/process.h>
+
+#include "role.h"
+
+namespace skein {
+
+void ProcessTuning::start() {
+  const Settings& settings = parts_.config.settings();
+  // Asking may fork, which is cheap while there is no data.
+  for (const RiskyCall call : {RiskyCall::kCloseRange, RiskyCall::kIoRing}) (void)may_call(call);
+  if (!settings.bgsave_cpulist.empty() || !settings.aof_rewrite_cpulist.empty())
+    (void)may_call(RiskyCall::kChooseProcessors);
+  if (settings.disable_thp) warn_unless(refuse_huge_pages());
+  warn_unless(run_on(settings.server_cpulist));
+  parts_.jobs.submit([list = settings.bio_cpulist] { (void)run_on(list); });
+  apply_allocator_thread();
+  apply_watchdog();
+}
+
+Result<void> ProcessTuning::apply_oom_score() {
+  auto result =
+      oom_score_.apply(parts_.config.settings(),
+                       parts_.role.is_replica() ? OomScore::Role::kReplica : OomScore::Role::kPrimary);
+  if (!result) parts_.log.warning(result.error().message());
+  return result;
+}
+
+void ProcessTuning::warn_unless(const Result<void>& done) {
+  if (!done) parts_.log.warning(done.error().message());
+}
+
+void ProcessTuning::apply_crash_reports() {
+  install_crash_reports(parts_.log.descriptor(), parts_.config.settings());
+}
+
+void ProcessTuning::apply_allocator_thread() { give_back_in_background(parts_.config->jemalloc_bg_thread); }
+
+// Shorter than two rounds of the cron the watchdog would bark at a node that is well.
+void ProcessTuning::apply_watchdog() {
+  const milliseconds period = parts_.config->watchdog_period;
+  watchdog_.set(period.count() == 0 ? period : std::max(period, milliseconds{2000 / parts_.config->hz}));
+}
+
+void ProcessTuning::tune_child(pid_t child, bool rewrites) {
+  warn_unless(oom_score_.apply_to_child(parts_.config.settings(), child));
+  warn_unless(run_on(rewrites ? parts_.config->aof_rewrite_cpulist : parts_.config->bgsave_cpulist, child));
+}
+
+}  // namespace skein

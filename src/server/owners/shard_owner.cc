@@ -1,0 +1,49 @@
+#include "shard_owner.h"
+
+#include <skein/config/config.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/server/append_only/append_only.h>
+#include <skein/server/cluster/cluster_runner.h>
+
+#include "life/shutdown.h"
+#include "node/gatekeeper.h"
+#include "node/lazy_free.h"
+#include "node/role.h"
+#include "node/writer_holds.h"
+
+namespace skein {
+
+void ShardOwner::on_replication_changed() { parts_.gatekeeper.refresh(); }
+
+void ShardOwner::on_following(const PrimaryAddress& primary) {
+  if (!parts_.config->cluster_enabled) parts_.config.found_primary(primary);
+}
+
+void ShardOwner::on_acknowledged() { parts_.shutdown.judge(); }
+
+void ShardOwner::before_new_data(const DataReplacement& by) { parts_.append_only.before_new_data(by); }
+
+void ShardOwner::on_stream_restarts() { parts_.append_only.on_stream_restarts(); }
+
+void ShardOwner::on_new_data(const RdbFacts& facts) {
+  parts_.keyspace.libraries() = facts.functions;
+  parts_.append_only.on_new_data();
+}
+
+void ShardOwner::free_later(std::vector<DetachedTables> tables) {
+  parts_.lazy_free.free_tables(std::move(tables));
+}
+
+void ShardOwner::pause_writers(bool on) { parts_.writers.hold(WriterHolds::kFailover, on); }
+
+bool ShardOwner::writers_wait() const { return parts_.writers.are_held(); }
+
+bool ShardOwner::refuses_replicas() const {
+  return parts_.role.is_in_cluster() && parts_.role.cluster().node().refuses_replicas();
+}
+
+bool ShardOwner::gives_data_alone() const {
+  return parts_.role.is_in_cluster() && parts_.role.cluster().node().gives_data_to_primary();
+}
+
+}  // namespace skein

@@ -1,0 +1,286 @@
+#include "primary_calls.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/command/watch.h>
+#include <skein/dispatch/stream_calls.h>
+
+namespace skein {
+
+namespace {
+
+constexpr std::size_t kRead = 64 * 1024;
+constexpr std::size_t kBuffer = 2 * kRead;
+// A buffer that grew for something large is not kept.
+constexpr std::size_t kKept = 1024 * 1024;
+// The primary may have a larger proto-max-bulk-len than we. Memory is taken as bytes come.
+constexpr std::uint64_t kMaxBulk = 4ULL * 1024 * 1024 * 1024;
+// A handler that refuses everything must not fill the disk with what it says.
+constexpr int kErrorsPerSecond = 10;
+constexpr seconds kTellUnkeptEvery{10};
+
+}  // namespace
+
+PrimaryCalls::PrimaryCalls(Parts parts, std::function<void()> closed)
+    : parts_(parts),
+      closed_(std::move(closed)),
+      session_(std::make_unique<Session>(0, this)),
+      batch_(parts.keyspace, parts.facts) {}
+
+PrimaryCalls::~PrimaryCalls() { forget(); }
+
+void PrimaryCalls::begin_session(std::uint64_t id) {
+  SKEIN_ASSERT(!running_);
+  forget();
+  const int db = session_->db;
+  session_ = std::make_unique<Session>(id, this);
+  session_->db = db;
+  session_->user = &kSuperuser;
+  session_->is_primary_link = true;
+}
+
+std::span<char> PrimaryCalls::room() {
+  std::size_t wanted = kRead;
+  // Up to as much again as there is: a length alone takes no memory.
+  if (parser_.in_request() && parser_.wanted() > end_ - parsed_) {
+    wanted = std::max(wanted, std::min(parser_.wanted() - (end_ - parsed_), end_ - parsed_));
+  }
+  make_room(wanted);
+  return {bytes_.get() + end_, capacity_ - end_};
+}
+
+void PrimaryCalls::append(std::string_view bytes) {
+  make_room(bytes.size());
+  std::memcpy(bytes_.get() + end_, bytes.data(), bytes.size());
+  commit(bytes.size());
+}
+
+void PrimaryCalls::make_room(std::size_t bytes) {
+  if (logged_ == end_) {
+    logged_ = executed_ = parsed_ = end_ = 0;
+    if (capacity_ > kKept && bytes <= kBuffer) {
+      bytes_.reset();
+      capacity_ = 0;
+    }
+  }
+  if (capacity_ - end_ >= bytes) return;
+  const std::size_t used = end_ - logged_;
+  if (used + bytes > capacity_) {
+    const std::size_t larger = std::max({kBuffer, used + bytes, capacity_ + capacity_ / 2});
+    auto moved = std::make_unique_for_overwrite<char[]>(larger);
+    if (used != 0) std::memcpy(moved.get(), bytes_.get() + logged_, used);
+    bytes_ = std::move(moved);
+    capacity_ = larger;
+  } else {
+    std::memmove(bytes_.get(), bytes_.get() + logged_, used);
+  }
+  executed_ -= logged_;
+  parsed_ -= logged_;
+  end_ -= logged_;
+  logged_ = 0;
+}
+
+bool PrimaryCalls::gather() {
+  const RequestLimits limits{.max_bulk = std::max(parts_.settings.proto_max_bulk_len, kMaxBulk)};
+  batch_begins_at_ = parsed_;
+  while (!batch_.is_full()) {
+    const std::string_view input{bytes_.get() + parsed_, end_ - parsed_};
+    if (input.empty()) break;
+    // Anything else would be taken for a line, and one with a zero byte in it never ends.
+    if (!parser_.in_request() && std::string_view{"*\r\n"}.find(input[0]) == std::string_view::npos) {
+      damage_ = "bytes that begin no command";
+      return false;
+    }
+    const std::size_t first = batch_.arguments().size();
+    const auto status = parser_.parse(input, limits, batch_.arguments());
+    if (status == RequestParser::Status::kNeedMore) break;
+    if (status == RequestParser::Status::kError) {
+      damage_ = parser_.error().substr(parser_.error().find(' ') + 1);
+      return false;
+    }
+    if (status == RequestParser::Status::kRequest) {
+      if (parser_.was_inline()) {
+        damage_ = "an inline command, which no primary sends";
+        return false;
+      }
+      Prepared& request = batch_.add(*session_, first, parsed_ + parser_.consumed()).request;
+      parts_.dispatcher.prepare_original(request, session_->db);
+      damage_ = refuse_in_stream(request, "which no primary sends");
+      if (!damage_.empty()) {
+        const bool is_harmless = is_passed_over(request.arguments);
+        batch_.drop_last();
+        if (!is_harmless) return false;
+        damage_.clear();
+        // Asides are noted in their order, so the batch runs first and this request is parsed again.
+        if (!batch_.empty()) return has_work_ = true;
+        batch_begins_at_ = parsed_ + parser_.consumed();
+        if (parts_.log.asides() != nullptr) note_aside(parsed_, batch_begins_at_);
+      }
+    } else if (input.substr(0, parser_.consumed()).find_first_not_of("\r\n") != std::string_view::npos) {
+      // An empty array: passed over it would count in the offset.
+      damage_ = "a request without words, which no primary sends";
+      return false;
+    }
+    parsed_ += parser_.consumed();
+  }
+  has_work_ = batch_.is_full() && parsed_ < end_;
+  return true;
+}
+
+void PrimaryCalls::run_batch() {
+  if ((parts_.facts.gates & gate::kDisk) != 0) [[unlikely]]
+    judge_unkept();
+  batch_.start();
+  parts_.dispatcher.begin_batch();
+  Output& output = session_->output();
+  for (std::size_t i = 0; i < batch_.size(); ++i) {
+    batch_.fetch_ahead(i);
+    const RequestBatch::Item& item = batch_[i];
+    const std::uint64_t errors = session_->writer().errors();
+    const std::size_t reply_at = output.size();
+    session_->last_command = item.request.command;
+    if (item.request.command->traits.is_for_replicas && parts_.log.asides() != nullptr) [[unlikely]]
+      note_aside(i == 0 ? batch_begins_at_ : batch_[i - 1].end, item.end);
+    parts_.dispatcher.apply(*session_, item.request);
+    if (session_->writer().errors() != errors) [[unlikely]]
+      log_error(item.request, reply_at);
+    if (abandoned_) break;
+    if (session_->transaction == nullptr) executed_ = item.end;
+    if (session_->closing) break;
+  }
+  session_->suspended.reset();
+  output.clear();
+  batch_.finish();
+  batch_.clear();
+}
+
+PrimaryCalls::Outcome PrimaryCalls::run(microseconds budget) {
+  const Ticks until =
+      read_ticks() + static_cast<Ticks>(parts_.facts.ticks_per_micro * static_cast<double>(budget.count()));
+  running_ = true;
+  session_->last_active = parts_.facts.now.mono;
+  Outcome outcome = Outcome::kHungry;
+  for (;;) {
+    // Closed by somebody's CLIENT KILL, and the link has not been told yet: what is left comes again.
+    const bool sound = session_->closing || gather();
+    if (!batch_.empty()) run_batch();
+    if (abandoned_ || session_->closing) {
+      // Commands that have been executed must not come again.
+      if (!abandoned_) note_executed();
+      outcome = Outcome::kAbandoned;
+      break;
+    }
+    if (session_->transaction == nullptr) executed_ = parsed_;  // empty lines count as well
+    note_executed();
+    if (!sound) {
+      outcome = Outcome::kDamaged;
+      break;
+    }
+    if (!has_work_) break;
+    if (parts_.dispatcher.ticks() >= until) {
+      outcome = Outcome::kMore;
+      break;
+    }
+  }
+  running_ = false;
+  if (std::exchange(abandoned_, false)) reset();
+  return outcome;
+}
+
+// Told with the bytes: what is dropped before that comes again.
+void PrimaryCalls::note_aside(std::size_t from, std::size_t to) {
+  const auto place = [&](std::size_t at) {
+    return parts_.log.end() + (static_cast<std::int64_t>(at) - static_cast<std::int64_t>(logged_));
+  };
+  asides_.emplace_back(place(from), place(to));
+}
+
+void PrimaryCalls::note_executed() {
+  if (executed_ == logged_) return;
+  const ReplOffset end = parts_.log.end() + static_cast<std::int64_t>(executed_ - logged_);
+  while (!asides_.empty() && asides_.front().second <= end) {
+    if (parts_.log.asides() != nullptr)
+      parts_.log.asides()->add(asides_.front().first, asides_.front().second);
+    asides_.pop_front();
+  }
+  parts_.log.append({bytes_.get() + logged_, executed_ - logged_});
+  logged_ = executed_;
+}
+
+void PrimaryCalls::log_error(const Prepared& request, std::size_t reply_at) {
+  const MonoTime now = parts_.facts.now.mono;
+  if (now - errors_since_ > seconds{1}) {
+    errors_since_ = now;
+    errors_logged_ = 0;
+  }
+  if (++errors_logged_ > kErrorsPerSecond) return;
+  std::string text = session_->output().str().substr(reply_at);
+  text = text.substr(text.starts_with('-') ? 1 : 0, text.find('\r'));
+  while (text.ends_with('\r')) text.pop_back();
+  parts_.logger.warning(fmt::format(
+      "== CRITICAL == This replica is sending an error to its master: '{}' after processing the command '{}'",
+      text, request.command->name));
+  if (parts_.settings.replica_read_only &&
+      parts_.settings.propagation_error_behavior != PropagationErrors::kIgnore)
+    std::abort();
+}
+
+void PrimaryCalls::judge_unkept() {
+  if (parts_.facts.file_is_replaced) return;
+  const bool writes = std::any_of(batch_.begin(), batch_.end(), [](const RequestBatch::Item& item) {
+    return item.request.command->is(flag::kWrite);
+  });
+  if (!writes) return;
+  const std::string why =
+      parts_.facts.file_trouble.empty() ? "the last snapshot has failed" : parts_.facts.file_trouble;
+  if (!parts_.settings.replica_ignore_disk_write_errors) {
+    parts_.logger.warning(
+        fmt::format("This replica cannot write to its disk what its master sends: {}. It ends, as "
+                    "'replica-ignore-disk-write-errors' is no.",
+                    why));
+    std::_Exit(1);
+  }
+  const MonoTime now = parts_.facts.now.mono;
+  if (told_unkept_ != MonoTime{} && now - told_unkept_ < kTellUnkeptEvery) return;
+  told_unkept_ = now;
+  parts_.logger.warning(
+      fmt::format("This replica goes on though it cannot write to its disk what its master sends: {}", why));
+}
+
+void PrimaryCalls::forget() {
+  asides_.clear();
+  session_->discard_transaction();
+  if (session_->watch_table != nullptr) session_->watch_table->unwatch_all(*session_);
+  session_->suspended.reset();
+  session_->output().clear();
+  session_->closing = false;
+}
+
+// The database stays selected: a primary that goes on where we were does not repeat it.
+void PrimaryCalls::reset() {
+  if (running_) {
+    abandoned_ = true;
+    return;
+  }
+  forget();
+  parser_.start_over();
+  batch_.clear();
+  has_work_ = false;
+  logged_ = executed_ = parsed_ = end_ = 0;
+  bytes_.reset();
+  capacity_ = 0;
+}
+
+void PrimaryCalls::close(bool) {
+  session_->closing = true;
+  if (!running_) closed_();
+}
+
+Peer::InputFigures PrimaryCalls::input_figures() const { return {end_ - executed_, capacity_}; }
+
+}  // namespace skein

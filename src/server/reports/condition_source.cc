@@ -1,0 +1,102 @@
+#include "condition_source.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/base/memory.h>
+#include <skein/config/config.h>
+#include <skein/server/append_only/append_only.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/snapshots/loading.h>
+#include <skein/server/snapshots/snapshots.h>
+
+#include "front.h"
+#include "life/departure.h"
+#include "node/memory_limit.h"
+#include "node/role.h"
+
+namespace skein {
+
+namespace {
+
+// A person who has stopped a server looks at it within this time; later it is no news.
+constexpr std::chrono::hours kRefusalIsNews{1};
+
+milliseconds at_least_none(nanoseconds span) {
+  return std::max(std::chrono::duration_cast<milliseconds>(span), milliseconds{0});
+}
+
+}  // namespace
+
+NodeCondition ConditionSource::condition() {
+  NodeCondition node;
+  node.port = parts_.config->port;
+  node.is_replica = parts_.role.is_replica();
+  node.in_cluster = parts_.role.is_in_cluster();
+  note_files(node);
+  note_clients(node);
+  note_replication(node);
+  return node;
+}
+
+void ConditionSource::note_files(NodeCondition& node) {
+  node.folder = parts_.config->dir;
+  const PersistenceFacts files = parts_.snapshots.persistence_facts();
+  const AppendOnlyFacts append_only = parts_.append_only.append_only_facts();
+  node.append_only_trouble = append_only.trouble;
+  node.append_only_lacks = append_only.unwritten_told;
+  node.kept_copies = files.kept;
+  node.kept_copies.insert(node.kept_copies.end(), append_only.kept.begin(), append_only.kept.end());
+  node.last_snapshot_failed = !files.last_background_ok;
+  node.refuses_for_snapshots = parts_.snapshots.refuses_writes();
+  node.cluster_state_unsaved = parts_.role.is_in_cluster() && !parts_.role.cluster().is_saved();
+  if (!parts_.memory_limit.refuses()) return;
+  node.memory_shortage = {.used = allocated_bytes(),
+                          .limit = parts_.config->maxmemory,
+                          .policy = parts_.config.text("maxmemory-policy").value_or("")};
+}
+
+void ConditionSource::note_clients(NodeCondition& node) {
+  const MonoTime now = read_boot_clock();
+  if (parts_.loading.shuts_gate()) {
+    const PersistenceFacts files = parts_.snapshots.persistence_facts();
+    const std::uint64_t total = std::max<std::uint64_t>(files.loading_total_bytes, 1);
+    node.loading_percent = static_cast<int>(std::min(100 * files.loading_loaded_bytes / total, 100UL));
+  }
+  if (parts_.front.pause() != PauseKind::kNone) {
+    node.pause = {.of_all = parts_.front.pause() == PauseKind::kAll,
+                  .left = at_least_none(parts_.front.facts.pause_until - now)};
+  }
+  node.is_failing_over = parts_.replication.is_failing_over();
+  if (!parts_.front.has_room()) node.max_clients = parts_.config->maxclients;
+  if (parts_.front.access.refuses_strangers()) node.strangers_refused = parts_.front.strangers_refused();
+  if (parts_.departure.ending.is_under_way())
+    node.ends_within = at_least_none(parts_.departure.ending.deadline() - now);
+  if (parts_.departure.refused_at && now - *parts_.departure.refused_at < kRefusalIsNews)
+    node.end_refused_before = at_least_none(now - *parts_.departure.refused_at);
+}
+
+void ConditionSource::note_replication(NodeCondition& node) {
+  const Now now = parts_.front.facts.now;
+  const ReplicationFacts facts = parts_.replication.replication_facts();
+  node.replicas = facts.replicas.size();
+  // Without a limit of their lag nobody says who is in sync.
+  node.replicas_in_sync = parts_.replication.replicas_in_sync(now).value_or(node.replicas);
+  if (const auto& until = parts_.sentinels.resignation().refuses_until())
+    node.resigned_for = at_least_none(*until - now.mono);
+  node.replicas_copying = parts_.replication.replicas_copying();
+  if (!node.is_replica && !parts_.replication.has_enough_replicas(now))
+    node.replicas_wanted = static_cast<std::uint64_t>(parts_.config->min_replicas_to_write);
+  if (!node.is_replica || !facts.primary || parts_.replication.is_link_up()) return;
+  node.lost_primary = {.address = fmt::format("{}:{}", facts.primary->host, facts.primary->port),
+                       .down_seconds = facts.primary->link_down_seconds,
+                       .trouble = parts_.replication.sync_trouble(),
+                       .is_copying = parts_.replication.is_awaiting_data(),
+                       .refuses_reads = !parts_.config->replica_serve_stale_data};
+}
+
+}  // namespace skein

@@ -1,0 +1,167 @@
+#include "info_source.h"
+
+#include <sys/resource.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/base/memory.h>
+#include <skein/config/config.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/migrations/migrations.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/snapshots/snapshots.h>
+
+#include "cron.h"
+#include "front.h"
+#include "life/departure.h"
+#include "node/active_expiry.h"
+#include "node/lazy_free.h"
+#include "node/memory_limit.h"
+#include "node/role.h"
+#include "owners/memory_owner.h"
+#include "process_facts.h"
+
+namespace skein {
+
+namespace {
+
+double seconds_of(const timeval& time) {
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
+}
+
+std::uint64_t resident_bytes() {
+  std::ifstream statm("/proc/self/statm");
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  statm >> total >> resident;
+  return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+std::string system_name() {
+  utsname name{};
+  uname(&name);
+  return fmt::format("{} {} {}", name.sysname, name.release, name.machine);
+}
+
+void fill_processor_time(InfoFacts& facts) {
+  rusage self{};
+  rusage children{};
+  rusage thread{};
+  getrusage(RUSAGE_SELF, &self);
+  getrusage(RUSAGE_CHILDREN, &children);
+  getrusage(RUSAGE_THREAD, &thread);
+  facts.cpu_system = seconds_of(self.ru_stime);
+  facts.cpu_user = seconds_of(self.ru_utime);
+  facts.cpu_system_children = seconds_of(children.ru_stime);
+  facts.cpu_user_children = seconds_of(children.ru_utime);
+  facts.cpu_system_main_thread = seconds_of(thread.ru_stime);
+  facts.cpu_user_main_thread = seconds_of(thread.ru_utime);
+}
+
+}  // namespace
+
+InfoSource::InfoSource(Parts parts) : parts_(parts), started_(read_boot_clock()) {}
+
+InfoFacts InfoSource::facts() {
+  InfoFacts facts;
+  fill_server(facts);
+  fill_memory(facts);
+  fill_work(facts);
+  fill_processor_time(facts);
+  return facts;
+}
+
+void InfoSource::fill_server(InfoFacts& facts) {
+  const Settings& settings = parts_.config.settings();
+  facts.executable = parts_.process.executable;
+  facts.commit = parts_.process.build.commit;
+  facts.commit_modified = parts_.process.build.modified;
+  facts.commit_time = parts_.process.build.time;
+  facts.build_id = build_id(parts_.process.build);
+  facts.config_file = parts_.process.config_file;
+  facts.run_id = parts_.process.run_id;
+  if (const auto& until = parts_.sentinels.resignation().refuses_until())
+    facts.resigned_seconds =
+        std::max<std::int64_t>(std::chrono::ceil<seconds>(*until - read_boot_clock()).count(), 1);
+  static const std::string kSystem = system_name();
+  facts.os = kSystem;
+  facts.multiplexing_api = "epoll";
+  facts.compiler_version = fmt::format("{}.{}.{}", __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__);
+  facts.supervised = parts_.process.supervised;
+  facts.allocator = allocator_name();
+  facts.process_id = getpid();
+  facts.uptime_seconds = std::chrono::duration_cast<seconds>(read_boot_clock() - started_).count();
+  facts.wall_micros = read_wall_micros();
+  facts.hz = parts_.cron.hz();
+  for (const auto& address : parts_.front.listeners.tcp_addresses()) {
+    facts.listeners.push_back(fmt::format("name=tcp,bind={},port={}", address, settings.port));
+  }
+  if (!settings.unixsocket.empty())
+    facts.listeners.push_back(fmt::format("name=unix,bind={}", settings.unixsocket));
+  if (parts_.departure.ending.is_under_way()) {
+    facts.shutdown_in_millis =
+        std::chrono::duration_cast<milliseconds>(parts_.departure.ending.deadline() - read_boot_clock())
+            .count();
+  }
+  if (parts_.role.is_in_cluster()) {
+    const auto figures = parts_.role.cluster().figures();
+    facts.cluster_connections = figures.connections;
+    facts.cluster_links_memory = figures.links_memory;
+  }
+}
+
+// The allocator's figures take as long as all the rest, and a client that asks often does not need them anew
+// each time.
+const InfoSource::MemorySample& InfoSource::sample_memory() {
+  const MonoTime now = read_boot_clock();
+  if (now - memory_sample_.at >= milliseconds{100})
+    memory_sample_ = {.at = now, .allocator = read_allocator_figures(), .resident = resident_bytes()};
+  return memory_sample_;
+}
+
+void InfoSource::fill_memory(InfoFacts& facts) {
+  const MemorySample& memory = sample_memory();
+  facts.used_memory = allocated_bytes();
+  facts.peak_memory = parts_.cron.note_memory(facts.used_memory);
+  facts.startup_memory = parts_.process.startup_memory;
+  facts.resident = memory.resident;
+  facts.allocator_allocated = memory.allocator.allocated;
+  facts.allocator_active = memory.allocator.active;
+  facts.allocator_resident = memory.allocator.resident;
+  facts.total_system_memory =
+      static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  facts.lazyfree_pending = parts_.lazy_free.pending();
+  facts.lazyfreed = parts_.lazy_free.freed();
+}
+
+void InfoSource::fill_work(InfoFacts& facts) {
+  parts_.front.fill(facts);
+  facts.migrate_cached_sockets = parts_.migrations.cached_connections();
+  facts.expire_cycle_cpu_ms = static_cast<std::uint64_t>(parts_.expiry.time_spent().count()) / 1000;
+  facts.expire_time_cap_reached = parts_.expiry.cut_short();
+  for (int i = 0; i < parts_.keyspace.count(); ++i)
+    facts.expired_stale_percent =
+        std::max(facts.expired_stale_percent, 100 * parts_.keyspace.db(i).stale_share());
+  facts.uncounted_memory = parts_.memory_owner.uncounted();
+  facts.eviction_exceeded_ms = parts_.memory_limit.exceeded_in_all().count() / 1000;
+  facts.eviction_exceeded_now_ms = parts_.memory_limit.exceeded_now().count() / 1000;
+}
+
+void InfoSource::reset_statistics() {
+  parts_.front.reset_statistics();
+  parts_.expiry.reset_statistics();
+  parts_.lazy_free.reset_statistics();
+  parts_.memory_limit.reset_statistics();
+  parts_.snapshots.reset_statistics();
+  parts_.replication.replicas().reset_statistics();
+}
+
+}  // namespace skein

@@ -1,0 +1,195 @@
+#include "setting_effects.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include <fmt/format.h>
+
+#include <skein/base/memory.h>
+#include <skein/disk/safe_file.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/server/append_only/append_only.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/process.h>
+#include <skein/server/process/tick_clock.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/snapshots/snapshots.h>
+
+#include "config_files.h"
+#include "front.h"
+#include "life/role_changes.h"
+#include "node/gatekeeper.h"
+#include "node/memory_limit.h"
+#include "node/process_tuning.h"
+#include "node/role.h"
+#include "owners/memory_owner.h"
+#include "process_facts.h"
+
+namespace skein {
+
+void apply_value_rules(const EncodingSettings& settings, ValueRules& rules) {
+  rules.hash_entries = settings.hash_max_listpack_entries;
+  rules.hash_value = settings.hash_max_listpack_value;
+  rules.set_integers = settings.set_max_intset_entries;
+  rules.zset_entries = settings.zset_max_listpack_entries;
+  rules.zset_value = settings.zset_max_listpack_value;
+  rules.stream_bytes = settings.stream_node_max_bytes;
+  rules.stream_entries = settings.stream_node_max_entries;
+  rules.hll_sparse_bytes = settings.hll_sparse_max_bytes;
+  // Below zero it names a size in KiB, else it counts elements.
+  constexpr std::size_t kLargest = 5;
+  const int size = settings.list_max_listpack_size;
+  const std::size_t step =
+      size < 0 ? std::min(static_cast<std::size_t>(-static_cast<std::int64_t>(size)), kLargest) : 2;
+  rules.list_bytes = std::size_t{2048} << step;
+  rules.list_elements = size < 0 ? SIZE_MAX : static_cast<std::size_t>(std::max(size, 1));
+  rules.list_plain_ends = static_cast<std::size_t>(settings.list_compress_depth);
+}
+
+void SettingEffects::apply_limits() {
+  const Settings& settings = parts_.config.settings();
+  parts_.front.facts.ticks_per_micro = parts_.tick_clock.per_micro();
+  parts_.front.apply_settings();
+  parts_.role_changes.route_key_notices();
+  KeyspaceContext& context = parts_.keyspace.context();
+  if (const bool lfu = counts_frequency(settings.maxmemory_policy); lfu != context.rules.access.lfu) {
+    context.rules.access.lfu = lfu;
+    context.rules.access.lfu_changed = context.now;
+  }
+  context.rules.access.lfu_log_factor = settings.lfu_log_factor;
+  context.rules.access.lfu_decay_minutes = settings.lfu_decay_time;
+  apply_value_rules(settings, context.rules.values);
+}
+
+// A relative path's meaning changes with the directory, so the files that stand under one go along: a client
+// that hears that it is done may rewrite the configuration and start anew. The pid file and the socket stay
+// where others look for them.
+Result<void> SettingEffects::apply_directory() {
+  if (::chdir(parts_.config->dir.c_str()) != 0) return Error(std::strerror(errno));
+  std::array<char, 4096> path;
+  if (::getcwd(path.data(), path.size()) != nullptr) parts_.config.found_directory(path.data());
+  if (auto result = parts_.log.follow_directory(); !result) return result;
+  if (parts_.role.is_in_cluster()) return parts_.role.cluster().follow_directory();
+  return {};
+}
+
+void SettingEffects::warn_of_memory_limit() {
+  const std::uint64_t limit = parts_.config->maxmemory;
+  const std::uint64_t used = allocated_bytes() - std::min(parts_.memory_owner.uncounted(), allocated_bytes());
+  if (limit == 0 || limit >= used) return;
+  parts_.log.warning(fmt::format(
+      "WARNING: the new maxmemory value set via CONFIG SET ({}) is smaller than the current memory "
+      "usage ({}): as maxmemory-policy is {}, {}.",
+      limit, used, parts_.config.text("maxmemory-policy").value_or(""),
+      parts_.config->maxmemory_policy == MaxmemoryPolicy::kNoEviction ? "writes are refused"
+                                                                      : "keys are evicted"));
+}
+
+// `bind` and `port` act together, when the first of them is reached.
+Result<void> SettingEffects::listen_anew(const Directive& directive, const SettingsChange& change) {
+  const auto changed = change.changed();
+  const auto first = std::find_if(changed.begin(), changed.end(),
+                                  [](const Directive* d) { return d->action == SettingAction::kListen; });
+  if (*first != &directive || parts_.front.listen_anew(change.before())) return {};
+  const bool is_port = directive.kind == ValueKind::kInteger;
+  return Error(is_port ? "Unable to listen on this port. Check server logs."
+                       : "Failed to bind to specified addresses.");
+}
+
+Result<void> SettingEffects::apply_client_limit() {
+  const std::uint32_t room = raise_descriptor_limit(parts_.config->maxclients).clients;
+  if (room >= parts_.config->maxclients) return {};
+  return Error(
+      fmt::format("The operating system is not able to handle the specified number of clients, try with {}",
+                  room));
+}
+
+// No default: an action without a case is an error of the compiler's.
+Result<void> SettingEffects::apply(const Directive& directive, const SettingsChange& change) {
+  switch (directive.action) {
+    case SettingAction::kNone:
+    case SettingAction::kLookAtDump: break;  // once, when all have been applied
+    case SettingAction::kListen: return listen_anew(directive, change);
+    case SettingAction::kEnterDirectory: {
+      auto done = apply_directory();
+      return done ? parts_.append_only.apply_settings() : done;
+    }
+    case SettingAction::kAppendOnly:
+      if (!parts_.append_only.apply_settings()) return Error("Unable to turn on AOF. Check server logs.");
+      break;
+    case SettingAction::kLogLevel: parts_.log.set_level(parts_.config->loglevel); break;
+    case SettingAction::kMemoryLimit: warn_of_memory_limit(); break;
+    case SettingAction::kLatencyTracking:
+      parts_.front.stats.set_latency_tracking(parts_.config->latency_tracking);
+      break;
+    case SettingAction::kClientLimit: return apply_client_limit();
+    case SettingAction::kOomScore:
+      if (!parts_.tuning.apply_oom_score())
+        return Error("Failed to apply new oom_score_adj configuration, check server logs.");
+      break;
+    case SettingAction::kCrashReports: parts_.tuning.apply_crash_reports(); break;
+    case SettingAction::kAllocatorThread: parts_.tuning.apply_allocator_thread(); break;
+    case SettingAction::kWatchdog: parts_.tuning.apply_watchdog(); break;
+  }
+  return {};
+}
+
+std::optional<ConfigActions::ApplyFailure> SettingEffects::apply_config(const SettingsChange& change) {
+  for (const Directive* directive : change.changed()) {
+    if (auto result = apply(*directive, change); !result)
+      return ApplyFailure{directive, result.error().message()};
+  }
+  apply_limits();
+  if (change.asks_for(SettingAction::kEnterDirectory) || change.asks_for(SettingAction::kLookAtDump))
+    parts_.snapshots.look_at_place();
+  parts_.gatekeeper.refresh();
+  if (parts_.role.is_in_cluster()) parts_.role.cluster().apply_settings();
+  parts_.replication.apply_settings();
+  parts_.memory_limit.apply_settings(parts_.front.dispatcher.is_nesting());
+  parts_.events.on_settings_changed(parts_.config.settings());
+  return std::nullopt;
+}
+
+Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
+  auto file = LockedFile::open(parts_.process.config_file);
+  if (!file) return file.error();
+  const auto old_text = file->read();
+  RewrittenConfig rewritten;
+  Result<void> result;
+  if (!old_text) {
+    result = old_text.error();
+  } else {
+    const NextStart next{.command_line = parts_.process.command_line,
+                         .standard_input = parts_.process.standard_input,
+                         .files = [this] {
+                           return std::make_unique<ConfigFilesFrom>(parts_.process.start_directory);
+                         }};
+    rewritten = skein::rewrite_config(*old_text, parts_.config, next, extent);
+    result = file->replace(rewritten.text);
+  }
+  if (!result) {
+    parts_.log.warning(fmt::format("CONFIG REWRITE failed: {}", result.error().message()));
+    return result;
+  }
+  parts_.log.notice("CONFIG REWRITE executed with success.");
+  if (!rewritten.refusal.empty()) {
+    parts_.log.warning(
+        fmt::format("With the configuration as it is now the next start will fail: {}", rewritten.refusal));
+  }
+  for (const std::string_view name : rewritten.lost) {
+    parts_.log.warning(
+        fmt::format("A file that the command line includes will give '{}' another value at the next start",
+                    name));
+  }
+  const auto& lost = rewritten.lost;
+  const bool moves = std::find(lost.begin(), lost.end(), "dir") != lost.end();
+  if (parts_.role.is_in_cluster() && !moves && rewritten.refusal.empty())
+    parts_.role.cluster().on_config_rewritten();
+  return result;
+}
+
+}  // namespace skein

@@ -1,0 +1,66 @@
+// Makes settings act: carries out the action of each directive that CONFIG SET has changed, and CONFIG
+// REWRITE.
+#pragma once
+
+#include <skein/keyspace/value_rules.h>
+#include <skein/services/config_actions.h>
+
+namespace skein {
+
+class AppendOnly;
+class Front;
+class Gatekeeper;
+class Keyspace;
+class Log;
+class MemoryLimit;
+class MemoryOwner;
+class ProcessEvents;
+class ProcessTuning;
+class Replication;
+class Role;
+class RoleChanges;
+class Snapshots;
+class TickClock;
+struct ProcessFacts;
+
+// Leaves the hash seed as it is.
+void apply_value_rules(const EncodingSettings& settings, ValueRules& rules);
+
+class SettingEffects final : public ConfigActions {
+ public:
+  struct Parts {
+    Config& config;
+    Log& log;
+    const ProcessFacts& process;
+    ProcessEvents& events;
+    Keyspace& keyspace;
+    TickClock& tick_clock;
+    const Role& role;
+    Front& front;
+    Snapshots& snapshots;
+    Replication& replication;
+    AppendOnly& append_only;
+    MemoryLimit& memory_limit;
+    const MemoryOwner& memory_owner;
+    ProcessTuning& tuning;
+    Gatekeeper& gatekeeper;
+    RoleChanges& role_changes;
+  };
+  explicit SettingEffects(Parts parts) : parts_(parts) {}
+
+  std::optional<ApplyFailure> apply_config(const SettingsChange& change) override;
+  Result<void> rewrite_config(RewriteExtent extent) override;
+  // Facts and limits that follow from settings and cost nothing to set again.
+  void apply_limits();
+
+ private:
+  [[nodiscard]] Result<void> apply(const Directive& directive, const SettingsChange& change);
+  [[nodiscard]] Result<void> listen_anew(const Directive& directive, const SettingsChange& change);
+  [[nodiscard]] Result<void> apply_directory();
+  [[nodiscard]] Result<void> apply_client_limit();
+  void warn_of_memory_limit();
+
+  Parts parts_;
+};
+
+}  // namespace skein
