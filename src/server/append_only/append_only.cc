@@ -57,6 +57,9 @@ Result<void> AppendOnly::apply_settings() {
   LiveFiles& files = state_->files;
   Rewriting& rewriting = state_->rewriting;
   RewriteMachine& machine = state_->machine();
+  // The file is off until the data of the start are loaded, and `begin` takes the settings as they are then.
+  // Turning it on now would leave a first base due, and writes in an increment that no manifest names.
+  if (!state_->is_on() && (state_->parts.facts.gates & gate::kLoading) != 0) return {};
   const AppendFolder wanted(settings);
   const bool moves = files.has_folder() && state_->is_on() && wanted.path() != files.folder().path();
   if (moves) {

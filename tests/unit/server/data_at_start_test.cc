@@ -38,6 +38,27 @@ TEST_F(Starting, ADumpBecomesTheFirstBaseOfTheAppendOnlyFile) {
   EXPECT_EQ(ask("MGET a b"), "*2\r\n$1\r\n1\r\n$1\r\n2\r\n");
 }
 
+TEST_F(Starting, AppendfsyncThatIsSetDuringTheLoadLosesNoLaterWrite) {
+  ASSERT_TRUE(start({{"appendonly", "yes"}}));
+  ask("SET a 1\nSHUTDOWN");
+  ASSERT_TRUE(start({{"appendonly", "yes"}}, [&] {
+    ASSERT_TRUE(shuts(gate::kLoading));
+    SettingsChange change(node_->config.settings());
+    ASSERT_TRUE(node_->config.set("appendfsync", "always"));
+    change.add(&directive("appendfsync"));
+    ASSERT_FALSE(node_->settings_effects.apply_config(change));
+  }));
+  EXPECT_FALSE(node_->append_only.append_only_facts().rewrite_scheduled);
+  // A child that is begun now does not come to its end.
+  ASSERT_EQ(ask("CONFIG SET rdb-key-save-delay 100000000"), "+OK\r\n");
+  node_->append_only.on_cron(read_boot_clock());
+  Caller& writer = connect();
+  writer.send("SET b 2");
+  ASSERT_EQ(writer.await(), "+OK\r\n");
+  ASSERT_TRUE(start({{"appendonly", "yes"}}));
+  EXPECT_EQ(ask("GET b"), "$1\r\n2\r\n");
+}
+
 TEST_F(Starting, DataThatTheSettingsDoNotLeadToAreNamed) {
   ASSERT_TRUE(start());
   ASSERT_EQ(ask("SET a 1\nSAVE"), "+OK\r\n+OK\r\n");

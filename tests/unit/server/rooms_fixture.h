@@ -6,6 +6,7 @@
 
 #include <array>
 #include <filesystem>
+#include <functional>
 #include <list>
 #include <optional>
 #include <string>
@@ -75,7 +76,8 @@ class RoomsTest : public testing::Test, private ProcessEvents {
   }
 
   // In place of the node there is. The outcome of loading its data.
-  Result<void> start(Directives directives = {}) {
+  Result<void> start(
+      Directives directives = {}, const std::function<void()>& while_loading = [] {}) {
     stop();
     LoadedConfig loaded;
     const std::string dir = folder_;
@@ -93,6 +95,7 @@ class RoomsTest : public testing::Test, private ProcessEvents {
     std::optional<Result<void>> outcome;
     node_->turn.begin();
     node_->data_at_start.load([&](const Result<void>& done) { outcome = done; });
+    while_loading();
     run_until([&] { return outcome.has_value(); });
     if (outcome && *outcome) node_->role_changes.begin();
     return outcome.value_or(Error("the load has not ended"));
