@@ -10,7 +10,7 @@ import re
 from testbed.resp import Closed, Connection, parse_reply, request_bytes
 
 from .commands import DIRECTIVES, OTHER_TYPES, random_command
-from .events import Ears, all_expired, has_expired, without_misses
+from .events import Ears, all_expired, has_expired, without
 from .grammar import PerServer, key, pattern, value
 from .invalidations import Caches, CachingConnection
 from .malformed import cut_up, malformed
@@ -153,12 +153,17 @@ class Driver:
             ours, theirs = self.ears.hear(self.sides)
             self.has_expired = has_expired(theirs)
             if self.is_refused:  # before or after the key was looked for
-                ours, theirs = without_misses(ours), without_misses(theirs)
+                ours, theirs = without(b"keymiss", ours), without(b"keymiss", theirs)
+                if self._sets_events():  # redis has forgotten the letter n for the rest of the transaction
+                    ours, theirs = without(b"new", ours), without(b"new", theirs)
             if all_expired(ours + theirs):  # a look at all keys comes upon them in any order
                 ours, theirs = sorted(ours), sorted(theirs)
             if ours != theirs and not any(words[:2] == [b"DEBUG", b"POPULATE"] or is_told_by_skein_alone(words)
                                           for words in self.carried_out):
                 raise Mismatch(f"events of {self.last!r}", ours, theirs)
+
+    def _sets_events(self):
+        return any(b"NOTIFY-KEYSPACE-EVENTS" in words for words in self.carried_out)
 
     def compare_invalidations(self):
         """What clients that cache were told of keys since the last time; raises Mismatch. Events come first."""
@@ -205,7 +210,7 @@ class Driver:
         calls = client.queued if command[0].upper() == b"EXEC" else [command]
         self.calls = calls
         self.carried_out = [[word.upper() for word in words if isinstance(word, bytes)] for words in calls]
-        if self.ears and any(b"NOTIFY-KEYSPACE-EVENTS" in words for words in self.carried_out):
+        if self.ears and self._sets_events():
             # A CONFIG SET that fails has redis forget the letter n, as CONFIG GET does.
             self.ears.have_all_told(self.sides)
         self._follow(client, command, theirs)

@@ -55,8 +55,8 @@ class Ears:
             heard.append((channel, message))
 
 
-def without_misses(events):
-    return [event for event in events if _key_and_event(*event)[1] != b"keymiss"]
+def without(name, events):
+    return [event for event in events if _key_and_event(*event)[1] != name]
 
 
 def has_expired(events):
