@@ -155,7 +155,8 @@ class Hostile(unittest.TestCase):
         self.assertIsNone(problem, f"seed {SEED}: {problem}\n{server.log()[-4000:]}")
         self.assertGreater(asked, 10)
         self.assertLess(longest, PATIENCE, f"seed {SEED}")
-        self.assertLess(busiest, MOST_COMPUTED, f"seed {SEED}")
+        if not server.is_sanitized():  # an LCS of 50 ms takes 1.3 s under TSan
+            self.assertLess(busiest, MOST_COMPUTED, f"seed {SEED}")
 
     def assert_served(self, host, port, data, what):
         """Everything is sent and the connection comes to its end; not a word is said about the answers."""
