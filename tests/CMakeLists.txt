@@ -55,10 +55,11 @@ target_include_directories(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/src/net)
 target_include_directories(unit_persist PRIVATE ${CMAKE_SOURCE_DIR}/src/persist)
 
 # Of the server what can be tested without sockets, some of it behind headers of its own.
-file(GLOB server_sources CONFIGURE_DEPENDS unit/server/*_test.cc)
+file(GLOB_RECURSE server_sources CONFIGURE_DEPENDS unit/server/*_test.cc)
 # The node without sockets that the command tests run on serves here, too.
 skein_test(unit_server SOURCES ${server_sources} command/fixture.cc LIBS skein_server)
-target_include_directories(unit_server PRIVATE ${CMAKE_SOURCE_DIR}/src/server ${CMAKE_SOURCE_DIR}/src/server/log)
+target_include_directories(unit_server PRIVATE ${CMAKE_SOURCE_DIR}/src/server ${CMAKE_SOURCE_DIR}/src/server/log
+                                               unit/server)
 
 file(GLOB layer_sources CONFIGURE_DEPENDS unit/*_test.cc)
 skein_test(unit_layers SOURCES ${layer_sources} LIBS skein_base)
