@@ -33,9 +33,9 @@ class ByteStream {
     [[nodiscard]] virtual bool has_hidden_bytes() const = 0;
   };
 
-  // A batch of 16 lent values is 33 pieces with the lengths between them. A second send for the last line end
-  // would wake the client a second time.
-  static constexpr std::size_t kMostPieces = 64;
+  // 144 lent values, the most of one send, are 289 pieces with the lengths between them. A second send for
+  // the last line end would wake the client a second time.
+  static constexpr std::size_t kMostPieces = 290;
 
   // A closed one.
   ByteStream() = default;

@@ -1,5 +1,8 @@
 #include <skein/server/clients/batches.h>
 
+#include <algorithm>
+#include <utility>
+
 #include <fmt/format.h>
 
 namespace skein {
@@ -8,6 +11,8 @@ namespace {
 // After a batch that has sent so many bytes the next client is served. Megabytes in a row into one socket
 // fight with its reader for the socket's lock, which costs a sixth more processor time.
 constexpr std::uint64_t kSentInARow = 256 * 1024;
+// Loans wait for further batches up to here: about what an empty socket takes, as the rest has to be copied.
+constexpr std::size_t kLentForOneSend = 2 * 1024 * 1024;
 }  // namespace
 
 std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
@@ -25,14 +30,22 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
         }
         const std::uint64_t sent_before = parts_.clients.net().bytes_out;
         run_batch();
-        if (parts_.time.is_over()) return i + 1;
+        if (parts_.time.is_over()) {
+          send_loans();
+          return i + 1;
+        }
         if (parts_.clients.net().bytes_out - sent_before >= kSentInARow) {
           again = true;
           break;
         }
       }
+      if (lender_ != nullptr) [[unlikely]] {
+        if (!batch_.empty()) run_batch();
+        send_loans();
+      }
     }
     if (!batch_.empty()) run_batch();
+    send_loans();
     if (again && parts_.time.is_over()) return 0;
   }
   return 0;
@@ -131,14 +144,40 @@ void Batches::refuse_input(Client& client) {
   const bool is_last = index + 1 == batch_.size() || batch_[index + 1].session != &client.session;
   // More calls of one command that only reads change no value that was lent, as more keys of one MGET do not.
   if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
-  parts_.outputs.flush_early(client, is_last && client.batch.parsed == client.connection.input().size());
+  const bool is_served = is_last && client.batch.parsed == client.connection.input().size();
+  if (!is_served && index + 1 == batch_.size() && output.has_loans() && output.size() < kLentForOneSend) {
+    lender_ = &client;
+    lent_by_ = command;
+    return;
+  }
+  parts_.outputs.flush_early(client, is_served);
+}
+
+// The batch is nothing but more calls of the command that has lent, by the same client and the same clock.
+bool Batches::only_lends_more() {
+  parts_.dispatcher.begin_batch();
+  return !parts_.time.is_over() && std::ranges::all_of(batch_, [&](const RequestBatch::Item& item) {
+    return item.session == &lender_->session && item.request.command == lent_by_;
+  });
+}
+
+void Batches::send_loans() {
+  if (lender_ != nullptr) [[unlikely]]
+    parts_.outputs.flush_early(*std::exchange(lender_, nullptr), false);
 }
 
 void Batches::run_batch() {
-  parts_.turn.begin_batch();
-  batch_.start();
-  parts_.dispatcher.begin_batch();
-  parts_.time.begin_anew_if_over();
+  if (lender_ != nullptr && only_lends_more()) [[unlikely]] {
+    // Eviction or a later clock would free what is lent, and these calls need neither.
+    lender_ = nullptr;
+    batch_.start();
+  } else {
+    send_loans();
+    parts_.turn.begin_batch();
+    batch_.start();
+    parts_.dispatcher.begin_batch();
+    parts_.time.begin_anew_if_over();
+  }
   const bool could_write = parts_.judge.may_write();
   for (std::size_t i = 0; i < batch_.size(); ++i) {
     batch_.fetch_ahead(i);

@@ -45,9 +45,14 @@ class Batches {
   void run_batch();
   void run(RequestBatch::Item& item, std::size_t index);
   void finish_batch(bool may_have_written);
+  [[nodiscard]] bool only_lends_more();
+  void send_loans();
 
   Parts parts_;
   RequestBatch batch_;
+  // The client whose loans outlast their batch, so that a deep pipeline's values leave with one send.
+  Client* lender_ = nullptr;
+  const Command* lent_by_ = nullptr;
 };
 
 }  // namespace skein
