@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include <skein/base/assert.h>
 #include <skein/base/memory.h>
 #include <skein/net/client_net.h>
 
@@ -34,24 +35,44 @@ constexpr std::size_t kMostAhead = std::size_t{2} << 30;
 // Memory for an argument of which so much has come: all of it where that is not much more than what came, or
 // may be had, so that nothing is moved. Moving bytes keeps all clients waiting.
 std::size_t ClientConnection::room_for(std::size_t received, std::size_t size) const {
-  if (received >= kBelieved && net_.input_memory() + size <= kMostAhead && can_allocate(size)) return size;
+  if (received >= kBelieved && net_->input_memory() + size <= kMostAhead && can_allocate(size)) return size;
   return std::min(size, received * (received < 128 * 1024 ? 16 : 2));
 }
 
 ClientConnection::ClientConnection(ClientNet& net, ByteStream stream)
-    : net_(net), stream_(std::move(stream)) {
-  net_.watch(*this, false);
+    : net_(&net), stream_(std::move(stream)) {
+  net_->watch(*this, false);
 }
 
 ClientConnection::~ClientConnection() {
-  if (is_open()) net_.unwatch(*this);
+  if (is_open() && net_ != nullptr) net_->unwatch(*this);
   count(0, (asides_ != nullptr ? asides_->memory : 0) + owner_memory_);
   drop_input();
 }
 
+bool ClientConnection::leave_net() {
+  SKEIN_ASSERT(net_ != nullptr && is_open() && net_->ready_.empty());
+  if (block_ != nullptr && begin_ == end_) drop_input();
+  if (block_ != nullptr && !move_to_own(end_ - begin_)) return false;
+  net_->unwatch(*this);
+  count(0, input_memory());
+  listed_ = is_unwatchable_ = false;
+  net_ = nullptr;
+  return true;
+}
+
+void ClientConnection::join(ClientNet& net) {
+  SKEIN_ASSERT(net_ == nullptr);
+  net_ = &net;
+  count(input_memory(), 0);
+  net.watch(*this, false);
+  if (!input().empty()) net.make_ready(*this);
+  if (reading_ && stream_.has_hidden_bytes()) net.read_in_next_turn(*this);
+}
+
 void ClientConnection::drop_input() {
   if (block_ != nullptr) {
-    net_.blocks().give_back(std::exchange(block_, nullptr));
+    net_->blocks().give_back(std::exchange(block_, nullptr));
   } else if (data_ != nullptr) {
     count(0, own_capacity_);
     release(data_, own_capacity_);
@@ -61,7 +82,9 @@ void ClientConnection::drop_input() {
 }
 
 // Modulo 2^64: `less` may be the larger.
-void ClientConnection::count(std::size_t more, std::size_t less) { net_.input_memory_ += more - less; }
+void ClientConnection::count(std::size_t more, std::size_t less) {
+  if (net_ != nullptr) net_->input_memory_ += more - less;
+}
 
 void ClientConnection::set_owner_memory(std::size_t bytes) {
   count(bytes, std::exchange(owner_memory_, bytes));
@@ -117,7 +140,7 @@ bool ClientConnection::keep_rest(std::size_t at, std::size_t large) {
 
 // Where there is no memory to move to it stays in the block.
 void ClientConnection::keep_waiting() {
-  if (block_ == nullptr || !net_.blocks().crowded() || !can_allocate(end_ - begin_)) return;
+  if (block_ == nullptr || !net_->blocks().crowded() || !can_allocate(end_ - begin_)) return;
   static_cast<void>(move_to_own(end_ - begin_));
 }
 
@@ -165,8 +188,8 @@ bool ClientConnection::set_aside(std::size_t at, std::size_t size) {
 std::size_t ClientConnection::receive(std::span<char> first, std::span<char> second, ReadResult& result) {
   asio::error_code error = kNoError;
   const std::size_t count = stream_.read(first, second, error);
-  ++net_.reads;
-  net_.bytes_in += count;
+  ++net_->reads;
+  net_->bytes_in += count;
   if (count > 0) {
     result = ReadResult::kData;
   } else if (!error) {
@@ -182,7 +205,7 @@ void ClientConnection::adopt_window(char* data, std::size_t size) {
   drop_input();
   data_ = data;
   end_ = size;
-  block_ = net_.blocks().keep(size);
+  block_ = net_->blocks().keep(size);
 }
 
 // One receive. Requests still to be served stay where they are, and nothing is read before they have been.
@@ -203,7 +226,7 @@ ClientConnection::ReadResult ClientConnection::read() {
   }
   const std::size_t room = sends_very_large_ ? ReadBlocks::kSmallWindow : ReadBlocks::kWindow;
   sends_very_large_ = false;
-  const std::span<char> window = net_.blocks().window(left + room).first(left + room);
+  const std::span<char> window = net_->blocks().window(left + room).first(left + room);
   if (left != 0) std::memcpy(window.data(), data_ + begin_, left);
   const std::size_t count = receive(window.subspan(left), {}, result);
   if (count != 0) adopt_window(window.data(), left + count);
@@ -213,7 +236,7 @@ ClientConnection::ReadResult ClientConnection::read() {
 
 void ClientConnection::adopt_received(std::string_view bytes, bool may_have_more) {
   const std::size_t room = may_have_more ? ReadBlocks::kWindow : 0;
-  const std::span<char> window = net_.blocks().window(bytes.size() + room).first(bytes.size() + room);
+  const std::span<char> window = net_->blocks().window(bytes.size() + room).first(bytes.size() + room);
   std::memcpy(window.data(), bytes.data(), bytes.size());
   std::size_t count = bytes.size();
   if (may_have_more) {
@@ -249,7 +272,7 @@ ClientConnection::ReadResult ClientConnection::read_aside() {
     if (count > room) end_ += count - room;
   } else {
     const std::size_t beside = aside.size >= kVeryLarge ? kBesideVeryLarge : ReadBlocks::kWindow;
-    const std::span<char> window = net_.blocks().window(left + beside).first(left + beside);
+    const std::span<char> window = net_->blocks().window(left + beside).first(left + beside);
     if (left != 0) std::memcpy(window.data(), data_ + begin_, left);
     count = receive(first, window.subspan(left), result);
     if (count > room) adopt_window(window.data(), left + count - room);
@@ -264,7 +287,7 @@ void ClientConnection::set_reading(bool on) {
   reading_ = on;
   if (on && watched_ != Watched::kInput && is_open()) watch(Watched::kInput);
   if (on && stream_.has_hidden_bytes()) [[unlikely]]
-    net_.read_in_next_turn(*this);
+    net_->read_in_next_turn(*this);
 }
 
 void ClientConnection::stop_reading() {
@@ -277,7 +300,7 @@ void ClientConnection::watch(Watched what) {
   watch_for();
 }
 
-void ClientConnection::watch_for() { net_.watch(*this, true); }
+void ClientConnection::watch_for() { net_->watch(*this, true); }
 
 // Nearly all replies are one piece.
 std::size_t ClientConnection::write_pieces(const Output& output, asio::error_code& error) {
@@ -296,15 +319,15 @@ bool ClientConnection::flush(Output& output) {
   while (!writing_ && is_open() && !output.empty()) {
     asio::error_code error = kNoError;
     const std::size_t sent = write_pieces(output, error);
-    ++net_.writes;
-    net_.bytes_out += sent;
+    ++net_->writes;
+    net_->bytes_out += sent;
     output.consume(sent);
     if (!error) continue;
     if (would_block(error)) {
       writing_ = true;
       watch_for();
     } else {
-      net_.handler().on_broken(*this, false);
+      net_->handler().on_broken(*this, false);
     }
     return false;
   }
@@ -317,10 +340,10 @@ std::size_t ClientConnection::send(std::span<const std::string_view> pieces) {
   for (const std::string_view piece : pieces) size += piece.size();
   asio::error_code error = kNoError;
   const std::size_t sent = stream_.write(pieces, error);
-  ++net_.writes;
-  net_.bytes_out += sent;
+  ++net_->writes;
+  net_->bytes_out += sent;
   if (error && !would_block(error)) {
-    net_.handler().on_broken(*this, false);
+    net_->handler().on_broken(*this, false);
   } else if (sent < size) {
     send_later();
   }
@@ -335,9 +358,9 @@ void ClientConnection::send_later() {
 
 void ClientConnection::close() {
   if (!is_open()) return;
-  net_.unwatch(*this);
+  net_->unwatch(*this);
   stream_.close();
-  net_.release_later(*this);
+  net_->release_later(*this);
 }
 
 }  // namespace skein

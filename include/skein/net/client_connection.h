@@ -3,6 +3,9 @@
 // Knows no protocol. Input stays untouched until the connection's owner consumes it. ClientNet (client_net.h)
 // finds out which connections are readable; a waiting connection holds no more memory than the bytes that
 // wait for the rest of their request.
+//
+// A connection belongs to one ClientNet at a time, and only that net's thread touches it. It changes hands as
+// a whole: its socket and coding, its input, and whether it is read or waits to send.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +32,12 @@ class ClientConnection {
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
   ~ClientConnection();
+
+  // Between two turns of its net, which knows nothing of it afterwards. Until it joins a net it can only be
+  // destroyed, on any thread. False, and it stays, where there is no memory for its input.
+  [[nodiscard]] bool leave_net();
+  // On that net's thread. Input that came along is served in the next turn.
+  void join(ClientNet& net);
 
   // The owner's object that belongs to this connection.
   void* owner = nullptr;
@@ -125,7 +134,7 @@ class ClientConnection {
   // In the sum that the net keeps.
   void count(std::size_t more, std::size_t less);
 
-  ClientNet& net_;
+  ClientNet* net_;  // null while it changes hands
   ByteStream stream_;
   // Packed, as there may be many idle connections.
   bool sends_very_large_ : 1 = false;  // arguments: one was set aside after the last receive
