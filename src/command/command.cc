@@ -70,6 +70,7 @@ std::uint32_t gates_of(const CommandSpec& spec) {
   if (spec.traits.tells_disk_trouble) gates |= gate::kDisk;
   if (!has(flag::kStale)) gates |= gate::kStale;
   if (!has(flag::kLoading)) gates |= gate::kLoading;
+  if (!has(flag::kAllowBusy)) gates |= gate::kBusy;
   if (spec.traits.is_debug) gates |= gate::kDebug;
   if (spec.traits.executes) gates |= gate::kCluster | gate::kFlight | gate::kJudgedByCalls;
   return gates;

@@ -85,6 +85,12 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   if ((shut & gate::kMulti) != 0 && command.is(flag::kNoMulti)) {
     return refuse("ERR Command not allowed inside a transaction");
   }
+  // Before all that looks at the data, which are halfway through a change.
+  if ((shut & gate::kBusy) != 0) {
+    if (!parts_.facts.busy_refusal.empty()) return refuse(parts_.facts.busy_refusal);
+    node_->waiting.admit(session, SuspendReason::kBusy, command, request.arguments);
+    return Passed::kSuspended;
+  }
   if ((shut & gate::kCluster) != 0) {
     if (const auto error = route(session, request)) {
       redirect(session, command, *error);

@@ -46,7 +46,7 @@ void Cron::run_later() {
 void Cron::run() {
   parts_.turn.begin();
   parts_.tuning.feed_watchdog();
-  if (is_paused_) return;
+  if (is_paused_ || parts_.turn.is_held()) return;
   ++rounds_;
   hz_ = cron_frequency(parts_.config.settings(), parts_.front.turns.count());
   const MonoTime now = parts_.front.facts.now.mono;

@@ -39,8 +39,8 @@ void leave_data([[maybe_unused]] Keyspace& keyspace) {
 
 }  // namespace
 
-Daemon::Daemon(LoadedConfig loaded, ProcessFacts process, ProcessEvents& events, Log& log)
-    : rooms_(std::move(loaded), std::move(process), events, log),
+Daemon::Daemon(LoadedConfig loaded, const ProcessFacts& process, ProcessEvents& events, Log& log)
+    : rooms_(std::move(loaded), process, events, log, commands_of(process.command_line)),
       signals_({rooms_.loop, rooms_.config, log, rooms_.turn, rooms_.shutdown, rooms_.departure}) {}
 
 Result<void> Daemon::start() {

@@ -10,7 +10,7 @@ namespace skein {
 
 class Daemon {
  public:
-  Daemon(LoadedConfig loaded, ProcessFacts process, ProcessEvents& events, Log& log);
+  Daemon(LoadedConfig loaded, const ProcessFacts& process, ProcessEvents& events, Log& log);
 
   // Listens and joins the cluster. The error is ready to be logged.
   Result<void> start();

@@ -16,7 +16,8 @@ std::span<const CommandSpec* const> commands_of(const CommandLine& command_line)
   return command_line.sentinel ? all_sentinel_specs() : all_command_specs();
 }
 
-Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_events, Log& logger)
+Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_events, Log& logger,
+             std::span<const CommandSpec* const> commands)
     : log(logger),
       events(process_events),
       process(std::move(facts)),
@@ -28,7 +29,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
       lazy_free({keyspace, jobs}),
       tuning({config, log, jobs, role}),
       expiry({config, keyspace}),
-      turn({keyspace, role, front, replication, append_only, memory_limit, lease, lazy_free}),
+      turn({keyspace, role, front, replication, append_only, memory_limit, lease, lazy_free, long_call}),
       gatekeeper({config, log, keyspace, role, front, loading, snapshots, replication, append_only,
                   migrations, memory_limit, sentinels, lease, tuning}),
       writers({loop, front, replication, gatekeeper}),
@@ -56,8 +57,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
                  departure}),
       actions({log, front, sentinels, lazy_free, expiry, role_changes, shutdown, departure, cron, info,
                condition}),
-      front({loop, config, keyspace, log, commands_of(process.command_line), turn, role},
-            [this] { gatekeeper.refresh(); }),
+      front({loop, config, keyspace, log, commands, turn, role}, [this] { gatekeeper.refresh(); }),
       loading(loop, config.settings(), keyspace, log, [this] { role_changes.on_loading_changed(); }),
       snapshots(loop, config, keyspace, loading, log, snapshot_owner),
       replication({loop, config, keyspace, front.dispatcher, front.sessions, front.turns, front.waiting,
@@ -73,7 +73,9 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
       services({config.settings(), front.facts, front.watch, front.waiting},
                {config, front.commands, front.stats, front.slowlog, front.sessions, front.channels,
                 front.tracking, front.monitors, front.dispatcher, front, settings_effects, actions,
-                replication, snapshots, append_only, migrations}) {
+                replication, snapshots, append_only, migrations}),
+      long_call({loop, config, keyspace, role, front, turn, loading, replication, departure}) {
+  services.long_calls = &long_call;
   keyspace.context().owed.collects_discarded = true;
   front.dispatcher.set_node(services);
   front.facts.is_memory_short = [this] {

@@ -30,6 +30,7 @@
 #include "node/gatekeeper.h"
 #include "node/lazy_free.h"
 #include "node/lease_watch.h"
+#include "node/long_call.h"
 #include "node/memory_limit.h"
 #include "node/node_turn.h"
 #include "node/process_tuning.h"
@@ -52,7 +53,8 @@ namespace skein {
 
 struct Rooms {
   // The commands that `loaded` renames exist, and their new names are free.
-  Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_events, Log& logger);
+  Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_events, Log& logger,
+        std::span<const CommandSpec* const> commands);
   ~Rooms();
 
   // The cluster member and the Sentinel come later, as they lock files and listen.
@@ -103,6 +105,7 @@ struct Rooms {
   std::unique_ptr<ClusterRunner> cluster;
   std::unique_ptr<SentinelRunner> sentinel;  // where this node is one
   Services services;
+  LongCall long_call;  // last: a call under way refers to the parts
 };
 
 }  // namespace skein

@@ -30,7 +30,8 @@ enum : std::uint32_t {
   kLease = 1U << 18,        // a primary that may have been replaced: writes wait
   kFlight = 1U << 19,       // keys are on their way to another node: calls that touch them wait
   kUnwritten =
-      1U << 20,  // the append-only file lacks changes that nobody may be shown: reads of them are refused
+      1U << 20,      // the append-only file lacks changes that nobody may be shown: reads of them are refused
+  kBusy = 1U << 21,  // another call runs long: calls wait, and later are refused
   // EXEC has to pass these when one of the calls it would run has to.
   kJudgedByCalls =
       kPauseWrite | kMemory | kDisk | kFewReplicas | kReadOnly | kStale | kLoading | kLease | kUnwritten,

@@ -52,6 +52,8 @@ struct NodeFacts {
   // shut.
   std::function<bool(int db, const Command& command, std::span<const std::string_view> arguments)>
       shows_unwritten;
+  // The error for calls that meet kBusy; empty: they wait.
+  std::string busy_refusal;
   bool file_is_replaced = false;  // a new file is being begun, which may end the trouble
   MonoTime pause_until{};         // for kPauseWrite and kPauseAll
   // Slower calls than this are kept by the slowlog; all of them at 0, none at UINT64_MAX.

@@ -88,6 +88,8 @@ enum class SuspendReason : std::uint8_t {
   kKeysInFlight,  // a key of the call is on its way to another node
   kMigrating,     // MIGRATE itself
   kHandover,      // SHUTDOWN, while a replica takes over
+  kRunsLong,      // its own next slice
+  kBusy,          // the end of another client's call that runs long
   kKeys           // a value at one of its keys
 };
 

@@ -1,6 +1,6 @@
 // Calls that answer later: where all of them wait, and how their waits end.
 //
-//   not run yet (pause, lease, keys in flight)  runs anew, through all gates: Dispatcher::resume
+//   not run yet (pause, lease, flight, busy)    runs anew, through all gates: Dispatcher::resume
 //   has run (WAIT, MIGRATE, SHUTDOWN)           is answered by what it waited for, or gives up:
 //                                               its time is over, or CLIENT UNBLOCK ends it
 //   has found nothing at its keys (BLPOP)       both: key_waits.h has it run anew, and it may give up

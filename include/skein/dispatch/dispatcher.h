@@ -135,7 +135,7 @@ class Dispatcher {
   // copies them.
   [[nodiscard]] static bool copies_arguments(const Command& command, std::uint32_t shut) {
     constexpr std::uint32_t kKept =
-        gate::kMulti | gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kFlight;
+        gate::kMulti | gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kFlight | gate::kBusy;
     return (command.gates & gate::kMemory) == 0 || (shut & kKept) != 0;
   }
   Dispatched run(Session& session, const Prepared& request, CallOrigin origin, const Call* caller = nullptr);

@@ -26,6 +26,8 @@ struct KeyspaceRules {
   bool delete_expired = true;
   // While its primary's commands are executed a replica sees expired keys as its primary did: alive.
   bool expired_live_on = false;
+  // A call that runs long has paused halfway: nothing else may change the data, or copy them.
+  bool is_held_by_call = false;
   AccessRule access;
   ValueRules values;
 };

@@ -17,6 +17,7 @@ class CommandStats;
 class Config;
 class ConfigActions;
 class Dispatcher;
+class LongCalls;
 class MigrationActions;
 class Monitors;
 class ProcessActions;
@@ -50,6 +51,8 @@ class Services final : public NodeView, public ServiceParts {
  public:
   Services(const NodeView& view, const ServiceParts& parts) : NodeView(view), ServiceParts(parts) {}
 
+  // Null where there is no event loop.
+  LongCalls* long_calls = nullptr;
   // Null outside cluster mode.
   ClusterNode* cluster = nullptr;
   ClusterActions* cluster_actions = nullptr;

@@ -32,6 +32,7 @@ ClientTurns::ClientTurns(Parts parts)
                 .dispatcher = parts_.dispatcher,
                 .clients = clients_,
                 .judge = judge_,
+                .turn = parts_.turn,
                 .time = time_}),
       batches_({.dispatcher = parts_.dispatcher,
                 .keyspace = parts_.keyspace,
@@ -175,7 +176,8 @@ bool ClientTurns::waits_for_node(const Client& client) {
   const SuspendedCall* const call = client.session.suspended.get();
   return (client.held_for & (ReplyGate::kLease | ReplyGate::kFile)) != 0 ||
          (call != nullptr &&
-          (call->reason == SuspendReason::kNoLease || call->reason == SuspendReason::kKeysInFlight));
+          (call->reason == SuspendReason::kNoLease || call->reason == SuspendReason::kKeysInFlight ||
+           call->reason == SuspendReason::kRunsLong || call->reason == SuspendReason::kBusy));
 }
 
 // The requests that a client sent before it closed its side are executed and answered.
@@ -250,6 +252,15 @@ void ClientTurns::in_own_turn(Work&& work) {
 }
 
 void ClientTurns::resume(SuspendReason reason) {
+  if (parts_.turn.is_held() && reason != SuspendReason::kBusy) {
+    if (postponed_.insert(reason).second) {
+      parts_.turn.postpone([this, reason] {
+        postponed_.erase(reason);
+        resume(reason);
+      });
+    }
+    return;
+  }
   in_own_turn([&] { waiting_.resume(reason); });
 }
 

@@ -48,6 +48,11 @@ void Clients::let_go_closed() {
   const auto closed = std::exchange(closed_, {});
   for (Client* client : closed) {
     Session& session = client->session;
+    if (session.suspended != nullptr && session.suspended->reason == SuspendReason::kRunsLong) {
+      // The call goes on to its end, and needs its session until then.
+      closed_.push_back(client);
+      continue;
+    }
     if (on_closing_) on_closing_(session);
     watch_.unwatch_all(session);
     session.end_transaction();

@@ -24,6 +24,7 @@ std::uint32_t gate_of(GateCause cause) {
     case GateCause::kFewReplicas: return gate::kFewReplicas;
     case GateCause::kLeaseLapsed: return gate::kLease;
     case GateCause::kKeysInFlight: return gate::kFlight;
+    case GateCause::kLongCall: return gate::kBusy;
   }
   return 0;
 }

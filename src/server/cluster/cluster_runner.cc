@@ -38,6 +38,17 @@ std::string_view describe(BusTrouble trouble) {
   return "";
 }
 
+bool changes_data_or_role(const Effect& effect) {
+  return std::visit(
+      []<typename Kind>(const Kind&) {
+        return (std::is_same_v<Kind, SlotsLost> || std::is_same_v<Kind, ReplicateFrom> ||
+                std::is_same_v<Kind, StopReplicating> || std::is_same_v<Kind, EmptyDataset> ||
+                std::is_same_v<Kind, PauseWriters> || std::is_same_v<Kind, ResumeWriters> ||
+                std::is_same_v<Kind, HandoverEnded>);
+      },
+      effect);
+}
+
 LinkId link_of(BusKey key) { return (key & 1) != 0 ? LinkId::inbound(key >> 1) : LinkId::outbound(key >> 1); }
 
 }  // namespace
@@ -155,16 +166,23 @@ void ClusterRunner::tell_data() {
 
 void ClusterRunner::carry_out_effects(bool for_operator) {
   for_operator_ = for_operator;
+  const bool is_held = keyspace_.context().rules.is_held_by_call;
   for (;;) {
-    Effects effects = node_->take_effects();
-    for (Effect& effect : effects) std::visit([this](auto& what) { carry_out(what); }, effect);
+    Effects effects = postponed_.empty() || is_held ? node_->take_effects() : std::exchange(postponed_, {});
+    for (Effect& effect : effects) {
+      if (is_held && changes_data_or_role(effect)) [[unlikely]] {
+        postponed_.push_back(std::move(effect));
+      } else {
+        std::visit([this](auto& what) { carry_out(what); }, effect);
+      }
+    }
     if (!effects.empty()) continue;
     // The effects that waited for a save, and the next save, come out as effects again.
     if (for_operator && save_ != nullptr && save_at_once()) continue;
     break;
   }
   for_operator_ = false;
-  publish_changes();
+  if (postponed_.empty()) publish_changes();
 }
 
 void ClusterRunner::carry_out_slot_move() {
@@ -252,7 +270,8 @@ void ClusterRunner::carry_out(const CloseLink& effect) { bus_.close(effect.link.
 void ClusterRunner::carry_out(const TrustLink& effect) { bus_.vouch(effect.link.value()); }
 
 void ClusterRunner::carry_out(const SendPacket& effect) {
-  if (!silent_) bus_.send(effect.link.value(), effect.bytes, effect.is_urgent());
+  // A packet may say that an effect is carried out, as that writers have stopped at an offset.
+  if (!silent_ && postponed_.empty()) bus_.send(effect.link.value(), effect.bytes, effect.is_urgent());
 }
 
 void ClusterRunner::carry_out(const SlotsLost& effect) {

@@ -30,6 +30,8 @@ namespace skein {
 
 Result<void> Shutdown::begin(const ShutdownRequest& request) {
   if (parts_.departure.is_final) return {};
+  if (parts_.turn.is_held())
+    return Error("BUSY A call is halfway through its work: end it first, or wait for it");
   if (parts_.departure.ending.is_under_way()) {
     // A client that asks again wants to wait as well, or no longer.
     return request.now ? end(request) : Result<void>{};

@@ -37,6 +37,7 @@ void Signals::wait_for_signal() {
 }
 
 void Signals::on_stop_signal(int signal) {
+  if (parts_.turn.is_held()) return parts_.turn.postpone([this, signal] { on_stop_signal(signal); });
   const std::string_view name = signal == SIGINT ? "SIGINT" : signal == SIGQUIT ? "SIGQUIT" : "SIGTERM";
   parts_.turn.begin();
   if (parts_.departure.ending.is_under_way() && signal != SIGINT) {

@@ -144,7 +144,7 @@ void Migrations::on_failure(Flight& flight, Step step) {
 }
 
 bool Migrations::writers_wait() const {
-  return (parts_.facts.gates & (gate::kPauseAll | gate::kPauseWrite | gate::kLease)) != 0;
+  return (parts_.facts.gates & (gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kBusy)) != 0;
 }
 
 void Migrations::touch_down(Flight& flight, std::string error) {

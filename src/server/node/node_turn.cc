@@ -9,6 +9,7 @@
 #include "front.h"
 #include "lazy_free.h"
 #include "lease_watch.h"
+#include "long_call.h"
 #include "memory_limit.h"
 #include "role.h"
 
@@ -18,7 +19,8 @@ namespace skein {
 // from the next turn on, or at once where its action says so.
 void NodeTurn::begin() {
   parts_.front.facts.now = read_clocks();
-  parts_.keyspace.context().now = parts_.front.facts.now.wall;
+  // A key that a call has seen does not expire before that call ends.
+  if (!is_held()) parts_.keyspace.context().now = parts_.front.facts.now.wall;
   parts_.keyspace.context().caller = 0;
   parts_.lease.judge(parts_.front.facts.now.mono);
   parts_.memory_limit.hold();
@@ -36,11 +38,15 @@ void NodeTurn::end() {
   if (parts_.role.is_in_cluster() && parts_.role.cluster().node().wants_data())
     parts_.role.cluster().tell_data();
   parts_.front.wait_clock.follow();
-  parts_.front.serve_key_waits_later();
+  if (!is_held()) parts_.front.serve_key_waits_later();
   if (!parts_.keyspace.context().owed.discarded.empty()) [[unlikely]]
     parts_.lazy_free.free_discarded();
 }
 
 bool NodeTurn::may_acknowledge() const { return parts_.lease.may_acknowledge(); }
+
+bool NodeTurn::is_held() const { return parts_.keyspace.context().rules.is_held_by_call; }
+
+void NodeTurn::postpone(std::function<void()> again) { parts_.long_call.postpone(std::move(again)); }
 
 }  // namespace skein

@@ -10,6 +10,7 @@ class Front;
 class Keyspace;
 class LazyFree;
 class LeaseWatch;
+class LongCall;
 class MemoryLimit;
 class Replication;
 class Role;
@@ -25,6 +26,7 @@ class NodeTurn final : public Turn {
     MemoryLimit& memory_limit;
     LeaseWatch& lease;
     LazyFree& lazy_free;
+    LongCall& long_call;
   };
   explicit NodeTurn(Parts parts) : parts_(parts) {}
 
@@ -32,6 +34,8 @@ class NodeTurn final : public Turn {
   void begin_batch() override;
   void end() override;
   [[nodiscard]] bool may_acknowledge() const override;
+  [[nodiscard]] bool is_held() const override;
+  void postpone(std::function<void()> again) override;
 
  private:
   Parts parts_;

@@ -15,7 +15,7 @@ namespace skein {
 // Where this is not so nothing is refused for lack of memory either: a replica has to take what its
 // primary sends, and while writers wait nothing may change.
 bool MemoryOwner::may_evict() const {
-  constexpr std::uint32_t kWritersWait = gate::kPauseAll | gate::kPauseWrite | gate::kLease;
+  constexpr std::uint32_t kWritersWait = gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kBusy;
   if (parts_.loading.is_loading() || parts_.front.gates.shuts(kWritersWait)) return false;
   return !parts_.role.is_replica() || !parts_.config->replica_ignore_maxmemory;
 }

@@ -88,6 +88,7 @@ class Snapshots::State {
 
   [[nodiscard]] bool is_saving() const { return job_ && job_->to_disk && !job_->is_base; }
   [[nodiscard]] bool has_child() const { return job_.has_value(); }
+  [[nodiscard]] bool may_fork() const { return !job_ && !keyspace_.context().rules.is_held_by_call; }
   [[nodiscard]] std::string path() const { return folder() + config_->dbfilename; }
   void schedule() { scheduled_ = true; }
   [[nodiscard]] bool is_child(pid_t process) const { return job_ && job_->child->child().pid() == process; }
@@ -251,7 +252,9 @@ class Snapshots::State {
     if (job_ && job_->is_save) kill_child();
     if (config_->save.empty()) return;
     asio::post(loop_, [this, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired() && !loading_.is_loading()) (void)save_now();
+      if (alive.expired() || loading_.is_loading()) return;
+      if (keyspace_.context().rules.is_held_by_call) return schedule();
+      (void)save_now();
     });
   }
 
@@ -547,6 +550,7 @@ PersistenceFacts Snapshots::persistence_facts() { return state_->facts(); }
 Result<void> Snapshots::save() { return state_->save(); }
 bool Snapshots::is_saving() const { return state_->is_saving(); }
 bool Snapshots::has_child() const { return state_->has_child(); }
+bool Snapshots::may_fork() const { return state_->may_fork(); }
 Result<void> Snapshots::save_in_background() { return state_->save_in_background(); }
 void Snapshots::schedule_save() { state_->schedule(); }
 Result<void> Snapshots::reload(const Reload& how) { return state_->reload(how); }

@@ -91,7 +91,7 @@ class RoomsTest : public testing::Test, private ProcessEvents {
       for (const auto& [name, value] : some) EXPECT_TRUE(loaded.config.set(name, value)) << name;
     }
     EXPECT_TRUE(log_.open(loaded.config.settings()));
-    node_.emplace(std::move(loaded), ProcessFacts{}, static_cast<ProcessEvents&>(*this), log_);
+    node_.emplace(std::move(loaded), ProcessFacts{}, static_cast<ProcessEvents&>(*this), log_, commands_);
     std::optional<Result<void>> outcome;
     node_->turn.begin();
     node_->data_at_start.load([&](const Result<void>& done) { outcome = done; });
@@ -121,7 +121,11 @@ class RoomsTest : public testing::Test, private ProcessEvents {
   std::string ask(std::string_view lines) { return connect()(lines); }
 
   void run_ready() {
-    for (int i = 0; i < 8 && !has_ended(); ++i) node_->loop.poll();
+    // A call that runs long always has a next slice.
+    for (int i = 0; i < 8 && !has_ended(); ++i) {
+      for (int slices = 0; slices < 8 && node_->loop.poll_one() != 0;)
+        slices += node_->turn.is_held() ? 1 : 0;
+    }
   }
   template <typename Condition>
   void run_until(Condition&& holds) {
@@ -138,6 +142,7 @@ class RoomsTest : public testing::Test, private ProcessEvents {
 
   const std::filesystem::path start_folder_ = std::filesystem::current_path();
   std::filesystem::path folder_;
+  std::span<const CommandSpec* const> commands_ = commands_of({});
   Log log_;
   std::optional<Rooms> node_;
   int settings_changes_ = 0;

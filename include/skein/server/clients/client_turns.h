@@ -2,6 +2,7 @@
 // the replies that may leave (reply_judge.h) when the turn ends. Decides when a client is read on, or cut.
 #pragma once
 
+#include <set>
 #include <span>
 #include <vector>
 
@@ -58,6 +59,8 @@ class ClientTurns final : public ClientHandler {
   // long.
   void drop_unacknowledged() { gate_.on_slots_lost(in_turn_); }
   void close_all();
+  // A client that was closed while its call ran long goes now.
+  void let_go_closed() { clients_.let_go_closed(); }
   // Cuts clients over their output limits and idle ones. From the cron.
   void check_limits(MonoTime now);
 
@@ -107,6 +110,7 @@ class ClientTurns final : public ClientHandler {
   Batches batches_;
   std::vector<ClosingListener*> closing_listeners_;
   std::vector<Client*> pushed_;
+  std::set<SuspendReason> postponed_;  // to be resumed when a call that runs long has ended
   bool in_turn_ = false;
   std::uint64_t query_limit_disconnections_ = 0;
 };

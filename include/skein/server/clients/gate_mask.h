@@ -28,6 +28,7 @@ enum class GateCause : std::uint8_t {
   kFewReplicas,
   kLeaseLapsed,
   kKeysInFlight,
+  kLongCall,
 };
 
 class GateMask {

@@ -2,6 +2,8 @@
 // of a MIGRATE.
 #pragma once
 
+#include <functional>
+
 namespace skein {
 
 class Turn {
@@ -15,6 +17,10 @@ class Turn {
   virtual void end() = 0;
   // Whether writes that were executed may be acknowledged, by a fresh look at the clock.
   [[nodiscard]] virtual bool may_acknowledge() const = 0;
+  // Whether a call that runs long has the data. Work that would touch them is postponed until it has ended,
+  // and asks again then.
+  [[nodiscard]] virtual bool is_held() const = 0;
+  virtual void postpone(std::function<void()> again) = 0;
 };
 
 }  // namespace skein

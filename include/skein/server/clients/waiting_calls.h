@@ -13,12 +13,15 @@ class WaitingCalls {
     Dispatcher& dispatcher;
     Clients& clients;
     ReplyJudge& judge;
+    const Turn& turn;
     TurnTime& time;
   };
   explicit WaitingCalls(Parts parts) : parts_(parts) {}
 
   void resume(SuspendReason reason);
-  [[nodiscard]] bool has_ready_keys() const { return parts_.room.keys().has_ready(); }
+  [[nodiscard]] bool has_ready_keys() const {
+    return parts_.room.keys().has_ready() && !parts_.turn.is_held();
+  }
   void serve_ready_keys();
 
  private:

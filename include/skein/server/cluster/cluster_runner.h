@@ -171,6 +171,7 @@ class ClusterRunner final : public ClusterActions,
   std::shared_ptr<const UnsavedState> saved_state_;  // of the last save; null: not known
   Epoch saved_epoch_;                                // this node's own, as of the last save
   std::optional<ReplicationSource> source_;
+  Effects postponed_;  // until a call that runs long has ended
   std::uint64_t inbound_links_ = 0;
   std::uint64_t published_revision_ = 0;
   std::uint64_t published_renewals_ = 0;  // of the lease to write

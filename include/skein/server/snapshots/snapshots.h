@@ -48,7 +48,10 @@ class Snapshots final : public SnapshotActions {
   Result<void> reload(const Reload& how) override;
   void on_flushed_all() override;
 
-  // For full syncs. The outcome comes once, on the event loop. At most one child: ask has_child first.
+  // There is at most one child, and none begins with data that a call has changed halfway.
+  [[nodiscard]] bool may_fork() const;
+
+  // For full syncs. The outcome comes once, on the event loop. Ask may_fork first.
   //
   // To a file: dbfilename itself unless `temporary`; `path` is what was written.
   struct FileOutcome {

@@ -200,7 +200,7 @@ append_only::RewriteFacts Rewriting::facts() const {
                      .least = settings.auto_aof_rewrite_min_size},
           .keeps_history = settings.aof_disable_auto_gc,
           .base_is_snapshot = parts_.snapshots.base_is_snapshot(),
-          .has_child = parts_.snapshots.has_child(),
+          .has_child = !parts_.snapshots.may_fork(),
           .is_loading = parts_.loading.is_loading(),
           .is_in_transaction = parts_.dispatcher.is_nesting(),
           .follows_primary = parts_.replication.follows_primary(),

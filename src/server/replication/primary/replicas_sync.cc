@@ -125,7 +125,7 @@ void Replicas::State::start_due() {
                                   static_cast<std::size_t>(settings.repl_diskless_sync_max_replicas)};
   while (plan_.waiting() > 0) {
     const MonoTime now = read_boot_clock();
-    const auto start = plan_.next_start(now, policy, parts_.snapshots.has_child());
+    const auto start = plan_.next_start(now, policy, !parts_.snapshots.may_fork());
     // Replicas that have to wait are looked at again by the cron.
     if (!start || !pace_.may_start(now)) return;
     pace_.on_started(now);

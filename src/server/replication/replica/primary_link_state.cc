@@ -304,6 +304,8 @@ void PrimaryLink::State::carry_out(const link_effect::Say& effect) {
 
 void PrimaryLink::State::go_on() {
   if (shut_ || !connected_ || reading_ || executing_later_ || link_.is_installing()) return;
+  if (parts_.turn.is_held()) [[unlikely]]
+    return execute_later();
   if (link_.is_streaming()) {
     if (stream_.has_work()) {
       execute();
@@ -319,12 +321,13 @@ void PrimaryLink::State::go_on() {
 
 void PrimaryLink::State::execute_later() {
   executing_later_ = true;
-  asio::post(parts_.loop, [weak = weak_from_this()] {
+  const auto again = [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr || self->shut_) return;
     self->executing_later_ = false;
     self->go_on();
-  });
+  };
+  parts_.turn.is_held() ? parts_.turn.postpone(again) : asio::post(parts_.loop, again);
 }
 
 void PrimaryLink::State::execute() {
