@@ -48,8 +48,10 @@ foreach(layer keyspace_values replication cluster_failover dispatch)
   skein_apart(unit_${layer})
 endforeach()
 
-# Small decisions of a member that only its own sources see.
-target_include_directories(unit_cluster_node PRIVATE ${CMAKE_SOURCE_DIR}/src/cluster/node)
+# A member's tests are in folders by subject. Some are of small decisions that only its own sources see.
+file(GLOB member_sources CONFIGURE_DEPENDS unit/cluster/node/*/*_test.cc)
+target_sources(unit_cluster_node PRIVATE ${member_sources})
+target_include_directories(unit_cluster_node PRIVATE ${CMAKE_SOURCE_DIR}/src/cluster/node unit/cluster/node)
 
 target_include_directories(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/src/net)
 target_include_directories(unit_persist PRIVATE ${CMAKE_SOURCE_DIR}/src/persist)
