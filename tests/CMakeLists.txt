@@ -69,10 +69,11 @@ skein_test(unit_layers SOURCES ${layer_sources} LIBS skein_base)
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/scripts/format.sh --check)
 add_test(NAME lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint.sh)
 
-file(GLOB command_sources CONFIGURE_DEPENDS command/*.cc)
+file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS command/*.cc)
 skein_test(command_tests SOURCES ${command_sources} LIBS skein_commands)
+target_include_directories(command_tests PRIVATE command)
 # Alone among its neighbours it reads specs: a change to what one holds is not to build them anew.
-set_source_files_properties(command/specs_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(command/table/specs_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 foreach(folder sim sim/rewrite fuzz integration bench)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
