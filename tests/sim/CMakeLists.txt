@@ -1,6 +1,6 @@
 # Whole clusters on a seeded clock, network and disk. SKEIN_SIM_SEEDS=n and
 # SKEIN_SIM_FIRST_SEED=n make a longer run of it.
-file(GLOB sim_sources CONFIGURE_DEPENDS *.cc)
+file(GLOB sim_sources CONFIGURE_DEPENDS *.cc machines/*.cc replication/*.cc rules/*.cc runs/*.cc)
 set(sim_test_sources ${sim_sources})
 list(FILTER sim_test_sources INCLUDE REGEX "_test\\.cc$")
 list(FILTER sim_sources EXCLUDE REGEX "_test\\.cc$")

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "planted_bugs.h"
-#include "seed_run.h"
-#include "stage.h"
-#include "twice_told.h"
+#include "runs/seed_run.h"
+#include "runs/stage.h"
+#include "runs/twice_told.h"
 
 namespace skein::sim {
 

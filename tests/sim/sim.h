@@ -17,13 +17,13 @@
 #include <string>
 #include <vector>
 
-#include "agreement.h"
-#include "data_witness.h"
-#include "event_queue.h"
-#include "host.h"
-#include "journal.h"
-#include "network.h"
-#include "witness.h"
+#include "machines/event_queue.h"
+#include "machines/host.h"
+#include "machines/journal.h"
+#include "machines/network.h"
+#include "rules/agreement.h"
+#include "rules/data_witness.h"
+#include "rules/witness.h"
 
 namespace skein::sim {
 

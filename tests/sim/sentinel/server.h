@@ -11,7 +11,7 @@
 #include <skein/resp/reply.h>
 
 #include "data_set.h"
-#include "event_queue.h"
+#include "machines/event_queue.h"
 
 namespace skein::sim {
 

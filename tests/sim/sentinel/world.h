@@ -15,7 +15,7 @@
 #include <skein/sentinel/doctor.h>
 #include <skein/sentinel/sentinel.h>
 
-#include "event_queue.h"
+#include "machines/event_queue.h"
 #include "server.h"
 
 namespace skein::sim {

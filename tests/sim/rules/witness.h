@@ -27,9 +27,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "disk.h"
-#include "journal.h"
-#include "network.h"
+#include "machines/disk.h"
+#include "machines/journal.h"
+#include "machines/network.h"
 #include "wire.h"
 
 namespace skein::sim {

@@ -8,9 +8,9 @@
 #include <memory>
 #include <vector>
 
-#include "event_queue.h"
+#include "machines/event_queue.h"
 #include "replication_node.h"
-#include "seed_run.h"
+#include "runs/seed_run.h"
 
 namespace skein::sim {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "host.h"
+#include "machines/host.h"
 
 namespace skein::sim {
 

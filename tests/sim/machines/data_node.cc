@@ -7,8 +7,8 @@
 #include <memory>
 #include <utility>
 
-#include "data_witness.h"
 #include "host.h"
+#include "rules/data_witness.h"
 
 namespace skein::sim {
 

@@ -17,12 +17,12 @@
 #include <vector>
 
 #include "data_node.h"
-#include "data_witness.h"
 #include "disk.h"
 #include "event_queue.h"
 #include "journal.h"
 #include "network.h"
-#include "wire.h"
+#include "rules/data_witness.h"
+#include "rules/wire.h"
 
 namespace skein::sim {
 

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "host.h"
+#include "machines/host.h"
 
 namespace skein::sim {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "witness.h"
+#include "rules/witness.h"
 
 namespace skein::sim {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "host.h"
+#include "machines/host.h"
 
 namespace skein::sim {
 

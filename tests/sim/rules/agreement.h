@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "host.h"
+#include "machines/host.h"
 
 namespace skein::sim {
 

@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 
-#include "journal.h"
+#include "machines/journal.h"
 
 namespace skein::sim {
 

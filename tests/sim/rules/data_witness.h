@@ -24,9 +24,9 @@
 #include <string>
 #include <vector>
 
-#include "dataset.h"
-#include "event_queue.h"
-#include "journal.h"
+#include "machines/dataset.h"
+#include "machines/event_queue.h"
+#include "machines/journal.h"
 
 namespace skein::sim {
 

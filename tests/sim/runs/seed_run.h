@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "journal.h"
+#include "machines/journal.h"
 #include "sim.h"
 #include "trouble.h"
 
