@@ -109,7 +109,7 @@ deep_trials() {
     SKEIN_KILL_TRIALS=100 SKEIN_EDITS=2000 SKEIN_DISK_RECORDER=$root/build/release/tests/integration/libdisk_recorder.so \
       xargs -P 3 -I{} bash -c '
         status=0
-        said=$(/usr/bin/python3 tests/integration/{}_test.py 2>&1) || status=1
+        said=$(/usr/bin/python3 tests/integration/persistence/{}_test.py 2>&1) || status=1
         printf "== {}\n%s\n" "$said"
         exit $status'
 }
@@ -121,7 +121,7 @@ deep_conformance() {
 
 deep_hostile() {
   build release --target skein-server
-  SKEIN_HOSTILE_REQUESTS=200000 SKEIN_HOSTILE_PACKETS=20000 /usr/bin/python3 tests/integration/hostile_test.py
+  SKEIN_HOSTILE_REQUESTS=200000 SKEIN_HOSTILE_PACKETS=20000 /usr/bin/python3 tests/integration/hostile/hostile_test.py
 }
 
 # The README's commands in a Debian 12 that has nothing but what they install. It gets this
@@ -171,7 +171,7 @@ sources() {
   local -a others=(-e $'\tdocs/' -e '[.]md$')
   # They run no test of tests/integration: mending one does not ask for them again.
   case $1 in
-    tidy | sim | fuzz | differential | conformance) others+=(-e $'\ttests/integration/[a-z_]*_test[.]py$') ;;
+    tidy | sim | fuzz | differential | conformance) others+=(-e $'\ttests/integration/[a-z]*/[a-z_]*_test[.]py$') ;;
   esac
   # Nor does one of these build the simulator.
   case $1 in

@@ -1,0 +1,187 @@
+#!/usr/bin/python3
+"""Clients that listen: messages in order, by replicas and over the cluster bus among both servers, and slow readers.
+
+With SKEIN_SERVER=redis-server the tests prove themselves, but for what tests/integration/testbed/reference.py excuses.
+"""
+
+import contextlib
+import os
+import socket
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+import redis  # noqa: E402
+
+from testbed import Cluster, Server, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.resp import parse_reply, request_bytes  # noqa: E402
+from testbed.clusters import own_id  # noqa: E402
+
+
+def words(reply):
+    """A message's parts as texts, numbers as they are."""
+    _, parts = parse_reply(reply)
+    return [payload.decode() if isinstance(payload, bytes) else payload for _, payload in parts]
+
+
+class Messages(unittest.TestCase):
+    def setUp(self):
+        self.server = Server(server_binary()).start()
+        self.addCleanup(self.server.stop)
+
+    def listener(self, *channels, command="SUBSCRIBE", server=None):
+        client = (server or self.server).connect()
+        self.addCleanup(client.close)
+        client.send(request_bytes(command, *channels))
+        for _ in channels:
+            client.read_reply()
+        return client
+
+    def test_each_publishers_messages_keep_their_order(self):
+        listeners = [self.listener("c") for _ in range(20)]
+        publishers = [self.server.connect() for _ in range(4)]
+        for number, publisher in enumerate(publishers):
+            self.addCleanup(publisher.close)
+            publisher.send(b"".join(request_bytes("PUBLISH", "c", f"{number}:{i}") for i in range(500)))
+        for publisher in publishers:
+            for _ in range(500):
+                self.assertEqual(b":20\r\n", publisher.read_reply())
+        for listener in listeners:
+            heard = {str(number): [] for number in range(4)}
+            for _ in range(2000):
+                number, i = words(listener.read_reply())[2].split(":")
+                heard[number].append(int(i))
+            self.assertEqual({str(number): list(range(500)) for number in range(4)}, heard)
+
+    def test_messages_of_all_sizes(self):
+        listener = self.listener("c")
+        other = self.listener("*", command="PSUBSCRIBE")
+        publisher = self.server.connect()
+        self.addCleanup(publisher.close)
+        for size in (0, 1, 900, 1000, 1024, 5000, 70_000, 3_000_000):
+            message = os.urandom(size)
+            self.assertEqual(b":2\r\n", publisher.request("PUBLISH", "c", message))
+            self.assertEqual(request_bytes("message", "c", message), listener.read_reply())
+            self.assertEqual(request_bytes("pmessage", "*", "c", message), other.read_reply())
+
+    def test_who_does_not_read_is_cut_and_nobody_else(self):
+        self.server.ask("CONFIG", "SET", "client-output-buffer-limit", "pubsub 1mb 0 0")
+        slow = self.listener("c")
+        slow.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        quick = self.listener("c")
+        publisher = self.server.connect()
+        self.addCleanup(publisher.close)
+        message = "x" * 10_000
+        reached = set()
+        for _ in range(2000):
+            reached.add(publisher.ask("PUBLISH", "c", message))
+            quick.read_reply()
+        self.assertEqual({1, 2}, reached)
+        # What its socket had taken would still come, through so small a window for a minute.
+        address = "%s:%d" % slow.socket.getsockname()
+        self.assertNotIn(f"addr={address} ", self.server.ask_text("CLIENT", "LIST"))
+
+    def test_replicas_hear(self):
+        for binary in (server_binary(), reference_binary()):
+            replica = Server(binary, replicaof=f"127.0.0.1 {self.server.port}").start()
+            self.addCleanup(replica.stop)
+            wait_until(lambda: replica.info("replication")["master_link_status"] == "up", 15, "the replica's link")
+            listener = self.listener("c", server=replica)
+            shard = self.listener("s", command="SSUBSCRIBE", server=replica)
+            self.server.ask("PUBLISH", "c", "m")
+            self.server.ask("SPUBLISH", "s", "n")
+            self.assertEqual(["message", "c", "m"], words(listener.read_reply()))
+            self.assertEqual(["smessage", "s", "n"], words(shard.read_reply()))
+
+    def test_redis_py_listens_in_a_thread(self):
+        client = redis.Redis(port=self.server.port, decode_responses=True)
+        heard = []
+        listener = client.pubsub()
+        listener.subscribe(news=lambda message: heard.append(message["data"]))
+        listener.psubscribe(**{"s*": lambda message: heard.append(message["channel"])})
+        thread = listener.run_in_thread(sleep_time=0.01)
+        try:
+            wait_until(lambda: client.publish("news", "first") == 1 and client.publish("sport", "x") == 1, 5, "a listener")
+            wait_until(lambda: "first" in heard and "sport" in heard, 5, "both messages")
+        finally:
+            thread.stop()
+            thread.join()
+        client.close()
+
+
+class AcrossTheBus(unittest.TestCase):
+    """Two primaries and their replicas, of both kinds."""
+
+    @classmethod
+    def setUpClass(cls):
+        skein, other = server_binary(), reference_binary()
+        cls.cluster = Cluster([skein, other, skein, skein, other, skein]).start()
+        try:
+            cls.cluster.create(replicas=1)
+            wait_until(cls.all_hear_all, 20, "each member to be heard by all")
+        except BaseException:
+            cls.cluster.stop()
+            raise
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.cluster.stop()
+
+    @classmethod
+    def all_hear_all(cls):
+        """A member that others have only just been told of is not believed before it has answered them itself."""
+        with contextlib.ExitStack() as connections:
+            listeners = [connections.enter_context(server.connect()) for server in cls.cluster.servers]
+            for listener in listeners:
+                listener.request("SUBSCRIBE", "first")
+                listener.socket.settimeout(0.5)
+            try:
+                for server in cls.cluster.servers:
+                    server.ask("PUBLISH", "first", "x")
+                    for listener in listeners:
+                        listener.read_reply()
+            except TimeoutError:
+                return False
+        return True
+
+    def listener(self, server, command, channel):
+        client = server.connect()
+        self.addCleanup(client.close)
+        client.request(command, channel)
+        return client
+
+    def request(self, server, *command):
+        with server.connect() as client:
+            return client.request(*command)
+
+    def test_every_member_hears_what_any_publishes(self):
+        listeners = [self.listener(server, "SUBSCRIBE", "c") for server in self.cluster.servers]
+        for number, server in enumerate(self.cluster.servers):
+            self.assertEqual(1, server.ask("PUBLISH", "c", f"of {number}"))
+            for listener in listeners:
+                self.assertEqual(["message", "c", f"of {number}"], words(listener.read_reply()))
+
+    def test_shard_channels_stay_in_their_shard(self):
+        slot = self.cluster.servers[0].ask("CLUSTER", "KEYSLOT", "c")
+        owner = next(server for server in self.cluster.servers if b"MOVED" not in self.request(server, "GET", "c"))
+        node = own_id(owner)
+        replica = next(server for server in self.cluster.servers
+                       if server is not owner and node in server.ask_text("CLUSTER", "NODES").split("myself,slave ")[-1][:41])
+        listeners = [self.listener(server, "SSUBSCRIBE", "c") for server in (owner, replica)]
+        self.assertEqual(1, owner.ask("SPUBLISH", "c", "m"))
+        for listener in listeners:
+            self.assertEqual(["smessage", "c", "m"], words(listener.read_reply()))
+        other = next(server for server in self.cluster.servers[:3] if server is not owner)
+        self.assertIn(f"MOVED {slot}".encode(), self.request(other, "SSUBSCRIBE", "c"))
+        # The slot goes to another shard: whoever listened is told.
+        other.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", node)
+        owner.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", own_id(other))
+        for server in (other, owner):
+            server.ask("CLUSTER", "SETSLOT", slot, "NODE", own_id(other))
+        for listener in listeners:
+            self.assertEqual(["sunsubscribe", "c", 0], words(listener.read_reply()))
+
+
+if __name__ == "__main__":
+    unittest.main()

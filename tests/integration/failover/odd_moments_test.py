@@ -1,0 +1,243 @@
+#!/usr/bin/python3
+"""A cluster in odd moments: on its way back to redis-server, at new addresses, new, holding back, with a full disk."""
+
+import concurrent.futures
+import json
+import os
+import pathlib
+import shutil
+import sys
+import tempfile
+import threading
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from heir_test import has_slots, key_of  # noqa: E402
+from testbed import Cluster, Server, free_port, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.clusters import nodes, own_id, told  # noqa: E402
+from testbed.mounts import after, needs_mounts  # noqa: E402
+from testbed.replication import wait_caught_up, wait_link_up  # noqa: E402
+
+OURS, STOCK = server_binary(), reference_binary()
+
+
+def findings(server):
+    """By name."""
+    return {found["name"]: found for found in json.loads(told(server, "DOCTOR", "JSON"))["findings"]}
+
+
+class ClusterTest(unittest.TestCase):
+    def make(self, primaries, replicas=(), **options):
+        """The replicas are the first primary's."""
+        cluster = Cluster(primaries, **({"repl-diskless-sync-delay": 0} | options)).start()
+        self.addCleanup(cluster.stop)
+        cluster.create(0)
+        first = cluster.servers[0]
+        first.ask("SET", key_of(first), "kept")
+        for binary in replicas:
+            replica = cluster.launch(binary).wait_ready()
+            replica.ask("CLUSTER", "MEET", first.host, first.port)
+            cluster.wait_agreed()
+            wait_until(lambda replica=replica: own_id(first) in nodes(replica), 20, "the primary to be known")
+            replica.ask("CLUSTER", "REPLICATE", own_id(first))
+            wait_link_up(replica)
+        cluster.wait_agreed()
+        return cluster
+
+
+class GoingBack(ClusterTest):
+    def test_other_shards_serve_while_a_stock_replica_takes_over(self):
+        cluster = self.make([OURS, STOCK, OURS], [STOCK])
+        primary, *others, replica = cluster.servers
+        over = threading.Event()
+
+        def answers(server):
+            key, seen = key_of(server), set()
+            with server.connect() as client:
+                while not over.is_set():
+                    seen.add(client.request("SET", key, "x"))
+            return seen
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            writers = [pool.submit(answers, server) for server in others]
+            try:
+                replica.ask("CLUSTER", "FAILOVER")
+                wait_until(lambda: has_slots(replica), 20, "the replica to take over")
+                cluster.wait_agreed()
+            finally:
+                over.set()
+            self.assertEqual([{b"+OK\r\n"}] * 2, [writer.result() for writer in writers])
+        self.assertNotIn("Cluster state changed: fail", others[0].log() + others[1].log())
+        self.assertEqual(["slave"], nodes(others[0])[own_id(primary)]["flags"])
+
+    def test_the_log_says_to_whom_it_hands_over(self):
+        primary, *_, replica = self.make([OURS] * 3, [STOCK]).servers
+        primary.terminate()
+        self.assertTrue(has_slots(replica))
+        self.assertNotIn("hands over to nobody", primary.log())
+
+    def test_a_member_that_returns_as_redis_server_is_believed_at_once(self):
+        cluster = self.make([OURS] * 3, [OURS])
+        member = cluster.servers[3]
+        member.terminate()
+        member.binary = STOCK
+        member.start()
+
+        def has_answered(server):
+            line = next(line for line in told(server, "NODES").splitlines() if line.startswith(own_id(member)))
+            return line.split()[4] == "0" and line.split()[7] == "connected"
+
+        wait_until(lambda: all(map(has_answered, cluster.servers[:3])), 20, "its answers to count")
+        for server in cluster.servers[:3]:
+            self.assertNotIn("kPacketDropped", server.log())
+
+
+@needs_mounts
+class NewAddresses(unittest.TestCase):
+    def setUp(self):
+        self.hosts = pathlib.Path(tempfile.mkdtemp(prefix="skein-test-")) / "hosts"
+        self.addCleanup(shutil.rmtree, self.hosts.parent)
+        self.cluster = Cluster(count=0)
+        self.addCleanup(self.cluster.stop)
+        port = free_port([f"127.0.{net}.{number}" for net in (2, 3) for number in (1, 2, 3)])
+        self.servers = self.cluster.servers = [
+            Server(port=port, prefix=after(f"mount --bind {self.hosts} /etc/hosts"), cluster_enabled="yes",
+                   cluster_node_timeout=3000, cluster_announce_hostname=f"pod-{number}.test") for number in range(3)]
+        self.start_at("127.0.2.1", "127.0.2.2", "127.0.2.3")
+        self.cluster.create(0)
+        wait_until(lambda: all((each.folder / "nodes.conf").read_text().count(".test") == 3 for each in self.servers), 30, "the names")
+        for server in self.servers:
+            server.terminate()
+
+    def start_at(self, *addresses):
+        self.hosts.write_text("".join(f"{address} pod-{number}.test\n" for number, address in enumerate(addresses)))
+        for server, address in zip(self.servers, addresses):
+            server.host = server.options["bind"] = server.options["bind-source-addr"] = address
+            server.start()
+
+    def wait_found(self, servers):
+        def found(server):
+            return {row["address"] for row in nodes(server).values() if row["link"] == "connected" and row["flags"] == ["master"]}
+
+        wait_until(lambda: all(found(server) == {each.address for each in servers} for server in servers), 40, "all to be found")
+
+    def test_all_have_moved(self):
+        self.start_at("127.0.3.1", "127.0.3.2", "127.0.3.3")
+        self.wait_found(self.servers)
+        self.cluster.wait_agreed()
+
+    def test_each_has_the_address_of_another(self):
+        self.start_at("127.0.2.2", "127.0.2.3", "127.0.2.1")
+        self.wait_found(self.servers)
+
+    def test_a_stranger_behind_a_name_is_not_believed(self):
+        (self.servers[2].folder / "nodes.conf").unlink()
+        self.start_at("127.0.3.1", "127.0.3.2", "127.0.3.3")
+        self.wait_found(self.servers[:2])
+        wait_until(lambda: "cluster_stats_messages_ping_received" in told(self.servers[2], "INFO"), 20, "the stranger to be asked")
+        self.assertEqual((3, 1), (len(nodes(self.servers[0])), len(nodes(self.servers[2]))))
+        self.assertIn("127.0.2.3", told(self.servers[0], "NODES"))
+
+
+class Doctor(ClusterTest):
+    def test_a_first_copy_under_way_is_no_finding(self):
+        cluster = Cluster(**{"repl-diskless-sync-delay": 5}).start()
+        self.addCleanup(cluster.stop)
+        cluster.create()
+        seen = set()
+
+        def is_replicated():
+            seen.update(name for server in cluster.servers for name in findings(server))
+            return all(server.info("replication").get("master_link_status", "up") == "up" for server in cluster.servers)
+
+        wait_until(is_replicated, 30, "the first copies")
+        is_replicated()
+        self.assertEqual(set(), seen)
+
+    def test_a_primary_that_holds_back_tells_one_story(self):
+        cluster = self.make([OURS] * 3, [OURS])
+        primary = cluster.servers[0]
+        for server in cluster.servers[:3]:
+            server.kill()
+        primary.start()
+        found = wait_until(lambda: (found := findings(primary)) and "kHoldingBack" in found and found, 20, "it to hold back")
+        self.assertIn("holds back", found["kStateFail"]["text"])
+        self.assertFalse({"kReplicasNotInSync", "kNoWriteLease"} & set(found))
+
+
+class FullDisk(ClusterTest):
+    def shard(self):
+        """The primary, the replica that would win by its id and cannot save, the other one."""
+        cluster = self.make([OURS] * 3, [OURS] * 2, **{"cluster-node-timeout": 2000, "repl-ping-replica-period": 3600})
+        primary, (sick, well) = cluster.servers[0], sorted(cluster.servers[3:], key=own_id)
+        wait_caught_up(primary, sick, well)
+        (sick.folder / "dump.rdb").unlink()
+        (sick.folder / "dump.rdb").mkdir()
+        sick.ask("CONFIG", "SET", "save", "3600 1", "replica-ignore-disk-write-errors", "yes")
+        self.addCleanup(sick.kill)
+        sick.ask("BGSAVE")
+        wait_until(lambda: "kSnapshotsFail" in findings(sick), 20, "the save to fail")
+        return primary, sick, well
+
+    def test_a_healthy_replica_is_elected_first(self):
+        primary, sick, well = self.shard()
+        primary.kill()
+        wait_until(lambda: has_slots(sick) or has_slots(well), 30, "an heir")
+        self.assertTrue(has_slots(well))
+
+    def test_and_is_handed_over_to(self):
+        primary, sick, well = self.shard()
+
+        def heard():
+            return next(line for line in told(primary, "NODES").splitlines() if line.startswith(own_id(sick))).split()[5]
+
+        for _ in range(2):
+            before = int(heard())
+            wait_until(lambda before=before: int(heard()) > before + 500, 20, "the primary to hear of it")
+        primary.terminate()
+        self.assertTrue(has_slots(well))
+
+
+class Sorting(ClusterTest):
+    def test_patterns_that_stay_in_the_slot(self):
+        cluster = self.make([OURS] * 3, [STOCK], **{"enable-debug-command": "yes"})
+        primary, other, _, replica = cluster.servers
+        tag = "{" + key_of(primary) + "}"
+        primary.ask("RPUSH", tag, *range(3000))
+        primary.ask("MSET", *(word for number in range(3000) for word in (f"{tag}w{number}", -number)))
+        wish = ("SORT", tag, "BY", f"{tag}w*", "GET", f"{tag}w*", "GET", "#")
+        self.assertEqual([b"-2999", b"2999"], [word for _, word in primary.ask(*wish, "LIMIT", 0, 1)])
+        self.assertEqual(6000, primary.ask(*wish, "STORE", f"{tag}sorted"))
+        wait_caught_up(primary, replica)
+        self.assertEqual(primary.ask("DEBUG", "DIGEST"), replica.ask("DEBUG", "DIGEST"))
+        with primary.connect() as client:
+            for pattern in ("w*", "*" + tag, "{*}", tag[:-1] + "*}", "{}" + tag + "*", "{other}*"):
+                for option in ("BY", "GET"):
+                    self.assertIn(b"denied in Cluster mode", client.request("SORT", tag, option, pattern), pattern)
+            slot = client.ask("CLUSTER", "KEYSLOT", tag)
+            client.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", own_id(other))
+            self.assertTrue(client.request(*wish).startswith(b"-TRYAGAIN"))
+            self.assertEqual(1, len(client.ask("SORT", tag, "GET", "#", "LIMIT", 0, 1)))
+
+
+class Notes(ClusterTest):
+    def test_each_step_of_a_move_survives_a_kill(self):
+        source, target, _ = self.make([OURS] * 3).servers
+        first = int(nodes(source)[own_id(source)]["slots"][0].split("-")[1]) - 200
+        for slot in range(first, first + 200, 40):
+            with source.connect() as client:
+                for given in range(slot, slot + 39):
+                    client.ask("CLUSTER", "SETSLOT", given, "MIGRATING", own_id(target))
+                    client.ask("CLUSTER", "SETSLOT", given, "NODE", own_id(target))
+                    client.ask("CLUSTER", "SETSLOT", given - 1000, "MIGRATING", own_id(target))
+                    client.ask("CLUSTER", "SETSLOT", given - 1000, "STABLE")
+                client.ask("CLUSTER", "SETSLOT", slot + 39, "MIGRATING", own_id(target))
+                before = next(line for line in client.ask_text("CLUSTER", "NODES").splitlines() if "myself" in line).split()[8:]
+                source.kill()
+            source.start()
+            self.assertEqual(before, nodes(source)[own_id(source)]["slots"])
+
+
+if __name__ == "__main__":
+    unittest.main()

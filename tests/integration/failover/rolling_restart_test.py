@@ -1,0 +1,47 @@
+#!/usr/bin/python3
+"""A cluster whose nodes are restarted one after the other under writing clients, with the append-only file on.
+
+Each goes on from its own file: nobody takes a full copy, and nothing that was acknowledged is lost.
+"""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, wait_until  # noqa: E402
+from testbed.replication import syncs  # noqa: E402
+from testbed.writers import ClusterWriter  # noqa: E402
+
+
+class RollingRestartTest(unittest.TestCase):
+    def test_no_full_copy_and_nothing_lost(self):
+        with Cluster(appendonly="yes") as cluster:
+            cluster.create()
+            cluster.wait_replicated()
+            writers = [ClusterWriter(cluster.servers, f"writer{number}").start() for number in range(3)]
+            self.addCleanup(lambda: [writer.stop() for writer in writers])
+            for server in cluster.servers:
+                written = [len(writer.acknowledged) for writer in writers]
+                before = {each: syncs(each)[0] for each in cluster.servers if each is not server}
+                self.assertEqual(server.terminate(), 0, server.log()[-2000:])
+                server.start()
+                cluster.wait_agreed()
+                cluster.wait_replicated()
+                self.assertEqual(syncs(server)[0], 0, f"a full copy after {server.address} had come back")
+                after = {each: syncs(each)[0] for each in before}
+                self.assertEqual(before, after, f"a full copy after {server.address} had gone\n{server.log()[-3000:]}")
+                wait_until(lambda: all(len(writer.acknowledged) > count + 50 for writer, count in zip(writers, written)), 30)
+            for writer in writers:
+                writer.stop()
+            kept = set()
+            for server in cluster.servers:
+                with server.connect() as client:
+                    kept.update(key for _, key in client.ask("KEYS", "*"))
+            lost = [key for writer in writers for _, key in writer.acknowledged if key not in kept]
+            self.assertEqual(lost, [], f"{len(lost)} of {sum(len(writer.acknowledged) for writer in writers)} writes")
+
+
+if __name__ == "__main__":
+    unittest.main()

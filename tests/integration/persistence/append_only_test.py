@@ -1,0 +1,818 @@
+"""The append-only file: what it keeps through kills, rewrites and full disks; folders exchanged with redis-server."""
+
+import contextlib
+import itertools
+import os
+import pathlib
+import random
+import re
+import resource
+import shutil
+import signal
+import sys
+import threading
+import time
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from diffing.commands import GROUPS, random_command  # noqa: E402
+from testbed import Connection, Server, beyond_redis, reference_binary, wait_until  # noqa: E402
+from testbed.clusters import info  # noqa: E402
+from testbed.replication import contents, difference, link_is_up, syncs, wait_same_data  # noqa: E402
+from testbed.resp import Closed, request_bytes  # noqa: E402
+
+TRIALS = int(os.environ.get("SKEIN_KILL_TRIALS", "5"))
+DATA = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "keys")
+
+
+def work(server, count, seed):
+    """Random commands of all data types, a few transactions among them."""
+    source = random.Random(seed)
+    rows = [row for group in DATA for row in GROUPS[group]]
+    with server.connect() as client:
+        for number in range(count):
+            words = random_command(rows, source)
+            if not all(isinstance(word, bytes) for word in words) or words[0].upper() in (b"SWAPDB", b"MOVE"):
+                continue
+            if number % 50 == 0:
+                client.request("MULTI")
+                client.request(*words)
+                client.request("SET", "in a unit", number)
+                client.request("EXEC")
+            else:
+                client.request(*words)
+
+
+def crc64(text):
+    """As redis sums up its files: the reflected polynomial of Jones."""
+    total = 0
+    for byte in text:
+        total ^= byte
+        for _ in range(8):
+            total = total >> 1 ^ (0x95AC9329AC4BC9B5 if total & 1 else 0)
+    return total
+
+
+def answer(server, *words):
+    with server.connect() as client:
+        return bytes(client.request(*words))
+
+
+def kill_written(server):
+    """As a crash. Beside a slow sync a reply may have left before its write, which is then waited for."""
+    wait_until(lambda: server.info("persistence")["aof_buffer_length"] == "0", 10, "the write")
+    server.kill()
+
+
+def takes(server, client, *words):
+    """Whether a write is answered OK. It waits for a slow disk; a full one refuses it, or under `always` says nothing."""
+    client.socket.settimeout(1)
+    client.send(request_bytes(*words))
+    while True:
+        try:
+            return client.read_reply().startswith(b"+OK")
+        except TimeoutError:
+            if server.info("persistence")["aof_last_write_status"] == "err":
+                return False
+
+
+class Counter(threading.Thread):
+    """Counts two keys up together, and knows how far that was acknowledged."""
+
+    def __init__(self, server, name, depth):
+        super().__init__(daemon=True)
+        self.server, self.name, self.depth = server, name, depth
+        self.sent = self.acknowledged = 0
+
+    def run(self):
+        unit = b"".join(request_bytes(*words) for words in (
+            ["MULTI"], ["INCR", f"{self.name}:a"], ["RPUSH", f"{self.name}:list", "x"], ["INCR", f"{self.name}:b"], ["EXEC"]))
+        try:
+            with Connection(self.server.port, self.server.host, timeout=30) as client:
+                for _ in itertools.count():
+                    self.sent += self.depth
+                    client.send(unit * self.depth)
+                    for _ in range(self.depth):
+                        replies = [client.read_reply() for _ in range(5)]
+                        if not replies[-1].startswith(b"*3"):
+                            return
+                        self.acknowledged += 1
+        except (Closed, OSError):
+            pass
+
+
+class AppendOnlyTest(unittest.TestCase):
+    def server(self, **options):
+        options = {"appendonly": "yes", "enable_debug_command": "yes"} | options
+        server = Server(**options)
+        self.addCleanup(server.stop)
+        return server
+
+    def again(self, server, **options):
+        """Another process in the same folder."""
+        server.options |= {name.replace("_", "-"): value for name, value in options.items()}
+        server.start()
+        wait_until(lambda: server.info("persistence")["loading"] == "0", 60, "the data to be loaded")
+        return server
+
+    def rewritten(self, server):
+        def is_over():
+            facts = server.info("persistence")
+            return facts["aof_rewrite_in_progress"] == facts["aof_rewrite_scheduled"] == "0"
+        wait_until(is_over, 60, "the rewrite to end")
+        self.assertEqual(server.info("persistence")["aof_last_bgrewrite_status"], "ok", server.log())
+
+    def folder_of(self, server):
+        return pathlib.Path(server.folder) / "appendonlydir"
+
+    def count_through_kills(self, policy, meanwhile):
+        """Everything that was acknowledged is there after SIGKILL, nothing was invented, and no unit is there in part."""
+        source = random.Random(1)
+        server = self.server(appendfsync=policy, loglevel="verbose")
+        self.again(server)
+        seen = {}
+        slow_disk = 0
+        for trial in range(TRIALS):
+            counters = [Counter(server, f"writer:{number}", depth) for number, depth in enumerate((1, 1, 7, 30))]
+            for counter in counters:
+                counter.start()
+
+            def let_write(most):
+                goal = sum(counter.acknowledged for counter in counters) + source.randint(0, most)
+                wait_until(lambda: all(counter.acknowledged for counter in counters) and
+                           sum(counter.acknowledged for counter in counters) >= goal, 60, f"{goal} units")
+
+            let_write(1000)
+            meanwhile(server, let_write)
+            server.kill()
+            for counter in counters:
+                counter.join()
+            # Then replies have left before their writes, for two seconds at most.
+            slow_disk, slow_before = server.log().count("of the append-only file is slow"), slow_disk
+            self.again(server)
+            for counter in counters:
+                with self.subTest(trial=trial, writer=counter.name):
+                    a, b = (int(server.ask("GET", f"{counter.name}:{key}") or 0) for key in "ab")
+                    before = seen.get(counter.name, 0)
+                    self.assertEqual((a, server.ask("LLEN", f"{counter.name}:list")), (b, b), "a part of a unit")
+                    if policy == "always" or slow_disk == slow_before:
+                        self.assertGreaterEqual(b, before + counter.acknowledged, f"lost\n{server.log()[-3000:]}")
+                    self.assertLessEqual(b, before + counter.sent, "invented")
+                    self.assertGreater(counter.acknowledged, 0)
+                    seen[counter.name] = b
+
+    def test_always_keeps_what_was_acknowledged(self):
+        self.count_through_kills("always", lambda server, let_write: None)
+
+    def test_everysec_keeps_it_when_the_process_dies(self):
+        self.count_through_kills("everysec", lambda server, let_write: None)
+
+    def test_a_kill_while_it_is_rewritten(self):
+        children = itertools.cycle(("BGREWRITEAOF", "BGREWRITEAOF", "BGSAVE"))
+
+        def rewrite(server, let_write):
+            server.ask(next(children))
+            let_write(100)
+        self.count_through_kills("always", rewrite)
+
+    def test_a_kill_while_it_is_switched(self):
+        """From the moment a base is there nothing is lost; before that the dump has what it had."""
+        def switch(server, let_write):
+            server.ask("CONFIG", "SET", "appendonly", "no")
+            server.ask("CONFIG", "SET", "appendonly", "yes")
+            self.rewritten(server)
+            let_write(200)
+        self.count_through_kills("always", switch)
+
+    def test_a_kill_while_its_other_files_are_written(self):
+        """nodes.conf and the configuration are written all the time: the node starts, and has what was acknowledged."""
+        source = random.Random(2)
+        server = self.server(cluster_enabled="yes", cluster_require_full_coverage="no", appendfsync="always")
+        configuration = pathlib.Path(server.folder) / "node.conf"
+        configuration.touch()
+        server.arguments = [configuration]
+        self.again(server)
+        server.ask("CLUSTER", "ADDSLOTSRANGE", 1, 16383)
+        name = server.ask_text("CLUSTER", "MYID")
+        wait_until(lambda: info(server)["cluster_state"] == "ok", 20)
+        step = 0
+        done = {"slots": 0, "configured": 0, "written": 0}
+        for trial in range(TRIALS):
+            killer = threading.Timer(source.random() / 10, server.process.kill)
+            with server.connect(timeout=5) as client:
+                killer.start()
+                try:
+                    while True:
+                        step += 1
+                        client.ask("CLUSTER", "ADDSLOTS" if step % 2 else "DELSLOTS", 0)
+                        done["slots"] = step
+                        client.ask("CONFIG", "SET", "slowlog-max-len", step)
+                        client.ask("CONFIG", "REWRITE")
+                        done["configured"] = step
+                        client.ask("SET", "{x}", step)
+                        done["written"] = step
+                except (Closed, OSError):
+                    pass
+            killer.join()
+            server.process.wait()
+            self.again(server)
+            wait_until(lambda: info(server)["cluster_state"] == "ok", 20)
+            has_slot = info(server)["cluster_slots_assigned"] == "16384"
+            with self.subTest(trial=trial, step=step, done=done):
+                self.assertEqual(server.ask_text("CLUSTER", "MYID"), name)
+                self.assertIn(has_slot, {done["slots"] % 2 == 1, step % 2 == 1})
+                kept = int(server.ask("CONFIG", "GET", "slowlog-max-len")[1][1])
+                if done["configured"]:
+                    self.assertIn(kept, {done["configured"], step})
+                written = int(server.ask("GET", "{x}") or 0)
+                self.assertIn(written, {done["written"], step})
+            # What nobody was told of may be there, and stays.
+            done["configured"] = kept if kept == step else done["configured"]
+            done["written"] = written
+            # The slot is there after an odd step.
+            step += (step % 2 == 1) != has_slot
+            done["slots"] = step
+
+    def test_folders_go_back_and_forth(self):
+        """Every type in every encoding, from Skein to redis-server and back."""
+        for preamble in ("yes", "no"):
+            with self.subTest(aof_use_rdb_preamble=preamble):
+                self.exchange_folders(preamble)
+
+    def exchange_folders(self, preamble):
+        first = self.server(aof_use_rdb_preamble=preamble)
+        self.again(first)
+        for round_number, binary in enumerate((reference_binary(), None, reference_binary(), None)):
+            work(first, 4000, round_number)
+            first.ask("BGREWRITEAOF")
+            work(first, 1000, 100 + round_number)
+            self.rewritten(first)
+            before = contents(first)
+            first.terminate()
+            base = next(self.folder_of(first).glob("*.base.*"))
+            self.assertEqual(base.read_bytes().startswith(b"REDIS"), base.suffix == ".rdb")
+            # Written as commands by redis-server, a stream's groups lose what waits for entries that have gone.
+            is_ours = binary is None
+            second = self.server(binary=binary, folder=first.folder, aof_use_rdb_preamble=preamble if is_ours else "yes")
+            self.again(second)
+            self.assertEqual(difference(before, contents(second)), "", f"round {round_number}\n{second.log()[-2000:]}")
+            first = second
+
+    def test_a_dump_is_taken_over(self):
+        server = self.server(appendonly="no", save="3600 1")
+        self.again(server)
+        server.ask("SET", "from the dump", "x")
+        server.terminate()
+        self.again(server, appendonly="yes", save="")
+        self.assertEqual(server.ask("GET", "from the dump"), b"x")
+        server.kill()
+        (pathlib.Path(server.folder) / "dump.rdb").unlink()
+        self.again(server)
+        self.assertEqual(server.ask("GET", "from the dump"), b"x")
+
+    def test_a_single_file_of_before_redis_7_is_taken_over(self):
+        server = self.server()
+        text = b"".join(request_bytes(*words) for words in (["SELECT", "3"], ["SET", "old", "1"], ["SELECT", "0"],
+                                                              ["RPUSH", "list", "a", "b"]))
+        (pathlib.Path(server.folder) / "appendonly.aof").write_bytes(text)
+        for _ in range(2):
+            self.again(server)
+            self.assertEqual(server.ask("LLEN", "list"), 2)
+            self.assertFalse((pathlib.Path(server.folder) / "appendonly.aof").exists())
+            server.terminate()
+
+    def test_switched_on_and_off_at_run_time(self):
+        server = self.server(appendonly="no")
+        self.again(server)
+        server.ask("DEBUG", "POPULATE", "20000")
+        server.ask("SET", "before", "1")
+        self.assertEqual(server.ask("CONFIG", "SET", "appendonly", "yes"), b"OK")
+        server.ask("SET", "meanwhile", "1")
+        self.rewritten(server)
+        server.ask("SET", "after", "1")
+        kill_written(server)
+        self.again(server, appendonly="yes")
+        self.assertEqual(server.ask("EXISTS", "before", "meanwhile", "after"), 3)
+        self.assertEqual(server.ask("DBSIZE"), 20003)
+        # Within a transaction: what it has done before counts once.
+        self.assertEqual(server.ask("CONFIG", "SET", "appendonly", "no"), b"OK")
+        with server.connect() as client:
+            for words in (["MULTI"], ["INCR", "counter"], ["CONFIG", "SET", "appendonly", "yes"], ["INCR", "counter"], ["EXEC"]):
+                client.request(*words)
+        self.rewritten(server)
+        kill_written(server)
+        self.again(server)
+        self.assertEqual(server.ask("GET", "counter"), b"2")
+        self.assertEqual(server.ask("CONFIG", "SET", "appendonly", "no"), b"OK")
+        server.ask("SET", "nobody keeps this", "1")
+        self.assertEqual(server.info("persistence")["aof_enabled"], "0")
+
+    def test_ended_while_the_first_base_is_being_written(self):
+        server = self.server(appendonly="no", rdb_key_save_delay=1000)
+        self.again(server)
+        server.ask("DEBUG", "POPULATE", "20000")
+        server.ask("CONFIG", "SET", "appendonly", "yes")
+        server.ask("SET", "meanwhile", "1")
+        self.assertEqual(server.info("persistence")["aof_rewrite_in_progress"], "1")
+        self.assertEqual(server.terminate(), 0)
+        self.again(server, appendonly="yes")
+        self.assertEqual(server.ask("DBSIZE"), 20001)
+
+    def test_a_cut_end_goes_and_damage_does_not(self):
+        server = self.server()
+        self.again(server)
+        for number in range(100):
+            server.ask("SET", f"key:{number}", "x" * 20)
+        server.terminate()  # sealed
+        increment = next(self.folder_of(server).glob("*.incr.aof"))
+        whole = increment.read_bytes()
+        increment.write_bytes(whole + request_bytes("MULTI") + request_bytes("SET", "half", "1") + b"*3\r\n$3\r\nS")
+        self.again(server)
+        self.assertEqual(server.ask("DBSIZE"), 100)
+        self.assertIn("Truncating the AOF", server.log())
+        server.terminate()
+        for at in range(100, len(whole) - 200, 997):
+            increment.write_bytes(whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:])
+            server.launch()
+            self.assertEqual(server.wait(), 1, f"byte {at}")
+        self.assertIn("incr.aof: at offset", server.log())
+        increment.write_bytes(whole)
+        (self.folder_of(server) / "appendonly.aof.manifest").unlink()
+        server.launch()
+        self.assertEqual(server.wait(), 1)
+
+    @beyond_redis
+    def test_a_full_disk_stops_writes_until_there_is_room(self):
+        for policy in ("everysec", "always"):
+            with self.subTest(policy):
+                server = self.server(appendfsync=policy, prefix=["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"])
+                self.again(server)
+                limit = 100_000
+                resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (limit, resource.RLIM_INFINITY))
+                written = 0
+                with server.connect() as client:
+                    while takes(server, client, "SET", f"key:{written}", "x" * 1000):
+                        written += 1
+                self.assertGreater(written, 50)
+                wait_until(lambda: answer(server, "SET", "more", "1").startswith(b"-MISCONF Errors writing"), 10)
+                self.assertEqual(server.info("persistence")["aof_last_write_status"], "err")
+                self.assertEqual(server.ask("GET", "key:0"), b"x" * 1000)
+                # What does not tell of the write that waits is answered, for as long as that takes.
+                self.assertEqual(answer(server, "EXISTS", "key:0", "key:1", "none"), b":2\r\n")
+                self.assertIn(server.ask("DBSIZE"), (written, written + 1))
+                self.assertIn(b"-MISCONF", answer(server, "SET", f"key:{written}", "1"))
+                resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+                wait_until(lambda: answer(server, "SET", "again", "1") == b"+OK\r\n", 10, "writes to go on")
+                kill_written(server)
+                self.again(server)
+                self.assertGreaterEqual(server.ask("DBSIZE"), written + 1)
+
+    @beyond_redis
+    def test_a_file_that_takes_no_more_is_rewritten(self):
+        for automatic in (False, True):
+            for policy in ("everysec", "always"):
+                with self.subTest(automatic=automatic, policy=policy):
+                    server = self.server(appendfsync=policy, auto_aof_rewrite_min_size="50kb" if automatic else "1gb",
+                                         auto_aof_rewrite_percentage=0, prefix=["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"])
+                    self.again(server)
+                    resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
+                    with server.connect() as client:
+                        number = 0
+                        while takes(server, client, "SET", "key", f"{number}" + "x" * 1000):
+                            number += 1
+                        wait_until(lambda: answer(server, "SET", "more", "1").startswith(b"-MISCONF"), 10)
+                        if automatic:
+                            server.ask("CONFIG", "SET", "auto-aof-rewrite-percentage", "100")
+                        else:
+                            self.assertIn(b"append only file rewriting", server.ask("BGREWRITEAOF"))
+                        wait_until(lambda: answer(server, "SET", "again", "1") == b"+OK\r\n", 20, "writes to go on")
+                        if policy == "always":  # the last write has waited meanwhile, for some seconds at most
+                            client.socket.settimeout(20)
+                            with contextlib.suppress(Closed):
+                                self.assertEqual(client.read_reply(), b"+OK\r\n")
+                        else:
+                            number -= 1  # that one was refused
+                    kill_written(server)
+                    self.again(server)
+                    self.assertEqual(server.ask("GET", "key"), f"{number}".encode() + b"x" * 1000)
+                    self.assertEqual(server.ask("GET", "again"), b"1")
+
+    def test_a_resumed_stream_goes_on_in_its_database(self):
+        for source, options in (("a dump", {"appendonly": "no", "save": "3600 1"}),
+                                ("commands", {"aof_use_rdb_preamble": "no", "rdb_key_save_delay": 50_000})):
+            with self.subTest(source):
+                # Nothing but the test moves the stream to another database.
+                primary = self.server(appendonly="no", repl_diskless_sync_delay=0, repl_ping_replica_period=3600)
+                self.again(primary)
+
+                def put(database, key, primary=primary, limit=5000):
+                    with primary.connect() as client:
+                        client.ask("SELECT", database)
+                        client.ask("SET", key, "1")
+                        return client.ask("WAITAOF", 0, 1, limit)
+
+                put(3, "before")
+                replica = self.server(replicaof=f"{primary.host} {primary.port}", **options)
+                self.again(replica)
+                wait_until(lambda replica=replica: link_is_up(replica), 20)
+                put(1, "between")
+                wait_same_data(primary, replica)
+                replica.terminate(60)
+                full, _ = syncs(primary)
+                self.again(replica, appendonly="yes", rdb_key_save_delay=0)
+                wait_until(lambda replica=replica: link_is_up(replica), 20)
+                self.assertEqual(syncs(primary)[0], full, "it went on where it was")
+                self.assertEqual(put(1, "behind", limit=15_000), [(":", 0), (":", 1)])
+                wait_same_data(primary, replica)
+                kill_written(replica)
+                self.again(replica, replicaof=None)
+                self.assertEqual(contents(replica), contents(primary))
+
+    def test_an_end_while_a_rewrite_ends(self):
+        server = self.server(auto_aof_rewrite_percentage=0)
+        self.again(server)
+        for number in range(20):
+            server.ask("SET", f"key:{number}", "1")
+        for trial in range(5 * TRIALS):
+            with self.subTest(trial), server.connect() as client:
+                client.request("BGREWRITEAOF")
+                wait_until(lambda trial=trial: server.log().count("AOF rewrite terminated with success") > trial, 20)
+                # At all moments of the millisecond or two in which the manifest is replaced.
+                deadline = time.monotonic() + trial % 25 / 10_000
+                while time.monotonic() < deadline:
+                    pass
+                client.send(request_bytes("SHUTDOWN"))
+                server.wait()
+                self.again(server)
+                self.assertEqual(server.ask("DBSIZE"), 20)
+
+    def test_a_rewrite_that_failed_leaves_the_size_right(self):
+        """By it the next one is due."""
+        server = self.server(auto_aof_rewrite_percentage=0, save="")
+        self.again(server)
+        for number in range(20):
+            server.ask("SET", f"key:{number}", "x" * 1000)
+        server.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000")
+        server.ask("BGREWRITEAOF")
+        wait_until(lambda: "file rewriting started by pid" in server.log(), 20)
+        os.kill(int(re.search(r"file rewriting started by pid (\d+)", server.log())[1]), signal.SIGKILL)
+        wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0", 20)
+        files = [*self.folder_of(server).glob("*.aof"), *self.folder_of(server).glob("*.rdb")]
+        wait_until(lambda: int(server.info("persistence")["aof_current_size"]) == sum(each.stat().st_size for each in files) > 20000,
+                   10, "all files to count")
+
+    def test_an_end_before_the_first_base_behind_a_full_sync(self):
+        primary = self.server(repl_diskless_sync_delay=0)
+        self.again(primary)
+        for number in range(30):
+            primary.ask("SET", f"key:{number}", "1")
+        replica = self.server(appendfsync="always", rdb_key_save_delay=200_000)
+        self.again(replica)
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        wait_until(lambda: link_is_up(replica), 20)
+        wait_until(lambda: replica.info("persistence")["aof_rewrite_in_progress"] == "1", 20)
+        replica.terminate(60)
+        self.again(replica, replicaof=None)
+        self.assertEqual(answer(replica, "SET", "key:new", "1"), b"+OK\r\n")
+        kill_written(replica)
+        self.again(replica)
+        self.assertEqual(replica.ask("DBSIZE"), 31)
+
+    @beyond_redis
+    def test_a_rewrite_while_the_disk_is_full_now_and_then(self):
+        for policy in ("everysec", "always"):
+            with self.subTest(policy=policy):
+                server = self.server(appendfsync=policy, auto_aof_rewrite_percentage=0,
+                                     prefix=["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"])
+                self.again(server)
+
+                def fill(limit, name, server=server):
+                    resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (limit, resource.RLIM_INFINITY))
+                    number = 0
+                    with server.connect() as client:
+                        while takes(server, client, "SET", f"{name}:{number}", "x" * 5000):
+                            number += 1
+                    wait_until(lambda: answer(server, "SET", "more", "1").startswith(b"-MISCONF"), 10)
+                    return number
+
+                first = fill(50_000, "first")
+                server.ask("CONFIG", "SET", "rdb-key-save-delay", "500000")
+                server.ask("BGREWRITEAOF")
+                wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "1", 10)
+                # Beside the base there is room for some more.
+                second = fill(100_000, "second")
+                server.ask("CONFIG", "SET", "rdb-key-save-delay", "0")
+                wait_until(lambda: answer(server, "SET", "more", "1") == b"+OK\r\n", 30, "a base that has all of them")
+                kill_written(server)
+                self.again(server)
+                self.assertGreaterEqual(server.ask("DBSIZE"), first + second + 1)
+
+    @beyond_redis
+    def test_a_base_without_what_follows_it_is_not_taken(self):
+        server = self.server(appendonly="no", rdb_key_save_delay=100_000)
+        self.again(server)
+        for number in range(20):
+            server.ask("SET", f"key:{number}", "1")
+        server.ask("CONFIG", "SET", "appendonly", "yes")
+        wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "1", 10)
+        next(self.folder_of(server).glob("*.incr.aof")).unlink()
+        wait_until(lambda: "it has been removed" in server.log(), 10)
+        server.ask("CONFIG", "SET", "rdb-key-save-delay", "0")
+        wait_until(lambda: "rewrite finished successfully" in server.log(), 30)
+        server.kill()
+        self.again(server, appendonly="yes")
+        self.assertEqual(server.ask("DBSIZE"), 20)
+
+    @beyond_redis
+    def test_a_manifest_that_cannot_be_written(self):
+        primary = self.server(repl_diskless_sync_delay=0)
+        self.again(primary)
+        server = self.server(replica_ignore_disk_write_errors="yes", appendfsync="always")
+        self.again(server)
+        obstacle = self.folder_of(server) / "temp-appendonly.aof.manifest"
+        obstacle.mkdir()
+        server.ask("REPLICAOF", primary.host, primary.port)
+        wait_until(lambda: link_is_up(server), 20)
+        wait_until(lambda: server.info("persistence")["aof_last_write_status"] == "err", 20)
+        server.ask("REPLICAOF", "NO", "ONE")
+        self.assertIn(b"-MISCONF", answer(server, "SET", "key", "1"))
+        obstacle.rmdir()
+        wait_until(lambda: answer(server, "SET", "key", "1") == b"+OK\r\n", 20)
+        server.kill()
+        self.again(server)
+        self.assertEqual(server.ask("GET", "key"), b"1")
+
+    @beyond_redis
+    def test_no_room_for_a_base_behind_a_full_sync(self):
+        primary = self.server(repl_diskless_sync_delay=0)
+        self.again(primary)
+        for number in range(50):
+            primary.ask("SET", f"key:{number}", "x" * 10_000)  # small in a snapshot, not as commands
+        for ignores in ("no", "yes"):
+            with self.subTest(ignores=ignores):
+                replica = self.server(aof_use_rdb_preamble="no", replica_ignore_disk_write_errors=ignores,
+                                      prefix=["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"])
+                self.again(replica)
+                resource.prlimit(replica.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
+                replica.ask("REPLICAOF", primary.host, primary.port)
+                if ignores == "no":
+                    wait_until(lambda: primary.ask("SET", "more", "1") and not replica.running(), 30, "its end")
+                    self.assertEqual(replica.wait(), 1)
+                    continue
+                wait_until(lambda: replica.info("persistence")["aof_last_write_status"] == "err", 30)
+                wait_same_data(primary, replica)
+                replica.ask("REPLICAOF", "NO", "ONE")
+                self.assertTrue(answer(replica, "SET", "more", "1").startswith(b"-MISCONF"))
+                resource.prlimit(replica.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+                wait_until(lambda: answer(replica, "SET", "more", "2") == b"+OK\r\n", 20, "writes to go on")
+
+    def test_a_replica_whose_disk_is_full_ends_or_goes_on(self):
+        for ignores in ("no", "yes"):
+            for policy in ("everysec", "always"):
+                with self.subTest(ignores=ignores, policy=policy):
+                    primary = self.server(repl_diskless_sync_delay=0)
+                    self.again(primary)
+                    replica = self.server(
+                        appendfsync=policy, replicaof=f"{primary.host} {primary.port}",
+                        replica_ignore_disk_write_errors=ignores, prefix=["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"])
+                    self.again(replica)
+                    wait_until(lambda: link_is_up(replica), 20)
+                    self.rewritten(replica)
+                    resource.prlimit(replica.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
+                    for number in range(200):
+                        primary.ask("SET", f"key:{number}", "x" * 1000)
+                    if ignores == "no":
+                        # Not what was sent with what could not be written, but what comes behind it.
+                        wait_until(lambda: primary.ask("SET", "more", "1") and not replica.running(), 20, "its end")
+                        self.assertEqual(replica.wait(), 1)
+                        self.assertIn("cannot write to its disk what its master sends: File too large", replica.log())
+                    else:
+                        wait_until(lambda: replica.info("persistence")["aof_last_write_status"] == "err", 20)
+                        primary.ask("SET", "more", "1")
+                        wait_same_data(primary, replica)
+                        self.assertIn("This replica goes on though it cannot write to its disk", replica.log())
+                        resource.prlimit(replica.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+                        wait_until(lambda: replica.info("persistence")["aof_last_write_status"] == "ok", 20)
+                    replica.kill()
+                    self.again(replica)
+                    wait_until(lambda: link_is_up(replica), 20)
+                    wait_same_data(primary, replica)
+
+    def test_a_replica_whose_file_was_removed_begins_another(self):
+        primary = self.server(repl_diskless_sync_delay=0)
+        self.again(primary)
+        replica = self.server(replicaof=f"{primary.host} {primary.port}")
+        self.again(replica)
+        wait_until(lambda: link_is_up(replica), 20)
+        self.rewritten(replica)
+        shutil.rmtree(self.folder_of(replica))
+        wait_until(lambda: primary.ask("INCR", "counter") and "The append-only file can be written again" in replica.log(), 20)
+        wait_same_data(primary, replica)
+        kill_written(replica)
+        self.again(replica)
+        wait_same_data(primary, replica)
+
+    def test_a_replica_whose_snapshot_fails_ends_or_goes_on(self):
+        for ignores in ("no", "yes"):
+            with self.subTest(ignores=ignores):
+                primary = self.server(repl_diskless_sync_delay=0)
+                self.again(primary)
+                replica = self.server(appendonly="no", save="3600 1", replicaof=f"{primary.host} {primary.port}",
+                                      replica_ignore_disk_write_errors=ignores)
+                self.again(replica)
+                wait_until(lambda: link_is_up(replica), 20)
+                dump = pathlib.Path(replica.folder, "dump.rdb")
+                dump.unlink(missing_ok=True)
+                dump.mkdir()
+                replica.ask("BGSAVE")
+                wait_until(lambda: replica.info("persistence")["rdb_last_bgsave_status"] == "err", 20)
+                primary.ask("SET", "key", "1")
+                if ignores == "no":
+                    wait_until(lambda: not replica.running(), 20, "its end")
+                    self.assertIn("This replica cannot write to its disk what its master sends", replica.log())
+                else:
+                    wait_same_data(primary, replica)
+
+    def test_reads_go_on_beside_a_sync_and_wait_for_what_they_show(self):
+        server = self.server(appendfsync="always")
+        self.again(server)
+        server.ask("SET", "quiet", "1")
+        writer = Counter(server, "busy", 1)
+        writer.start()
+        wait_until(lambda: writer.acknowledged > 3)
+        with server.connect() as client:
+            for _ in range(200):
+                self.assertEqual(client.ask("GET", "quiet"), b"1")
+                # What is shown has been kept.
+                shown = int(client.ask("GET", "busy:a") or 0)
+                self.assertLessEqual(shown, writer.sent)
+        server.kill()
+        writer.join()
+        self.again(server)
+        self.assertGreaterEqual(int(server.ask("GET", "busy:a")), shown)
+
+    def test_writes_beside_a_rewrites_start_are_answered(self):
+        for policy in ("no", "everysec"):
+            server = self.server(appendfsync=policy)
+            self.again(server)
+            writers = [Counter(server, f"writer:{number}", 1) for number in range(3)]
+            for writer in writers:
+                writer.start()
+            for _ in range(10):
+                server.ask("BGREWRITEAOF")
+                self.rewritten(server)
+                # Without another write that wakes the one who waits.
+                for writer in writers:
+                    goal = writer.acknowledged + 10
+                    wait_until(lambda writer=writer, goal=goal: writer.acknowledged >= goal, 30, f"answers under {policy}")
+            server.kill()
+            for writer in writers:
+                writer.join()
+
+    def test_what_was_sent_before_a_client_went_is_written(self):
+        server = self.server(appendfsync="always")
+        self.again(server)
+        for number in range(50):
+            with server.connect() as client:
+                client.send(request_bytes("SET", f"first{number}", "1"))
+                wait_until(lambda number=number: server.ask("EXISTS", f"first{number}"))
+                client.send(request_bytes("SET", f"second{number}", "1") * 2)
+        wait_until(lambda: server.ask("DBSIZE") == 100, 30, "all of them")
+
+    def test_always_syncs_beside_a_child_whatever_is_set(self):
+        server = self.server(appendfsync="everysec", no_appendfsync_on_rewrite="yes")
+        self.again(server)
+        with server.connect(timeout=20) as client:
+            for number in range(1000):
+                client.request("SET", f"key{number}", "x")
+            server.ask("CONFIG", "SET", "rdb-key-save-delay", "30000")
+            server.ask("BGSAVE")
+            client.request("SET", "last", "x")
+            server.ask("CONFIG", "SET", "appendfsync", "always")
+            self.assertEqual(client.request("PING"), b"+PONG\r\n")
+            self.assertEqual(server.info("persistence")["rdb_bgsave_in_progress"], "1")
+        server.kill()
+
+    def test_a_change_without_an_effect_keeps_nobody_waiting(self):
+        server = self.server(appendfsync="always")
+        self.again(server)
+        with server.connect(timeout=5) as client, server.connect(timeout=5) as waiter:
+            client.ask("XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM")
+            for _ in range(20):
+                waiter.send(request_bytes("XREADGROUP", "GROUP", "group", "Bob", "BLOCK", "0", "NOACK", "STREAMS", "stream", ">"))
+                wait_until(lambda: server.info("clients")["blocked_clients"] == "1")
+                client.ask("XADD", "stream", "*", "f", "v")
+                client.ask("XINFO", "GROUPS", "stream")
+                self.assertTrue(waiter.read_reply())
+            client.ask("DEBUG", "LOADAOF")
+            client.ask("XINFO", "GROUPS", "stream")
+
+    def test_a_replica_keeps_its_own(self):
+        primary = self.server(repl_diskless_sync_delay=0)
+        self.again(primary)
+        work(primary, 1000, 5)
+        replica = self.server(replicaof=f"{primary.host} {primary.port}")
+        self.again(replica)
+        wait_until(lambda: link_is_up(replica), 20)
+        work(primary, 1000, 6)
+        primary.ask("PUBLISH", "channel", "for nobody's file")
+        wait_same_data(primary, replica)
+        self.rewritten(replica)
+        full, _ = syncs(primary)
+        replica.terminate()
+        self.again(replica)
+        wait_same_data(primary, replica)
+        self.assertEqual(syncs(primary)[0], full, "it went on where it was")
+        text = b"".join(path.read_bytes() for each in (primary, replica) for path in self.folder_of(each).glob("*.incr.aof"))
+        for word in (b"PING", b"PUBLISH", b"GETACK"):
+            self.assertNotIn(word, text.upper())
+        # The primary as well.
+        primary.terminate()
+        self.again(primary)
+        wait_same_data(primary, replica)
+        self.assertEqual(syncs(primary)[0], 0, replica.log()[-3000:])
+
+    @beyond_redis
+    def test_a_folder_has_one_server(self):
+        first = self.server()
+        self.again(first)
+        first.ask("SET", "ours", "1")
+        for on in ("yes", "no"):
+            second = self.server(folder=first.folder, appendonly=on)
+            second.log_path = pathlib.Path(first.folder) / "second.log"
+            second.launch()
+            if on == "yes":
+                self.assertEqual(second.wait(), 1)
+                self.assertIn("another server has it", second.log())
+                continue
+            second.wait_ready()
+            self.assertTrue(answer(second, "CONFIG", "SET", "appendonly", "yes").startswith(b"-ERR"))
+            self.assertTrue(answer(second, "BGREWRITEAOF").startswith(b"-ERR"))
+            wait_until(lambda: "another server has it" in second.log())
+            second.kill()
+        self.again(first.kill() or first)
+        self.assertEqual(first.ask("GET", "ours"), b"1")
+
+    @beyond_redis
+    def test_a_folder_that_was_removed_is_made_again(self):
+        server = self.server(appendfsync="always")
+        self.again(server)
+        server.ask("SET", "before", "1")
+        shutil.rmtree(self.folder_of(server))
+        wait_until(lambda: "it has been removed" in server.log(), 10)
+        wait_until(lambda: answer(server, "SET", "after", "1") == b"+OK\r\n", 20)
+        self.rewritten(server)
+        server.kill()
+        self.again(server)
+        self.assertEqual(server.ask("EXISTS", "before", "after"), 2)
+
+    @beyond_redis
+    def test_zeros_are_not_taken_for_what_a_power_cut_leaves(self):
+        """Neither ours nor those that redis-server has written behind us; the machine has begun anew since."""
+        for binary in (None, reference_binary()):
+            with self.subTest(binary=binary):
+                server = self.server(appendfsync="everysec")
+                self.again(server)
+                if binary:
+                    server.terminate()
+                    server = self.again(self.server(binary=binary, folder=server.folder))
+                for number in range(10):
+                    server.ask("SET", f"key:{number}", b"\0" * 5000)
+                server.terminate() if binary else kill_written(server)
+                manifest = self.folder_of(server) / "appendonly.aof.manifest"
+                text = manifest.read_text().split("\n", 1)[1]
+                text = re.sub("#boot .*", "#boot another", text)
+                manifest.write_text(f"#sum {text.count(chr(10))} {crc64(text.encode()):016x}\n" + text)
+                again = self.again(self.server(folder=server.folder))
+                self.assertEqual(again.ask("DBSIZE"), 10, again.log()[-2000:])
+
+    @beyond_redis
+    def test_a_client_waits_for_disks(self):
+        primary = self.server(repl_diskless_sync_delay=0)
+        self.again(primary)
+        replicas = [self.again(self.server(replicaof=f"{primary.host} {primary.port}", appendonly=on)) for on in ("yes", "no")]
+        for replica in replicas:
+            wait_until(lambda: link_is_up(replica), 20)
+        self.rewritten(replicas[0])
+        with primary.connect(timeout=20) as client:
+            def disks(*words):
+                return tuple(count for _, count in client.ask("WAITAOF", *words))
+
+            for number in range(3):
+                client.ask("SET", "key", number)
+                self.assertEqual(disks(1, 1, 10_000), (1, 1))
+            client.ask("SET", "key", "more")
+            self.assertLess(disks(0, 2, 100)[1], 2)
+            # Told without being asked again.
+            self.assertEqual(disks(1, 1, 10_000), (1, 1))
+            client.ask("SET", "key", "last")
+            client.send(request_bytes("WAITAOF", 1, 2, 0))
+            wait_until(lambda: primary.info("clients")["blocked_clients"] == "1")
+            primary.ask("CONFIG", "SET", "appendonly", "no")
+            self.assertIn(b"appendonly is disabled", client.read_reply())
+        self.assertIn(b"cannot be used with replica", answer(replicas[0], "WAITAOF", 0, 0, 0))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,353 @@
+#!/usr/bin/python3
+"""Files as people bring them: with bytes behind their end, of other servers, linked, mounted, locked, in folders that are not ours."""
+
+import fcntl
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, beyond_redis, request_bytes, server_binary, wait_until  # noqa: E402
+from testbed.filters import under  # noqa: E402
+from testbed.mounts import after, needs_mounts, read_only  # noqa: E402
+from testbed.replication import follow, wait_caught_up  # noqa: E402
+
+MARK = b"0123456789" * 4
+
+
+class FilesTest(unittest.TestCase):
+    def setUp(self):
+        self.elsewhere = pathlib.Path(tempfile.mkdtemp(prefix="skein-test-"))
+        self.addCleanup(shutil.rmtree, self.elsewhere)
+
+    def server(self, **options):
+        server = Server(**({"repl_diskless_sync_delay": 0, "enable_debug_command": "yes"} | options))
+        self.addCleanup(server.stop)
+        return server
+
+    def saved(self, *keys, **options):
+        """A server that has saved these keys and ended."""
+        server = self.server(**options).start()
+        for key in keys:
+            server.ask("SET", key, "1")
+        server.ask("SAVE")
+        server.terminate()
+        return server
+
+    def keys_in(self, path):
+        server = self.server()
+        shutil.copy(path, server.folder / "dump.rdb")
+        return sorted(key.decode() for _, key in server.start().ask("KEYS", "*"))
+
+    def refusal(self, server):
+        self.assertNotEqual(0, server.launch().wait())
+        return server.log().splitlines()[-1]
+
+    def check(self, kind, *words, given=b""):
+        done = subprocess.run([f"skein-check-{kind}", *map(str, words)], executable=server_binary(), input=given,
+                              capture_output=True, timeout=60, check=False)
+        return done.returncode, done.stdout.decode()
+
+
+class BehindTheEnd(FilesTest):
+    def test_what_scripts_leave_there_is_passed_over(self):
+        for checksum in ("yes", "no"):
+            for scraps in (b"\n", b"\r\n", MARK, MARK + b"\r\n"):
+                with self.subTest(checksum=checksum, scraps=scraps):
+                    server = self.saved("a", rdbchecksum=checksum)
+                    with open(server.folder / "dump.rdb", "ab") as file:
+                        file.write(scraps)
+                    self.assertEqual(0, self.check("rdb", server.folder / "dump.rdb")[0])
+                    self.assertEqual(1, server.start().ask("DBSIZE"))
+                    server.ask("DEBUG", "RELOAD", "NOSAVE")
+
+    @beyond_redis
+    def test_much_of_it_stays_in_a_copy_and_needs_a_checksum(self):
+        server, unchecked = self.saved("a"), self.saved("a", rdbchecksum="no")
+        for dump in (server.folder / "dump.rdb", unchecked.folder / "dump.rdb"):
+            dump.write_bytes(dump.read_bytes() + request_bytes("SET", "b", "x" * 100))
+        before = (server.folder / "dump.rdb").read_bytes()
+        server.start().ask("SAVE")
+        self.assertIn("bytes behind its end", server.log())
+        self.assertEqual([before], [copy.read_bytes() for copy in server.folder.glob("dump.rdb.kept-*")])
+        self.assertIn("no checksum shows that it is the end", self.refusal(unchecked))
+
+    @beyond_redis
+    def test_such_a_dump_begins_an_append_only_file(self):
+        server = self.saved("a")
+        with open(server.folder / "dump.rdb", "ab") as file:
+            file.write(MARK)
+        server.options["appendonly"] = "yes"
+        server.start().terminate()
+        self.assertEqual(1, server.start().ask("DBSIZE"))
+
+    def test_a_dump_is_checked_as_it_comes_by_a_pipe(self):
+        dump = (self.saved(*range(3000)).folder / "dump.rdb").read_bytes()
+        self.assertEqual(0, self.check("rdb", "/dev/stdin", given=dump)[0])
+        self.assertEqual(1, self.check("rdb", "/dev/stdin", given=dump[:-20])[0])
+        self.assertIn("no plain file", self.check("aof", "/dev/stdin", given=dump)[1])
+
+
+@beyond_redis
+class OfOtherServers(FilesTest):
+    PASSED_OVER = [("SCRIPT", "LOAD", "return 1"), ("script", "flush"), ("CLUSTER", "SETSLOT", "5", "STABLE")]
+
+    def stream(self):
+        words = [("SELECT", 0), ("INCR", "n"), *self.PASSED_OVER, ("INCR", "n"), ("MULTI",), self.PASSED_OVER[0], ("INCR", "n"),
+                 ("EXEC",), self.PASSED_OVER[1]]
+        return b"".join(request_bytes(*each) for each in words)
+
+    def test_three_commands_are_passed_over_in_a_file(self):
+        server = self.server(appendonly="yes")
+        (server.folder / "appendonly.aof").write_bytes(self.stream())
+        self.assertEqual(b"3", server.start().ask("GET", "n"))
+        other = self.server(appendonly="yes")
+        (other.folder / "appendonly.aof").write_bytes(self.stream() + request_bytes("SCRIPT", "KILL"))
+        self.assertIn("Unknown command 'SCRIPT'", self.refusal(other))
+
+    def test_and_in_a_primarys_stream(self):
+        empty = (self.saved().folder / "dump.rdb").read_bytes()
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            listener.settimeout(60)
+            replica = self.server(replicaof=["127.0.0.1", listener.getsockname()[1]], appendonly="yes").start()
+            with listener.accept()[0] as link, link.makefile("rb") as lines:
+                while True:
+                    words = [lines.read(int(lines.readline()[1:]) + 2) for _ in range(int(lines.readline()[1:]))]
+                    if words[0] == b"PSYNC\r\n":
+                        break
+                    link.sendall(b"+PONG\r\n" if words[0] == b"PING\r\n" else b"+OK\r\n")
+                link.sendall(b"+FULLRESYNC %s 0\r\n$%d\r\n%s" % (MARK, len(empty), empty))
+                wait_until(lambda: "AOF rewrite finished successfully" in replica.log(), 30, "the replica's base")
+                link.sendall(self.stream() * 50)
+                wait_until(lambda: replica.info("replication")["slave_repl_offset"] == str(50 * len(self.stream())), 20, "all of it")
+                self.assertEqual(("up", b"150"), (replica.info("replication")["master_link_status"], replica.ask("GET", "n")))
+                replica.terminate()
+        written = b"".join(path.read_bytes() for path in replica.folder.glob("appendonlydir/*.incr.aof"))
+        self.assertEqual((150, 0), (written.count(b"INCR"), written.count(b"SETSLOT")))
+
+    def test_a_folder_of_valkey_is_named_and_not_cut(self):
+        server = self.saved("a", appendonly="yes")
+        base, = server.folder.glob("appendonlydir/*.base.rdb")
+        base.write_bytes(b"VALKEY080" + base.read_bytes()[9:])
+        before = base.read_bytes()
+        self.assertRegex(self.refusal(server), "version of Valkey 80 is not supported(?!.*--fix)")
+        code, said = self.check("aof", "--fix", base.parent / "appendonly.aof.manifest", given=b"y\n")
+        self.assertEqual((1, before), (code, base.read_bytes()))
+        self.assertIn("That is no damage", said)
+
+    def test_the_locks_of_a_dead_machine(self):
+        server = self.saved("a", appendonly="yes")
+        folder = server.folder / "appendonlydir"
+        for path in folder.iterdir():
+            file = open(path, "rb")
+            self.addCleanup(file.close)
+            fcntl.flock(file, fcntl.LOCK_EX)
+        holder = f"process {server.pid} on host {socket.gethostname()}"
+        cure = re.search(f"{holder}.*Only if that server's machine is off.*remove the lock: (cp .*lock')", self.refusal(server))
+        subprocess.run(cure[1], shell=True, check=True)
+        self.assertIn("another server writes it", self.refusal(server), "what holds a lock on this machine is alive")
+        # The manifest names the machine.
+        manifest = folder / "appendonly.aof.manifest"
+        manifest.write_text("".join(line for line in manifest.read_text().splitlines(True) if not line.startswith("#")))
+        server.start().ask("SET", "b", "1")
+        server.terminate()
+        self.assertEqual(2, server.start().ask("DBSIZE"))
+        self.assertIn("is locked by another machine", server.log())
+
+
+@beyond_redis
+class Linked(FilesTest):
+    def link(self, server):
+        target = self.elsewhere / "real.rdb"
+        (server.folder / "dump.rdb").unlink(missing_ok=True)
+        (server.folder / "dump.rdb").symlink_to(os.path.relpath(target, server.folder))
+        return target
+
+    def is_link(self, server):
+        return (server.folder / "dump.rdb").is_symlink()
+
+    def save_in_background(self, server):
+        server.ask("BGSAVE")
+        wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the save")
+
+    def test_dumps_go_where_a_new_link_leads_also_after_a_restart(self):
+        # The second has a file system without attributes.
+        for prefix in ([], under("setxattr:95", "getxattr:95")):
+            with self.subTest(prefix=bool(prefix)):
+                server = self.server(prefix=prefix)
+                target = self.link(server)
+                target.unlink(missing_ok=True)
+                server.start().ask("SET", "a", "1")
+                server.ask("SAVE")
+                server.kill()
+                server.start().ask("SET", "b", "1")
+                self.save_in_background(server)
+                self.assertEqual((True, ["a", "b"]), (self.is_link(server), self.keys_in(target)))
+                self.assertEqual([target], list(self.elsewhere.glob("[!.]*")))
+
+    def test_a_dump_that_was_moved_is_still_its_own(self):
+        server = self.saved("a")
+        try:
+            os.setxattr(server.folder, "user.test", b"")
+        except OSError:
+            self.skipTest("this file system has no attributes")
+        (server.folder / "dump.rdb").rename(self.elsewhere / "real.rdb")
+        target = self.link(server)
+        server.start().ask("SET", "b", "1")
+        server.ask("SAVE")
+        self.assertEqual((True, ["a", "b"]), (self.is_link(server), self.keys_in(target)))
+
+    def test_a_linked_backup_stays(self):
+        server = self.saved("a")
+        shutil.copy2(server.folder / "dump.rdb", self.elsewhere / "real.rdb")
+        target = self.link(server)
+        server.start().ask("SET", "b", "1")
+        server.ask("SAVE")
+        self.assertEqual((False, ["a"]), (self.is_link(server), self.keys_in(target)))
+        self.assertEqual(["a", "b"], self.keys_in(server.folder / "dump.rdb"))
+        self.assertIn("that file stays", server.log())
+
+    def test_a_full_sync_goes_there_too_and_keeps_what_was_fuller(self):
+        primary, replica = self.server().start(), self.server()
+        target = self.link(replica)
+        primary.ask("SET", "theirs", "1")
+        replica.start().ask("MSET", "a", "1", "b", "1")
+        replica.ask("SAVE")
+        follow(replica, primary)
+        self.assertEqual((True, ["theirs"]), (self.is_link(replica), self.keys_in(target)))
+        self.assertEqual([["a", "b"]], [self.keys_in(copy) for copy in self.elsewhere.glob("real.rdb.kept-*")])
+
+    def test_an_append_only_file_that_begins_with_it_is_not_changed_by_saves(self):
+        server = self.server()
+        self.link(server)
+        server.start().ask("INCR", "n")
+        server.ask("SAVE")
+        server.terminate()
+        server.options["appendonly"] = "yes"
+        server.start().ask("INCR", "n")
+        server.ask("SAVE")
+        server.terminate()
+        self.assertEqual(b"2", server.start().ask("GET", "n"))
+
+
+@beyond_redis
+@needs_mounts
+class Mounted(FilesTest):
+    def mounted(self, *keys, more="true", prefix=(), **options):
+        server = self.server(**options)
+        self.real = self.elsewhere / "real.rdb"
+        shutil.copy(self.saved(*keys).folder / "dump.rdb", self.real)
+        (server.folder / "dump.rdb").touch()
+        server.prefix = [*after(f"{more.format(server.folder)} && mount --bind {self.real} {server.folder}/dump.rdb"), *prefix]
+        return server
+
+    def test_a_mounted_file_grows_and_shrinks(self):
+        server = self.mounted("a", save="3600 1").start()
+        server.ask("SET", "b", os.urandom(3_000_000))
+        server.ask("BGSAVE")
+        wait_until(lambda: "Background saving terminated with success" in server.log(), 30, "the save")
+        self.assertEqual(["a", "b"], self.keys_in(self.real))
+        server.ask("DEL", "b")
+        self.assertEqual(0, server.terminate())
+        self.assertEqual(["a"], self.keys_in(self.real))
+        self.assertLess(self.real.stat().st_size, 1000)
+        self.assertEqual({"dump.rdb", "server.log"}, set(os.listdir(server.folder)))
+
+    def test_a_kill_in_the_middle_loses_nothing(self):
+        server = self.mounted("a", prefix=under("ftruncate"), crash_log_enabled="no").start()
+        server.ask("SET", "b", "1")
+        with server.connect() as client:
+            client.send(request_bytes("SAVE"))
+            self.assertEqual(-signal.SIGSYS, server.wait())
+        self.assertFalse(self.real.read_bytes().startswith(b"REDIS"))
+        server.prefix = server.prefix[:server.prefix.index(sys.executable)]
+        self.assertEqual(2, server.start().ask("DBSIZE"))
+        self.assertEqual(["a", "b"], self.keys_in(self.real))
+
+    def test_the_copy_is_loaded_where_the_file_is_cut_and_goes_where_it_is_whole(self):
+        for is_cut in (True, False):
+            with self.subTest(is_cut=is_cut):
+                server = self.mounted("a")
+                shutil.copy(self.saved("a", "b").folder / "dump.rdb", server.folder / "dump.rdb.whole")
+                os.truncate(self.real, self.real.stat().st_size - 10 * is_cut)
+                self.assertEqual(1 + is_cut, server.start().ask("DBSIZE"))
+                self.assertEqual(is_cut, (server.folder / "dump.rdb.whole").exists())
+
+    def test_without_room_for_a_copy_it_stays_as_it_is(self):
+        server = self.mounted("a", more="mount -t tmpfs -o size=64k none {0} && touch {0}/dump.rdb").start()
+        server.ask("SET", "b", os.urandom(200_000))
+        with server.connect() as client:
+            self.assertTrue(client.request("SAVE").startswith(b"-ERR"))
+        self.assertIn("mounted as a single file", server.log())
+        self.assertEqual(["a"], self.keys_in(self.real))
+
+    def test_either_end_of_a_full_sync_may_have_one(self):
+        for diskless in ("yes", "no"):
+            with self.subTest(diskless=diskless):
+                primary, plain = self.mounted("a", repl_diskless_sync=diskless).start(), self.server().start()
+                follow(plain, primary)
+                self.assertEqual(1, plain.ask("EXISTS", "a"))
+                primary.stop()
+        plain.ask("REPLICAOF", "NO", "ONE")
+        replica = self.mounted("old").start()
+        follow(replica, plain)
+        replica.ask("SAVE")
+        self.assertEqual(["a"], self.keys_in(self.real))
+
+
+@beyond_redis
+class Folders(FilesTest):
+    def unwritable(self, **options):
+        server = self.server(**options)
+        server.prefix = after(read_only(server.folder))
+        return server.start()
+
+    @needs_mounts
+    def test_servers_that_cannot_write_copy_from_each_other(self):
+        primary, replica = self.unwritable(repl_diskless_sync="no"), self.unwritable()
+        primary.ask("SET", "a", "1")
+        follow(replica, primary)
+        self.assertIn("'repl-diskless-load on-empty-db'", replica.log())
+        other = self.server().start()
+        other.ask("SET", "b", "1")
+        follow(replica, other)
+        wait_caught_up(other, replica)
+        self.assertIn("'repl-diskless-load swapdb'", replica.log())
+        self.assertEqual([("$", b"b")], replica.ask("KEYS", "*"))
+
+    @needs_mounts
+    def test_save_points_that_cannot_be_met_are_told_of(self):
+        warning = "cannot be written, and there are save points"
+        self.assertIn(warning, self.unwritable(save="3600 1").log())
+        cache = self.unwritable()
+        self.assertNotIn(warning, cache.log())
+        cache.ask("CONFIG", "SET", "save", "3600 1")
+        self.assertIn(warning, cache.log())
+        cache.ask("CONFIG", "SET", "save", "")
+
+    def test_another_server_with_the_same_dump_is_told_of(self):
+        def is_warned(**options):
+            server = self.server(folder=self.elsewhere, **options)
+            server.log_path = self.elsewhere / f"{server.port}.log"
+            return server, "another server uses" in server.start().log()
+
+        first, warned = is_warned()
+        self.assertFalse(warned)
+        self.assertFalse(is_warned(dbfilename="other.rdb")[1])
+        second, warned = is_warned()
+        self.assertTrue(warned)
+        first.kill()
+        second.kill()
+        self.assertFalse(is_warned()[1])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,216 @@
+"""A disk that takes no more of the append-only file: who is answered what, and what an ordered end does."""
+
+import os
+import resource
+import signal
+import sys
+import threading
+import time
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from append_only_test import answer, kill_written  # noqa: E402
+from testbed import Server, beyond_redis, wait_until  # noqa: E402
+from testbed.replication import follow, wait_caught_up  # noqa: E402
+from testbed.resp import request_bytes  # noqa: E402
+
+SMALL = 1000
+LARGE = 20_000
+
+
+class Writer(threading.Thread):
+    """Writes keys of its own until a write is refused, and reads one then: what it was answered, and the longest wait."""
+
+    def __init__(self, server, name):
+        super().__init__(daemon=True)
+        self.client = server.connect(timeout=60)
+        self.name = name
+        self.acknowledged = []
+        self.last = self.read = None
+        self.longest = 0
+
+    def run(self):
+        for number in range(100_000):
+            begun = time.monotonic()
+            self.last = self.client.request("SET", f"{self.name}:{number}", os.urandom(SMALL))
+            self.longest = max(self.longest, time.monotonic() - begun)
+            if self.last != b"+OK\r\n":
+                break
+            self.acknowledged.append(f"{self.name}:{number}")
+        self.read = self.client.request("EXISTS", "before")
+        self.client.close()
+
+
+class FullDiskTest(unittest.TestCase):
+    def server(self, policy, **options):
+        server = Server(appendonly="yes", appendfsync=policy, auto_aof_rewrite_percentage=0,
+                        prefix=["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"], **options)
+        self.addCleanup(server.stop)
+        return server.start()
+
+    def limit(self, server, size=resource.RLIM_INFINITY):
+        resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+
+    def is_in_trouble(self, server):
+        return server.info("persistence")["aof_last_write_status"] == "err"
+
+    def unwritten(self, server):
+        return int(server.info("persistence")["aof_unwritten_acknowledged_bytes"])
+
+    def full(self, policy, has_room_for_base=False):
+        """A server with one write that is in no file, and the client that sent it."""
+        server = self.server(policy)
+        server.ask("MSET", "before", "1", "changed", "old")
+        for number in range(100):
+            server.ask("SET", "key" if has_room_for_base else f"key:{number}", os.urandom(SMALL))
+        return server, self.fill_up(server)
+
+    def fill_up(self, server):
+        """The client whose write the disk has not taken."""
+        self.limit(server, int(server.info("persistence")["aof_current_size"]) + 200)
+        client = server.connect(timeout=60)
+        self.addCleanup(client.close)
+        client.send(request_bytes("SET", "changed", os.urandom(LARGE)))
+        wait_until(lambda: self.is_in_trouble(server), 20, "the disk to be full")
+        return client
+
+    def goes_on_with(self, server, *keys):
+        """There is room, and all of these come through a crash."""
+        self.limit(server)
+        wait_until(lambda: answer(server, "SET", "again", "1") == b"+OK\r\n", 20, "writes to go on")
+        self.assertEqual(self.unwritten(server), 0)
+        kill_written(server)
+        server.start()
+        wait_until(lambda: server.info("persistence")["loading"] == "0", 60, "the data to be loaded")
+        self.assertEqual(server.ask("EXISTS", "again", *keys), 1 + len(keys))
+
+    @beyond_redis
+    def test_nobody_who_writes_is_left_without_an_answer(self):
+        for policy in ("everysec", "no"):
+            with self.subTest(policy):
+                server = self.server(policy)
+                server.ask("SET", "before", "1")
+                writers = [Writer(server, f"writer{number}") for number in range(40)]
+                self.limit(server, 1_000_000)
+                for writer in writers:
+                    writer.start()
+                for writer in writers:
+                    writer.join(60)
+                self.assertEqual({writer.last.split()[0] for writer in writers}, {b"-MISCONF"})
+                self.assertEqual({writer.read for writer in writers}, {b":1\r\n"})
+                self.assertGreater(self.unwritten(server), 0)
+                self.assertLess(self.unwritten(server), 40 * 2 * SMALL)
+                self.assertRegex(server.log(), r"Clients were told of \d+ bytes that are not in it")
+                self.goes_on_with(server, *(key for writer in writers for key in writer.acknowledged))
+
+    @beyond_redis
+    def test_nothing_is_on_the_disk_before_the_first_base(self):
+        primary, replica = (Server(repl_diskless_sync_delay=0).start() for _ in range(2))
+        for server in (primary, replica):
+            self.addCleanup(server.stop)
+        with primary.connect() as client:
+            client.ask("SET", "key", "1")
+            follow(replica, primary)
+            self.assertEqual(client.request("WAITAOF", 0, 1, 200), b"*2\r\n:0\r\n:0\r\n", "a replica without the file")
+            for server in (primary, replica):
+                server.ask("CONFIG", "SET", "rdb-key-save-delay", 1_500_000, "appendonly", "yes")
+            kept = client.ask("WAITAOF", 1, 1, 100)
+            for server, (_, count) in zip((primary, replica), kept):
+                self.assertTrue(count == 0 or "AOF rewrite finished" in server.log())
+            self.assertEqual(client.request("WAITAOF", 1, 1, 0), b"*2\r\n:1\r\n:1\r\n")
+            self.assertIn("AOF rewrite finished", primary.log())
+
+    @beyond_redis
+    def test_always_acknowledges_nothing_and_keeps_nobody_for_ever(self):
+        server, writer = self.full("always")
+        with server.connect() as other:
+            self.assertEqual(other.ask("GET", "before"), b"1")
+            self.assertIn(b"It lacks a change that this would show", other.request("GET", "changed"))
+            self.assertTrue(other.request("SET", "new", "1").startswith(b"-MISCONF"))
+
+            def transaction(*words):
+                return [other.request(*each) for each in (["MULTI"], words, ["EXEC"])][-1]
+            self.assertEqual(transaction("GET", "before"), b"*1\r\n$1\r\n1\r\n")
+            self.assertTrue(transaction("GET", "changed").startswith(b"-EXECABORT"))
+            self.assertTrue(transaction("SET", "new", "1").startswith(b"-EXECABORT"))
+            self.assertEqual(other.request("PUBLISH", "channel", "message"), b":0\r\n")
+            self.assertEqual(other.request("PING")[:8], b"-MISCONF")
+        self.assertEqual(writer.read_until_closed(), b"")
+        self.assertIn("whether their last writes stand is open", server.log())
+        self.assertEqual(self.unwritten(server), 0)
+        self.goes_on_with(server, "changed")
+
+    @beyond_redis
+    def test_keys_that_expire_meanwhile_are_missing_and_nothing_else(self):
+        server = self.server("always")
+        server.ask("SET", "expires", "1", "PX", 1500)
+        self.fill_up(server).close()
+        wait_until(lambda: server.info("stats")["expired_keys"] == "1", 20, "the key to expire")
+        self.assertEqual(answer(server, "GET", "expires"), b"$-1\r\n")
+
+    @beyond_redis
+    def test_another_policy_acts_at_once(self):
+        server, writer = self.full("always")
+        server.ask("CONFIG", "SET", "appendfsync", "everysec")
+        self.assertEqual(writer.read_reply(), b"+OK\r\n")
+        self.assertGreater(self.unwritten(server), LARGE)
+        # What was acknowledged stays so, and keeps nobody waiting.
+        server.ask("CONFIG", "SET", "appendfsync", "always")
+        self.assertEqual(writer.request("STRLEN", "changed"), b":%d\r\n" % LARGE)
+        self.goes_on_with(server, "changed")
+
+    @beyond_redis
+    def test_switched_off_it_keeps_nobody_waiting(self):
+        server, writer = self.full("always")
+        server.ask("CONFIG", "SET", "appendonly", "no")
+        self.assertEqual(writer.read_reply(), b"+OK\r\n")
+        self.assertEqual(writer.request("SET", "more", "1"), b"+OK\r\n")
+
+    @beyond_redis
+    def test_an_end_that_would_lose_something_is_refused(self):
+        server, writer = self.full("everysec")
+        self.assertEqual(writer.read_reply(), b"+OK\r\n")
+        reply = answer(server, "SHUTDOWN")
+        self.assertRegex(reply, rb"-ERR Errors trying to SHUTDOWN. Check logs. .*File too large.* lacks \d+ bytes .*NOSAVE")
+        for number in range(2, 5):
+            server.signal((signal.SIGTERM, signal.SIGINT)[number % 2])
+            wait_until(lambda number=number: server.log().count(", can't exit") == number, 20, "the signal to be refused")
+        self.assertEqual(writer.request("STRLEN", "changed"), b":%d\r\n" % LARGE)
+        self.limit(server)
+        self.assertEqual(server.terminate(), 0)
+        server.start()
+        self.assertEqual(server.ask("STRLEN", "changed"), LARGE)
+
+    @beyond_redis
+    def test_an_end_that_loses_nothing_is_not(self):
+        for name, policy, words, kept in (("a new base has room", "everysec", [], LARGE),
+                                          ("nobody was told", "always", [], 3),
+                                          ("told to", "everysec", ["NOSAVE"], 3),
+                                          ("forced", "everysec", ["FORCE"], 3)):
+            with self.subTest(name):
+                server, writer = self.full(policy, has_room_for_base=kept == LARGE)
+                with server.connect() as client:
+                    client.send(request_bytes("SHUTDOWN", *words))
+                    self.assertEqual(client.read_until_closed(), b"")
+                self.assertEqual(server.wait(), 0, server.log())
+                writer.close()
+                server.start()
+                self.assertEqual(server.ask("STRLEN", "changed"), kept)
+
+    @beyond_redis
+    def test_a_replica_ends_without_what_its_primary_has(self):
+        primary = Server(repl_diskless_sync_delay=0).start()
+        self.addCleanup(primary.stop)
+        replica = self.server("everysec", replica_ignore_disk_write_errors="yes")
+        follow(replica, primary)
+        wait_until(lambda: replica.info("persistence")["aof_rewrite_in_progress"] == "0", 20)
+        self.limit(replica, 10)
+        primary.ask("SET", "key", "1")
+        wait_caught_up(primary, replica)
+        wait_until(lambda: self.is_in_trouble(replica), 20, "the disk to be full")
+        self.assertEqual(replica.terminate(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()

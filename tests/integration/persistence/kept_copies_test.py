@@ -1,0 +1,406 @@
+"""Data files that may hold the only copy of something: they stay, under another name."""
+
+import os
+import pathlib
+import resource
+import shutil
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, reference_binary, wait_until  # noqa: E402
+from testbed.replication import follow  # noqa: E402
+
+# A file that would be longer than the limit is an error, and no signal.
+IGNORE_LIMIT = ["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"]
+
+
+def copies(server, name="dump.rdb"):
+    return sorted(each.name for each in server.folder.rglob(f"{name}.kept-*"))
+
+
+class Kept(unittest.TestCase):
+    def start(self, keys=0, names="key", **options):
+        server = Server(enable_debug_command="yes", enable_protected_configs="yes", repl_diskless_sync_delay=0, **options).start()
+        self.addCleanup(server.stop)
+        return self.fill(server, keys, names)
+
+    @staticmethod
+    def fill(server, keys, prefix="key"):
+        with server.connect() as client:
+            for number in range(keys):
+                client.ask("SET", f"{prefix}{number}", "value")
+        return server
+
+    def again(self, server, **options):
+        """Another start in the same folder, after an ordered end if it still runs."""
+        server.terminate()
+        server.options |= {name.replace("_", "-"): value for name, value in options.items()}
+        return server.start()
+
+    def background(self, server, command="BGSAVE", field="rdb_bgsave_in_progress"):
+        server.ask(command)
+        wait_until(lambda: server.info("persistence")[field] == "0", 30, "the child to end")
+
+    def keys_in(self, folder, binary=None, **options):
+        """What a server finds that is led to a copy, in a folder of its own."""
+        place = pathlib.Path(shutil.copytree(folder, folder.parent / f"{folder.name}-looked-into"))
+        server = Server(binary=binary, folder=place, **options).start()
+        try:
+            return server.ask("DBSIZE")
+        finally:
+            server.kill()
+            shutil.rmtree(place)
+
+
+class Saves(Kept):
+    def replaced_dump(self, save):
+        """A backup of 300 keys is put in the place of a running server's dump."""
+        backup = self.start(300)
+        backup.ask("SAVE")
+        server = self.start(1)
+        server.ask("SAVE")
+        shutil.copy(backup.folder / "dump.rdb", server.folder / "dump.rdb")
+        save(server)
+        self.assertEqual(len(copies(server)), 1, server.log())
+        return server
+
+    def test_a_backup_that_was_put_there_stays(self):
+        def end(server):
+            server.ask("CONFIG", "SET", "save", "3600 1000000")
+            server.terminate()
+        for save in (lambda server: server.ask("SAVE"), self.background, end):
+            server = self.replaced_dump(save)
+            name = copies(server)[0]
+            for binary in (None, reference_binary()):
+                self.assertEqual(self.keys_in(server.folder, binary, dbfilename=name), 300)
+            self.assertIn(f"'dbfilename {name}'", server.log())
+            self.assertEqual(self.keys_in(server.folder), 1)
+
+    def test_info_names_the_last_copy_until_it_is_deleted(self):
+        server = self.replaced_dump(self.background)
+        found = server.info("persistence")
+        self.assertEqual((found["kept_copies"], found["kept_copy"]), ("1", str(server.folder / copies(server)[0])))
+        self.assertIn(found["kept_copy"], server.ask_text("CLUSTER", "DOCTOR"))
+        (server.folder / copies(server)[0]).unlink()
+        self.assertEqual(server.info("persistence")["kept_copies"], "0")
+
+    def test_a_dump_whose_keys_have_all_expired_stays(self):
+        server = self.start()
+        server.ask("SET", "key", "value", "PX", 500)
+        server.ask("SAVE")
+        wait_until(lambda: server.ask("EXISTS", "key") == 0, 10, "the key to expire")
+        server.kill()
+        server.start()
+        server.ask("SAVE")
+        self.assertEqual(len(copies(server)), 1)
+
+    def test_somebodys_file_under_a_new_name_stays(self):
+        server = self.start(1)
+        (server.folder / "other.rdb").write_text("precious")
+        server.ask("CONFIG", "SET", "dbfilename", "other.rdb")
+        server.ask("SAVE")
+        self.assertEqual([(server.folder / each).read_text() for each in copies(server, "other.rdb")], ["precious"])
+
+    def test_a_server_s_own_dumps_leave_no_copies(self):
+        server = self.start(10, save="3600 1000000")
+        for _ in range(2):
+            self.background(server)
+            server.ask("SAVE")
+            server.ask("DEBUG", "RELOAD")
+            server.ask("CONFIG", "SET", "dbfilename", "second.rdb")
+            self.background(server)
+            server.ask("CONFIG", "SET", "dbfilename", "dump.rdb")
+            server.ask("SAVE")
+            server.ask("FLUSHALL")
+            self.fill(server, 5)
+        for stop in (server.kill, server.terminate):
+            stop()
+            server.start()
+            server.ask("SAVE")
+        self.assertEqual(copies(server) + copies(server, "second.rdb"), [])
+
+    def test_nor_do_those_beside_an_append_only_file(self):
+        server = self.start(100, appendonly="yes")
+        server.ask("SAVE")
+        self.again(server)
+        server.ask("FLUSHALL")
+        server.ask("SAVE")
+        self.again(server)
+        server.ask("CONFIG", "SET", "appendonly", "no")
+        server.ask("CONFIG", "SET", "appendonly", "yes")
+        wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0", 30, "the first base")
+        self.background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")
+        self.background(server)
+        self.assertEqual(copies(server) + copies(server, "appendonly.aof"), [])
+
+
+class FullDisks(Kept):
+    """There is no room for the manifest of a copy."""
+
+    @staticmethod
+    def limit(server, size=resource.RLIM_INFINITY):
+        resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+
+    def assert_old_data_stays(self, server):
+        wait_until(lambda: "AOF rewrite finished successfully" in server.log(), 60, "the new base")
+        name = next(each for each in copies(server, "appendonly.aof") if each.endswith(".manifest")).removesuffix(".manifest")
+        self.assertEqual(self.keys_in(server.folder, appendonly="yes", appendfilename=name), 100)
+
+    def test_what_a_full_sync_replaces_is_kept_once_there_is_room(self):
+        replica = self.start(100, "old", appendonly="yes", repl_diskless_load="swapdb", prefix=IGNORE_LIMIT)
+        self.limit(replica, 10)
+        follow(replica, self.start(10, "new"))
+        self.limit(replica)
+        self.assert_old_data_stays(replica)
+
+    def test_so_is_what_a_second_attempt_replaces(self):
+        server = self.start(100, "old", appendonly="yes", prefix=IGNORE_LIMIT)
+        self.again(server, appendonly="no")
+        self.limit(server, 10)
+        for wanted in ("yes", "no"):
+            server.ask("CONFIG", "SET", "appendonly", wanted)
+        self.limit(server)
+        server.ask("CONFIG", "SET", "appendonly", "yes")
+        self.assert_old_data_stays(server)
+
+
+class UnderTheServer(Kept):
+    """Append-only files that somebody puts in the place of those that a running server writes."""
+
+    def assert_kept(self, server, keys):
+        names = [each.removesuffix(".manifest") for each in copies(server, "appendonly.aof") if each.endswith(".manifest")]
+        self.assertEqual(len(names), 1, server.log())
+        self.assertIn(f"'appendfilename {names[0]}'", server.log())
+        self.assertEqual(self.keys_in(server.folder, appendonly="yes", appendfilename=names[0]), keys)
+
+    def emptied(self):
+        """One that had 100 keys, which its files still hold, and the folder as it was then."""
+        server = self.start(100, appendonly="yes", save="")
+        self.background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")
+        backup = shutil.copytree(server.folder / "appendonlydir", server.folder / "backup")
+        return server, backup
+
+    def test_a_file_that_was_edited_meanwhile_stays(self):
+        server = self.start(100, appendonly="yes", save="")
+        server.ask("FLUSHALL")
+        file = next(server.folder.glob("appendonlydir/*.incr.aof"))
+        edited = file.with_suffix(".edited")
+        edited.write_bytes(file.read_bytes().replace(b"*1\r\n$8\r\nFLUSHALL\r\n", b""))
+        edited.rename(file)
+        wait_until(lambda: "AOF rewrite finished successfully" in server.log(), 30, "a new base")
+        self.assert_kept(server, 100)
+        self.again(server)
+        self.assertEqual(server.ask("DBSIZE"), 0)
+
+    def test_a_backup_that_is_written_into_the_file_is_loaded(self):
+        """As by redis-server; with what came behind it."""
+        server = self.start(100, appendonly="yes", save="")
+        file = next(server.folder.glob("appendonlydir/*.incr.aof"))
+        backup = file.read_bytes()
+        server.ask("FLUSHALL")
+        self.fill(server, 200, "new")
+        file.write_bytes(backup)
+        self.fill(server, 3, "later")
+        self.again(server)
+        self.assertEqual((server.ask("DBSIZE"), server.ask("EXISTS", "key99", "later2")), (103, 2), server.log())
+
+    def test_one_that_is_copied_slowly_stays(self):
+        """The server has written its own data again before all of it is there."""
+        server, backup = self.emptied()
+        server.ask("FLUSHALL")
+        self.fill(server, 5)
+        folder = server.folder / "appendonlydir"
+        files = sorted(backup.glob("appendonly.aof.*"))
+        shutil.rmtree(folder)
+        folder.mkdir()
+        for file in files[:-1]:
+            file.rename(folder / file.name)
+        wait_until(lambda: server.log().count("AOF rewrite finished successfully") > 1, 30, "a new base")
+        files[-1].rename(folder / files[-1].name)
+        self.again(server)
+        self.assertEqual(server.ask("DBSIZE"), 5, server.log())
+        self.assert_kept(server, 100)
+
+    def test_a_folder_that_was_put_back_stays(self):
+        def wait_for_base(server):
+            wait_until(lambda: server.log().count("AOF rewrite finished successfully") > 2, 30, "a new base")
+        for wait in (wait_for_base, lambda server: None):
+            server, backup = self.emptied()
+            server.ask("FLUSHALL")
+            self.background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")
+            self.fill(server, 5)
+            shutil.rmtree(server.folder / "appendonlydir")
+            backup.rename(server.folder / "appendonlydir")
+            wait(server)
+            self.again(server)
+            self.assertEqual(server.ask("DBSIZE"), 5, server.log())
+            self.assert_kept(server, 100)
+
+
+class FullSyncs(Kept):
+    def test_a_fuller_data_set_stays_in_its_dump(self):
+        for way in ("disabled", "swapdb"):
+            replica = self.start(100, "old", repl_diskless_load=way)
+            replica.ask("SAVE")
+            follow(replica, self.start(10, "new"))
+            self.assertEqual(len(copies(replica)), 1, replica.log())
+            self.assertEqual(self.keys_in(replica.folder, reference_binary(), dbfilename=copies(replica)[0]), 100)
+            self.assertIn("100 keys that this replica has is replaced by one of 10 keys", replica.log())
+            replica.ask("SAVE")
+            self.assertEqual(self.keys_in(replica.folder), 10)
+
+    def test_two_stay_at_most(self):
+        replica = self.start(100)
+        replica.ask("SAVE")
+        for keys in (10, 50, 9, 30, 8):
+            follow(replica, self.start(keys))
+        self.assertEqual([self.keys_in(replica.folder, dbfilename=each) for each in copies(replica)], [100, 30])
+
+    def test_one_that_is_no_fuller_goes(self):
+        replica = self.start(10)
+        replica.ask("SAVE")
+        follow(replica, self.start(10))
+        follow(replica, self.start(11))
+        self.assertEqual(copies(replica), [])
+
+    def test_and_so_does_an_earlier_state_of_the_same_data(self):
+        primary = self.start(100, save="3600 1000000")
+        replica = self.start()
+        follow(replica, primary)
+        replica.ask("SAVE")
+        replica.kill()
+        primary.ask("DEL", *(f"key{number}" for number in range(50)))
+        self.again(primary)
+        replica.start()
+        follow(replica, primary)
+        self.assertIn("full resync", (replica.log() + primary.log()).lower())
+        self.assertEqual((replica.ask("DBSIZE"), copies(replica)), (50, []))
+
+    def test_what_the_append_only_files_held_stays_too(self):
+        replica = self.start(100, "old", appendonly="yes")
+        follow(replica, self.start(10, "new"))
+        wait_until(lambda: replica.info("persistence")["aof_rewrite_in_progress"] == "0", 30, "the base")
+        name = next(each for each in copies(replica, "appendonly.aof") if each.endswith(".manifest")).removesuffix(".manifest")
+        self.assertIn(f"'appendfilename {name}'", replica.log())
+        for binary in (None, reference_binary()):
+            self.assertEqual(self.keys_in(replica.folder, binary, appendonly="yes", appendfilename=name), 100)
+        self.assertEqual(self.keys_in(replica.folder, appendonly="yes"), 10)
+
+    def killed_before_the_base(self, **options):
+        replica = self.start(100, "old", appendonly="yes", **options)
+        replica.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000")
+        follow(replica, self.start(10, "new"))
+        self.assertEqual(replica.ask("EXISTS", "new1"), 1)
+        replica.kill()
+        replica.start()
+        return replica
+
+    def test_a_kill_before_the_new_base_brings_back_no_old_data(self):
+        replica = self.killed_before_the_base()
+        self.assertEqual((replica.ask("DBSIZE"), replica.ask("EXISTS", "new1")), (10, 1), replica.log())
+        replica.ask("SET", "more", "1")
+        self.again(replica)
+        self.assertEqual(replica.ask("DBSIZE"), 11)
+
+    def test_what_was_saved_without_the_append_only_file_is_loaded(self):
+        for way in ("disabled", "swapdb"):
+            replica = self.start(100, "old", appendonly="yes", repl_diskless_load=way)
+            replica.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000")
+            follow(replica, self.start(10, "new"))
+            for words in (["appendonly", "no"], ["rdb-key-save-delay", "0"]):
+                replica.ask("CONFIG", "SET", *words)
+            replica.ask("REPLICAOF", "NO", "ONE")
+            self.fill(replica, 20, "more")
+            replica.ask("SAVE")
+            replica.kill()
+            # All of that may happen in one tick of the kernel's clock for files.
+            dump = (replica.folder / "dump.rdb").stat().st_mtime_ns
+            os.utime(next(replica.folder.glob("appendonlydir/*.lock")), ns=(dump, dump))
+            for _ in range(2):
+                replica.start()
+                self.assertEqual(replica.ask("DBSIZE"), 30, replica.log())
+                replica.kill()
+
+    def test_where_no_file_has_the_new_data_there_is_none(self):
+        replica = self.killed_before_the_base(repl_diskless_load="swapdb")
+        self.assertEqual(replica.ask("DBSIZE"), 0)
+        self.assertEqual(len([each for each in copies(replica, "appendonly.aof") if each.endswith(".manifest")]), 1)
+        replica.ask("SET", "more", "1")
+        self.again(replica)
+        self.assertEqual(replica.ask("DBSIZE"), 1)
+
+
+class Unloaded(Kept):
+    def told(self, first, then, prepare=lambda server: None):
+        """A start that finds nothing, and what it names."""
+        server = self.start(100, **first)
+        prepare(server)
+        server.terminate()
+        server.log_path.write_text("")
+        for name in first:
+            server.options.pop(name.replace("_", "-"))
+        self.again(server, **then)
+        self.assertEqual(server.ask("DBSIZE"), 0)
+        return next((line for line in server.log().splitlines() if "starts without data" in line), "")
+
+    def test_a_start_without_data_names_what_it_has_passed_over(self):
+        on = {"appendonly": "yes"}
+        self.assertIn("appendonlydir/appendonly.aof.manifest", self.told(on, {}))
+        self.assertIn("appendonlydir/appendonly.aof.manifest", self.told(on, on | {"appendfilename": "redis.aof"}))
+        self.assertIn("appendonlydir/appendonly.aof.manifest", self.told(on, on | {"appenddirname": "aof"}))
+        self.assertIn("dump.rdb", self.told({}, {"dbfilename": "redis.rdb"}, lambda server: server.ask("SAVE")))
+
+    def test_a_backup_beside_an_empty_append_only_file_is_named_and_stays(self):
+        backup = self.start(100)
+        backup.ask("SAVE")
+        server = self.start(appendonly="yes")
+        server.terminate()
+        shutil.copy(backup.folder / "dump.rdb", server.folder)
+        server.start()
+        self.assertIn("dump.rdb", next(line for line in server.log().splitlines() if "starts without data" in line))
+        server.ask("SAVE")
+        self.assertEqual(len(copies(server)), 1)
+
+    def test_a_backup_beside_an_append_only_file_with_data_is_named(self):
+        told = "and is not loaded: with 'appendonly yes'"
+        backup = self.start(100)
+        backup.ask("SAVE")
+        server = self.start(5, appendonly="yes")
+        for stop in (lambda: server.ask("SAVE"), lambda: None):
+            stop()
+            self.again(server)
+            self.assertNotIn(told, server.log())
+        server.terminate()
+        shutil.copy(backup.folder / "dump.rdb", server.folder)
+        server.start()
+        self.assertEqual(server.ask("DBSIZE"), 5)
+        self.assertIn(f"{server.folder}/dump.rdb was put there", server.log())
+        self.assertIn(told, server.log())
+        # What the line says helps.
+        server.kill()
+        shutil.rmtree(server.folder / "appendonlydir")
+        server.start()
+        self.assertEqual(server.ask("DBSIZE"), 100)
+
+    def test_append_only_files_that_were_not_loaded_stay_when_new_ones_are_made(self):
+        for words in (["CONFIG", "SET", "appendonly", "yes"], ["BGREWRITEAOF"]):
+            server = self.start(100, appendonly="yes")
+            self.again(server, appendonly="no")
+            server.ask("SET", "key", "value")
+            server.ask(*words)
+            wait_until(lambda found=server: "AOF rewrite finished successfully" in found.log(), 30, "the new base")
+            name = next(each for each in copies(server, "appendonly.aof") if each.endswith(".manifest")).removesuffix(".manifest")
+            self.assertEqual(self.keys_in(server.folder, appendonly="yes", appendfilename=name), 100)
+            self.assertEqual(self.keys_in(server.folder, appendonly="yes"), 1)
+
+    def test_an_empty_folder_and_empty_files_are_passed_over_in_silence(self):
+        server = self.start(appendonly="yes")
+        server.ask("SAVE")
+        self.again(server, appendonly="no", dbfilename="other.rdb")
+        self.assertNotIn("starts without data", server.log())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,77 @@
+#!/usr/bin/python3
+"""CLUSTER DOCTOR of a server in no cluster: whatever makes it refuse or delay its clients is a finding, with its cure."""
+
+import json
+import os
+import signal
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, wait_until  # noqa: E402
+from testbed.replication import wait_link_up  # noqa: E402
+
+
+def findings(server):
+    return [found["name"] for found in json.loads(server.ask("CLUSTER", "DOCTOR", "JSON"))["findings"]]
+
+
+class Doctor(unittest.TestCase):
+    def setUp(self):
+        self.server = Server(repl_diskless_sync_delay=0).start()
+        self.addCleanup(self.server.stop)
+
+    def expect(self, *names):
+        wait_until(lambda: findings(self.server) == list(names), 20, f"the findings {names}")
+        self.assertEqual(str(len(names)), self.server.info("cluster")["cluster_doctor_findings"])
+
+    def test_a_healthy_server_has_none(self):
+        self.expect()
+        self.assertIn("Nothing is wrong", self.server.ask_text("CLUSTER", "DOCTOR"))
+
+    def test_no_memory(self):
+        self.server.ask("SET", "k", "v" * 1_000_000)
+        self.server.ask("CONFIG", "SET", "maxmemory", "1000000")
+        with self.server.connect() as client:
+            self.assertTrue(client.request("SET", "l", "v").startswith(b"-OOM"))
+        self.expect("kMemoryFull")
+        self.server.ask("CONFIG", "SET", "maxmemory", "0")
+        self.expect()
+
+    def test_failing_snapshots(self):
+        (self.server.folder / "dump.rdb").mkdir()
+        self.server.ask("CONFIG", "SET", "save", "3600 1")
+        self.server.ask("BGSAVE")
+        self.expect("kSnapshotsFail")
+        with self.server.connect() as client:
+            self.assertTrue(client.request("SET", "l", "v").startswith(b"-MISCONF"))
+        self.server.ask("CONFIG", "SET", "stop-writes-on-bgsave-error", "no")
+        self.expect("kLastSnapshotFailed")
+        with self.server.connect() as client:
+            self.assertTrue(client.request("SHUTDOWN").startswith(b"-ERR Errors trying to SHUTDOWN"))
+        self.expect("kLastSnapshotFailed", "kEndRefused")
+        (self.server.folder / "dump.rdb").rmdir()
+
+    def test_a_pause(self):
+        self.server.ask("CLIENT", "PAUSE", 60_000, "WRITE")
+        self.expect("kPaused")
+        self.server.ask("CLIENT", "UNPAUSE")
+        self.expect()
+
+    def test_replicas_and_their_primary(self):
+        self.server.ask("CONFIG", "SET", "min-replicas-to-write", 1)
+        self.expect("kTooFewReplicas")
+        replica = Server(replica_serve_stale_data="no").start()
+        self.addCleanup(replica.stop)
+        replica.ask("REPLICAOF", self.server.host, self.server.port)
+        wait_link_up(replica)
+        self.expect()
+        self.assertEqual([], findings(replica))
+        self.server.signal(signal.SIGKILL)
+        self.server.wait()
+        wait_until(lambda: findings(replica) == ["kStaleReadsRefused", "kPrimaryLinkDown"], 20, "the loss to be told")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,199 @@
+#!/usr/bin/python3
+"""The system around a server: filters of system calls, signals to its whole group, process 1, kernels that refuse."""
+
+import errno
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, Server, beyond_redis, request_bytes, wait_until  # noqa: E402
+from testbed.filters import DEBIANS_UNIT, under  # noqa: E402
+from testbed.mounts import is_permitted  # noqa: E402
+from testbed.replication import follow, wait_caught_up  # noqa: E402
+from testbed.resp import Closed  # noqa: E402
+from testbed.sentinels import Sentinel, all_say  # noqa: E402
+
+# Units of before 2020 know neither io_uring nor close_range.
+OLD_UNIT = [*DEBIANS_UNIT, "io_uring_setup", "io_uring_enter", "io_uring_register", "close_range"]
+
+
+def children(pid):
+    """State by pid."""
+    found = {}
+    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        try:
+            state, parent = path.read_text().rpartition(")")[2].split()[:2]
+        except OSError:
+            continue
+        if int(parent) == pid:
+            found[int(path.parent.name)] = state
+    return found
+
+
+class SystemTest(unittest.TestCase):
+    def start(self, server):
+        self.addCleanup(server.stop)
+        return server.start()
+
+    def save_slowly(self, server):
+        """The pid of the child."""
+        server.ask("MSET", *(word for number in range(20) for word in (f"key:{number}", number)))
+        server.ask("CONFIG", "SET", "rdb-key-save-delay", 100_000)
+        server.ask("BGSAVE")
+        child = wait_until(lambda: next(iter(children(server.pid)), None), 10, "the child")
+        wait_until(lambda: (server.folder / f"temp-{child}.rdb").exists(), 10, "its file")
+        return child
+
+    def wait_saved(self, server):
+        wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the save")
+        self.assertEqual("ok", server.info("persistence")["rdb_last_bgsave_status"])
+
+
+class Filtered(SystemTest):
+    def serve_many(self, server):
+        clients = [server.connect() for _ in range(10)]
+        server.signal(signal.SIGSTOP)  # all are ready in one turn
+        for client in clients:
+            client.send(request_bytes("PING"))
+        server.signal(signal.SIGCONT)
+        for client in clients:
+            self.assertEqual(b"+PONG\r\n", client.read_reply())
+            client.close()
+
+    @beyond_redis
+    def test_a_primary_and_its_replica(self):
+        for rules in (DEBIANS_UNIT, OLD_UNIT):
+            with self.subTest(len(rules)):
+                servers = [Server(prefix=under(*rules), appendonly="yes", save="3600 1", repl_diskless_sync_delay=0, maxclients=5000) for _ in range(2)]
+                for server in servers:
+                    file = server.folder / "redis.conf"
+                    file.write_text("".join(f"{whose}_cpulist 0\n" for whose in ("server", "bio", "bgsave", "aof_rewrite")))
+                    if os.geteuid() == 0:
+                        os.chown(file, 1, 1)
+                    server.arguments = [file]
+                primary, replica = map(self.start, servers)
+                self.serve_many(primary)
+                follow(replica, primary)
+                primary.ask("SET", "key", "value")
+                primary.ask("BGSAVE")
+                self.wait_saved(primary)
+                primary.ask("BGREWRITEAOF")
+                wait_until(lambda server=primary: "AOF rewrite finished successfully" in server.log(), 30, "the rewrite")
+                wait_caught_up(primary, replica)
+                self.assertIn("filter of system calls forbids it", primary.log())
+                for server in (replica, primary):
+                    server.ask("CONFIG", "REWRITE")
+                    self.assertEqual(0, server.terminate())
+
+    def test_a_cluster(self):
+        with Cluster(prefix=under(*DEBIANS_UNIT), repl_diskless_sync_delay=0) as cluster:
+            cluster.create()
+            cluster.wait_replicated()
+            self.assertEqual(0, cluster.servers[0].terminate())
+            self.assertEqual(5, len(cluster.alive()))
+
+    def test_a_sentinel(self):
+        primary = self.start(Server(prefix=under(*DEBIANS_UNIT), repl_diskless_sync_delay=0))
+        replica = self.start(Server(prefix=under(*DEBIANS_UNIT)))
+        follow(replica, primary)
+        text = (f"sentinel monitor shop 127.0.0.1 {primary.port} 1\nsentinel down-after-milliseconds shop 1000\n"
+                "sentinel notification-script shop /bin/true\n")
+        sentinel = self.start(Sentinel(text=text, prefix=under(*DEBIANS_UNIT)))
+        wait_until(lambda: all_say([sentinel], num_slaves="1"), 20, "the replica to be known")
+        primary.kill()
+        wait_until(lambda: all_say([sentinel], port=str(replica.port)), 30, "the failover")
+        self.assertEqual(0, sentinel.terminate())
+
+    @beyond_redis
+    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
+    def test_a_file_keeps_its_owner_where_the_filter_allows_that(self):
+        server = Server(prefix=under("mbind"))
+        file = server.folder / "redis.conf"
+        file.write_text("")
+        os.chown(file, 1, 1)
+        server.arguments = [file]
+        self.start(server).ask("CONFIG", "REWRITE")
+        self.assertEqual((1, 1), (file.stat().st_uid, file.stat().st_gid))
+
+
+@beyond_redis
+class Refused(SystemTest):
+    def test_without_close_range_a_child_keeps_no_socket(self):
+        server = self.start(Server(prefix=under(f"close_range:{errno.ENOSYS}")))
+        with server.connect():
+            child = self.save_slowly(server)
+            held = [os.readlink(path) for path in pathlib.Path(f"/proc/{child}/fd").iterdir() if int(path.name) > 2]
+        self.assertEqual([], [name for name in held if name.startswith("socket:")])
+        self.wait_saved(server)
+
+    def test_a_client_that_cannot_be_watched_is_closed(self):
+        add, highest = 1, 60
+        # The other set is the listeners', and stands in the clients'.
+        with Server() as alike:
+            descriptors = pathlib.Path(f"/proc/{alike.pid}/fd").iterdir()
+            one, other = (each.name for each in descriptors if "eventpoll" in os.readlink(each))
+            members = [line.split()[:2] for line in pathlib.Path(f"/proc/{alike.pid}/fdinfo/{one}").read_text().splitlines()]
+            of_clients = one if ["tfd:", other] in members else other
+        server = self.start(Server(prefix=under(f"epoll_ctl:{errno.ENOSPC}:0={of_clients}:1={add}:2>{highest}")))
+        clients, answers = [server.connect() for _ in range(highest + 10)], []
+        for client in clients:
+            try:
+                answers.append(client.request("PING"))
+            except (Closed, ConnectionError):
+                answers.append(None)
+        self.assertEqual({b"+PONG\r\n", None}, set(answers))
+        self.assertIn("max_user_watches", server.log())
+        self.assertEqual(answers.count(b"+PONG\r\n"), len(clients[0].ask("CLIENT", "LIST").splitlines()))
+        for client in clients:
+            client.close()
+
+
+@beyond_redis
+class Group(SystemTest):
+    def test_a_child_leaves_term_to_its_parent(self):
+        server = self.start(Server(save="3600 1000"))
+        os.kill(self.save_slowly(server), signal.SIGTERM)
+        self.wait_saved(server)
+        server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+
+    def test_term_to_both_ends_both_and_the_data_is_saved(self):
+        server = self.start(Server(save="3600 1000"))
+        child = self.save_slowly(server)
+        server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+        os.kill(child, signal.SIGTERM)
+        self.assertEqual(0, server.terminate())
+        self.assertFalse(pathlib.Path(f"/proc/{child}").exists())
+        self.assertEqual(20, server.start().ask("DBSIZE"))
+
+
+@unittest.skipUnless(is_permitted("--pid", "--fork", "--mount-proc"), "namespaces of processes are not permitted here")
+class FirstProcess(SystemTest):
+    PREFIX = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
+
+    def leave_orphans(self, server):
+        first = next(iter(children(server.pid)))
+        self.addCleanup(server.kill)
+        subprocess.run(["nsenter", "-t", str(first), "-p", "sh", "-c", "for i in 1 2 3 4 5; do (true &); done"], check=True)
+        return first
+
+    @beyond_redis
+    def test_a_server_collects_orphans_and_hears_of_its_own_children(self):
+        server = self.start(Server(prefix=self.PREFIX, hz=500))
+        first = self.leave_orphans(server)
+        for _ in range(50):
+            server.ask("BGSAVE")
+            self.wait_saved(server)
+        wait_until(lambda: not children(first), 10, "no orphan to be left")
+
+    def test_a_sentinel_collects_orphans(self):
+        first = self.leave_orphans(self.start(Sentinel(prefix=self.PREFIX)))
+        wait_until(lambda: not children(first), 10, "no orphan to be left")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,138 @@
+#!/usr/bin/python3
+"""A replica that has not got its first whole data set is in sync nowhere: not for the primary that ends, nor for
+WAIT, min-replicas, FAILOVER or a handover in a cluster."""
+
+import os
+import signal
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, Server, wait_until  # noqa: E402
+from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.replication import link_is_up, wait_link_up  # noqa: E402
+
+# Longer than any test: nobody is sent a data set but for a reason.
+NEVER = 600
+
+
+def replica_state(primary):
+    """The word INFO has for the only replica; nothing without one."""
+    for field in primary.info("replication").get("slave0", "").split(","):
+        if field.startswith("state="):
+            return field.removeprefix("state=")
+    return None
+
+
+class FirstSync(unittest.TestCase):
+    def make(self, **options):
+        primary = Server(**options).start()
+        self.addCleanup(primary.stop)
+        replica = Server().start()
+        self.addCleanup(replica.stop)
+        return primary, replica
+
+    def wait_for_state(self, primary, state):
+        wait_until(lambda: replica_state(primary) == state, 20, f"the replica to be at {state}")
+
+    def test_a_primary_that_ends_gives_its_data_first(self):
+        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=60)
+        primary.ask("SET", "kept", "1")
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        self.wait_for_state(primary, "wait_bgsave")
+        self.assertEqual(0, primary.terminate(60))
+        self.assertEqual(b"1", replica.ask("GET", "kept"))
+        log = primary.log()
+        self.assertIn("1 of them have not got a whole data set yet: their full sync begins now.", log)
+        self.assertIn("1 of 1 replicas are in sync when shutting down.", log)
+
+    def test_called_off_the_delay_counts_again(self):
+        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=60, rdb_key_save_delay=1_000_000)
+        for number in range(30):
+            primary.ask("SET", f"k{number}", "1")
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        self.wait_for_state(primary, "wait_bgsave")
+        primary.signal(signal.SIGTERM)
+        wait_until(lambda: "shutdown_in_milliseconds" in primary.info("server"), 10, "the wait")
+        self.assertEqual(b"OK", primary.ask("SHUTDOWN", "ABORT"))
+        self.assertEqual(b"OK", primary.ask("SET", "after", "1"))
+
+    def test_without_it_the_primary_ends_in_time_and_says_so(self):
+        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=1)
+        primary.ask("SET", "kept", "1")
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        self.wait_for_state(primary, "wait_bgsave")
+        replica.signal(signal.SIGSTOP)
+        self.addCleanup(replica.signal, signal.SIGCONT)
+        self.assertEqual(0, primary.terminate(60))
+        self.assertIn("has not got a whole data set", primary.log())
+        self.assertIn("0 of 1 replicas are in sync when shutting down.", primary.log())
+
+    def test_of_an_empty_primary_there_is_nothing_to_wait_for(self):
+        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=60)
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        self.wait_for_state(primary, "wait_bgsave")
+        self.assertEqual(0, primary.terminate(60))
+        self.assertNotIn("Waiting for replicas", primary.log())
+
+    def test_who_was_sent_a_file_and_has_not_loaded_it_counts_for_nothing(self):
+        primary, replica = self.make(repl_diskless_sync="no", rdb_key_save_delay=20_000)
+        for number in range(100):
+            primary.ask("SET", f"k{number}", "1")
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        self.wait_for_state(primary, "wait_bgsave")
+        wait_until(lambda: replica.info("replication")["master_sync_in_progress"] == "1", 10, "it to ask")
+        replica.signal(signal.SIGSTOP)
+        self.addCleanup(replica.signal, signal.SIGCONT)
+        self.wait_for_state(primary, "online")
+        self.assertEqual("1", primary.info("replication")["connected_slaves"])
+        self.assertEqual(0, primary.ask("WAIT", 1, 100))
+        self.assertEqual(b"OK", primary.ask("FAILOVER"))
+        wait_until(lambda: primary.info("replication")["master_failover_state"] == "waiting-for-sync", 10, "FAILOVER")
+        self.assertEqual(b"OK", primary.ask("FAILOVER", "ABORT"))
+        primary.ask("CONFIG", "SET", "min-replicas-to-write", 1)
+        self.assertEqual("0", primary.info("replication")["min_slaves_good_slaves"])
+        with primary.connect() as client:
+            self.assertTrue(client.request("SET", "k", "1").startswith(b"-NOREPLICAS"))
+            replica.signal(signal.SIGCONT)
+            wait_until(lambda: client.request("SET", "k", "1") == b"+OK\r\n", 20, "writes with a replica")
+        self.assertTrue(link_is_up(replica))
+        self.assertEqual(1, primary.ask("WAIT", 1, 20_000))
+
+    def test_one_that_goes_on_from_where_it_was_counts_at_once(self):
+        primary, replica = self.make(repl_diskless_sync_delay=0, min_replicas_to_write=1)
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        wait_link_up(replica)
+        with primary.connect() as client:
+            wait_until(lambda: client.request("SET", "k", "1") == b"+OK\r\n", 20, "writes with a replica")
+            primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", NEVER)
+            client.request("CLIENT", "KILL", "TYPE", "replica")
+            wait_until(lambda: client.request("SET", "k", "2") == b"+OK\r\n", 20, "writes with the replica again")
+        self.assertEqual("1", primary.info("stats")["sync_full"])
+
+
+class InACluster(unittest.TestCase):
+    def test_the_replica_gets_the_data_and_then_the_slots(self):
+        cluster = Cluster(count=4, cluster_node_timeout=60_000, repl_diskless_sync_delay=NEVER,
+                          shutdown_timeout=60).start()
+        self.addCleanup(cluster.stop)
+        *primaries, replica = cluster.servers
+        cluster.servers = primaries
+        cluster.create(replicas=0)
+        cluster.servers = [*primaries, replica]
+        first = primaries[0]
+        key = next(key for key in (f"k{number}" for number in range(1000))
+                   if first.ask("CLUSTER", "KEYSLOT", key) < 5000)
+        first.ask("SET", key, "1")
+        replica.ask("CLUSTER", "MEET", first.host, first.port)
+        wait_until(lambda: len(nodes(replica)) == 4, 20, "the new node to know the others")
+        wait_until(lambda: replica.ask("CLUSTER", "REPLICATE", own_id(first)) == b"OK", 20, "its role")
+        wait_until(lambda: replica_state(first) == "wait_bgsave", 20, "it to ask for the data")
+        self.assertEqual(0, first.terminate(60))
+        self.assertIn("A replica owns the slots of this node now.", first.log())
+        self.assertEqual(b"1", replica.ask("GET", key))
+
+
+if __name__ == "__main__":
+    unittest.main()
