@@ -90,7 +90,8 @@ TEST_F(LargeCollections, ADrawnMemberComesWithItsOwnValue) {
 }
 
 TEST_F(LargeCollections, PopsTakeEachMemberOnceAndReplicasLoseTheSame) {
-  CommandBed replica;
+  // With the same seed it would draw the same members by itself.
+  CommandBed replica({.seed = 7});
   std::vector<std::string> popped;
   for (const char* pop : {"SPOP s", "SPOP s 9", "SPOP s 580", "SPOP s 9"}) {
     for (const std::string& member : texts_of(line(pop))) popped.push_back(member);
