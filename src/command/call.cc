@@ -1,6 +1,7 @@
 #include <skein/command/call.h>
 
 #include <skein/base/text.h>
+#include <skein/command/waiting_room.h>
 
 namespace skein {
 

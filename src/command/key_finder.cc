@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <skein/base/text.h>
+#include <skein/command/command.h>
 
 namespace skein {
 

@@ -1,7 +1,6 @@
 #include <skein/command/session.h>
 
 #include <skein/base/memory.h>
-#include <skein/command/watch.h>
 
 namespace skein {
 
@@ -22,11 +21,6 @@ void Session::begin_transaction() {
 void Session::end_transaction() {
   transaction.reset();
   shut(gate::kMulti, false);
-}
-
-void Session::discard_transaction() {
-  end_transaction();
-  if (watch_table != nullptr) watch_table->unwatch_all(*this);
 }
 
 void Session::begin_asking() {

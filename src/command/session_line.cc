@@ -3,6 +3,7 @@
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/command/command.h>
+#include <skein/command/session.h>
 #include <skein/command/session_line.h>
 
 namespace skein {

@@ -2,6 +2,8 @@
 
 namespace skein {
 
+SuspendedCall::SuspendedCall(Session& waiting, SuspendReason what_for) : session(waiting), reason(what_for) {}
+
 SuspendedCall::~SuspendedCall() {
   if (room != nullptr) room->leave(*this);
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/command/command.h>
 
 namespace skein {
 

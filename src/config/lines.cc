@@ -1,6 +1,7 @@
 #include "lines.h"
 
 #include <skein/base/text.h>
+#include <skein/config/directives.h>
 
 namespace skein {
 

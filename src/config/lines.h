@@ -1,14 +1,16 @@
 // What a line of a configuration file is made of, for the parser and CONFIG REWRITE alike.
 #pragma once
 
-#include <skein/config/directives.h>
-
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <skein/base/time.h>
+
 namespace skein {
+
+struct Directive;
 
 // Where an unquoted word beginning with '#' starts behind the words its directive needs;
 // npos when there is none. Looks at quotes, so that a password may contain " #".

@@ -2,6 +2,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
+#include <skein/config/command_line.h>
 
 #include <fmt/format.h>
 

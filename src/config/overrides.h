@@ -6,7 +6,6 @@
 // So it does when the line that the comment belongs to is gone: who deletes it must not be left with neither.
 #pragma once
 
-#include <skein/config/command_line.h>
 #include <skein/config/directives.h>
 
 #include <cstdint>
@@ -17,6 +16,8 @@
 #include <string_view>
 
 namespace skein {
+
+struct CommandLine;
 
 using Overrides = std::set<const Directive*>;
 // Of each directive among the options, a fingerprint of all that they say about it.

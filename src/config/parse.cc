@@ -1,5 +1,6 @@
 #include <skein/base/sha256.h>
 #include <skein/base/text.h>
+#include <skein/config/command_line.h>
 #include <skein/config/later_directives.h>
 #include <skein/config/parse.h>
 

@@ -19,6 +19,7 @@
 #include <skein/disk/file_reader.h>
 #include <skein/disk/file_stamp.h>
 #include <skein/disk/folder_sync.h>
+#include <skein/disk/new_file.h>
 
 #include "descriptor.h"
 #include "system_error.h"

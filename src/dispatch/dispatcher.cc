@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/text.h>
+#include <skein/command/waiting_room.h>
 #include <skein/dispatch/transactions.h>
 
 namespace skein {

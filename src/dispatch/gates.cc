@@ -5,6 +5,9 @@
 
 #include <skein/base/memory.h>
 #include <skein/base/wire_words.h>
+#include <skein/command/key_finder.h>
+#include <skein/command/waiting_room.h>
+#include <skein/command/watch.h>
 #include <skein/dispatch/transactions.h>
 
 namespace skein {
@@ -49,7 +52,7 @@ void Dispatcher::reject(Session& session, const Command* command, std::string_vi
   ReplyWriter& reply = session.writer();
   if (command != nullptr) parts_.stats.reject(command->index);
   if (command != nullptr && command->traits.executes) {
-    session.discard_transaction();
+    discard_transaction(session);
     reply.error(fmt::format("EXECABORT Transaction discarded because of: {}", error));
   } else {
     if (session.transaction != nullptr) session.transaction->refused = true;
@@ -64,7 +67,7 @@ void Dispatcher::redirect(Session& session, const Command& command, std::string_
     reject(session, &command, error);
     return;
   }
-  session.discard_transaction();
+  discard_transaction(session);
   parts_.stats.reject(command.index);
   session.writer().error(error);
   parts_.stats.count_error(session.writer().last_error_code());

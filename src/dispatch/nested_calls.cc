@@ -1,3 +1,4 @@
+#include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/nested_calls.h>
 
 namespace skein {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/dispatch/dispatcher.h>
 
 namespace skein {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/assert.h>
+#include <skein/keyspace/table/bucket.h>
 
 namespace skein {
 

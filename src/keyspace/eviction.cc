@@ -1,4 +1,5 @@
 #include <skein/keyspace/eviction.h>
+#include <skein/keyspace/keyspace.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,3 +1,4 @@
+#include <skein/keyspace/string_entry.h>
 #include <skein/keyspace/strings.h>
 
 #include <utility>

@@ -5,6 +5,7 @@
 
 #include <skein/base/text.h>
 #include <skein/config/settings.h>
+#include <skein/listening/channels.h>
 
 namespace skein {
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <skein/base/text.h>
+#include <skein/command/session.h>
 
 namespace skein {
 

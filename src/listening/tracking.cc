@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <skein/command/call.h>
+#include <skein/command/key_finder.h>
 #include <skein/listening/channels.h>
 
 namespace skein {

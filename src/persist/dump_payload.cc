@@ -6,6 +6,7 @@
 
 #include <skein/base/checksums.h>
 
+#include "rdb_format.h"
 #include "rdb_reader.h"
 #include "rdb_refusals.h"
 #include "values/rdb_types.h"

@@ -8,6 +8,8 @@
 
 #include <liblzf/lzf.h>
 
+#include "rdb_format.h"
+
 namespace skein::rdb {
 
 namespace {

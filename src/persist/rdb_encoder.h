@@ -13,7 +13,6 @@
 #include <skein/persist/byte_sink.h>
 
 #include "compression_gain.h"
-#include "rdb_format.h"
 
 namespace skein::rdb {
 

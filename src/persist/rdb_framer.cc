@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "rdb_format.h"
+
 namespace skein::rdb {
 
 namespace {

@@ -11,6 +11,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
+#include <skein/persist/rdb_writer.h>
 
 #include "key_intake.h"
 #include "rdb_framer.h"

@@ -4,6 +4,8 @@
 
 #include <liblzf/lzf.h>
 
+#include "rdb_format.h"
+
 namespace skein::rdb {
 
 namespace {

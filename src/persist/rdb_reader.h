@@ -13,8 +13,6 @@
 #include <optional>
 #include <string_view>
 
-#include "rdb_format.h"
-
 namespace skein::rdb {
 
 // Little-endian on the wire and on every machine we build for.

@@ -6,6 +6,8 @@
 
 #include <skein/base/text.h>
 
+#include "rdb_format.h"
+
 namespace skein::rdb {
 
 namespace {

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include <skein/base/redis_version.h>
+#include <skein/keyspace/keyspace.h>
 
 #include "rdb_encoder.h"
+#include "rdb_format.h"
 #include "values/rdb_types.h"
 
 namespace skein {

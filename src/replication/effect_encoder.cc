@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/assert.h>
+#include <skein/replication/log.h>
 #include <skein/resp/request_text.h>
 
 namespace skein {

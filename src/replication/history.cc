@@ -1,6 +1,7 @@
 #include <skein/replication/history.h>
 
 #include <skein/base/assert.h>
+#include <skein/base/random.h>
 
 namespace skein {
 

@@ -1,6 +1,8 @@
 #include <skein/replication/sync_verdict.h>
 
 #include <skein/base/text.h>
+#include <skein/replication/history.h>
+#include <skein/replication/log.h>
 
 namespace skein {
 

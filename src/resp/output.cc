@@ -1,3 +1,4 @@
+#include <skein/base/memory.h>
 #include <skein/resp/output.h>
 
 #include <algorithm>

@@ -9,7 +9,7 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include <skein/config/settings.h>
+#include <skein/base/time.h>
 
 namespace skein {
 
@@ -30,6 +30,7 @@ class Shutdown;
 class Snapshots;
 class TickClock;
 class Turn;
+struct Settings;
 
 // Rounds a second: `hz`, and more with many clients, whose time-outs are looked at, as redis.
 [[nodiscard]] int cron_frequency(const Settings& settings, std::size_t clients);

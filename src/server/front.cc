@@ -6,6 +6,8 @@
 #include <skein/base/clock.h>
 #include <skein/server/clients/client_room.h>
 #include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/services/info_facts.h>
 
 #include "node/role.h"
 

@@ -11,9 +11,7 @@
 
 #include <skein/command/session_registry.h>
 #include <skein/command/watch.h>
-#include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
-#include <skein/keyspace/keyspace.h>
 #include <skein/listening/channels.h>
 #include <skein/listening/key_notices.h>
 #include <skein/listening/monitors.h>
@@ -22,16 +20,18 @@
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gate_mask.h>
 #include <skein/server/clients/wait_clock.h>
-#include <skein/server/log/log.h>
 #include <skein/services/client_actions.h>
-#include <skein/services/info_facts.h>
 #include <skein/stats/command_stats.h>
 #include <skein/stats/rates.h>
 #include <skein/stats/slowlog.h>
 
 namespace skein {
 
+class Config;
+class Keyspace;
+class Log;
 class Role;
+struct InfoFacts;
 
 class Front final : public ClientActions, private ClosingListener {
  public:

@@ -6,12 +6,14 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/time.h>
 #include <skein/config/command_line.h>
-#include <skein/config/settings.h>
 
 #include "build_info.h"
 
 namespace skein {
+
+struct Settings;
 
 struct ProcessFacts {
   BuildInfo build;

@@ -2,7 +2,6 @@
 // REWRITE.
 #pragma once
 
-#include <skein/keyspace/value_rules.h>
 #include <skein/services/config_actions.h>
 
 namespace skein {
@@ -22,6 +21,7 @@ class RoleChanges;
 class Snapshots;
 class TickClock;
 struct ProcessFacts;
+struct ValueRules;
 
 // Leaves the hash seed as it is.
 void apply_value_rules(const EncodingSettings& settings, ValueRules& rules);

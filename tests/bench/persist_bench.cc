@@ -8,6 +8,7 @@
 #include <skein/base/checksums.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/keyspace/strings.h>
+#include <skein/persist/byte_sink.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/persist/rdb_writer.h>
 

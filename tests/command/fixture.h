@@ -24,6 +24,8 @@
 
 #include <skein/cluster/node/node.h>
 #include <skein/command/session_registry.h>
+#include <skein/command/waiting_room.h>
+#include <skein/command/watch.h>
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <skein/command/session.h>
 #include <skein/services/migration_actions.h>
 
 namespace skein {

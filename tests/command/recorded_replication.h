@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/command/session.h>
 #include <skein/services/append_only_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/snapshot_actions.h>

@@ -2,6 +2,7 @@
 // a replica runs them one behind the other.
 #include <skein/base/checksums.h>
 #include <skein/base/random.h>
+#include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/replication/primary_link_machine.h>
 #include <skein/resp/request_parser.h>

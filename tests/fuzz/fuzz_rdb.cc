@@ -2,6 +2,8 @@
 // taken can be written and read again.
 #include <skein/base/checksums.h>
 #include <skein/base/random.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/persist/byte_sink.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/persist/rdb_writer.h>
 

@@ -1,5 +1,6 @@
 #include "member.h"
 
+#include <skein/base/host_text.h>
 #include <skein/cluster/bus/packet.h>
 
 #include <algorithm>

@@ -8,8 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/base/result.h>
-
 namespace skein {
 
 // Redis's glob: `*`, `?`, `[a-c]`, `[^a]`, backslash escapes. Work is bounded by the

@@ -9,9 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/command/command.h>
+#include <skein/command/flags.h>
 
 namespace skein {
+
+struct Command;
 
 // False when the arguments do not hold what the specs describe; `keys` is undefined then.
 // Keys are appended in the order of the specs.

@@ -8,11 +8,14 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/command/command.h>
-#include <skein/command/session.h>
 
 namespace skein {
+
+class Session;
+struct Command;
+struct Transaction;
 
 // Whether a call with keys may run here; asked only in cluster mode.
 class Router {

@@ -4,12 +4,13 @@
 #pragma once
 
 #include <skein/command/access.h>
-#include <skein/command/node_facts.h>
-#include <skein/command/waiting_room.h>
-#include <skein/command/watch.h>
-#include <skein/config/settings.h>
 
 namespace skein {
+
+class WaitingRoom;
+class WatchTable;
+struct NodeFacts;
+struct Settings;
 
 class NodeView {
  public:

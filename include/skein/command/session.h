@@ -16,7 +16,6 @@
 #include <skein/base/owned_bytes.h>
 #include <skein/base/time.h>
 #include <skein/command/gates.h>
-#include <skein/command/key_waits.h>
 #include <skein/command/replica_session.h>
 #include <skein/command/subscriptions.h>
 #include <skein/command/tracking_session.h>
@@ -26,7 +25,8 @@
 
 namespace skein {
 
-struct Command;  // skein/command/command.h
+struct Command;     // skein/command/command.h
+struct WantedKeys;  // skein/command/key_waits.h
 class Session;
 class WaitingRoom;  // skein/command/waiting_room.h
 class WatchTable;   // skein/command/watch.h
@@ -95,7 +95,7 @@ enum class SuspendReason : std::uint8_t {
 
 // A call that answers later, as it stands in the waiting room. When it goes, its place does.
 struct SuspendedCall {
-  SuspendedCall(Session& waiting, SuspendReason what_for) : session(waiting), reason(what_for) {}
+  SuspendedCall(Session& waiting, SuspendReason what_for);
   SuspendedCall(const SuspendedCall&) = delete;
   SuspendedCall& operator=(const SuspendedCall&) = delete;
   ~SuspendedCall();
@@ -140,10 +140,9 @@ class Session {
   // The session's connection carries the replication stream, or is about to.
   [[nodiscard]] bool is_replica() const { return replica != nullptr && replica->is_replica(); }
 
-  // Begins, and forgets, a transaction. Forgetting does not unwatch; discarding does.
+  // Begins, and forgets, a transaction. Forgetting does not unwatch; `discard_transaction` in watch.h does.
   void begin_transaction();
   void end_transaction();
-  void discard_transaction();
 
   // ASKING is good for one command, or for the transaction that this one begins.
   void begin_asking();

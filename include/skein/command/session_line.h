@@ -5,10 +5,12 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/command/session.h>
 
 namespace skein {
+
+class Session;
 
 enum class ClientClass : std::uint8_t { kNormal, kReplica, kPubsub, kPrimary };
 

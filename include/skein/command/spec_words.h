@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include <skein/command/spec.h>
+#include <skein/command/flags.h>
 
 namespace skein {
 

@@ -21,6 +21,7 @@
 #include <utility>
 
 #include <skein/base/time.h>
+#include <skein/command/key_waits.h>
 #include <skein/command/session.h>
 
 namespace skein {

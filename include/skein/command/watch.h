@@ -44,4 +44,10 @@ class WatchTable : public KeyListener {
   KeyPlaceMap<Watchers> watchers_;
 };
 
+// Ends the session's transaction, and its watching.
+inline void discard_transaction(Session& session) {
+  session.end_transaction();
+  if (session.watch_table != nullptr) session.watch_table->unwatch_all(session);
+}
+
 }  // namespace skein

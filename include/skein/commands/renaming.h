@@ -7,10 +7,11 @@
 #include <string_view>
 
 #include <skein/base/result.h>
-#include <skein/command/command.h>
 #include <skein/config/parse.h>
 
 namespace skein {
+
+class CommandTable;
 
 // A configuration is written for every command of redis 7.0: names that stand for nothing here yet are taken,
 // and kept from others, as if their commands were there.

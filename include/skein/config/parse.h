@@ -5,7 +5,6 @@
 #pragma once
 
 #include <skein/base/result.h>
-#include <skein/config/command_line.h>
 #include <skein/config/config.h>
 
 #include <map>
@@ -15,6 +14,8 @@
 #include <vector>
 
 namespace skein {
+
+struct CommandLine;
 
 // What reading a configuration may ask of the disk.
 class ConfigFiles {

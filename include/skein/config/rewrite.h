@@ -5,6 +5,7 @@
 // next start is overruled, so that it finds the values that are present now. Writes no file.
 #pragma once
 
+#include <skein/config/command_line.h>
 #include <skein/config/parse.h>
 
 #include <functional>

@@ -12,9 +12,10 @@
 #include <string>
 
 #include <skein/base/result.h>
-#include <skein/disk/new_file.h>
 
 namespace skein {
+
+class NewFile;
 
 // False where rights or a read-only mount forbid new files there. Empty: where the process is.
 [[nodiscard]] bool can_write_folder(const std::string& folder);

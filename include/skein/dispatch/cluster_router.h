@@ -17,8 +17,9 @@
 
 #include <skein/base/ids.h>
 #include <skein/cluster/router/route.h>
-#include <skein/command/key_finder.h>
+#include <skein/command/command.h>
 #include <skein/command/node_facts.h>
+#include <skein/command/session.h>
 #include <skein/config/settings.h>
 #include <skein/keyspace/keyspace.h>
 

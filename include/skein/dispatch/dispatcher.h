@@ -14,7 +14,6 @@
 
 #include <skein/command/call.h>
 #include <skein/command/call_listener.h>
-#include <skein/command/key_finder.h>
 #include <skein/command/node_facts.h>
 #include <skein/stats/command_stats.h>
 #include <skein/stats/slowlog.h>

@@ -7,9 +7,12 @@
 #include <span>
 #include <string_view>
 
-#include <skein/dispatch/dispatcher.h>
+#include <skein/base/ticks.h>
+#include <skein/command/call.h>
 
 namespace skein {
+
+class Dispatcher;
 
 class NestedCalls {
  public:

@@ -5,9 +5,12 @@
 #include <string>
 #include <string_view>
 
-#include <skein/dispatch/dispatcher.h>
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+struct Prepared;
 
 // Calls of other servers that change no data and cannot be carried out here: Redis 6.2 writes down SCRIPT
 // LOAD and SCRIPT FLUSH, and Valkey tells its replicas CLUSTER SETSLOT. Asked of those that would be refused.

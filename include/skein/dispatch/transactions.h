@@ -7,7 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/command/call.h>
+#include <skein/command/command.h>
+#include <skein/command/session.h>
 
 namespace skein {
 

@@ -13,9 +13,9 @@
 #include <optional>
 #include <vector>
 
-#include <skein/keyspace/table/bucket.h>
-
 namespace skein {
+
+struct Bucket;
 
 class BucketShelves {
  public:

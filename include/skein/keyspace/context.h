@@ -11,10 +11,10 @@
 
 #include <skein/base/random.h>
 #include <skein/keyspace/access_clock.h>
-#include <skein/keyspace/entry.h>
 #include <skein/keyspace/flying_keys.h>
 #include <skein/keyspace/key_events.h>
 #include <skein/keyspace/value_rules.h>
+#include <skein/keyspace/values/value_object.h>
 
 namespace skein {
 

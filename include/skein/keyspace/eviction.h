@@ -9,9 +9,11 @@
 #include <cstdint>
 #include <optional>
 
-#include <skein/keyspace/keyspace.h>
+#include <skein/keyspace/database.h>
 
 namespace skein {
+
+class Keyspace;
 
 enum class EvictionOrder : std::uint8_t {
   kLeastRecent,    // by the access clock, which then counts seconds

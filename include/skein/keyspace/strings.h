@@ -7,7 +7,6 @@
 
 #include <skein/base/owned_bytes.h>
 #include <skein/keyspace/database.h>
-#include <skein/keyspace/string_entry.h>
 
 namespace skein {
 

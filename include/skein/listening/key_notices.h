@@ -5,10 +5,12 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/time.h>
 #include <skein/keyspace/key_events.h>
-#include <skein/listening/channels.h>
 
 namespace skein {
+
+class Channels;
 
 class KeyNotices final : public KeyListener {
  public:

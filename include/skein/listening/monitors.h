@@ -6,10 +6,13 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
 #include <skein/command/call_listener.h>
-#include <skein/command/session.h>
 
 namespace skein {
+
+class Session;
 
 class Monitors final : public CallListener {
  public:

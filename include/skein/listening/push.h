@@ -9,10 +9,13 @@
 #include <span>
 #include <string_view>
 
-#include <skein/command/session.h>
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
 #include <skein/resp/shared_text.h>
 
 namespace skein {
+
+class Session;
 
 class Pushes {
  public:

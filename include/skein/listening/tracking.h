@@ -16,7 +16,7 @@
 
 #include <skein/base/random.h>
 #include <skein/command/call_listener.h>
-#include <skein/command/key_finder.h>
+#include <skein/command/flags.h>
 #include <skein/command/session_registry.h>
 #include <skein/command/tracking_session.h>
 #include <skein/keyspace/key_events.h>

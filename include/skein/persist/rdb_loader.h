@@ -15,12 +15,15 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/ids.h>
 #include <skein/base/random.h>
 #include <skein/base/result.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/persist/rdb_writer.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+class Keyspace;
+struct RdbFacts;
 
 struct RdbLoadOptions {
   UnixMillis now{};

@@ -12,11 +12,14 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/result.h>
 #include <skein/base/time.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/persist/byte_sink.h>
+#include <skein/keyspace/database.h>
 
 namespace skein {
+
+class ByteSink;
+class Keyspace;
 
 // What a file says beside its keys.
 struct RdbFacts {

@@ -10,10 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include <skein/base/ids.h>
 #include <skein/replication/effect_names.h>
-#include <skein/replication/log.h>
 
 namespace skein {
+
+class ReplicationLog;
 
 class EffectEncoder {
  public:

@@ -7,9 +7,10 @@
 #include <optional>
 
 #include <skein/base/ids.h>
-#include <skein/base/random.h>
 
 namespace skein {
+
+class Random;
 
 struct History {
   ReplicationId id;

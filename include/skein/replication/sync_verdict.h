@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <string_view>
 
-#include <skein/replication/history.h>
-#include <skein/replication/log.h>
+#include <skein/base/ids.h>
 
 namespace skein {
+
+class ReplicationLog;
+struct History;
 
 enum class SyncVerdict : std::uint8_t {
   kContinue,      // what it has is a prefix of our history, and the log holds the rest

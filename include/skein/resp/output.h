@@ -19,7 +19,6 @@
 #include <string_view>
 #include <utility>
 
-#include <skein/base/memory.h>
 #include <skein/resp/shared_text.h>
 
 namespace skein {

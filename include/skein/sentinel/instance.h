@@ -13,7 +13,7 @@
 #include <skein/sentinel/address.h>
 #include <skein/sentinel/effects.h>
 #include <skein/sentinel/info_report.h>
-#include <skein/sentinel/rivalry.h>
+#include <skein/sentinel/rival_state.h>
 
 namespace skein::sentinel {
 

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 
+#include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/command/session.h>
 
 namespace skein {
+
+class Session;
 
 enum class PauseKind : std::uint8_t { kNone, kWrite, kAll };
 

@@ -5,10 +5,11 @@
 #include <string>
 
 #include <skein/base/result.h>
-#include <skein/config/config.h>
 #include <skein/config/rewrite.h>
 
 namespace skein {
+
+class SettingsChange;
 
 class ConfigActions {
  public:

@@ -11,10 +11,11 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/command/session.h>
 #include <skein/keyspace/key_ref.h>
 
 namespace skein {
+
+class Session;
 
 struct Migration {
   std::string host;  // as the client names them

@@ -12,9 +12,10 @@
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
-#include <skein/command/session.h>
 
 namespace skein {
+
+class Session;
 
 // INFO replication and ROLE.
 struct ReplicationFacts {

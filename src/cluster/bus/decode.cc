@@ -6,6 +6,7 @@
 
 #include <skein/base/assert.h>
 #include <skein/base/checksums.h>
+#include <skein/base/host_text.h>
 #include <skein/cluster/bus/packet.h>
 
 #include "wire_format.h"

@@ -4,6 +4,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/checksums.h>
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/topology/slot_bitmap.h>
 
 #include "wire_format.h"
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/cluster/failover/epochs.h>
 

@@ -13,18 +13,20 @@
 #include <utility>
 #include <vector>
 
+#include <skein/base/random.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/cluster/failover/data_age.h>
 #include <skein/cluster/failover/lease.h>
 #include <skein/cluster/failover/voting.h>
 #include <skein/cluster/gossip/health.h>
-#include <skein/cluster/node/node.h>
+#include <skein/cluster/node/inputs.h>
+#include <skein/cluster/node/settings.h>
 
 #include "outbox.h"
 
 namespace skein::member {
 
-using Args = ClusterNode::Args;
+using Args = std::span<const std::string_view>;
 
 // A member's bus connections, and what its headers last claimed.
 struct NodeLinks {

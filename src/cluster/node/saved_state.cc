@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <vector>
 
+#include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/cluster/bus/packet.h>
 

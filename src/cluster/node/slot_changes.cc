@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/cluster/node/saved_state.h>
 
 namespace skein {
 

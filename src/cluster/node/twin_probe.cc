@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
+#include <skein/base/random.h>
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/settings.h>
 
 namespace skein {
 

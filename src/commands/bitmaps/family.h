@@ -4,10 +4,6 @@
 #include <skein/command/grammar.h>
 #include <skein/command/handling/room.h>
 #include <skein/command/handling/typed_key.h>
-#include <skein/keyspace/strings.h>
-#include <skein/keyspace/values/bits.h>
-
-#include <skein/commands/bitmaps/specs.h>
 
 namespace skein {
 

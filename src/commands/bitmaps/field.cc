@@ -1,6 +1,8 @@
 // Whole numbers of any width inside a string: BITFIELD, BITFIELD_RO.
 #include "family.h"
 
+#include <skein/keyspace/values/bits.h>
+
 namespace skein {
 
 namespace {

@@ -4,6 +4,7 @@
 
 #include <skein/base/text.h>
 #include <skein/cluster/node/node.h>
+#include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>
 #include <skein/commands/cluster/specs.h>
 

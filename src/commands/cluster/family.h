@@ -3,7 +3,8 @@
 
 #include <skein/cluster/node/node.h>
 #include <skein/command/call.h>
-#include <skein/command/grammar.h>
+#include <skein/command/node_facts.h>
+#include <skein/command/spec.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/services.h>
 

@@ -6,6 +6,7 @@
 #include <skein/command/handling/help.h>
 #include <skein/command/session_line.h>
 #include <skein/command/session_registry.h>
+#include <skein/command/waiting_room.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/services.h>

@@ -1,9 +1,9 @@
 // The subcommands of DEBUG that take more than a few lines.
 #pragma once
 
-#include <skein/command/call.h>
-
 namespace skein {
+
+struct Call;
 
 // debug_allocator.cc
 void debug_allocator_number(Call& call);

@@ -1,5 +1,6 @@
 // DEBUG MALLCTL and MALLCTL-STR: the allocator's settings and figures by name.
 #include <skein/base/allocator_settings.h>
+#include <skein/command/call.h>
 
 #include "debug.h"
 

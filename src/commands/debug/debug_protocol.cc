@@ -2,6 +2,7 @@
 #include "debug.h"
 
 #include <skein/base/text.h>
+#include <skein/command/call.h>
 
 namespace skein {
 

@@ -1,12 +1,9 @@
 // Declarations that the files of the geo family share.
 #pragma once
 
+#include <skein/command/call.h>
 #include <skein/command/grammar.h>
-#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/values/geohash.h>
-#include <skein/keyspace/zset_entry.h>
-
-#include <skein/commands/geo/specs.h>
 
 namespace skein {
 

@@ -1,6 +1,9 @@
 // Places within an area: GEOSEARCH and GEOSEARCHSTORE, and the older GEORADIUS with its relatives.
 #include "family.h"
 
+#include <skein/command/handling/typed_key.h>
+#include <skein/keyspace/zset_entry.h>
+
 namespace skein {
 
 namespace {

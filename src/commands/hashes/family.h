@@ -2,9 +2,8 @@
 #pragma once
 
 #include <skein/command/handling/typed_key.h>
+#include <skein/command/spec.h>
 #include <skein/keyspace/hash_entry.h>
-
-#include <skein/commands/hashes/specs.h>
 
 namespace skein {
 

@@ -2,7 +2,9 @@
 #include <bit>
 
 #include <skein/base/text.h>
+#include <skein/command/command.h>
 #include <skein/command/spec.h>
+#include <skein/resp/reply_writer.h>
 
 #include "replies.h"
 

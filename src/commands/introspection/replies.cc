@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <bit>
 
+#include <skein/command/command.h>
+#include <skein/command/spec.h>
 #include <skein/command/spec_words.h>
+#include <skein/resp/reply_writer.h>
 
 namespace skein {
 

@@ -3,10 +3,10 @@
 
 #include <cstdint>
 
-#include <skein/command/command.h>
-#include <skein/resp/reply_writer.h>
-
 namespace skein {
+
+class ReplyWriter;
+struct Command;
 
 // A row of COMMAND INFO, with the rows of subcommands.
 void write_command_row(ReplyWriter& reply, const Command& command);

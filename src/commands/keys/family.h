@@ -1,7 +1,7 @@
 // What the files of the generic family share.
 #pragma once
 
-#include <skein/commands/keys/specs.h>
+#include <skein/command/spec.h>
 
 namespace skein {
 

@@ -4,6 +4,7 @@
 #include <skein/command/grammar.h>
 #include <skein/command/handling/key_batch.h>
 #include <skein/command/spec_list.h>
+#include <skein/commands/keys/specs.h>
 
 namespace skein {
 

@@ -2,6 +2,8 @@
 #include <skein/command/grammar.h>
 #include <skein/command/handling/options.h>
 #include <skein/command/handling/room.h>
+#include <skein/command/waiting_room.h>
+#include <skein/command/watch.h>
 
 #include "family.h"
 

@@ -12,6 +12,7 @@
 #include <skein/base/checksums.h>
 #include <skein/command/grammar.h>
 #include <skein/command/handling/typed_key.h>
+#include <skein/command/node_facts.h>
 #include <skein/command/node_view.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>

@@ -5,8 +5,6 @@
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/list_entry.h>
 
-#include <skein/commands/lists/specs.h>
-
 namespace skein {
 
 [[nodiscard]] SpecList list_push_commands();    // push.cc

@@ -3,6 +3,7 @@
 
 #include <skein/command/grammar.h>
 #include <skein/command/spec_list.h>
+#include <skein/commands/lists/specs.h>
 
 namespace skein {
 

@@ -2,6 +2,7 @@
 // commands that describe replication are elsewhere.
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
+#include <skein/command/waiting_room.h>
 #include <skein/commands/replication/specs.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>

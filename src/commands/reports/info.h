@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/services/process_actions.h>
+#include <skein/services/info_facts.h>
 #include <skein/services/services.h>
 
 namespace skein {

@@ -4,10 +4,12 @@
 #include <skein/base/redis_version.h>
 #include <skein/command/session_line.h>
 #include <skein/command/session_registry.h>
+#include <skein/command/waiting_room.h>
 #include <skein/config/config.h>
 #include <skein/listening/tracking.h>
 #include <skein/services/replication_actions.h>
 
+#include "info.h"
 #include "memory_figures.h"
 
 namespace skein {

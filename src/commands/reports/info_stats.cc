@@ -4,6 +4,7 @@
 #include "info.h"
 
 #include <skein/command/command.h>
+#include <skein/command/node_facts.h>
 #include <skein/config/config.h>
 #include <skein/listening/channels.h>
 #include <skein/listening/tracking.h>

@@ -2,6 +2,7 @@
 #include <skein/base/text.h>
 #include <skein/command/command.h>
 #include <skein/command/handling/help.h>
+#include <skein/command/node_facts.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/services.h>
 #include <skein/stats/command_stats.h>

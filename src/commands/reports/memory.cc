@@ -7,6 +7,7 @@
 #include <skein/services/services.h>
 
 #include "family.h"
+#include "info.h"
 #include "memory_figures.h"
 
 namespace skein {

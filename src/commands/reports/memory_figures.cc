@@ -6,6 +6,8 @@
 #include <skein/command/session_registry.h>
 #include <skein/services/replication_actions.h>
 
+#include "info.h"
+
 namespace skein {
 
 std::uint64_t clients_memory(const Services& services) {

@@ -3,9 +3,11 @@
 
 #include <cstdint>
 
-#include "info.h"
+#include <skein/services/services.h>
 
 namespace skein {
+
+struct InfoSource;
 
 // A ratio of figures of which the second may not be known.
 [[nodiscard]] inline double ratio(std::uint64_t part, std::uint64_t whole) {

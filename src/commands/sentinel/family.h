@@ -2,7 +2,6 @@
 #pragma once
 
 #include <skein/command/grammar.h>
-#include <skein/commands/sentinel/specs.h>
 #include <skein/services/sentinel_actions.h>
 #include <skein/services/services.h>
 

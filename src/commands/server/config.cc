@@ -1,6 +1,7 @@
 // CONFIG: the running server's configuration. The config layer decides which values are valid; here a value
 // is asked for, applied through the node, and taken back when that fails.
 #include <skein/command/handling/help.h>
+#include <skein/command/node_facts.h>
 #include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/resp/reply_errors.h>

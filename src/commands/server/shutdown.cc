@@ -1,4 +1,5 @@
 // SHUTDOWN: what may be asked for. Ending the process is the node's.
+#include <skein/command/node_facts.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/services.h>
 

@@ -5,8 +5,6 @@
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/set_entry.h>
 
-#include <skein/commands/sets/specs.h>
-
 namespace skein {
 
 [[nodiscard]] SpecList set_change_commands();   // change.cc

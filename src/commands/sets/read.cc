@@ -5,6 +5,7 @@
 #include <skein/command/handling/sampling.h>
 #include <skein/command/handling/scan_options.h>
 #include <skein/command/spec_list.h>
+#include <skein/commands/sets/specs.h>
 
 namespace skein {
 

@@ -1,7 +1,12 @@
 // Entries that come and go: XADD, XDEL, XTRIM, XSETID.
 #include "family.h"
 
+#include <skein/command/handling/options.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/command/spec_list.h>
+#include <skein/commands/streams/specs.h>
+
+#include "ids.h"
 
 namespace skein {
 

@@ -1,6 +1,10 @@
 // Entries that wait to be acknowledged: XACK, XPENDING, XCLAIM, XAUTOCLAIM; and what replicas hear of them.
 #include "family.h"
 
+#include <skein/command/handling/options.h>
+
+#include "ids.h"
+
 namespace skein {
 
 void ToldClaims::add(const PendingEntry& entry) {

@@ -1,14 +1,9 @@
 // Declarations that the files of the stream family share.
 #pragma once
 
+#include <skein/command/call.h>
 #include <skein/command/grammar.h>
-#include <skein/command/handling/options.h>
-#include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/stream_entry.h>
-
-#include <skein/commands/streams/specs.h>
-
-#include "ids.h"
 
 namespace skein {
 

@@ -1,7 +1,10 @@
 // Groups of consumers: XGROUP, and how the other commands find a group.
 #include <skein/command/handling/help.h>
+#include <skein/command/handling/typed_key.h>
 
 #include "family.h"
+
+#include "ids.h"
 
 namespace skein {
 

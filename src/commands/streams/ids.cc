@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include <skein/base/text.h>
+#include <skein/command/call.h>
 
 namespace skein {
 

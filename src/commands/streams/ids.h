@@ -3,10 +3,13 @@
 
 #include <optional>
 
-#include <skein/command/call.h>
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
 #include <skein/keyspace/values/stream_id.h>
 
 namespace skein {
+
+struct Call;
 
 // `missing_seq` stands for what is not given behind the milliseconds.
 [[nodiscard]] std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t missing_seq = 0);

@@ -1,5 +1,6 @@
 // XINFO: the facts about a stream.
 #include <skein/command/handling/help.h>
+#include <skein/command/handling/typed_key.h>
 
 #include "family.h"
 

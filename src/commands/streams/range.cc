@@ -1,6 +1,10 @@
 // Entries by their ids: XRANGE, XREVRANGE, XLEN.
 #include "family.h"
 
+#include "ids.h"
+
+#include <skein/command/handling/typed_key.h>
+
 namespace skein {
 
 void reply_entry(ReplyWriter& reply, const Stream::Entry& entry) {

@@ -2,9 +2,7 @@
 #pragma once
 
 #include <skein/command/handling/typed_key.h>
-#include <skein/keyspace/strings.h>
-
-#include <skein/commands/strings/specs.h>
+#include <skein/command/spec.h>
 
 namespace skein {
 

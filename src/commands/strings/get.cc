@@ -6,6 +6,8 @@
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/options.h>
 #include <skein/command/spec_list.h>
+#include <skein/commands/strings/specs.h>
+#include <skein/keyspace/strings.h>
 
 namespace skein {
 

@@ -3,6 +3,7 @@
 
 #include <skein/command/grammar.h>
 #include <skein/command/handling/key_batch.h>
+#include <skein/keyspace/strings.h>
 
 namespace skein {
 

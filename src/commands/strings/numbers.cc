@@ -3,6 +3,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
+#include <skein/keyspace/strings.h>
 
 #include "family.h"
 

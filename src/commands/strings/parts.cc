@@ -3,6 +3,7 @@
 
 #include <skein/command/grammar.h>
 #include <skein/command/handling/room.h>
+#include <skein/keyspace/strings.h>
 
 #include "family.h"
 

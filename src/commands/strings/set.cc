@@ -7,6 +7,7 @@
 #include <skein/command/grammar.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/options.h>
+#include <skein/keyspace/strings.h>
 
 namespace skein {
 

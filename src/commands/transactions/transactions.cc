@@ -1,4 +1,5 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. Collecting calls is dispatch/transactions.h's.
+#include <skein/command/watch.h>
 #include <skein/commands/transactions/specs.h>
 #include <skein/dispatch/nested_calls.h>
 #include <skein/services/services.h>

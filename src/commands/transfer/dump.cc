@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/text.h>
 #include <skein/command/grammar.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/room.h>

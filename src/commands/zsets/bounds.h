@@ -5,7 +5,9 @@
 #include <optional>
 #include <string_view>
 
-#include "family.h"
+#include <skein/command/call.h>
+#include <skein/command/grammar.h>
+#include <skein/keyspace/zset_entry.h>
 
 namespace skein {
 

@@ -6,6 +6,7 @@
 
 #include <skein/command/grammar.h>
 #include <skein/command/spec_list.h>
+#include <skein/commands/zsets/specs.h>
 
 namespace skein {
 

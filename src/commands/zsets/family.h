@@ -5,8 +5,6 @@
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/zset_entry.h>
 
-#include <skein/commands/zsets/specs.h>
-
 namespace skein {
 
 [[nodiscard]] SpecList zset_change_commands();   // change.cc

@@ -6,6 +6,8 @@
 #include <skein/command/handling/sampling.h>
 #include <skein/command/handling/scan_options.h>
 
+#include "family.h"
+
 namespace skein {
 
 namespace {

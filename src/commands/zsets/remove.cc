@@ -3,6 +3,8 @@
 
 #include <skein/command/grammar.h>
 
+#include "family.h"
+
 namespace skein {
 
 namespace {

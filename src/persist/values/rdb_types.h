@@ -70,9 +70,6 @@ void write_list(Encoder& encoder, const Entry& entry);
                                                Made& into);
 void write_zset(Encoder& encoder, const Entry& entry);
 
-// value_stream.cc; value_stream.h has its versions
-void write_stream(Encoder& encoder, const Entry& entry);
-
 // value_string.cc; of every value that is kept as it is written
 void write_packed(Encoder& encoder, const Entry& entry);
 

@@ -15,6 +15,7 @@
 
 #include <skein/keyspace/access_clock.h>
 
+#include "rdb_format.h"
 #include "rdb_types.h"
 #include "value_reader.h"
 

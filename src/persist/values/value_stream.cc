@@ -3,7 +3,6 @@
 
 #include <skein/keyspace/stream_entry.h>
 
-#include "rdb_types.h"
 #include "value_stream.h"
 
 namespace skein::rdb {

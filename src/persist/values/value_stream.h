@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "rdb_encoder.h"
 #include "value_reader.h"
 
 namespace skein::rdb {
@@ -103,5 +104,6 @@ struct StreamShape {
 
 template <std::uint8_t kType>
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_stream_builder();
+void write_stream(Encoder& encoder, const Entry& entry);
 
 }  // namespace skein::rdb

@@ -8,6 +8,7 @@
 #include <skein/base/text.h>
 #include <skein/sentinel/attempt.h>
 #include <skein/sentinel/promotion.h>
+#include <skein/sentinel/rivalry.h>
 
 namespace skein::sentinel {
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include "elections.h"
-#include "judges.h"
 #include "links.h"
 #include "members.h"
 #include "roles.h"

@@ -7,6 +7,7 @@
 
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
+#include <skein/sentinel/rivalry.h>
 
 namespace skein::sentinel {
 

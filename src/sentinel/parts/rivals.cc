@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/sentinel/rivalry.h>
+
 namespace skein::sentinel {
 
 using Phase = Handback::Phase;

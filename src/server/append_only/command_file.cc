@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include <skein/keyspace/access_clock.h>
 #include <skein/persist/rdb_loader.h>
 
 namespace skein {

@@ -9,6 +9,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/server/process/process.h>
+#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
 

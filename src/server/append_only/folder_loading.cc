@@ -8,8 +8,12 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/persist/rdb_loader.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/job_thread.h>
 #include <skein/server/process/process.h>
 
+#include "folder.h"
 #include "power_cut.h"
 
 namespace skein {

@@ -11,15 +11,16 @@
 #include <asio/io_context.hpp>
 
 #include <skein/append_only/manifest.h>
-#include <skein/config/settings.h>
-#include <skein/server/log/log.h>
-#include <skein/server/process/job_thread.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "folder.h"
 #include "log_replay.h"
 
 namespace skein {
+
+class AppendFolder;
+class JobThread;
+class Log;
+struct Settings;
 
 class FolderLoading {
  public:

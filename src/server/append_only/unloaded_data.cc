@@ -7,6 +7,7 @@
 
 #include <skein/append_only/manifest.h>
 #include <skein/base/text.h>
+#include <skein/config/settings.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/append_only/command_file.h>
 

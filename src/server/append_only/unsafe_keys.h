@@ -10,7 +10,6 @@
 #include <vector>
 
 #include <skein/keyspace/key_events.h>
-#include <skein/keyspace/key_ref.h>
 
 namespace skein {
 

@@ -8,6 +8,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/disk/file_reader.h>
+#include <skein/keyspace/access_clock.h>
 #include <skein/persist/rdb_loader.h>
 
 namespace skein {

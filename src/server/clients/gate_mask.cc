@@ -1,3 +1,4 @@
+#include <skein/command/node_facts.h>
 #include <skein/server/clients/gate_mask.h>
 
 namespace skein {

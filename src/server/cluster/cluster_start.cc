@@ -5,7 +5,10 @@
 #include <fmt/format.h>
 
 #include <skein/base/host_text.h>
+#include <skein/base/random.h>
+#include <skein/cluster/node/saved_state.h>
 #include <skein/cluster/node/twin_probe.h>
+#include <skein/config/settings.h>
 #include <skein/net/bus_probe.h>
 
 namespace skein {

@@ -6,12 +6,13 @@
 #include <vector>
 
 #include <skein/base/result.h>
-#include <skein/cluster/node/saved_state.h>
 #include <skein/cluster/node/settings.h>
-#include <skein/config/settings.h>
 #include <skein/net/bus_link.h>
 
 namespace skein {
+
+struct SavedState;
+struct Settings;
 
 // `listening_at`: where the bus listens, which a later change of `port` does not move.
 [[nodiscard]] NodeSettings node_settings(const Settings& settings, std::uint16_t listening_at);

@@ -13,12 +13,14 @@
 #include <skein/disk/dump_place.h>
 #include <skein/disk/leftovers.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/persist/rdb_loader.h>
 #include <skein/server/append_only/unloaded_data.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
 #include "front.h"

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <skein/config/config.h>
+#include <skein/disk/file_stamp.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/process.h>
 #include <skein/server/replication/replication.h>
+#include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 

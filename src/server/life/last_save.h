@@ -1,7 +1,9 @@
 // Puts the data on the disk before the node ends, and says whether it may end where that fails.
 #pragma once
 
-#include <skein/services/process_actions.h>
+#include <skein/base/ids.h>
+#include <skein/base/result.h>
+#include <skein/base/time.h>
 
 namespace skein {
 
@@ -15,6 +17,7 @@ class Role;
 class Snapshots;
 struct Departure;
 struct ProcessFacts;
+struct ShutdownRequest;
 
 class LastSave {
  public:

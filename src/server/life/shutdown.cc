@@ -18,6 +18,7 @@
 #include <skein/server/replication/takeover_request.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 
+#include "departure.h"
 #include "front.h"
 #include "last_save.h"
 #include "node/gatekeeper.h"

@@ -9,8 +9,9 @@
 #include <asio/io_context.hpp>
 
 #include <skein/cluster/node/effects.h>
+#include <skein/sentinel/address.h>
 
-#include "departure.h"
+#include "ending.h"
 #include "last_replicas.h"
 
 namespace skein {
@@ -27,6 +28,7 @@ class RoleChanges;
 class SentinelHandover;
 class Turn;
 class WriterHolds;
+struct Departure;
 struct ProcessFacts;
 
 class TakeoverRequest;

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/services/migration_actions.h>
+
 namespace skein {
 
 namespace {

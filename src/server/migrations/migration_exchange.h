@@ -9,9 +9,12 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/services/migration_actions.h>
+#include <skein/base/time.h>
+#include <skein/keyspace/key_ref.h>
 
 namespace skein {
+
+struct Migration;
 
 class MigrationExchange {
  public:

@@ -7,6 +7,8 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/config/config.h>
+#include <skein/server/clients/gate_mask.h>
 
 #include "migration_exchange.h"
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <skein/keyspace/keyspace.h>
+
 namespace skein {
 
 void LazyFree::free_tables(std::vector<DetachedTables> tables) {

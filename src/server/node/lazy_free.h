@@ -5,10 +5,12 @@
 #include <memory>
 #include <vector>
 
-#include <skein/keyspace/keyspace.h>
+#include <skein/keyspace/database.h>
 #include <skein/server/process/job_thread.h>
 
 namespace skein {
+
+class Keyspace;
 
 class LazyFree {
  public:

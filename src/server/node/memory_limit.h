@@ -14,6 +14,7 @@
 #include <skein/base/time.h>
 #include <skein/config/settings.h>
 #include <skein/keyspace/eviction.h>
+#include <skein/keyspace/keyspace.h>
 #include <skein/server/clients/turn.h>
 
 namespace skein {

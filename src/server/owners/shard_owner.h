@@ -1,6 +1,8 @@
 // The node as Replication sees it.
 #pragma once
 
+#include <skein/config/settings.h>
+#include <skein/persist/rdb_writer.h>
 #include <skein/server/replication/replication_owner.h>
 
 namespace skein {

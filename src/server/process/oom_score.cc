@@ -1,3 +1,4 @@
+#include <skein/config/settings.h>
 #include <skein/server/process/oom_score.h>
 
 #include <algorithm>

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/config/settings.h>
 
 namespace skein {
 

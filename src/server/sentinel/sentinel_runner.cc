@@ -14,6 +14,7 @@
 #include <skein/base/host_text.h>
 #include <skein/command/access.h>
 #include <skein/net/name_lookup.h>
+#include <skein/server/log/log.h>
 #include <skein/server/sentinel/connection.h>
 
 #include "state_store.h"

@@ -16,6 +16,10 @@
 #include <asio/steady_timer.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/persist/rdb_loader.h>
+#include <skein/server/log/log.h>
+#include <skein/services/snapshot_actions.h>
 
 namespace skein {
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/config/settings.h>
 #include <skein/disk/dump_place.h>
 
 namespace skein {

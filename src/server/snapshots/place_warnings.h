@@ -5,9 +5,11 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/config/settings.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+struct Settings;
 
 inline constexpr std::string_view kMountedDumpNeeds =
     "It is mounted as a single file, and is only written over while a whole copy stands beside it: `dir` has to "

@@ -12,12 +12,13 @@
 #include <asio/io_context.hpp>
 
 #include <skein/disk/child.h>
-#include <skein/disk/dump_place.h>
-#include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_writer.h>
-#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
+
+class DumpKeeper;
+class DumpPlace;
+class Keyspace;
 
 // What to write, all of it decided before the fork.
 struct SnapshotPlan {

@@ -12,8 +12,15 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/config/config.h>
+#include <skein/disk/dump_place.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/name_claim.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/persist/rdb_loader.h>
+#include <skein/server/log/log.h>
+#include <skein/server/snapshots/dump_keeper.h>
+#include <skein/server/snapshots/loading.h>
 
 #include "place_warnings.h"
 #include "snapshot_child.h"

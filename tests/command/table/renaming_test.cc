@@ -1,4 +1,5 @@
 // rename-command takes every name of redis 7.0, and no other.
+#include <skein/command/command.h>
 #include <skein/commands/renaming.h>
 #include <skein/commands/table.h>
 

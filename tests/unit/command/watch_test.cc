@@ -155,7 +155,7 @@ TEST_F(Watch, DiscardingATransactionUnwatches) {
   watch("k");
   session.begin_transaction();
   EXPECT_TRUE(session.shuts(gate::kMulti));
-  session.discard_transaction();
+  discard_transaction(session);
   EXPECT_FALSE(session.shuts(gate::kMulti));
   EXPECT_TRUE(session.watched.empty());
   EXPECT_EQ(table.watched_keys(), 0U);

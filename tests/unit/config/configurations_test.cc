@@ -1,4 +1,5 @@
 // The configurations in conf/ start as they are: nothing unknown, refused or without effect.
+#include <skein/config/command_line.h>
 #include <skein/config/parse.h>
 
 #include <filesystem>

@@ -1,3 +1,4 @@
+#include <skein/config/command_line.h>
 #include <skein/config/later_directives.h>
 #include <skein/config/parse.h>
 

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <skein/command/waiting_room.h>
 #include <skein/command/watch.h>
 #include <skein/dispatch/nested_calls.h>
 

@@ -6,6 +6,7 @@
 
 #include <skein/base/memory.h>
 #include <skein/base/random.h>
+#include <skein/keyspace/table/bucket.h>
 
 namespace skein {
 namespace {

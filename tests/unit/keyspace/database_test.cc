@@ -4,6 +4,7 @@
 #include <set>
 
 #include <skein/base/memory.h>
+#include <skein/keyspace/string_entry.h>
 #include <skein/keyspace/strings.h>
 
 namespace skein {

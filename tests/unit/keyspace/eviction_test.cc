@@ -1,4 +1,5 @@
 #include <skein/keyspace/eviction.h>
+#include <skein/keyspace/keyspace.h>
 #include <skein/keyspace/strings.h>
 
 #include <deque>

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <skein/config/settings.h>
+#include <skein/listening/channels.h>
 
 namespace skein {
 namespace {

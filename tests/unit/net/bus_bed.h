@@ -12,6 +12,7 @@
 #include <asio/write.hpp>
 
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/topology/slot_bitmap.h>
 #include <skein/net/bus_link.h>
 
 #include "free_port.h"

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <skein/base/random.h>
 #include <skein/replication/history.h>
 
 namespace skein {

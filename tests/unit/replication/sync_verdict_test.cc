@@ -1,6 +1,8 @@
 #include <gtest/gtest.h>
 
 #include <skein/base/random.h>
+#include <skein/replication/history.h>
+#include <skein/replication/log.h>
 #include <skein/replication/sync_verdict.h>
 
 namespace skein {

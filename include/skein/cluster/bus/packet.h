@@ -15,12 +15,10 @@
 #include <variant>
 #include <vector>
 
-#include <skein/base/host_text.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/message_type.h>
 #include <skein/cluster/topology/node_flags.h>
-#include <skein/cluster/topology/slot_bitmap.h>
 
 namespace skein {
 

@@ -13,11 +13,12 @@
 #include <vector>
 
 #include <skein/base/ids.h>
-#include <skein/base/random.h>
 #include <skein/base/time.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
+
+class Random;
 
 struct StandingFacts {
   bool slots_arrive = false;  // at its primary: keys of theirs may be with this shard alone

@@ -7,12 +7,14 @@
 #include <functional>
 #include <vector>
 
-#include <skein/base/random.h>
 #include <skein/base/time.h>
-#include <skein/cluster/gossip/health.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
+
+class HealthTable;
+class Random;
+struct NodeHealth;
 
 // How many primaries must agree before a node is FAIL. Only primaries that own slots
 // count: they are the ones who vote, and a verdict carried by anyone else would start

@@ -14,12 +14,14 @@
 
 #include <skein/base/time.h>
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/gossip/health.h>
-#include <skein/cluster/node/doctor_report.h>
-#include <skein/cluster/node/node.h>
+#include <skein/cluster/node/inputs.h>
+#include <skein/cluster/node/settings.h>
 #include <skein/cluster/topology/topology.h>
+#include <skein/doctor/finding.h>
 
 namespace skein {
+
+class HealthTable;
 
 // In the order in which they are told: what stops service first.
 enum class Ailment {

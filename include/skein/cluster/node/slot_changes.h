@@ -8,10 +8,13 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/ids.h>
 #include <skein/base/result.h>
-#include <skein/cluster/node/saved_state.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+struct UnsavedState;
 
 // The text that makes `state` of any of `saved`. Nothing where more has changed than some slots: members,
 // roles, epochs.

@@ -12,11 +12,14 @@
 #include <string>
 #include <string_view>
 
-#include <skein/base/random.h>
-#include <skein/cluster/node/saved_state.h>
-#include <skein/cluster/node/settings.h>
+#include <skein/base/time.h>
+#include <skein/cluster/topology/topology.h>
 
 namespace skein {
+
+class Random;
+struct NodeSettings;
+struct SavedState;
 
 // Where to ask, or nothing when the saved address is this node's own or unknown.
 // `own_ips` are all addresses of this machine's interfaces that the node listens on.

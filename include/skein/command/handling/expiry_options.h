@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <optional>
 
-#include <skein/base/text.h>
 #include <skein/command/call.h>
 
 namespace skein {

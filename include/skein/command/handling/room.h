@@ -3,6 +3,7 @@
 
 #include <skein/base/memory.h>
 #include <skein/command/call.h>
+#include <skein/command/node_facts.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // Commands of a Sentinel: those of its own, and with them the others that it takes.
 #pragma once
 
-#include <skein/command/spec_list.h>
+#include <skein/command/spec.h>
 
 namespace skein {
 

@@ -14,17 +14,21 @@
 
 #include <asio/io_context.hpp>
 
-#include <skein/config/config.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/server/clients/client_turns.h>
-#include <skein/server/log/log.h>
-#include <skein/server/process/job_thread.h>
-#include <skein/server/replication/replication.h>
-#include <skein/server/snapshots/snapshots.h>
+#include <skein/dispatch/dispatcher.h>
+#include <skein/server/replication/replication_owner.h>
+#include <skein/server/snapshots/loading.h>
 #include <skein/services/append_only_actions.h>
-#include <skein/stats/command_stats.h>
 
 namespace skein {
+
+class ClientTurns;
+class CommandStats;
+class Config;
+class JobThread;
+class Keyspace;
+class Log;
+class Replication;
+class Snapshots;
 
 class AppendOnly final : public AppendOnlyActions {
  public:

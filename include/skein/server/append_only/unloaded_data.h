@@ -7,9 +7,11 @@
 #include <string>
 #include <vector>
 
-#include <skein/config/settings.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+struct Settings;
 
 // Paths of dumps and append-only files with data in them, in `dir` and the folders below it, that a start
 // with these settings has not looked into; some at most. `dump` is the one that it has loaded, if it has.

@@ -8,11 +8,12 @@
 #include <cstdint>
 #include <utility>
 
-#include <skein/config/settings.h>
 #include <skein/server/clients/client_outputs.h>
-#include <skein/server/clients/clients.h>
 
 namespace skein {
+
+class Clients;
+struct Settings;
 
 // maxmemory-clients in bytes: a percentage is one of maxmemory, and nothing where there is none.
 [[nodiscard]] std::size_t client_memory_limit(const Settings& settings);

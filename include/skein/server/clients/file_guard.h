@@ -3,10 +3,11 @@
 #pragma once
 
 #include <skein/base/ids.h>
-#include <skein/command/session.h>
-#include <skein/dispatch/dispatcher.h>
 
 namespace skein {
+
+class Session;
+struct Prepared;
 
 class FileGuard {
  public:

@@ -5,9 +5,14 @@
 #include <bitset>
 #include <cstdint>
 
-#include <skein/command/node_facts.h>
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
+#include <skein/command/flags.h>
+#include <skein/command/gates.h>
 
 namespace skein {
+
+struct NodeFacts;
 
 enum class GateCause : std::uint8_t {
   kDebugGuarded,

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <cstddef>
 
-#include <skein/config/settings.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+struct OutputLimit;
 
 struct OutputRoom {
   // The writer's: a reply that passes it ends there, and the client is cut. 0: none.

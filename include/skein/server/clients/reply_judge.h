@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include <skein/dispatch/dispatcher.h>
 #include <skein/server/clients/file_guard.h>
 #include <skein/server/clients/reply_gate.h>
 #include <skein/server/clients/turn.h>

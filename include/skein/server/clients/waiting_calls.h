@@ -1,6 +1,7 @@
 // Runs suspended calls again, when their wait is over or one of their keys has changed. Inside a turn.
 #pragma once
 
+#include <skein/command/waiting_room.h>
 #include <skein/server/clients/reply_judge.h>
 #include <skein/server/clients/turn_time.h>
 

@@ -4,7 +4,8 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/cluster/node/node.h>
+#include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/inputs.h>
 #include <skein/keyspace/database.h>
 
 namespace skein {

@@ -13,15 +13,16 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include <skein/config/config.h>
-#include <skein/dispatch/dispatcher.h>
-#include <skein/keyspace/keyspace.h>
 #include <skein/server/clients/client_turns.h>
-#include <skein/server/clients/gate_mask.h>
 #include <skein/server/migrations/migration_link.h>
 #include <skein/services/migration_actions.h>
 
 namespace skein {
+
+class Config;
+class Dispatcher;
+class GateMask;
+class Keyspace;
 
 class Migrations final : public MigrationActions, private ClosingListener {
  public:

@@ -6,9 +6,11 @@
 #include <optional>
 
 #include <skein/base/result.h>
-#include <skein/config/settings.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+struct Settings;
 
 class OomScore {
  public:

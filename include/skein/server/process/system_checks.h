@@ -9,9 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/config/settings.h>
+#include <skein/base/time.h>
 
 namespace skein {
+
+struct Settings;
 
 // Nothing: it could not be read.
 struct SystemFacts {

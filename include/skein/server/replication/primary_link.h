@@ -13,21 +13,23 @@
 
 #include <asio/io_context.hpp>
 
-#include <skein/command/session_registry.h>
-#include <skein/config/config.h>
-#include <skein/dispatch/dispatcher.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/persist/rdb_writer.h>
-#include <skein/replication/history.h>
-#include <skein/replication/log.h>
-#include <skein/server/clients/turn.h>
-#include <skein/server/log/log.h>
-#include <skein/server/replication/replication_owner.h>
-#include <skein/server/snapshots/loading.h>
-#include <skein/server/snapshots/snapshots.h>
+#include <skein/command/node_facts.h>
 #include <skein/services/replication_actions.h>
 
 namespace skein {
+
+class Config;
+class Dispatcher;
+class Keyspace;
+class Loading;
+class Log;
+class ReplicationLog;
+class ReplicationOwner;
+class SessionRegistry;
+class Snapshots;
+class Turn;
+struct History;
+struct RdbFacts;
 
 class PrimaryLink {
  public:

@@ -12,19 +12,20 @@
 
 #include <asio/io_context.hpp>
 
-#include <skein/command/session_registry.h>
-#include <skein/config/config.h>
-#include <skein/replication/history.h>
-#include <skein/replication/log.h>
-#include <skein/server/log/log.h>
-#include <skein/server/replication/replication_owner.h>
-#include <skein/server/snapshots/snapshots.h>
+#include <skein/command/session.h>
 #include <skein/services/replication_actions.h>
 
 namespace skein {
 
-class EffectFeed;
 class ClientTurns;
+class Config;
+class EffectFeed;
+class Log;
+class ReplicationLog;
+class ReplicationOwner;
+class SessionRegistry;
+class Snapshots;
+struct History;
 
 class Replicas {
  public:

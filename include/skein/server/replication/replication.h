@@ -20,6 +20,7 @@
 #include <skein/server/replication/effect_feed.h>
 #include <skein/server/replication/primary_link.h>
 #include <skein/server/replication/replicas.h>
+#include <skein/server/replication/replication_owner.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/replication_actions.h>

@@ -3,11 +3,12 @@
 
 #include <vector>
 
-#include <skein/config/settings.h>
 #include <skein/keyspace/database.h>
-#include <skein/persist/rdb_writer.h>
 
 namespace skein {
+
+struct PrimaryAddress;
+struct RdbFacts;
 
 // How a primary's data set takes the place of a node's.
 struct DataReplacement {

@@ -14,11 +14,11 @@
 #include <skein/base/result.h>
 #include <skein/config/parse.h>
 #include <skein/sentinel/sentinel.h>
-#include <skein/server/log/log.h>
 #include <skein/services/sentinel_actions.h>
 
 namespace skein {
 
+class Log;
 class SentinelConnection;
 class SentinelStateStore;
 

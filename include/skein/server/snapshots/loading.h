@@ -8,13 +8,15 @@
 
 #include <asio/io_context.hpp>
 
-#include <skein/config/settings.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/persist/rdb_loader.h>
-#include <skein/server/log/log.h>
-#include <skein/services/snapshot_actions.h>
+#include <skein/persist/rdb_writer.h>
 
 namespace skein {
+
+class Keyspace;
+class Log;
+struct PersistenceFacts;
+struct RdbLoadOptions;
+struct Settings;
 
 class Loading {
  public:

@@ -11,15 +11,17 @@
 
 #include <asio/io_context.hpp>
 
-#include <skein/config/config.h>
-#include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_writer.h>
-#include <skein/server/log/log.h>
-#include <skein/server/snapshots/dump_keeper.h>
-#include <skein/server/snapshots/loading.h>
 #include <skein/services/snapshot_actions.h>
 
 namespace skein {
+
+class Config;
+class DumpKeeper;
+class Keyspace;
+class Loading;
+class Log;
+struct NewDataSet;
 
 class Snapshots final : public SnapshotActions {
  public:

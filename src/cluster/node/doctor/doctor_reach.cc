@@ -7,6 +7,7 @@
 
 #include <skein/base/host_text.h>
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/gossip/health.h>
 #include <skein/cluster/gossip/judgement.h>
 
 #include "doctor_parts.h"

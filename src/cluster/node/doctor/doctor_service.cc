@@ -3,6 +3,7 @@
 #include <map>
 
 #include <skein/cluster/failover/cautious_start.h>
+#include <skein/cluster/gossip/health.h>
 
 #include "doctor_parts.h"
 

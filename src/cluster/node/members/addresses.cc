@@ -8,6 +8,8 @@
 #include "members/rows.h"
 #include "shown/decisions.h"
 
+#include <skein/base/host_text.h>
+
 namespace skein::member {
 
 namespace {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include <skein/base/host_text.h>
 #include <skein/cluster/gossip/judgement.h>
 
 #include "heartbeats.h"

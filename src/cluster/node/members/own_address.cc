@@ -5,6 +5,8 @@
 #include "members/own_address.h"
 #include "members/rows.h"
 
+#include <skein/base/host_text.h>
+
 namespace skein::member {
 
 namespace {

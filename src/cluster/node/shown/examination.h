@@ -2,6 +2,7 @@
 #pragma once
 
 #include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor_report.h>
 
 #include "member_part.h"
 

@@ -3,6 +3,8 @@
 
 #include "shown/views.h"
 
+#include "node_lines.h"
+
 namespace skein::member {
 
 namespace {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "member_part.h"
-#include "shown/node_lines.h"
 
 namespace skein::member {
 

@@ -2,6 +2,10 @@
 
 #include <utility>
 
+#include "rewriting.h"
+
+#include "live_files.h"
+
 namespace skein {
 
 using append_only::Manifest;

@@ -3,12 +3,12 @@
 #pragma once
 
 #include <skein/base/result.h>
-#include <skein/server/snapshots/snapshots.h>
-
-#include "live_files.h"
-#include "rewriting.h"
 
 namespace skein {
+
+class LiveFiles;
+class Rewriting;
+class Snapshots;
 
 // `may_lack`: a disk that does not answer is hardly waited for.
 [[nodiscard]] Result<void> close_files(LiveFiles& files, Rewriting& rewriting, Snapshots& snapshots,

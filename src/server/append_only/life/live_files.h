@@ -11,6 +11,7 @@
 
 #include <skein/append_only/manifest.h>
 #include <skein/server/append_only/append_only.h>
+#include <skein/server/replication/replication.h>
 
 #include "file_appender.h"
 #include "folder_keeper.h"

@@ -10,6 +10,9 @@
 #include <skein/disk/leftovers.h>
 #include <skein/server/process/process.h>
 
+#include "live_files.h"
+#include "rewriting.h"
+
 namespace skein {
 
 namespace fs = std::filesystem;

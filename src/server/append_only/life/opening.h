@@ -10,10 +10,11 @@
 #include <skein/server/append_only/append_only.h>
 
 #include "folder_loading.h"
-#include "live_files.h"
-#include "rewriting.h"
 
 namespace skein {
+
+class LiveFiles;
+class Rewriting;
 
 class Opening {
  public:

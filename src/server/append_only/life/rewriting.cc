@@ -8,6 +8,8 @@
 #include <skein/base/clock.h>
 #include <skein/command/replica_session.h>
 
+#include "live_files.h"
+
 namespace skein {
 
 namespace fs = std::filesystem;

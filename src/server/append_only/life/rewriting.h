@@ -10,9 +10,11 @@
 #include <skein/append_only/rewrite_machine.h>
 #include <skein/server/append_only/append_only.h>
 
-#include "live_files.h"
+#include "increment.h"
 
 namespace skein {
+
+class LiveFiles;
 
 class Rewriting {
  public:

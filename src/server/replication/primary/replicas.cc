@@ -5,8 +5,10 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/replication/history.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/replication/effect_feed.h>
+#include <skein/server/replication/replication_owner.h>
 
 namespace skein {
 

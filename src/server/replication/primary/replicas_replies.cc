@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include <skein/base/clock.h>
+#include <skein/server/clients/reply_gate.h>
 
 namespace skein {
 

@@ -15,16 +15,21 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/random.h>
+#include <skein/config/config.h>
+#include <skein/config/settings.h>
 #include <skein/disk/file_reader.h>
 #include <skein/disk/spill_file.h>
 #include <skein/net/client_connection.h>
 #include <skein/replication/full_sync_plan.h>
 #include <skein/replication/lag_verdict.h>
+#include <skein/replication/log.h>
 #include <skein/replication/snapshot_pace.h>
 #include <skein/replication/sync_backoff.h>
 #include <skein/replication/sync_verdict.h>
 #include <skein/server/clients/client_turns.h>
+#include <skein/server/log/log.h>
 #include <skein/server/replication/replicas.h>
+#include <skein/server/snapshots/snapshots.h>
 
 namespace skein {
 

@@ -10,10 +10,15 @@
 
 #include <fmt/format.h>
 
+#include <skein/config/config.h>
 #include <skein/disk/folder_sync.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/leftovers.h>
 #include <skein/disk/write_out.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/job_thread.h>
+#include <skein/server/snapshots/dump_keeper.h>
+#include <skein/server/snapshots/snapshots.h>
 
 namespace skein {
 

@@ -18,19 +18,23 @@
 #include <vector>
 
 #include <skein/base/result.h>
-#include <skein/config/config.h>
+#include <skein/command/flags.h>
+#include <skein/command/gates.h>
 #include <skein/disk/dump_place.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/replication/history.h>
 #include <skein/replication/sync_patience.h>
-#include <skein/server/log/log.h>
-#include <skein/server/process/job_thread.h>
-#include <skein/server/replication/primary_link.h>
+#include <skein/resp/reply_errors.h>
+#include <skein/server/replication/replication_owner.h>
 #include <skein/server/snapshots/loading.h>
-#include <skein/server/snapshots/snapshots.h>
 
 namespace skein {
+
+class Config;
+class JobThread;
+class Log;
+class Snapshots;
 
 class FullSync : public std::enable_shared_from_this<FullSync> {
  public:

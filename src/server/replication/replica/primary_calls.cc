@@ -254,7 +254,7 @@ void PrimaryCalls::judge_unkept() {
 
 void PrimaryCalls::forget() {
   asides_.clear();
-  session_->discard_transaction();
+  discard_transaction(*session_);
   if (session_->watch_table != nullptr) session_->watch_table->unwatch_all(*session_);
   session_->suspended.reset();
   session_->output().clear();

@@ -9,7 +9,10 @@
 #include <skein/base/clock.h>
 #include <skein/base/random.h>
 #include <skein/base/text.h>
+#include <skein/command/session_registry.h>
+#include <skein/config/config.h>
 #include <skein/resp/request_text.h>
+#include <skein/server/clients/turn.h>
 
 namespace skein {
 

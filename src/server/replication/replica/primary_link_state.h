@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <skein/replication/primary_link_machine.h>
+#include <skein/server/process/job_thread.h>
 #include <skein/server/replication/primary_link.h>
 #include <skein/server/replication/primary_link_socket.h>
 

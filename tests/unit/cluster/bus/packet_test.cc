@@ -7,7 +7,9 @@
 #include <gtest/gtest.h>
 
 #include <skein/base/checksums.h>
+#include <skein/base/host_text.h>
 #include <skein/base/random.h>
+#include <skein/cluster/topology/slot_bitmap.h>
 
 #include "source_root.h"
 

@@ -1,5 +1,6 @@
 // Many elections at once, by the machines alone: candidates, voters with one vote an epoch,
 // and messages and saves that take a while.
+#include <skein/base/random.h>
 #include <skein/cluster/failover/election.h>
 #include <skein/cluster/failover/election_queue.h>
 

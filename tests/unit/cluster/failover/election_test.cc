@@ -1,3 +1,4 @@
+#include <skein/base/random.h>
 #include <skein/cluster/failover/election.h>
 #include <skein/cluster/failover/election_queue.h>
 

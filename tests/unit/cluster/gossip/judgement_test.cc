@@ -1,3 +1,5 @@
+#include <skein/base/random.h>
+#include <skein/cluster/gossip/health.h>
 #include <skein/cluster/gossip/judgement.h>
 
 #include <set>

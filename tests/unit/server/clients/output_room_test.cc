@@ -1,4 +1,5 @@
 // How much a client may be owed.
+#include <skein/config/settings.h>
 #include <skein/server/clients/output_room.h>
 
 #include <gtest/gtest.h>

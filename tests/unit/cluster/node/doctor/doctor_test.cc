@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/gossip/health.h>
 
 #include "source_root.h"
 

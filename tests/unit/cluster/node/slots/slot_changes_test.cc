@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <skein/base/random.h>
+#include <skein/cluster/node/saved_state.h>
 
 namespace skein {
 namespace {
