@@ -120,12 +120,12 @@ class RoomsTest : public testing::Test, private ProcessEvents {
   // By a client that the test does not name.
   std::string ask(std::string_view lines) { return connect()(lines); }
 
+  // As the loop's poll, which would never return while a call runs long: that always has a next slice.
+  void poll() {
+    for (int slices = 0; slices < 8 && node_->loop.poll_one() != 0;) slices += node_->turn.is_held() ? 1 : 0;
+  }
   void run_ready() {
-    // A call that runs long always has a next slice.
-    for (int i = 0; i < 8 && !has_ended(); ++i) {
-      for (int slices = 0; slices < 8 && node_->loop.poll_one() != 0;)
-        slices += node_->turn.is_held() ? 1 : 0;
-    }
+    for (int i = 0; i < 8 && !has_ended(); ++i) poll();
   }
   template <typename Condition>
   void run_until(Condition&& holds) {

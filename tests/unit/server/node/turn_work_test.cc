@@ -1,0 +1,173 @@
+// What a node does beside its clients' calls: the sweep, freeing elsewhere, holding writers, a turn's two
+// ends.
+#include <string>
+
+#include <fmt/format.h>
+
+#include "peers/wired_fixture.h"
+
+namespace skein {
+namespace {
+
+class Sweeping : public WiredTest {
+ protected:
+  // A round of the sweep an hour from now.
+  bool sweep_later(int hz = 1) {
+    node_->keyspace.context().now = read_wall_clock() + std::chrono::hours{1};
+    const bool has_swept = node_->expiry.sweep(hz).has_value();
+    node_->turn.end();
+    return has_swept;
+  }
+};
+
+TEST_F(Sweeping, ReachesEveryDatabaseAndLeavesKeysWithTimeLeft) {
+  boot();
+  ASSERT_EQ(run("SET a 1 EX 1000; SET stays 1 EX 100000; SELECT 15; SET b 1 EX 1000"), "+OK; +OK; +OK; +OK");
+  EXPECT_TRUE(sweep_later());
+  EXPECT_EQ(node_->keyspace.total_keys(), 1U);
+  EXPECT_EQ(run("SELECT 0; GET stays"), "+OK; 1");
+  EXPECT_EQ(info("expired_keys"), "2");
+}
+
+TEST_F(Sweeping, ReplicasAndSubscribersHearOfASweptKey) {
+  boot({{"notify-keyspace-events", "Ex"}});
+  ASSERT_EQ(run("SELECT 3; SET a 1 EX 1000"), "+OK; +OK");
+  Wire& replica = online_replica();
+  Wire& subscriber = client();
+  subscriber.call("SUBSCRIBE __keyevent@3__:expired");
+  sweep_later();
+  EXPECT_EQ(replica.next(2), "SELECT 3; DEL a");
+  EXPECT_EQ(subscriber.next(), "message __keyevent@3__:expired a");
+}
+
+TEST_F(Sweeping, AReplicaDoesNotSweepUntilItIsPromoted) {
+  boot();
+  feed(be_primary(), "SET a 1 EX 1000");
+  EXPECT_FALSE(sweep_later());
+  EXPECT_EQ(node_->keyspace.total_keys(), 2U);
+  ASSERT_EQ(run("REPLICAOF NO ONE"), "+OK");
+  EXPECT_TRUE(sweep_later());
+  EXPECT_EQ(node_->keyspace.total_keys(), 1U);
+}
+
+TEST_F(Sweeping, DebugSwitchesItOffAndOn) {
+  boot();
+  ASSERT_EQ(run("DEBUG SET-ACTIVE-EXPIRE 0"), "+OK");
+  EXPECT_FALSE(sweep_later());
+  ASSERT_EQ(run("DEBUG SET-ACTIVE-EXPIRE 1"), "+OK");
+  EXPECT_TRUE(sweep_later());
+}
+
+TEST_F(Sweeping, ARoundThatRunsOutOfTimeIsCountedUntilResetstat) {
+  constexpr int kHzThatLeavesNoTime = 100'000'000;
+  boot();
+  for (int i = 0; i < 20; ++i) ASSERT_EQ(run(fmt::format("SET key{} 1 EX 1000", i)), "+OK");
+  sweep_later(kHzThatLeavesNoTime);
+  EXPECT_EQ(info("expired_time_cap_reached_count"), "1");
+  ASSERT_EQ(run("CONFIG RESETSTAT"), "+OK");
+  EXPECT_EQ(info("expired_time_cap_reached_count"), "0");
+  EXPECT_EQ(node_->expiry.time_spent().count(), 0);
+}
+
+using FreeingElsewhere = WiredTest;
+
+TEST_F(FreeingElsewhere, FlushesOfSeveralDatabasesArePendingTogetherWhileClientsAreServed) {
+  boot();
+  ASSERT_EQ(run("DEBUG POPULATE 30; SELECT 1; DEBUG POPULATE 12"), "+OK; +OK; +OK");
+  BusyThread busy(node_->jobs);
+  EXPECT_EQ(run("FLUSHDB ASYNC; FLUSHALL ASYNC; SET a 1; DBSIZE"), "+OK; +OK; +OK; :1");
+  EXPECT_EQ(info("lazyfree_pending_objects"), "42");
+  EXPECT_EQ(info("lazyfreed_objects"), "0");
+  busy.release();
+  ASSERT_TRUE(wait_for([&] { return !node_->lazy_free.frees_tables(); }));
+  EXPECT_EQ(info("lazyfree_pending_objects"), "0");
+  EXPECT_EQ(info("lazyfreed_objects"), "42");
+}
+
+// While tables are being freed maxmemory refuses nobody.
+TEST_F(FreeingElsewhere, AFlushOfNothingPromisesNoRoom) {
+  boot();
+  const BusyThread busy(node_->jobs);
+  ASSERT_EQ(run("FLUSHALL ASYNC"), "+OK");
+  EXPECT_FALSE(node_->lazy_free.frees_tables());
+}
+
+TEST_F(FreeingElsewhere, TheBytesOfARemovedValueAreKnownUntilItIsFreed) {
+  boot({{"hash-max-listpack-entries", "0"}});
+  std::string fields = "HSET h";
+  for (int i = 0; i < 200; ++i) fields += fmt::format(" field{} {}", i, std::string(100, 'v'));
+  ASSERT_EQ(run(fields), ":200");
+  BusyThread busy(node_->jobs);
+  ASSERT_EQ(run("UNLINK h"), ":1");
+  EXPECT_EQ(info("lazyfree_pending_objects"), "1");
+  EXPECT_GT(node_->lazy_free.bytes_pending(), 200U * 100);
+  EXPECT_FALSE(node_->lazy_free.frees_tables());
+  busy.release();
+  ASSERT_TRUE(wait_for([&] { return node_->lazy_free.pending() == 0; }));
+  EXPECT_EQ(node_->lazy_free.bytes_pending(), 0U);
+}
+
+using HoldingWriters = Sweeping;
+
+TEST_F(HoldingWriters, KeysThatExpiredBeforeTheHoldAreInTheOffsetAtWhichWritersStop) {
+  boot();
+  ASSERT_EQ(run("SET a 1 EX 1000"), "+OK");
+  online_replica();
+  node_->keyspace.context().now = read_wall_clock() + std::chrono::hours{1};
+  ASSERT_TRUE(node_->expiry.sweep(1));
+  node_->writers.hold(WriterHolds::kTakeover, true);
+  EXPECT_EQ(offset(), size_of("SELECT 0; DEL a"));
+}
+
+TEST_F(HoldingWriters, ReplicasAreNotPingedMeanwhile) {
+  boot();
+  Wire& replica = online_replica();
+  ASSERT_EQ(run("CONFIG SET repl-ping-replica-period 1"), "+OK");
+  node_->writers.hold(WriterHolds::kEnding, true);
+  pass(seconds{3});
+  EXPECT_EQ(offset(), 0);
+  node_->writers.hold(WriterHolds::kEnding, false);
+  pass(seconds{1});
+  EXPECT_EQ(replica.next(), "PING");
+}
+
+TEST_F(HoldingWriters, ASecondTakeoverIsNotEndedByTheTimeOfTheFirst) {
+  boot();
+  node_->writers.hold_for_takeover(read_boot_clock());
+  node_->writers.hold_for_takeover(read_boot_clock() + seconds{1000});
+  waiting_client("SET a 1");
+  EXPECT_TRUE(node_->writers.are_held());
+}
+
+TEST_F(HoldingWriters, TheCallsOfAHeldClientRunInOrderAfterwards) {
+  boot();
+  node_->writers.hold(WriterHolds::kFailover, true);
+  Wire& writer = waiting_client("INCR n; GET n; INCR n");
+  node_->writers.hold(WriterHolds::kFailover, false);
+  EXPECT_EQ(writer.next(3), ":1; 1; :2");
+}
+
+using EndsOfATurn = WiredTest;
+
+TEST_F(EndsOfATurn, TheBeginningGivesKeysAndCallsTheSameFreshTime) {
+  boot();
+  node_->keyspace.context().now = {};
+  const Now before = read_clocks();
+  node_->turn.begin();
+  EXPECT_GE(node_->front.facts.now.mono, before.mono);
+  EXPECT_GE(node_->keyspace.context().now.value, before.wall.value);
+  EXPECT_EQ(node_->keyspace.context().now.value, node_->front.facts.now.wall.value);
+}
+
+TEST_F(EndsOfATurn, ClientsThatTrackAPrefixHearOfAllItsKeysInOneMessage) {
+  boot();
+  Wire& cache = client();
+  const std::string id = cache.call("CLIENT ID").substr(1);
+  cache.call("SUBSCRIBE __redis__:invalidate");
+  ASSERT_EQ(client().call("CLIENT TRACKING ON BCAST PREFIX user REDIRECT " + id), "+OK");
+  ASSERT_EQ(run("MSET user1 a other b user2 c"), "+OK");
+  EXPECT_EQ(cache.next(), "message __redis__:invalidate user1 user2");
+}
+
+}  // namespace
+}  // namespace skein
