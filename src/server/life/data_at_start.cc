@@ -119,14 +119,17 @@ void DataAtStart::load_dump() {
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT) return finish({});
   const MonoTime begun = read_boot_clock();
-  parts_.loading.load_file(
-      path,
-      {.now = read_wall_clock(),
-       .drop_expired = parts_.keyspace.context().rules.delete_expired,
-       .owed_removals = parts_.keyspace.context().rules.delete_expired ? parts_.config->repl_backlog_size : 0,
-       .verify_checksum = parts_.config->rdbchecksum,
-       .allows_scraps = true},
-      [this, path, begun](const Loading::Loaded& loaded) { on_loaded(path, loaded, begun); });
+  // A replica goes on where the dump ends, and its primary may have given a key more time since.
+  const bool drops_expired = parts_.keyspace.context().rules.delete_expired && !starts_as_replica();
+  parts_.loading.load_file(path,
+                           {.now = read_wall_clock(),
+                            .drop_expired = drops_expired,
+                            .owed_removals = drops_expired ? parts_.config->repl_backlog_size : 0,
+                            .verify_checksum = parts_.config->rdbchecksum,
+                            .allows_scraps = true},
+                           [this, path, begun](const Loading::Loaded& loaded) {
+                             on_loaded(path, loaded, begun);
+                           });
 }
 
 void DataAtStart::on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun) {

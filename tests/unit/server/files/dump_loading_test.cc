@@ -74,7 +74,7 @@ TEST_F(LoadingADump, APrimaryDropsKeysThatHaveExpired) {
 }
 
 // The primary may have given the key more time while the replica was down.
-TEST_F(LoadingADump, DISABLED_AConfiguredReplicaLeavesKeysThatHaveExpiredToItsPrimary) {
+TEST_F(LoadingADump, AConfiguredReplicaLeavesKeysThatHaveExpiredToItsPrimary) {
   const std::string dump = dump_with_an_expired_key();
   const std::string primary = "127.0.0.1 " + primary_.port();
   ASSERT_TRUE(start({{"replicaof", primary}}));
