@@ -12,12 +12,17 @@ namespace {
 constexpr std::string_view kFailed = "ERR";
 constexpr std::string_view kUnderWay = "ERR Background save already in progress";
 
+// The one child may also be writing the append-only file's base.
+bool is_save_under_way(SnapshotActions& snapshots) {
+  snapshots.end_stalled_child();
+  return snapshots.has_child() && !snapshots.persistence_facts().rewriting;
+}
+
 void save(Call& call) {
   // Nothing in the data changes, though the count of changes does.
   call.propagate_nothing();
   SnapshotActions& snapshots = services_of(call).snapshots;
-  snapshots.end_stalled_child();
-  if (snapshots.has_child()) {
+  if (is_save_under_way(snapshots)) {
     call.reply.error(kUnderWay);
   } else if (snapshots.save()) {
     call.reply.ok();
@@ -44,12 +49,15 @@ void bgsave(Call& call) {
     return;
   }
   SnapshotActions& snapshots = services_of(call).snapshots;
-  snapshots.end_stalled_child();
-  if (snapshots.has_child()) {
+  if (is_save_under_way(snapshots)) {
     call.reply.error(kUnderWay);
-  } else if (call.origin == CallOrigin::kNested) {
+  } else if (call.origin == CallOrigin::kNested || (snapshots.has_child() && call.size() == 2)) {
     snapshots.schedule_save();
     call.reply.status("Background saving scheduled");
+  } else if (snapshots.has_child()) {
+    call.reply.error(
+        "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to "
+        "schedule a BGSAVE whenever possible.");
   } else if (snapshots.save_in_background()) {
     call.reply.status("Background saving started");
   } else {

@@ -33,6 +33,14 @@ TEST_F(Persistence, NoSaveBesideAChild) {
   EXPECT_THAT(snapshots.asked, IsEmpty());
 }
 
+TEST_F(Persistence, BesideARewriteASaveIsMadeAtOnceOrScheduled) {
+  snapshots.child = snapshots.facts.rewriting = true;
+  EXPECT_EQ(run("SAVE"), status("OK"));
+  EXPECT_THAT(run("BGSAVE"), testing::StartsWith("-ERR Another child process is active (AOF?)"));
+  EXPECT_EQ(run("BGSAVE", "SCHEDULE"), status("Background saving scheduled"));
+  EXPECT_THAT(snapshots.asked, ElementsAre("save", "schedule"));
+}
+
 TEST_F(Persistence, BackgroundSave) {
   EXPECT_EQ(run("BGSAVE"), status("Background saving started"));
   EXPECT_EQ(run("BGSAVE", "schedule"), status("Background saving started"));

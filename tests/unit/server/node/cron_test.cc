@@ -88,8 +88,7 @@ TEST_F(RunningCron, StartsTheSaveThatATransactionHasScheduled) {
   EXPECT_TRUE(wait_for([&] { return std::filesystem::exists("dump.rdb"); }));
 }
 
-// BGSAVE refuses beside a child of any kind, where redis schedules the save behind a rewrite.
-TEST_F(RunningCron, DISABLED_StartsASaveThatWasScheduledBehindARewrite) {
+TEST_F(RunningCron, StartsASaveThatWasScheduledBehindARewrite) {
   boot();
   ASSERT_THAT(run("BGREWRITEAOF; BGSAVE SCHEDULE"), HasSubstr("; +Background saving scheduled"));
   start_cron();
