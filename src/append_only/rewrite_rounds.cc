@@ -93,7 +93,8 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Fact
     // Later writes go into the old increment, which the base was to replace: the base is worth nothing.
     pace_.on_ended(false, facts.now);
     ++round_;
-    return {.effects = {cannot_write(switched.error()), KillChild{}}};
+    const Plan left = switching.ended ? drop(*switching.ended) : Plan{};
+    return after(cannot_write(switched.error()), after(KillChild{}, left));
   }
   manifest_ = std::move(switching.next);
   if (switching.ended) return after(MeasureFiles{}, take_base(switching.base, *switching.ended, facts));

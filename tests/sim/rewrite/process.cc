@@ -225,6 +225,7 @@ Result<void> Process::install_step(const Job& job) {
       return disk.write(manifest);
     case BaseInstall::Step::kRemoveUnnamedBase:
       world_.pass("job: remove base");
+      disk.remove(job.base);
       disk.remove_unnamed(*manifest.base());
       break;
     case BaseInstall::Step::kRemoveHistory:

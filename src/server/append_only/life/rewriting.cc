@@ -32,7 +32,12 @@ Result<void> do_install_step(const AppendFolder& folder, const BaseInstall& inst
     }
     case BaseInstall::Step::kWriteManifest:
     case BaseInstall::Step::kWriteWithoutHistory: return folder.write(manifest);
-    case BaseInstall::Step::kRemoveUnnamedBase: remove_unnamed(folder, *manifest.base()); break;
+    case BaseInstall::Step::kRemoveUnnamedBase: {
+      std::error_code ignored;
+      fs::remove(base, ignored);  // where it is the rename that has failed
+      remove_unnamed(folder, *manifest.base());
+      break;
+    }
     case BaseInstall::Step::kRemoveHistory: folder.remove(manifest.history()); break;
     case BaseInstall::Step::kDone: break;
   }

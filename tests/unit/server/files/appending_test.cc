@@ -244,7 +244,7 @@ TEST_F(AppendingBesideAStuckDisk, UnderAlwaysOnlyRepliesThatTellOfTheChangeWait)
   EXPECT_EQ(commands(), as_arrays("SELECT 0\nSET old 1\nSET new 2"));
 }
 
-TEST_F(AppendingBesideAStuckDisk, DISABLED_ASwitchThatFailsBehindTheChildsEndLeavesNoBase) {
+TEST_F(AppendingBesideAStuckDisk, ASwitchThatFailsBehindTheChildsEndLeavesNoBase) {
   start_stuck("everysec");
   run_until([&] { return !node_->snapshots.has_child(); });
   let_disk_answer();

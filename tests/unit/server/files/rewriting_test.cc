@@ -138,7 +138,7 @@ TEST_F(RewritingFiles, WhereTheBaseCannotBePutInPlaceTheOldFilesStillCount) {
   EXPECT_EQ(values_after_kill(), "2");
 }
 
-TEST_F(RewritingFiles, DISABLED_ABaseThatCannotBeRenamedIsRemoved) {
+TEST_F(RewritingFiles, ABaseThatCannotBeRenamedIsRemoved) {
   start_with_one_write();
   obstruct(kSecondBase);
   rewrite();
