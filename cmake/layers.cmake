@@ -1,7 +1,7 @@
 # The layers and the edges between them: the only place that says who may see whom.
 skein_layer(base LIBS crypto)
 skein_layer(resp SEES base)
-skein_layer(config SEES base)
+skein_layer(config SELDOM SEES base)
 skein_layer(stats SEES base)
 skein_layer(keyspace/packed SEES base)
 skein_layer(keyspace/table SEES base)
@@ -10,8 +10,8 @@ skein_layer(keyspace SEES base keyspace/packed keyspace/table keyspace/values)
 skein_layer(persist SEES base keyspace keyspace/packed LIBS lzf FOLDERS values)
 skein_layer(append_only SEES base resp keyspace persist)
 skein_layer(replication SEES base resp)
-skein_layer(sentinel SEES base resp FOLDERS parts)
-skein_layer(doctor SEES base)
+skein_layer(sentinel SELDOM SEES base resp FOLDERS parts)
+skein_layer(doctor SELDOM SEES base)
 skein_layer(cluster/topology SEES base)
 skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
@@ -53,23 +53,23 @@ skein_layer(commands SEES base config command commands/strings commands/hashes c
                           commands/server commands/debug commands/reports commands/sentinel)
 
 skein_layer(net SEES base resp cluster/bus LIBS uring)
-skein_layer(disk SEES base)
+skein_layer(disk SELDOM SEES base)
 
 # The node that acts, a subject a folder; what joins them is in `server` itself.
 skein_layer(server/log SEES base config LIBS spdlog::spdlog)
-skein_layer(server/process SEES base config)
+skein_layer(server/process SELDOM SEES base config)
 skein_layer(server/clients SEES base resp config command dispatch net)
-skein_layer(server/snapshots SEES base config keyspace persist append_only services disk server/log server/process)
+skein_layer(server/snapshots SELDOM SEES base config keyspace persist append_only services disk server/log server/process)
 skein_layer(server/replication SEES base resp config stats keyspace persist replication command dispatch services net disk
                                     server/log server/process server/clients server/snapshots
             FOLDERS primary replica)
 skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication command dispatch services disk
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
-skein_layer(server/checking SEES base keyspace persist append_only disk server/append_only)
+skein_layer(server/checking SELDOM SEES base keyspace persist append_only disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening cluster/node dispatch services net disk server/process)
-skein_layer(server/sentinel SEES base resp config command disk sentinel services net server/log)
+skein_layer(server/sentinel SELDOM SEES base resp config command disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace command listening dispatch services commands net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
             FOLDERS node life owners reports)

@@ -12,11 +12,12 @@ target_compile_definitions(skein_source_root PRIVATE SKEIN_SOURCE_DIR="${CMAKE_S
 target_include_directories(skein_source_root PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(skein_source_root PRIVATE skein_flags)
 
-# A test runs once for each time it is compiled. The libraries it tests are the product's.
-set(quickly_compiled "")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE STREQUAL "Release")
-  set(quickly_compiled -Og -fno-inline-functions-called-once)
-endif()
+# A test runs once for each time it is compiled, so most are not optimized. The libraries they test are the product's.
+skein_precompiled(skein_quick_test_pch <gtest/gtest.h> <gmock/gmock.h>)
+target_link_libraries(skein_quick_test_pch PRIVATE GTest::gmock GTest::gtest)
+target_compile_options(skein_quick_test_pch PRIVATE -O0)
+# These put the inline code of the product through millions of steps.
+set(optimized_tests unit_base unit_keyspace unit_keyspace_packed unit_keyspace_values)
 
 function(skein_test name)
   cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;LIBS" ${ARGN})
@@ -24,12 +25,17 @@ function(skein_test name)
     return()
   endif()
   add_executable(${name} ${ARG_SOURCES})
-  target_compile_options(${name} PRIVATE ${quickly_compiled})
   target_link_libraries(${name} PRIVATE ${ARG_LIBS} skein_source_root GTest::gmock GTest::gtest GTest::gtest_main)
   if(JEMALLOC_LIBRARY)
     target_link_libraries(${name} PRIVATE ${JEMALLOC_LIBRARY})
   endif()
-  target_precompile_headers(${name} REUSE_FROM skein_test_pch)
+  if(name IN_LIST optimized_tests)
+    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-Og>)
+    target_precompile_headers(${name} REUSE_FROM skein_test_pch)
+  else()
+    target_compile_options(${name} PRIVATE -O0)
+    target_precompile_headers(${name} REUSE_FROM skein_quick_test_pch)
+  endif()
   add_test(NAME ${name} COMMAND ${name})
   if(ARG_TIMEOUT)
     set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT})
@@ -74,6 +80,9 @@ skein_test(command_tests SOURCES ${command_sources} LIBS skein_commands)
 target_include_directories(command_tests PRIVATE command)
 # Alone among its neighbours it reads specs: a change to what one holds is not to build them anew.
 set_source_files_properties(command/table/specs_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+# Many small sources that share one large fixture.
+set_target_properties(unit_server command_tests unit_cluster_node PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 
 foreach(folder sim sim/rewrite fuzz integration bench)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
