@@ -70,7 +70,7 @@ skein_layer(server/checking SELDOM SEES base keyspace persist append_only disk s
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config command disk sentinel services net server/log)
-skein_layer(server SEES base doctor resp config stats keyspace command listening dispatch services commands net disk server/log server/process server/clients
+skein_layer(server SEES base doctor resp config stats keyspace persist command listening dispatch services commands net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
             FOLDERS node life owners reports)
 

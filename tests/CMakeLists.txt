@@ -16,8 +16,8 @@ target_link_libraries(skein_source_root PRIVATE skein_flags)
 skein_precompiled(skein_quick_test_pch <gtest/gtest.h> <gmock/gmock.h>)
 target_link_libraries(skein_quick_test_pch PRIVATE GTest::gmock GTest::gtest)
 target_compile_options(skein_quick_test_pch PRIVATE -O0)
-# These put the inline code of the product through millions of steps.
-set(optimized_tests unit_base unit_keyspace unit_keyspace_packed unit_keyspace_values)
+# These put inline code through millions of steps.
+set(optimized_tests unit_keyspace unit_keyspace_values unit_persist unit_layers)
 
 function(skein_test name)
   cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;LIBS" ${ARGN})

@@ -161,10 +161,6 @@ const Command* CommandTable::within(const Command* command, std::span<const std:
   return find_sub(*command, arguments[1]);
 }
 
-const Command* CommandTable::resolve(std::span<const std::string_view> arguments) const {
-  return within(find(arguments[0]), arguments);
-}
-
 const Command* CommandTable::resolve_original(std::span<const std::string_view> arguments) const {
   const Command* command = find(arguments[0]);
   if (command == nullptr) {

@@ -42,10 +42,7 @@ Database::Database(int index, KeyspaceContext& context)
 
 Database::~Database() { DetachedTables gone{std::move(tables_)}; }
 
-KeyRef Database::ref(std::string_view key) const {
-  return {key, hash_key(key, context_.rules.hash_seed),
-          context_.rules.cluster_mode ? slot_of_key(key) : Slot{}};
-}
+Slot Database::slot_of(std::string_view key) { return slot_of_key(key); }
 
 Entry* Database::live(const KeyRef& key, Table::Place& at) {
   at = place(key);

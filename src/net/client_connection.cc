@@ -309,10 +309,13 @@ std::size_t ClientConnection::write_pieces(const Output& output, asio::error_cod
     output.for_each_piece(1, [&](std::string_view piece) { only = piece; });
     return stream_.write({&only, 1}, error);
   }
-  std::array<std::string_view, ByteStream::kMostPieces> pieces;
+  // Clearing all of the array would cost more than filling the few pieces that most outputs have.
+  alignas(std::string_view) std::array<std::byte, ByteStream::kMostPieces * sizeof(std::string_view)> room;
+  auto* const pieces = reinterpret_cast<std::string_view*>(room.data());
   std::size_t count = 0;
-  output.for_each_piece(ByteStream::kMostPieces, [&](std::string_view piece) { pieces[count++] = piece; });
-  return stream_.write({pieces.data(), count}, error);
+  output.for_each_piece(ByteStream::kMostPieces,
+                        [&](std::string_view piece) { std::construct_at(pieces + count++, piece); });
+  return stream_.write({pieces, count}, error);
 }
 
 bool ClientConnection::flush(Output& output) {

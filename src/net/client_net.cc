@@ -13,11 +13,6 @@
 
 namespace skein {
 
-namespace {
-// Fewer sockets than that are quicker called for each by itself.
-constexpr std::size_t kWorthABatch = 3;
-}  // namespace
-
 // Joins the clients' readiness set with the loop.
 class ClientNet::Front final : public LoopFront::Owner {
  public:
@@ -123,7 +118,7 @@ void ClientNet::turn(std::span<const epoll_event> events) {
       handler_.on_broken(*connection, false);
   }
   ready_.swap(listed_);
-  receive_together(events);
+  if (events.size() >= kWorthABatch) receive_together(events);
   for (const epoll_event& event : events) {
     auto& connection = *static_cast<ClientConnection*>(event.data.ptr);
     if (connection.is_open()) collect(connection, event.events);

@@ -53,7 +53,10 @@ class CommandTable {
   // The subcommand a container's second argument names, or null.
   [[nodiscard]] static const Command* find_sub(const Command& container, std::string_view name);
   // The command a call means: the subcommand where there is one. Null when there is no such command.
-  [[nodiscard]] const Command* resolve(std::span<const std::string_view> arguments) const;
+  [[nodiscard]] const Command* resolve(std::span<const std::string_view> arguments) const {
+    const Command* const command = find(arguments[0]);
+    return command == nullptr || command->subcommands.empty() ? command : within(command, arguments);
+  }
   // The same, but that a command which was renamed or removed is also known by its original name, where no
   // other has taken that. For servers that speak to us; clients are not to find it.
   [[nodiscard]] const Command* resolve_original(std::span<const std::string_view> arguments) const;

@@ -69,7 +69,7 @@ class RequestBatch {
     if (const Entry* entry = entry_of(items_[i + kValuesAhead]); entry != nullptr) entry->prefetch_value();
   }
   // All have had their turn.
-  void finish() {
+  [[gnu::always_inline]] void finish() {
     if (items_.size() == 1) return;
     const Entry* last = entry_of(items_.back());
     has_objects_ = last != nullptr && last->object() != nullptr;

@@ -70,7 +70,10 @@ class Database {
   [[nodiscard]] UnixMillis now() const { return context_.now; }
   [[nodiscard]] const ValueRules& value_rules() const { return context_.rules.values; }
 
-  [[nodiscard]] KeyRef ref(std::string_view key) const;
+  [[nodiscard]] KeyRef ref(std::string_view key) const {
+    return {key, hash_key(key, context_.rules.hash_seed),
+            context_.rules.cluster_mode ? slot_of(key) : Slot{}};
+  }
 
   // Hints for a batch of requests: in cluster mode first prefetch_head for all; then
   // prefetch_bucket for all, then prefetch_entry for all.
@@ -229,6 +232,7 @@ class Database {
  private:
   using Table = TableSet::Table;
 
+  [[nodiscard]] static Slot slot_of(std::string_view key);
   [[nodiscard]] const Table& table(const KeyRef& key) const { return tables_[key.slot.value]; }
   [[nodiscard]] Table::Place place(const KeyRef& key) const {
     return table(key).find(key.hash, [&](const Entry& e) { return e.key_equals(key.bytes); });

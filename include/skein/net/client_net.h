@@ -55,6 +55,8 @@ class ClientNet {
   // with it.
   [[nodiscard]] std::size_t input_memory() const { return input_memory_; }
 
+  // Fewer sockets than that are quicker called for each by itself.
+  static constexpr std::size_t kWorthABatch = 3;
   struct Owed {
     ClientConnection* connection;  // plain
     Output* output;                // not empty, and one piece

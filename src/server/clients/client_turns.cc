@@ -76,8 +76,10 @@ void ClientTurns::serve(std::span<ClientConnection* const> ready) {
   parts_.turn.end();
   in_turn_ = false;
   judge_.end_turn(ready, was_answered_late);
-  for (ClientConnection* const connection : ready) outputs_.expect_flush(Client::of(*connection));
-  outputs_.send_expected();
+  if (ready.size() >= ClientNet::kWorthABatch) {
+    for (ClientConnection* const connection : ready) outputs_.expect_flush(Client::of(*connection));
+    outputs_.send_expected();
+  }
   for (std::size_t i = 0; i < ready.size(); ++i) finish(Client::of(*ready[(first + i) % ready.size()]));
   if (!pushed_.empty()) [[unlikely]]
     flush_pushes();

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <skein/config/settings.h>
-#include <skein/persist/rdb_writer.h>
 #include <skein/server/replication/replication_owner.h>
 
 namespace skein {

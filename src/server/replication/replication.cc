@@ -214,7 +214,7 @@ void Replication::on_file_kept(std::optional<ReplOffset> until) {
 void Replication::ask_for_offsets() { replicas_.ask_for_offsets(); }
 
 void Replication::on_end_of_turn() {
-  tell_owed_removals();
+  if (!parts_.keyspace.context().owed.removals.empty()) tell_owed_removals();
   replicas_.flush();
 }
 

@@ -4,7 +4,6 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/cluster/bus/packet.h>
 #include <skein/cluster/node/inputs.h>
 #include <skein/keyspace/database.h>
 
