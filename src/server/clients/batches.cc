@@ -145,7 +145,9 @@ void Batches::refuse_input(Client& client) {
   // More calls of one command that only reads change no value that was lent, as more keys of one MGET do not.
   if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
   const bool is_served = is_last && client.batch.parsed == client.connection.input().size();
-  if (!is_served && index + 1 == batch_.size() && output.has_loans() && output.size() < kLentForOneSend) {
+  // Loans that wait would count against a hard limit of the output.
+  const bool may_wait = output.has_loans() && output.size() < kLentForOneSend && output.bound() == 0;
+  if (may_wait && !is_served && index + 1 == batch_.size()) {
     lender_ = &client;
     lent_by_ = command;
     return;

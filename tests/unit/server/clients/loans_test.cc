@@ -72,6 +72,19 @@ TEST_F(LoansOfAPipeline, LeaveBeforeAProtocolErrorClosesTheClient) {
   EXPECT_TRUE(read(client, wanted.size()) == wanted);
 }
 
+TEST_F(LoansOfAPipeline, WaitForNoFurtherBatchUnderAHardLimit) {
+  const auto sends_for = [&](int reads) {
+    Caller& client = connect();
+    const std::uint64_t before = node_->front.turns.net().writes;
+    // One value in a batch is large: the socket takes all at once.
+    client.send(times(reads / 16, times(15, request({"GET", "none"})) + get_));
+    read(client, reads / 16 * (15 * 5 + bulk(value_).size()));
+    return node_->front.turns.net().writes - before;
+  };
+  ASSERT_EQ(ask(request({"CONFIG", "SET", "client-output-buffer-limit", "normal 1mb 0 0"})), "+OK\r\n");
+  EXPECT_GE(sends_for(64), 4U);
+}
+
 TEST_F(LoansOfAPipeline, AreOverWhenTheTurnEnds) {
   Caller& reader = connect();
   reader.send(times(200, get_) + "*2");
