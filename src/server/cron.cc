@@ -1,6 +1,7 @@
 #include "cron.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <skein/base/memory.h>
 #include <skein/config/config.h>
@@ -46,7 +47,14 @@ void Cron::run_later() {
 void Cron::run() {
   parts_.turn.begin();
   parts_.tuning.feed_watchdog();
-  if (is_paused_ || parts_.turn.is_held()) return;
+  if (is_paused_) return;
+  if (parts_.turn.is_held()) {
+    if (std::exchange(owes_round_, true)) return;
+    return parts_.turn.postpone([this] {
+      owes_round_ = false;
+      run();
+    });
+  }
   ++rounds_;
   hz_ = cron_frequency(parts_.config.settings(), parts_.front.turns.count());
   const MonoTime now = parts_.front.facts.now.mono;

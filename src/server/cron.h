@@ -77,6 +77,7 @@ class Cron {
   std::uint64_t rounds_ = 0;
   std::uint64_t peak_memory_ = 0;
   bool is_paused_ = false;
+  bool owes_round_ = false;  // for when a call that runs long has ended
 };
 
 }  // namespace skein

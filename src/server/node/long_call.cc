@@ -110,8 +110,9 @@ void LongCall::end() {
   parts_.front.turns.answered_late(session);
   parts_.turn.end();
   parts_.front.turns.let_go_closed();
+  // Before any client, whose next call may run long again.
+  for (const auto& again : std::exchange(postponed_, {})) again();
   parts_.front.resume_later(SuspendReason::kBusy);
-  for (auto& again : std::exchange(postponed_, {})) asio::post(parts_.loop, std::move(again));
 }
 
 }  // namespace skein

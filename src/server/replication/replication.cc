@@ -213,6 +213,11 @@ void Replication::on_file_kept(std::optional<ReplOffset> until) {
 
 void Replication::ask_for_offsets() { replicas_.ask_for_offsets(); }
 
+// No word of the stream itself may stand inside the unit of a call that runs long.
+bool Replication::stream_is_held() const {
+  return handover_.is_under_way() || owner_.writers_wait() || parts_.keyspace.context().rules.is_held_by_call;
+}
+
 void Replication::on_end_of_turn() {
   if (!parts_.keyspace.context().owed.removals.empty()) tell_owed_removals();
   replicas_.flush();

@@ -136,9 +136,7 @@ class Replication final : public ReplicationActions,
   bool hand_over_to(const SyncRequest& request) override;
   [[nodiscard]] bool has_data() const override;
   void on_backlog_freed() override { begin_new_history(); }
-  [[nodiscard]] bool stream_is_held() const override {
-    return handover_.is_under_way() || owner_.writers_wait();
-  }
+  [[nodiscard]] bool stream_is_held() const override;
 
   void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) override;
   void on_renamed(const ReplicationId& id) override;

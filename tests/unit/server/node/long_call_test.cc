@@ -153,6 +153,30 @@ TEST_F(ALongCall, ReachesAReplicaAsOneUnitWhenItEnds) {
   EXPECT_EQ(replica.next(5), "SELECT 0; MULTI; SET k begun; SET k done; EXEC");
 }
 
+TEST_F(ALongCall, PutsOffTheQuestionOfAWaitInItsOwnTurn) {
+  boot();
+  Wire& replica = online_replica();
+  Wire& writer = client();
+  Wire& worker = client();
+  run_ready();  // the two sockets are all that is ready then, in the order of their sends
+  writer.send("SET a 1; WAIT 1 0");
+  worker.send("TOIL k 0 killable");
+  wait_for([&] { return node_->turn.is_held(); });
+  let_it_end();
+  EXPECT_EQ(replica.next(3), "SELECT 0; SET a 1; REPLCONF GETACK *");
+}
+
+TEST_F(ALongCall, LetsPostponedWorkGoBeforeTheNextOne) {
+  boot();
+  begin_toil("TOIL k 0 killable");
+  waiting_client("TOIL k 0 killable");
+  std::optional<bool> was_held;
+  node_->turn.postpone([&] { was_held = node_->turn.is_held(); });
+  ASSERT_EQ(run("ENDTOIL"), ":1");
+  wait_for([&] { return was_held.has_value() && node_->turn.is_held(); });
+  EXPECT_EQ(was_held, false);
+}
+
 TEST_F(ALongCall, KeepsExpirySnapshotsAndEvictionAway) {
   boot({{"hz", "500"}, {"maxmemory-policy", "allkeys-random"}});
   begin_toil("SET brief 1 PX 1; TOIL k 0");
