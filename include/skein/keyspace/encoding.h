@@ -19,8 +19,15 @@ enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStrea
 
 // As TYPE answers.
 [[nodiscard]] constexpr std::string_view name_of(ValueType type) {
-  constexpr std::array<std::string_view, 7> kNames{"string", "list", "set", "zset", "hash", "", "stream"};
-  return kNames[static_cast<std::size_t>(type)];
+  switch (type) {
+    case ValueType::kString: return "string";
+    case ValueType::kList: return "list";
+    case ValueType::kSet: return "set";
+    case ValueType::kZset: return "zset";
+    case ValueType::kHash: return "hash";
+    case ValueType::kStream: return "stream";
+  }
+  return {};
 }
 
 // An entry has four bits for it.
@@ -38,6 +45,7 @@ enum class Encoding : std::uint8_t {
   kPackedList,
   kListBuffers,
   kStream,
+  kCount  // no encoding
 };
 
 // Takes what a value consists of, for DEBUG DIGEST.
@@ -88,7 +96,7 @@ static_assert([] {
   for (std::size_t i = 0; i < kEncodings.size(); ++i) {
     if (static_cast<std::size_t>(kEncodings[i].encoding) != i) return false;
   }
-  return true;
+  return kEncodings.size() == static_cast<std::size_t>(Encoding::kCount) && kEncodings.size() <= 16;
 }());
 
 }  // namespace skein

@@ -85,6 +85,8 @@ constexpr std::array kWritten{
 static_assert([] {
   for (std::size_t i = 0; i < kWritten.size(); ++i) {
     if (static_cast<std::size_t>(kWritten[i].encoding) != i) return false;
+    // A type that is written can be read.
+    if (kRowOf[kWritten[i].type] == kNoRow) return false;
   }
   return kWritten.size() == kEncodings.size();
 }());
