@@ -7,7 +7,6 @@
 #include <skein/base/wire_words.h>
 #include <skein/command/key_finder.h>
 #include <skein/command/waiting_room.h>
-#include <skein/command/watch.h>
 #include <skein/dispatch/transactions.h>
 
 namespace skein {
@@ -37,45 +36,22 @@ bool may_run_while_listening(const Session& session, const Command& command) {
 
 }  // namespace
 
-std::optional<std::string> Dispatcher::route(const Session& session, const Prepared& request) const {
-  const Command& command = *request.command;
-  if (command.traits.executes) {
-    if (session.transaction == nullptr) return std::nullopt;
-    return parts_.facts.router->refuse_transaction(*session.transaction, session);
-  }
-  return parts_.facts.router->refuse(command, request.arguments, session);
-}
-
-// An error before the call ran. A transaction that is being collected will not run any
-// more; when it is EXEC itself that is refused, the transaction ends here.
+// An error before the call ran.
 void Dispatcher::reject(Session& session, const Command* command, std::string_view error) {
-  ReplyWriter& reply = session.writer();
   if (command != nullptr) parts_.stats.reject(command->index);
-  if (command != nullptr && command->traits.executes) {
-    discard_transaction(session);
-    reply.error(fmt::format("EXECABORT Transaction discarded because of: {}", error));
-  } else {
-    if (session.transaction != nullptr) session.transaction->refused = true;
-    reply.error(error);
-  }
-  parts_.stats.count_error(reply.last_error_code());
+  answer_refused(session, command, error);
+  parts_.stats.count_error(session.writer().last_error_code());
 }
 
-// A redirected EXEC ends its transaction too, but the redirection itself is the reply.
 void Dispatcher::redirect(Session& session, const Command& command, std::string_view error) {
-  if (!command.traits.executes) {
-    reject(session, &command, error);
-    return;
-  }
-  discard_transaction(session);
   parts_.stats.reject(command.index);
-  session.writer().error(error);
+  answer_redirected(session, command, error);
   parts_.stats.count_error(session.writer().last_error_code());
 }
 
 Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& request, std::uint32_t shut) {
   const Command& command = *request.command;
-  if (command.traits.executes) shut = judged_by_calls(session, shut);
+  shut = judged_by_calls(session, command, shut);
   // A call that waited for a key takes data that another client was allowed to write.
   if (request.ready_key != nullptr) shut &= ~(gate::kMemory | gate::kFewReplicas);
   const auto refuse = [&](std::string_view error) {
@@ -95,7 +71,7 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
     return Passed::kSuspended;
   }
   if ((shut & gate::kCluster) != 0) {
-    if (const auto error = route(session, request)) {
+    if (const auto error = route_call(*parts_.facts.router, session, command, request.arguments)) {
       redirect(session, command, *error);
       return Passed::kAnswered;
     }

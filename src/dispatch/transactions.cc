@@ -1,5 +1,10 @@
 #include <skein/dispatch/transactions.h>
 
+#include <fmt/format.h>
+
+#include <skein/command/node_facts.h>
+#include <skein/command/watch.h>
+
 namespace skein {
 
 void queue_in_transaction(Session& session, const Command& command,
@@ -21,9 +26,33 @@ void queue_in_transaction(Session& session, const Command& command,
   session.writer().status("QUEUED");
 }
 
-std::uint32_t judged_by_calls(const Session& session, std::uint32_t shut) {
+std::uint32_t judged_by_calls(const Session& session, const Command& command, std::uint32_t shut) {
+  if (!command.traits.executes) return shut;
   const std::uint32_t calls = session.transaction != nullptr ? session.transaction->gates : 0;
   return shut & (calls | ~std::uint32_t{gate::kJudgedByCalls});
+}
+
+std::optional<std::string> route_call(Router& router, const Session& session, const Command& command,
+                                      std::span<const std::string_view> arguments) {
+  if (!command.traits.executes) return router.refuse(command, arguments, session);
+  if (session.transaction == nullptr) return std::nullopt;
+  return router.refuse_transaction(*session.transaction, session);
+}
+
+void answer_refused(Session& session, const Command* command, std::string_view error) {
+  if (command != nullptr && command->traits.executes) {
+    discard_transaction(session);
+    session.writer().error(fmt::format("EXECABORT Transaction discarded because of: {}", error));
+    return;
+  }
+  if (session.transaction != nullptr) session.transaction->refused = true;
+  session.writer().error(error);
+}
+
+void answer_redirected(Session& session, const Command& command, std::string_view error) {
+  if (!command.traits.executes) return answer_refused(session, &command, error);
+  discard_transaction(session);
+  session.writer().error(error);
 }
 
 }  // namespace skein

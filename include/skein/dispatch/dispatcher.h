@@ -140,7 +140,6 @@ class Dispatcher {
   Dispatched run(Session& session, const Prepared& request, CallOrigin origin, const Call* caller = nullptr);
   void reject(Session& session, const Command* command, std::string_view error);
   void redirect(Session& session, const Command& command, std::string_view error);
-  [[nodiscard]] std::optional<std::string> route(const Session& session, const Prepared& request) const;
   void note_long(const Call& call, Ticks took);
   void note_slow(std::span<const std::string_view> arguments, std::uint64_t secrets, const Session& session,
                  Ticks took);

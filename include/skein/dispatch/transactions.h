@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -12,12 +14,27 @@
 
 namespace skein {
 
+class Router;
+
 // Keeps a call of a session in MULTI, and answers QUEUED.
 void queue_in_transaction(Session& session, const Command& command,
                           std::span<const std::string_view> arguments);
 
-// Of the gates in `shut`, those that stand in EXEC's way: some do only where a queued call has to pass them.
-[[nodiscard]] std::uint32_t judged_by_calls(const Session& session, std::uint32_t shut);
+// Of the gates in `shut`, those that stand in the command's way: in EXEC's some do only where a queued call
+// has to pass them.
+[[nodiscard]] std::uint32_t judged_by_calls(const Session& session, const Command& command,
+                                            std::uint32_t shut);
+
+// The router's answer to this call or, if it is EXEC, to all that it would run.
+[[nodiscard]] std::optional<std::string> route_call(Router& router, const Session& session,
+                                                    const Command& command,
+                                                    std::span<const std::string_view> arguments);
+
+// A transaction that is being collected will not run after a refusal; a refused EXEC ends it. `command` is
+// null where it is unknown.
+void answer_refused(Session& session, const Command* command, std::string_view error);
+// A redirected EXEC ends its transaction too, but the redirection itself is the reply.
+void answer_redirected(Session& session, const Command& command, std::string_view error);
 
 // Whether `judge(command, arguments)` says yes to this call or, if it is EXEC, to one that it would run.
 template <typename Judge>
