@@ -1,4 +1,5 @@
 #include <skein/server/append_only/append_only.h>
+#include <skein/stats/command_stats.h>
 
 #include <optional>
 #include <utility>
@@ -14,30 +15,37 @@ namespace skein {
 
 using append_only::RewriteMachine;
 
-class AppendOnly::State {
+class AppendOnly::State final : private FileAppender::Owner {
  public:
-  State(const Parts& given, std::function<void()> changed)
+  State(const Parts& given, std::function<void()> on_changed)
       : parts(given),
-        files(given,
-              {.changed = changed,
-               .kept = [this](std::optional<ReplOffset> until) { parts.replication.on_file_kept(until); },
-               .sync_failed = [this] { rewriting.run(machine().begin_anew_later()); },
-               .is_replica = [this] { return parts.replication.follows_primary(); },
-               .goes_on_anyway =
-                   [this] {
-                     return parts.replication.follows_primary() &&
-                            parts.config->replica_ignore_disk_write_errors;
-                   }}),
-        rewriting(given, files, std::move(changed)),
+        changed(std::move(on_changed)),
+        files(given, stream),
+        stream({.loop = given.loop,
+                .settings = given.config.settings(),
+                .keyspace = given.keyspace,
+                .turns = given.turns,
+                .events = given.stats.events,
+                .logger = given.logger},
+               *this),
+        rewriting(given, files, changed),
         opening(given, files, rewriting) {}
 
   [[nodiscard]] RewriteMachine& machine() { return rewriting.machine(); }
   [[nodiscard]] bool is_on() { return machine().status().phase != RewriteMachine::Phase::kOff; }
 
   Parts parts;
+  std::function<void()> changed;
   LiveFiles files;
+  FileAppender stream;  // ends before `files` lets the folder's lock go
   Rewriting rewriting;
   Opening opening;
+
+ private:
+  void on_trouble_changed() override { changed(); }
+  void on_kept(std::optional<ReplOffset> until) override { parts.replication.on_file_kept(until); }
+  void on_sync_failed() override { rewriting.run(machine().begin_anew_later()); }
+  [[nodiscard]] bool follows_primary() const override { return parts.replication.follows_primary(); }
 };
 
 AppendOnly::AppendOnly(Parts parts, std::function<void()> changed)

@@ -18,8 +18,8 @@ constexpr seconds kLookEvery{1};
 
 }  // namespace
 
-FileAppender::FileAppender(Parts parts, Hooks hooks)
-    : parts_(parts), hooks_(std::move(hooks)), slow_sync_(parts.loop, [this] { on_slow_sync(); }) {}
+FileAppender::FileAppender(Parts parts, Owner& owner)
+    : parts_(parts), owner_(owner), slow_sync_(parts.loop, [this] { on_slow_sync(); }) {}
 
 // Waits for the jobs: the bytes that they write belong to the stream.
 FileAppender::~FileAppender() {
@@ -41,7 +41,7 @@ void FileAppender::begin(Source from, std::unique_ptr<Increment> file, bool wait
   safe_ = written_;
   judge_guard();
   told_kept_ = waits_for_base ? kNothingKept : synced_;
-  hooks_.kept(told_kept_);
+  owner_.on_kept(told_kept_);
 }
 
 void FileAppender::take_file(std::unique_ptr<Increment> file) {
@@ -85,8 +85,8 @@ void FileAppender::end() {
   judge_guard();
   parts_.turns.on_file_safe(ReplOffset{INT64_MAX});
   told_kept_.reset();
-  hooks_.kept(std::nullopt);
-  hooks_.changed();
+  owner_.on_kept(std::nullopt);
+  owner_.on_trouble_changed();
 }
 
 ReplOffset FileAppender::end_of_stream() const {
@@ -124,7 +124,7 @@ void FileAppender::note_safe() {
   if (waits_for_base_) return;
   safe_ = is_always() ? synced_ : written_;
   parts_.turns.on_file_safe(safe_);
-  if (std::exchange(told_kept_, synced_) != synced_) hooks_.kept(synced_);
+  if (std::exchange(told_kept_, synced_) != synced_) owner_.on_kept(synced_);
 }
 
 void FileAppender::write_now() {
@@ -274,7 +274,7 @@ void FileAppender::fail(const Error& error) {
         "room on its disk, BGREWRITEAOF where only this file takes no more, or CONFIG SET appendonly no.",
         trouble_, describe_wait()));
     judge_guard();
-    hooks_.changed();
+    owner_.on_trouble_changed();
   }
   if (tells_unwritten()) parts_.turns.on_file_safe(end_of_stream());
 }
@@ -283,7 +283,7 @@ void FileAppender::fail(const Error& error) {
 void FileAppender::lose_file(const Error& error) {
   is_lost_ = true;
   fail(error);
-  hooks_.sync_failed();
+  owner_.on_sync_failed();
 }
 
 void FileAppender::clear_trouble() {
@@ -292,7 +292,7 @@ void FileAppender::clear_trouble() {
   ahead_.on_written();
   parts_.logger.warning("The append-only file can be written again.");
   judge_guard();
-  hooks_.changed();
+  owner_.on_trouble_changed();
 }
 
 void FileAppender::on_end_of_turn() {

@@ -48,16 +48,19 @@ class FileAppender final : public FileGuard {
     LatencyEvents& events;
     Log& logger;
   };
-  struct Hooks {
-    std::function<void()> changed;  // there is trouble, or no longer: refresh the gates
-    std::function<void(std::optional<ReplOffset>)>
-        kept;  // on the disk up to there; nothing: there is no file
-    std::function<void()>
-        sync_failed;  // nobody knows what of the file is on the disk: it is not written any more
-    std::function<bool()> is_replica;
-    std::function<bool()> goes_on_anyway;  // with trouble: a replica that is told not to mind
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    // There is trouble, or no longer: the gates are to be refreshed.
+    virtual void on_trouble_changed() = 0;
+    // The stream is on the disk up to there; nothing: there is no file.
+    virtual void on_kept(std::optional<ReplOffset> until) = 0;
+    // Nobody knows what of the file is on the disk: it is not written any more.
+    virtual void on_sync_failed() = 0;
+    // The stream is a primary's, and not made by this node's own clients.
+    [[nodiscard]] virtual bool follows_primary() const = 0;
   };
-  FileAppender(Parts parts, Hooks hooks);
+  FileAppender(Parts parts, Owner& owner);
   ~FileAppender() override;
 
   struct Source {
@@ -117,6 +120,8 @@ class FileAppender final : public FileGuard {
   [[nodiscard]] std::uint64_t slow_syncs() const { return slow_sync_.count(); }
 
  private:
+  // With trouble: a replica that is told not to mind.
+  [[nodiscard]] bool goes_on_anyway() const;
   // So much of the stream a replica holds for a file that takes none of it.
   static constexpr std::size_t kMostWaiting = 64UL * 1024 * 1024;
 
@@ -153,7 +158,7 @@ class FileAppender final : public FileGuard {
   [[nodiscard]] bool may_tell_unsafe(const Session& session, const Prepared& request) const;
 
   Parts parts_;
-  Hooks hooks_;
+  Owner& owner_;
   // Once there is something for them.
   std::unique_ptr<JobThread> write_thread_;
   std::unique_ptr<JobThread> sync_thread_;

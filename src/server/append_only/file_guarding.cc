@@ -12,12 +12,18 @@
 
 namespace skein {
 
+bool FileAppender::goes_on_anyway() const {
+  return owner_.follows_primary() && parts_.settings.replica_ignore_disk_write_errors;
+}
+
 // Whether clients hear of what no file has got: a primary that refuses writes owes little, and its clients
 // would all stand still; a replica that is told not to mind has a primary which has it.
-bool FileAppender::tells_unwritten() const { return !is_always() || hooks_.goes_on_anyway(); }
+bool FileAppender::tells_unwritten() const { return !is_always() || goes_on_anyway(); }
 
 // With trouble: up to where clients may have been told of the stream.
-ReplOffset FileAppender::last_told() const { return hooks_.is_replica() ? end_of_stream() : last_write_; }
+ReplOffset FileAppender::last_told() const {
+  return owner_.follows_primary() ? end_of_stream() : last_write_;
+}
 
 std::uint64_t FileAppender::unwritten_told() const {
   if (!is_on()) return 0;
@@ -47,7 +53,7 @@ void FileAppender::let_go_waiting(MonoTime now) {
     return place != nullptr && place->is_overdue(now) && !wait_for(place, FileJob::kLongest);
   };
   const bool answers = !is_stuck(write_) && !is_stuck(sync_);
-  if (!answers && (!hooks_.is_replica() || waiting() > kMostWaiting))
+  if (!answers && (!owner_.follows_primary() || waiting() > kMostWaiting))
     fail(does_not_answer(FileJob::kLongest));
   if (is_always() && (!answers || !trouble_.empty()))
     parts_.turns.drop_waiting_for_file(now - RepliesAhead::kLongestWait);
@@ -90,7 +96,7 @@ bool FileAppender::shows_unsafe(const Session& session, const Prepared* request)
   // goes on with messages alone, and with keys that expire.
   const ReplOffset end = trouble_.empty() ? end_of_stream() : last_write_;
   const ReplOffset told = std::max(safe_, ahead_.told());
-  if (end <= told || (!trouble_.empty() && hooks_.goes_on_anyway())) return false;
+  if (end <= told || (!trouble_.empty() && goes_on_anyway())) return false;
   // Written in another history it may lie beyond the end of this one.
   if (session.written > told && session.written <= end) return true;
   if (request == nullptr || request->command == nullptr || !is_always() || unsafe_.empty()) return false;

@@ -8,18 +8,12 @@ namespace skein {
 
 namespace fs = std::filesystem;
 
-LiveFiles::LiveFiles(const AppendOnly::Parts& parts, FileAppender::Hooks hooks)
+LiveFiles::LiveFiles(const AppendOnly::Parts& parts, FileAppender& stream)
     : replication_(parts.replication),
       config_(parts.config),
       jobs_(parts.jobs),
       keeper_(parts.snapshots, parts.logger),
-      stream_({.loop = parts.loop,
-               .settings = parts.config.settings(),
-               .keyspace = parts.keyspace,
-               .turns = parts.turns,
-               .events = parts.stats.events,
-               .logger = parts.logger},
-              std::move(hooks)) {}
+      stream_(stream) {}
 
 Result<void> LiveFiles::take_folder() {
   folder_.emplace(config_.settings());

@@ -20,7 +20,7 @@ namespace skein {
 
 class LiveFiles {
  public:
-  LiveFiles(const AppendOnly::Parts& parts, FileAppender::Hooks hooks);
+  LiveFiles(const AppendOnly::Parts& parts, FileAppender& stream);
 
   // Locks the folder that the settings name now.
   [[nodiscard]] Result<void> take_folder();
@@ -47,7 +47,7 @@ class LiveFiles {
   std::optional<AppendFolder> folder_;
   FolderKeeper keeper_;  // has the lock as long as the folder is ours
   LogAsides asides_;
-  FileAppender stream_;
+  FileAppender& stream_;
   std::uint64_t closed_size_ = 0;
   std::uint64_t base_size_ = 0;
 };
