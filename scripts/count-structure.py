@@ -83,7 +83,7 @@ def main():
     includes = collections.defaultdict(list, {path: list(included_by(path)) for path in product})
     count_classes(product)
     server = files_in("src/server", "include/skein/server")
-    print("callbacks in server:", sum(len(re.findall(r"^ +std::function<.*> \w+( = \{\})?;", path.read_text(), re.M)) for path in server))
+    print("callbacks in server:", sum(len(re.findall(r"^ +std::function<.*>\s+\w+( = \{\})?;", path.read_text(), re.M)) for path in server))
     count_circles(includes)
     folders = collections.Counter(path.parent for path in files_in("src", "include", "tests", endings=CODE + (".py",)))
     print("folders above 25 files:", ", ".join(f"{folder.relative_to(ROOT)} {n}" for folder, n in folders.most_common() if n > 25))
