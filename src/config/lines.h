@@ -1,4 +1,4 @@
-// What a line of a configuration file is made of, for the parser and CONFIG REWRITE alike.
+// The parts of a line of a configuration file, for the parser and CONFIG REWRITE alike.
 #pragma once
 
 #include <optional>

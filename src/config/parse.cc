@@ -39,7 +39,7 @@ class Loader {
  public:
   Loader(ConfigFiles& files, bool sentinel) : files_(files), sentinel_(sentinel) {}
 
-  // What follows is not the file any more: of the directives in `overruled` its lines do not count.
+  // The lines that follow are not the file's any more; those of the directives in `overruled` do not count.
   void begin_options(Overrides overruled) { overruled_ = std::move(overruled); }
 
   Result<void> read_text(std::string_view text, const std::string& name, bool numbered = true) {
@@ -93,7 +93,7 @@ class Loader {
 
  private:
   Result<void> read_line(std::string_view line, const Origin& origin) {
-    // What is behind one would be read by nobody.
+    // Text behind a zero byte would never be read.
     if (line.find('\0') != std::string_view::npos) {
       const std::string_view name = line.substr(0, line.find_first_of(std::string_view(" \t\0", 3)));
       return config_error(origin, to_lower(name), "a zero byte in the line");

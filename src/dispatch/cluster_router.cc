@@ -27,7 +27,7 @@ void ClusterRouter::note_left_slots(const Topology& next, std::span<const Slot> 
   for (const Slot slot : changed) {
     const NodeIndex before = topology_->owner(slot);
     const NodeIndex now = next.owner(slot);
-    // Who takes its primary's place still serves those who listen here.
+    // A replica who takes its primary's place still serves the clients who listen here.
     if (before.is_none() || before != primary || now == before || now == kSelf) continue;
     moved_.push_back(slot);
     if (before == kSelf) left_.push_back(slot);

@@ -19,9 +19,9 @@ std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
   if (command == nullptr) return fmt::format("unknown command {}", quote(request.arguments[0].substr(0, 64)));
   if (!command->takes(request.arguments.size()))
     return fmt::format("wrong number of arguments for '{}'", command->name);
-  // What may not stand in a transaction turns the connection into something else, or ends the node. What is
-  // the administrator's (DEBUG, CONFIG, REPLICAOF) nobody hands on, and the gates that guard it are not
-  // asked here.
+  // A command that may not stand in a transaction turns the connection into something else, or ends the node.
+  // An administrator's command (DEBUG, CONFIG, REPLICAOF) is never handed on, and the gates that guard it are
+  // not asked here.
   const bool is_administrators =
       command->is(flag::kAdmin) && !command->is(flag::kWrite) && !command->traits.said_by_replicas;
   if (command->is(flag::kNoMulti) || is_administrators) return fmt::format("'{}', {}", command->name, nobody);

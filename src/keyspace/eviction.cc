@@ -51,7 +51,7 @@ std::size_t most_evictable(Keyspace& keyspace, const EvictionRule& rule) {
     std::size_t largest = 0;
     keyspace.db(i).sample(kLook, true,
                           [&](const Entry& entry) { largest = std::max(largest, entry.memory()); });
-    // What sampling does not find is there nevertheless.
+    // Expiring keys that sampling does not find are there nevertheless.
     if (largest == 0 && keyspace.db(i).expiring() > 0) return SIZE_MAX;
     sum += largest * keyspace.db(i).expiring();
   }
@@ -59,7 +59,7 @@ std::size_t most_evictable(Keyspace& keyspace, const EvictionRule& rule) {
 }
 
 std::optional<Victim> VictimChooser::next(Keyspace& keyspace, const EvictionRule& rule) {
-  // What was remembered by another rule means nothing now.
+  // Keys that were remembered by another rule mean nothing now.
   if (rule != std::exchange(rule_, rule)) size_ = 0;
   Database* db = random_database(keyspace, rule.expiring_only);
   if (db == nullptr) return std::nullopt;

@@ -40,7 +40,7 @@ Pushes::Place Pushes::write(std::size_t form, std::initializer_list<std::string_
     std::string bytes;
     bytes.reserve(std::max(size, kRoom));
     text = SharedText(std::move(bytes));
-    // What is large goes when it has been sent.
+    // A large text is freed when it has been sent.
     if (size <= kRoom) recent_[form] = text;
   }
   std::string& bytes = text.writable();

@@ -79,7 +79,7 @@ void Tracking::on_called(const Call& call) {
       for (const FoundKey& found : found_) remember(call.session.id(), call.key(found.position));
     }
   }
-  // What was said of the next call holds for a whole transaction.
+  // CLIENT CACHING, said of the next call, holds for a whole transaction.
   if (call.origin == CallOrigin::kClient && call.session.transaction == nullptr)
     tracking->end_caching(call.command.container);
 }

@@ -10,7 +10,7 @@ namespace skein::rdb {
 
 namespace {
 
-// What LZF can make of so many bytes at most: three of them stand for up to 264.
+// The greatest size that LZF can unpack so many bytes to: three of them stand for up to 264.
 std::uint64_t most_unpacked(std::uint64_t size) { return size / 3 * 264 + 264; }
 
 std::int64_t read_integer(const char* at, std::uint64_t size) {
@@ -101,7 +101,7 @@ Found Extent::pass_any_string(std::string_view bytes) {
 }
 
 char* Scratch::room(std::size_t size) {
-  // What one huge string took is not kept for the small ones behind it.
+  // The room that one huge string took is not kept for the small ones behind it.
   constexpr std::size_t kKept = 64UL * 1024;
   if (size > size_ || (size_ > kKept && size <= kKept)) {
     size_ = size > kKept ? size : kKept;

@@ -68,7 +68,7 @@ class CommandTable {
 
   // Containers and plain commands, without subcommands, in a stable order.
   [[nodiscard]] std::span<const Command* const> top_level() const { return top_level_; }
-  // Those of them that clients have to call otherwise, or cannot call.
+  // The top-level commands that clients have to call by another name, or cannot call.
   [[nodiscard]] std::span<const Command* const> renamed() const { return renamed_; }
   // Everything that can be executed or counted; `index` points here.
   [[nodiscard]] std::span<const std::unique_ptr<Command>> all() const { return all_; }

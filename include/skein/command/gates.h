@@ -1,4 +1,4 @@
-// What may stand in a call's way, as bits.
+// The gates that may stand in a call's way, as bits.
 //
 // A command's spec says which gates it has to pass (`Command::gates`); the node and the
 // session say which are shut at the moment. When the three have no bit in common, the usual

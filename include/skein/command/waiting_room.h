@@ -6,7 +6,7 @@
 //   has found nothing at its keys (BLPOP)       both: key_waits.h has it run anew, and it may give up
 //   its client has gone                         nobody is answered
 //
-// Those who wait for the same thing go on in the order they came.
+// Calls that wait for the same thing go on in the order they came.
 #pragma once
 
 #include <compare>
@@ -39,7 +39,7 @@ class WaitingRoom {
   // The wait may end without what it is for: at `until` (MonoTime{}: never by time), or unblocked. It is told
   // this then.
   void limit(SuspendedCall& wait, MonoTime until, std::function<void(ReplyWriter&)> late_reply);
-  // It ends when one of these keys has what it wants.
+  // The wait ends when one of these keys has what the call wants.
   void wait_for(SuspendedCall& wait, WantedKeys keys);
 
   // To be run anew. One that has to wait on takes its place again, before all that came later, and has no

@@ -17,7 +17,7 @@ namespace skein {
 
 struct CommandLine;
 
-// What reading a configuration may ask of the disk.
+// The files on disk, as far as reading a configuration needs them.
 class ConfigFiles {
  public:
   virtual ~ConfigFiles() = default;

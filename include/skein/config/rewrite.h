@@ -23,7 +23,7 @@ enum class RewriteExtent : std::uint8_t { kNeeded, kEverything };
 // By the file alone.
 [[nodiscard]] std::string rewrite_config(std::string_view old_text, const Config& config);
 
-// What the next start reads besides the file, if it is started by the same words in the same directory.
+// The next start's input besides the file, if it is started by the same words in the same directory.
 struct NextStart {
   const CommandLine& command_line;
   const std::optional<std::string>& standard_input;
@@ -39,8 +39,8 @@ struct RewrittenConfig {
                                              const NextStart& next,
                                              RewriteExtent extent = RewriteExtent::kNeeded);
 
-// What a Sentinel keeps in its file: these statements (the words behind `sentinel`) and no others, each where
-// the old one of the same setting stood, and what is new at the end. The rest stays as it is.
+// A Sentinel keeps these statements (the words behind `sentinel`) in its file and no others, each where the
+// old one of the same setting stood, and new ones at the end. The rest stays as it is.
 [[nodiscard]] std::string rewrite_sentinel_lines(std::string_view old_text,
                                                  const std::vector<std::vector<std::string>>& statements);
 

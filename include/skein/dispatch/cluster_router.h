@@ -66,7 +66,7 @@ class ClusterRouter final : public Router {
   std::vector<Slot> left_;
   std::vector<Slot> moved_;
 
-  // What is gathered of one call, or of all calls of a transaction; members for their memory.
+  // The query and keys of one call, or of all calls of a transaction; members, to reuse their memory.
   RouteQuery query_;
   bool has_slot_ = false;  // some key or channel was found
   std::vector<std::string_view> keys_;

@@ -1,8 +1,7 @@
 // The types of values, and the ways to keep them: a row each.
 //
-// What a value's bytes mean is its type's business. An entry (entry.h) only knows whether they
-// are a number, bytes or an object of their own, and everybody else asks the rows: nothing switches on a
-// type.
+// A value's type decides what its bytes mean. An entry (entry.h) only knows whether they are a number, bytes
+// or an object of their own, and everybody else asks the rows: nothing switches on a type.
 #pragma once
 
 #include <array>

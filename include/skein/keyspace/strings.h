@@ -10,7 +10,7 @@
 
 namespace skein {
 
-// What becomes of the expiry of a key that is overwritten.
+// The expiry of a key that is overwritten is dropped or kept.
 enum class OldExpiry : std::uint8_t { kDrop, kKeep };
 
 // Creates or overwrites, whatever was there. `own`: see create_string.

@@ -1,6 +1,6 @@
 // Pushes for many clients: encoded once, and kept once for all of them.
 //
-// They are written one behind the other, so that who is sent several in a turn is sent one piece.
+// Pushes are written one behind the other, so that a client who is sent several in a turn is sent one piece.
 #pragma once
 
 #include <array>

@@ -21,7 +21,7 @@ namespace skein {
 class ByteSink;
 class Keyspace;
 
-// What a file says beside its keys.
+// The facts that a file holds beside its keys.
 struct RdbFacts {
   std::string writer;  // the version of the server that wrote it, when it was read
   UnixMillis created{};
@@ -41,8 +41,8 @@ struct RdbFacts {
 };
 
 struct RdbWriteOptions {
-  // What is told of each key's use, for the eviction policy of whoever loads it: as redis does, idle
-  // times where maxmemory-policy goes by them (an LRU policy), frequencies with an LFU policy.
+  // Each key's use is written for the eviction policy of the server that loads it: as redis does, idle times
+  // where maxmemory-policy goes by them (an LRU policy), frequencies with an LFU policy.
   enum class Use : std::uint8_t { kNone, kIdle, kFrequency };
   Use use = Use::kNone;
   bool compress = true;   // rdbcompression

@@ -1,4 +1,4 @@
-// Who may go on with the stream from where it is, and who needs a full sync.
+// The verdict on a replica: it may go on with the stream from where it is, or needs a full sync.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a Sentinel knows of the processes it talks to: servers, and other Sentinels.
+// The instances that a Sentinel talks to, as it knows them: servers, and other Sentinels.
 #pragma once
 
 #include <cstdint>

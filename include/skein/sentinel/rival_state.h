@@ -15,7 +15,7 @@ enum class Rivalry : std::uint8_t {
   kBothWrote,  // promoted by hand; the primary has what it lacks, too: a person decides
 };
 
-// What a Sentinel has seen of a replica.
+// A replica's past, as a Sentinel has seen it.
 struct ReplicaPast {
   std::optional<MonoTime> followed_until;  // this very process said last then that it is a replica
   bool was_replaced = false;               // it was the primary, until a Sentinel had another one take over

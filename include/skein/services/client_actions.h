@@ -1,4 +1,4 @@
-// What handlers may do to clients other than answering them.
+// The actions that handlers may take on clients, other than answering them.
 #pragma once
 
 #include <cstdint>

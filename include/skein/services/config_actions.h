@@ -1,4 +1,4 @@
-// What CONFIG asks of the node beyond the settings themselves.
+// The actions that CONFIG asks of the node beyond the settings themselves.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// What MIGRATE asks of the node: to bring keys to another one while it goes on serving.
+// MIGRATE asks the node to bring keys to another one while it goes on serving.
 //
 // `server` implements it. What is sent for the keys, and what becomes of those that have arrived, is the same
 // whether the node waits or not.
@@ -31,7 +31,7 @@ struct Migration {
   std::uint64_t secrets = 0;  // of the call, as Call::secrets
 };
 
-// What came of it.
+// The result of a migration.
 struct Migrated {
   std::vector<KeyRef> arrived;  // the other node has said so
   std::string error;            // the whole reply without the `-`; empty: all went well

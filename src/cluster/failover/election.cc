@@ -11,7 +11,7 @@ namespace {
 constexpr milliseconds kRepeatEvery{90};
 // A round lasts two node timeouts, and this at least; redis's figures.
 constexpr milliseconds kMinRound{2000};
-// What redis lets every replica wait, and adds for each that is better placed.
+// The wait that redis gives every replica, and the time it adds for each that is better placed.
 constexpr milliseconds kRankHeadStart{500};
 constexpr std::uint64_t kMaxJitterMs = 500;
 constexpr milliseconds kPerRank{1000};

@@ -152,7 +152,7 @@ void bitpos(Call& call) {
   const auto bit = call.integer(2);
   if (!bit) return;
   if (*bit != 0 && *bit != 1) return call.reply.error("ERR The bit argument must be 1 or 0.");
-  // What is not there is zeros without end.
+  // A missing key counts as zeros without end.
   const Entry* entry =
       read_typed(call, call.key(1), ValueType::kString, [&] { call.reply.integer(*bit != 0 ? -1 : 0); });
   if (entry == nullptr) return;

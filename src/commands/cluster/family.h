@@ -10,7 +10,7 @@
 
 namespace skein {
 
-// What hands the command to the member, and refuses it outside cluster mode.
+// `on_member` hands the command to the member, and refuses it outside cluster mode.
 using ClusterBody = void (*)(Call&, ClusterNode&);
 template <ClusterBody kBody>
 void on_member(Call& call) {
@@ -46,8 +46,8 @@ inline void conclude(Call& call, const Result<void>& result) {
   conclude(call, result, [&] { call.reply.ok(); });
 }
 
-// What claims slots, or claims them anew with a later epoch, waits as a write does while this primary may
-// have been replaced, and while a replica takes over: the epoch would win over that of the election.
+// A call that claims slots, or claims them anew with a later epoch, waits as a write does while this primary
+// may have been replaced, and while a replica takes over: the epoch would win over that of the election.
 [[nodiscard]] inline bool waits_in_doubt(Call& call, const ClusterNode& member) {
   const bool holds_lease = (call.node.facts.gates & gate::kLease) == 0;
   if (call.origin != CallOrigin::kClient || member.may_assign_slots(holds_lease, call.now.mono)) return false;

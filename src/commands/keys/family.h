@@ -1,4 +1,4 @@
-// What the files of the generic family share.
+// The generic family: declarations that its files share.
 #pragma once
 
 #include <skein/command/spec.h>

@@ -1,4 +1,4 @@
-// What the files of SENTINEL share.
+// The SENTINEL family: declarations that its files share.
 #pragma once
 
 #include <skein/command/grammar.h>

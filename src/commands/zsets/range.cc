@@ -9,7 +9,7 @@ namespace skein {
 
 namespace {
 
-// What the command's name says already; the rest is said by options.
+// The kind of range, as far as the command's name says it; the rest is said by options.
 struct RangeKind {
   std::optional<RangeBy> by = {};
   std::optional<bool> backwards = {};
@@ -64,8 +64,8 @@ std::optional<RangeWish> read_options(Call& call, std::size_t first, const Range
   return wish;
 }
 
-// What LIMIT leaves of a range that is gone through from its first member, or from its last. By rank it is
-// taken only with a count of -1, and then ignored, as in redis.
+// The range that LIMIT leaves, counted from the first member or from the last. By rank LIMIT is taken only
+// with a count of -1, and then ignored, as in redis.
 RankRange limited(const RankRange& range, const RangeWish& wish) {
   if (wish.by == RangeBy::kRank) return range;
   if (wish.offset < 0 || static_cast<std::size_t>(wish.offset) >= range.count) return {};

@@ -105,7 +105,7 @@ FolderLoading::Loaded FolderLoading::load_now(const AppendFolder& folder,
 }
 
 void FolderLoading::load_base(const std::string& path, bool may_go_on) {
-  // What has expired may be changed by what follows, and goes by its time then.
+  // An expired key may be changed by the commands that follow, and goes by its time then.
   const RdbLoadOptions options{.now = read_wall_clock(),
                                .drop_expired = false,
                                .verify_checksum = parts_.settings.rdbchecksum,

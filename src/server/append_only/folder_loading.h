@@ -34,7 +34,7 @@ class FolderLoading {
   };
   struct Loaded {
     Result<void> outcome;
-    // What the base says beside its keys, and where the data stands in which history, if that is certain.
+    // The base's facts beside its keys, and where the data stands in which history, if that is certain.
     RdbFacts facts;
     std::string secret{};  // of the last file's seals, if it has one
     // To be written at the end of the last file, which somebody has edited: the history that stood there has
@@ -65,7 +65,7 @@ class FolderLoading {
   void replay_next();
   void go_on();
   [[nodiscard]] Result<void> end_file();
-  // What the last file's end says about the replication stream.
+  // Takes the history of the replication stream from the last file's end.
   void take_history(const append_only::LogReader& reader);
   void note_edits(const File& file, const append_only::Edits& edits);
   [[nodiscard]] Result<void> cut(const File& file, std::uint64_t whole) const;

@@ -23,13 +23,13 @@ class UnsafeKeys final : public KeyListener {
   }
   void on_flushed(int) override { all_ = true; }
 
-  // What has changed until now is on its way to the disk.
+  // The changes made until now are on their way to the disk.
   void begin_sync() {
     on_the_way_.insert(on_the_way_.end(), changed_.begin(), changed_.end());
     changed_.clear();
     all_on_the_way_ = all_on_the_way_ || std::exchange(all_, false);
   }
-  // And has arrived.
+  // The changes that were on their way have arrived.
   void end_sync() {
     for (const std::uint32_t place : on_the_way_) marks_[place / 64] = 0;
     on_the_way_.clear();

@@ -34,7 +34,7 @@ void Clients::close(Client& client, bool after_replies) {
   client.session.closing = true;
   if (client.life == Client::Life::kClosed) return;
   if (after_replies && !client.session.output().empty()) {
-    // It goes once that has left. What it still sends is nobody's.
+    // The client goes once its output has left. Anything it still sends is ignored.
     client.connection.set_reading(false);
     return;
   }

@@ -1,4 +1,4 @@
-// What the cluster member is told by the configuration, and what is checked before it starts.
+// The cluster member's settings from the configuration, and the checks before it starts.
 #pragma once
 
 #include <cstdint>

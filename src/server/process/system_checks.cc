@@ -38,7 +38,7 @@ std::string huge_page_trouble(const SystemFacts& facts) {
          "memory. Run 'echo madvise > /sys/kernel/mm/transparent_hugepage/enabled', and have it run at each boot.";
 }
 
-// Those that ask a device or the hypervisor each time; every turn of the server reads the clock.
+// Slow clock sources ask a device or the hypervisor each time; every turn of the server reads the clock.
 std::string clock_trouble(const SystemFacts& facts) {
   if (!facts.clock_source) return "";
   for (const std::string_view slow : {"hpet", "acpi_pm", "jiffies", "xen", "pit"}) {

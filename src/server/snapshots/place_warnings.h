@@ -1,4 +1,4 @@
-// What the log says of the dump's place before a save goes wrong there.
+// Warnings in the log about the dump's place, before a save goes wrong there.
 #pragma once
 
 #include <string>

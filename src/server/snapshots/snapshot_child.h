@@ -20,7 +20,7 @@ class DumpKeeper;
 class DumpPlace;
 class Keyspace;
 
-// What to write, all of it decided before the fork.
+// The plan of what to write, all of it decided before the fork.
 struct SnapshotPlan {
   const Keyspace& keyspace;
   RdbFacts facts;

@@ -29,7 +29,7 @@ inline constexpr std::size_t kMaxHostname = 255;
 // Redis exists would not be near. What shows a greater one is no packet.
 inline constexpr std::uint64_t kMaxEpoch = std::uint64_t{1} << 56;
 
-// Who sends by a link: until a member has spoken by it, anybody.
+// A link's sender is a stranger until a member has spoken by that link.
 enum class FrameSender : std::uint8_t { kMember, kStranger };
 
 // A stranger sends heartbeats, of at most what one about a cluster of kMaxNodes takes.
@@ -149,7 +149,7 @@ struct ModuleBody {
   std::string_view payload;
 };
 
-// What every packet says about its sender.
+// The header by which every packet describes its sender.
 struct PacketHeader {
   MessageType type = MessageType::kPing;
   NodeId sender;
@@ -213,7 +213,7 @@ struct Packet : PacketHeader {
 
 // One whole packet, as judge_frame cut it.
 [[nodiscard]] std::variant<Packet, PacketFault> decode_packet(std::string_view bytes);
-// Whom a packet names as its sender, whatever else is wrong with it; none when it names nobody.
+// The sender that a packet names, whatever else is wrong with the packet; none when it names nobody.
 [[nodiscard]] NodeId sender_of(std::string_view bytes);
 
 // Encoding. Every packet is marked with a checksum in header bytes Redis ignores, unless
@@ -240,7 +240,7 @@ struct Extensions {
 [[nodiscard]] std::string encode_publish(const PacketHeader& header, const PublishBody& publish,
                                          bool mark = true);
 
-// What cluster-announce-hostname takes: letters, digits, hyphens and dots, at most kMaxHostname.
+// A hostname for cluster-announce-hostname: letters, digits, hyphens and dots, at most kMaxHostname.
 [[nodiscard]] bool is_hostname(std::string_view text);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// Whom to ping, whom to tell about, and when silence is failure.
+// The nodes to ping, the nodes to tell about, and when silence is failure.
 //
 // Free functions over the topology and the health table; acting on their answers is
 // cluster/node's.

@@ -1,4 +1,4 @@
-// What is wrong with a cluster, as one member can tell, and what cures it.
+// A cluster's faults, as far as one member can tell, and their cures.
 //
 // A pure examination of what the member knows; it asks nobody and changes nothing. Which
 // findings make a node log or act is not decided here: they are for the reader of CLUSTER
@@ -70,8 +70,7 @@ struct LinkFacts {
   bool in_exists = false;
   MonoTime out_created{};
   MonoTime out_lost{};  // when this node's, having been up, last broke
-  // What the member shows of slots that are on their way, as far as it is told to everybody, and since when
-  // that is so.
+  // The slots that the member shows as on their way, as far as everybody is told, and since when that is so.
   std::span<const ShownSlot> open_slots = {};
   MonoTime open_since{};
 };

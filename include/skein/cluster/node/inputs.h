@@ -16,13 +16,13 @@ struct DataPlace;
 
 inline constexpr milliseconds kClusterTick{100};
 
-// What the member must know of the keys it holds.
+// The keys that the member holds, as far as it must know them.
 class SlotKeys {
  public:
   virtual ~SlotKeys() = default;
   [[nodiscard]] virtual std::uint64_t keys_in(Slot slot) const = 0;
   [[nodiscard]] virtual std::uint64_t total_keys() const = 0;
-  // They continue the data that ended there.
+  // The keys continue the data that ended at `place`.
   [[nodiscard]] virtual bool go_on_after(const DataPlace& /*place*/) const { return false; }
 };
 
@@ -33,7 +33,7 @@ struct PacketOrigin {
   std::string_view local_ip;   // this node's end of the connection
 };
 
-// What only the owner knows: how good this node's data is.
+// Facts that only the owner knows: how good this node's data is.
 struct DataFacts {
   // Told of a replica whose data has no place in a history, or is still being loaded: there is some, and
   // clients cannot read it yet. No stream is that short.

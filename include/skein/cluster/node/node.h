@@ -50,7 +50,7 @@ class ClusterNode {
   ClusterNode(ClusterNode&&) noexcept;
   ClusterNode& operator=(ClusterNode&&) = delete;
 
-  // What happened. `take_effects` after each.
+  // Events. `take_effects` after each.
   void on_tick(Now now);
   void on_wake(Now now);                    // as asked for by WakeAt
   void on_link_up(LinkId link, Now now);    // an outbound one, as asked for by OpenLink
@@ -76,7 +76,7 @@ class ClusterNode {
   [[nodiscard]] bool primary_tells_key_events() const;
   [[nodiscard]] std::uint64_t messages_dropped() const;
 
-  // What is to be done since the last call. Empty costs nothing.
+  // The effects to carry out, gathered since the last call. Empty costs nothing.
   [[nodiscard]] Effects take_effects();
 
   // The operator's commands. Arguments are those after the subcommand's name, as texts; an
@@ -127,7 +127,7 @@ class ClusterNode {
   void compare_data(const DataPlace& place, Now now);
   // Replicas would overwrite what they have: it holds back, or they have not told yet.
   [[nodiscard]] bool refuses_replicas() const;
-  // It does so now: no replica is served, no client's keys.
+  // This node holds back now: no replica is served, no client's keys.
   [[nodiscard]] bool is_holding_back() const;
   // A replica's primary has lost the data that this node has, and may copy them from it.
   [[nodiscard]] bool gives_data_to_primary() const;
@@ -137,9 +137,9 @@ class ClusterNode {
   [[nodiscard]] std::string doctor_text(Now now) const;
   [[nodiscard]] FindingCounts count_findings(Now now) const;
 
-  // What a save that began now would write.
+  // The state that a save would write if it began now.
   [[nodiscard]] UnsavedState unsaved_state(Now now) const;
-  // What CLUSTER NODES, SLOTS, SHARDS, INFO, LINKS show.
+  // The views for CLUSTER NODES, SLOTS, SHARDS, INFO, LINKS.
   [[nodiscard]] std::string nodes_text(Now now, bool client_uses_tls = false) const;
   [[nodiscard]] std::vector<SlotsEntry> slots_view(bool client_uses_tls = false) const;
   [[nodiscard]] std::vector<Shard> shards_view() const;

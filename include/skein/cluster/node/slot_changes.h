@@ -1,4 +1,4 @@
-// What a few slots have become since nodes.conf was saved, as text: a note of it takes microseconds, where
+// The changes to a few slots since nodes.conf was saved, as text: a note of them takes microseconds, where
 // the whole file takes hundreds. A line for each slot: "<slot> <owner> <leaves for> <arrives from>", with "-"
 // for nobody.
 #pragma once

@@ -1,7 +1,7 @@
 // Data in a server's folder that its settings do not lead to.
 //
-// Whoever starts empty beside them has mostly lost his way: `appendonly` was switched, a name was changed, a
-// backup was put where nobody looks for it.
+// A server that starts empty beside such data mostly does so by mistake: `appendonly` was switched, a name
+// was changed, a backup was put where nobody looks for it.
 #pragma once
 
 #include <string>

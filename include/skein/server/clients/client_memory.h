@@ -26,10 +26,10 @@ class ClientMemory {
   // 0: there is none, and nothing is counted.
   void set_limit(std::size_t bytes);
   [[nodiscard]] bool is_limited() const { return limit_ != 0; }
-  // What the client holds now: after each of its turns.
+  // Counts the memory that the client holds now: after each of its turns.
   void count(Client& client);
   void count_all();
-  // It has gone.
+  // The client has gone.
   void forget(Client& client);
   // Closes whom it has to.
   void enforce();

@@ -22,7 +22,7 @@ struct OutputRoom {
   std::size_t left_over = 0;
 };
 
-// Whoever has not logged in is answered refusals, which are short: a client that reads them never has more
+// A client who has not logged in is answered refusals, which are short: if it reads them, it never has more
 // waiting than the socket takes.
 constexpr std::size_t kStrangerMayLeave = 4 * 1024;
 // A limit smaller than this holds for what the socket leaves over, not for what a turn may write.

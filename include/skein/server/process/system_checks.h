@@ -1,4 +1,4 @@
-// What of the machine and its settings harms a server: told at start, and by --check-system.
+// Checks for what harms a server in the machine and its settings: told at start, and by --check-system.
 //
 // The judgements are pure; the kernel is read in one place.
 #pragma once
@@ -30,7 +30,7 @@ struct SystemCheck {
 };
 [[nodiscard]] std::vector<SystemCheck> check_system(const SystemFacts& facts);
 
-// What an operator is told when a server with these settings starts: a sentence or more each.
+// The warnings for an operator when a server with these settings starts: a sentence or more each.
 [[nodiscard]] std::vector<std::string> start_warnings(const SystemFacts& facts, const Settings& settings);
 
 }  // namespace skein

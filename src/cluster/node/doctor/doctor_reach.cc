@@ -46,7 +46,7 @@ std::string firewall_cure(const Node& node) {
       named, node.address.bus_port, kBusPortAbove, node.address.ip);
 }
 
-// They are enough to have called it failed by now, and have not.
+// The other voters are enough to have called the silent node failed by now, and have not.
 bool others_hear(const Patient& p, NodeIndex silent) {
   const Nodes voters = nodes_that(p, [&](NodeIndex index, const Node& node) {
     return index != silent && node.is_voter() && !is_unreachable(node);

@@ -1,4 +1,4 @@
-// What stops the service, or will: slots, majorities, epochs, and who is not there.
+// Findings on what stops the service, or will: slots, majorities, epochs, and absent nodes.
 #include <algorithm>
 #include <map>
 
