@@ -30,6 +30,13 @@ target_compile_options(skein_flags INTERFACE
   -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(skein_flags INTERFACE -fpch-preprocess)
+  # gcc spends a fifth of its time collecting garbage, from 128 MB on. Where each job can have it, from 1 GB on.
+  cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
+  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+  math(EXPR megabytes_a_job "${megabytes} / (${cores} + 2)")
+  if(megabytes_a_job GREATER 1800)
+    target_compile_options(skein_flags INTERFACE --param=ggc-min-heapsize=1048576)
+  endif()
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skein_flags INTERFACE -Wno-missing-designated-field-initializers
@@ -41,14 +48,11 @@ target_compile_definitions(skein_flags INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECA
 target_link_libraries(skein_flags INTERFACE fmt::fmt Threads::Threads)
 
 # Presets join sources of a target, eight at a time: most of a source's cost are the headers and templates it shares with
-# its neighbours. Names of their own then have to differ within a target, which skein_apart frees it from.
+# its neighbours. Names of their own then have to differ within a target.
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # The file that is compiled includes the sources, and gcc takes them for headers.
   target_compile_options(skein_flags INTERFACE -Wno-subobject-linkage)
 endif()
-function(skein_apart target)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
-endfunction()
 
 if(SKEIN_SANITIZE)
   target_compile_options(skein_flags INTERFACE -fsanitize=${SKEIN_SANITIZE} -fno-sanitize-recover=all)

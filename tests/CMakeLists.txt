@@ -49,11 +49,6 @@ foreach(layer base resp doctor config stats keyspace/packed keyspace/values keys
   skein_test(unit_${flat} SOURCES ${sources} LIBS skein_${flat})
 endforeach()
 
-# Each test has its own idea of a node, a command, a model or the time it starts at.
-foreach(layer keyspace_values replication cluster_failover dispatch)
-  skein_apart(unit_${layer})
-endforeach()
-
 # A member's tests are in folders by subject. Some are of small decisions that only its own sources see.
 file(GLOB member_sources CONFIGURE_DEPENDS unit/cluster/node/*/*_test.cc)
 target_sources(unit_cluster_node PRIVATE ${member_sources})

@@ -8,7 +8,12 @@ add_library(fuzz_targets STATIC ${fuzz_sources} member.cc ${CMAKE_SOURCE_DIR}/te
 # They read specs, as their neighbours do not.
 set_source_files_properties(fuzz_keys.cc fuzz_calls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(fuzz_targets PUBLIC skein_commands skein_replication skein_append_only skein_sentinel GTest::gmock GTest::gtest)
-target_precompile_headers(fuzz_targets REUSE_FROM skein_test_pch)
+if(SKEIN_FUZZ)
+  target_precompile_headers(fuzz_targets REUSE_FROM skein_test_pch)
+else()
+  target_compile_options(fuzz_targets PRIVATE -O0)
+  target_precompile_headers(fuzz_targets REUSE_FROM skein_quick_test_pch)
+endif()
 if(JEMALLOC_LIBRARY)
   target_link_libraries(fuzz_targets PUBLIC ${JEMALLOC_LIBRARY})
 endif()

@@ -11,7 +11,7 @@
 #include <skein/keyspace/strings.h>
 
 namespace skein {
-namespace {
+namespace cluster_router_test {
 
 void nothing(Call&) {}
 
@@ -235,5 +235,5 @@ TEST(Router, ServesNothingBeforeItKnowsTheMap) {
   EXPECT_EQ(router.served_slots()[0], 0);
 }
 
-}  // namespace
+}  // namespace cluster_router_test
 }  // namespace skein

@@ -12,7 +12,7 @@
 #include <skein/dispatch/nested_calls.h>
 
 namespace skein {
-namespace {
+namespace gates_test {
 
 using testing::ElementsAre;
 using testing::IsEmpty;
@@ -359,5 +359,5 @@ TEST_F(Gates, ReadingAKeyThatHasExpiredGivesItsRemovalAsTheOnlyEffect) {
   EXPECT_THAT(effects.lines, ElementsAre("0 DEL k"));
 }
 
-}  // namespace
+}  // namespace gates_test
 }  // namespace skein

@@ -4,7 +4,7 @@
 #include <skein/replication/full_sync_plan.h>
 
 namespace skein {
-namespace {
+namespace full_sync_plan_test {
 
 using namespace std::chrono_literals;
 using testing::ElementsAre;
@@ -156,5 +156,5 @@ TEST(FullSyncPlan, AFailedStartTakesItsApplicantsWithIt) {
   EXPECT_FALSE(plan.under_way());
 }
 
-}  // namespace
+}  // namespace full_sync_plan_test
 }  // namespace skein

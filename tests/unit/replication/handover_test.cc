@@ -3,7 +3,7 @@
 #include <skein/replication/handover.h>
 
 namespace skein {
-namespace {
+namespace handover_test {
 
 using namespace std::chrono_literals;
 
@@ -58,5 +58,5 @@ TEST(Handover, EndsWithTimeUnlessForced) {
   EXPECT_EQ(forced.target().port, 1);
 }
 
-}  // namespace
+}  // namespace handover_test
 }  // namespace skein

@@ -4,7 +4,7 @@
 #include <skein/replication/history.h>
 
 namespace skein {
-namespace {
+namespace history_test {
 
 TEST(History, OneThatBranchesStillIncludesWhatCameBefore) {
   Random random(1);
@@ -38,5 +38,5 @@ TEST(History, IncludesNobodyWithoutOne) {
   EXPECT_FALSE(History::begin(random).includes(ReplicationId{}, ReplOffset{}));
 }
 
-}  // namespace
+}  // namespace history_test
 }  // namespace skein

@@ -3,7 +3,7 @@
 #include <skein/replication/lag_verdict.h>
 
 namespace skein {
-namespace {
+namespace lag_verdict_test {
 
 using namespace std::chrono_literals;
 
@@ -34,5 +34,5 @@ TEST(LagVerdicts, ZeroIsNoLimit) {
   EXPECT_EQ(judge_lag(std::size_t{1} << 40, {}, 10, {}, kStart), LagVerdict::kWithin);
 }
 
-}  // namespace
+}  // namespace lag_verdict_test
 }  // namespace skein

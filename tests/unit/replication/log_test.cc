@@ -11,7 +11,7 @@
 #include <skein/replication/log.h>
 
 namespace skein {
-namespace {
+namespace log_test {
 
 std::string read_all(const ReplicationLog::Reader& reader) {
   std::vector<std::string_view> pieces;
@@ -292,5 +292,5 @@ TEST(EffectEncoder, AUnitOfOneNeedsNoTransaction) {
   EXPECT_EQ(read_all(log.read_from(ReplOffset{0})), "*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n");
 }
 
-}  // namespace
+}  // namespace log_test
 }  // namespace skein

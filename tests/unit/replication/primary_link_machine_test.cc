@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 namespace skein {
-namespace {
+namespace primary_link_machine_test {
 
 using namespace link_effect;
 using namespace std::chrono_literals;
@@ -597,5 +597,5 @@ TEST_F(Linked, StoppedItDoesNothingMore) {
   EXPECT_EQ(link.stage(), PrimaryLinkMachine::Stage::kNone);
 }
 
-}  // namespace
+}  // namespace primary_link_machine_test
 }  // namespace skein

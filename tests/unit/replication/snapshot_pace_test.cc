@@ -5,7 +5,7 @@
 #include <utility>
 
 namespace skein {
-namespace {
+namespace snapshot_pace_test {
 
 using namespace std::chrono_literals;
 
@@ -29,5 +29,5 @@ TEST(SnapshotPace, ManyAtOnceAndThenOneASecond) {
   EXPECT_EQ(try_for(1s), SnapshotPace::kBurst) << "and never more";
 }
 
-}  // namespace
+}  // namespace snapshot_pace_test
 }  // namespace skein

@@ -3,7 +3,7 @@
 #include <skein/replication/sync_backoff.h>
 
 namespace skein {
-namespace {
+namespace sync_backoff_test {
 
 using namespace std::chrono_literals;
 
@@ -54,5 +54,5 @@ TEST(SyncBackoffs, WhoDoesNotComeBackIsForgotten) {
   EXPECT_EQ(backoff.may_begin_at("gone"), MonoTime{});
 }
 
-}  // namespace
+}  // namespace sync_backoff_test
 }  // namespace skein

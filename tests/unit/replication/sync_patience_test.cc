@@ -6,7 +6,7 @@
 #include <vector>
 
 namespace skein {
-namespace {
+namespace sync_patience_test {
 
 using namespace std::chrono_literals;
 
@@ -64,5 +64,5 @@ TEST_F(Patience, KeepsNoMoreOfAReasonThanPeopleRead) {
   EXPECT_EQ(patience.why().size(), 512U);
 }
 
-}  // namespace
+}  // namespace sync_patience_test
 }  // namespace skein

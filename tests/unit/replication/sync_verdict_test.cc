@@ -6,7 +6,7 @@
 #include <skein/replication/sync_verdict.h>
 
 namespace skein {
-namespace {
+namespace sync_verdict_test {
 
 constexpr std::size_t kBlock = 16 * 1024;
 
@@ -78,5 +78,5 @@ TEST_F(SyncVerdicts, AnyNumberMayBeAsked) {
   EXPECT_EQ(judge(history_.id.view(), INT64_MAX), SyncVerdict::kAhead);
 }
 
-}  // namespace
+}  // namespace sync_verdict_test
 }  // namespace skein

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 namespace skein {
-namespace {
+namespace cautious_start_test {
 
 using std::chrono_literals::operator""ms;
 
@@ -157,5 +157,5 @@ TEST_F(CautiousStartTest, EndsWithTheLastSlot) {
   EXPECT_EQ(judge({silent}, 100ms, {.has_place = false}), CautionVerdict::kReplaced);
 }
 
-}  // namespace
+}  // namespace cautious_start_test
 }  // namespace skein

@@ -3,7 +3,7 @@
 #include <skein/cluster/failover/data_age.h>
 
 namespace skein {
-namespace {
+namespace data_age_test {
 
 using namespace std::chrono_literals;
 
@@ -62,5 +62,5 @@ TEST(DataAge, ANewLinkTakesNothingAwayButALossDoes) {
   EXPECT_EQ(age.at(kStart + 4s), kNever);
 }
 
-}  // namespace
+}  // namespace data_age_test
 }  // namespace skein

@@ -11,7 +11,7 @@
 #include <optional>
 
 namespace skein {
-namespace {
+namespace election_model_test {
 
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
@@ -225,5 +225,5 @@ TEST(ManyElections, HalfOfAThousandNodesWithLatePackets) {
   }
 }
 
-}  // namespace
+}  // namespace election_model_test
 }  // namespace skein

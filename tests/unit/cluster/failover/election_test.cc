@@ -7,7 +7,7 @@
 #include <map>
 
 namespace skein {
-namespace {
+namespace election_test {
 
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
@@ -333,5 +333,5 @@ TEST(Queue, OnlyPrimariesThatCanBeReplacedStandInIt) {
   EXPECT_EQ(primaries_to_replace(shard.topology, always), std::vector{shard.primary});
 }
 
-}  // namespace
+}  // namespace election_test
 }  // namespace skein

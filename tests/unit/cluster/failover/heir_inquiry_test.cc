@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 namespace skein {
-namespace {
+namespace heir_inquiry_test {
 
 using std::chrono_literals::operator""ms;
 
@@ -192,5 +192,5 @@ TEST(HeirInquiry, WhoIsAskedKnowsOfANewerClaimAndOfOtherReplicas) {
   EXPECT_TRUE(knows({3}, question));
 }
 
-}  // namespace
+}  // namespace heir_inquiry_test
 }  // namespace skein

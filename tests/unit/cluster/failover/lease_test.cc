@@ -9,7 +9,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace lease_test {
 
 using std::chrono_literals::operator""ms;
 
@@ -474,5 +474,5 @@ TEST(Lease, WhereVotersConfirmPrimariesTimeEndsNoDoubt) {
   EXPECT_EQ(three.round(), LeaseVerdict::kHeld);
 }
 
-}  // namespace
+}  // namespace lease_test
 }  // namespace skein

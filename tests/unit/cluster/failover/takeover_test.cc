@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace skein {
-namespace {
+namespace takeover_test {
 
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
@@ -241,5 +241,5 @@ TEST(Orphans, TheWaitBeginsAnewWithEachTime) {
   EXPECT_EQ(spare.verdict_later(), OrphanVerdict::kFollow);
 }
 
-}  // namespace
+}  // namespace takeover_test
 }  // namespace skein

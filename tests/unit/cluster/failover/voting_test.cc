@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace skein {
-namespace {
+namespace voting_test {
 
 using std::chrono_literals::operator""ms;
 
@@ -256,5 +256,5 @@ TEST(Confirming, AnOlderEpochMayStillBeFreeButIsGivenOnce) {
   EXPECT_TRUE(us.is_spent({935}));
 }
 
-}  // namespace
+}  // namespace voting_test
 }  // namespace skein

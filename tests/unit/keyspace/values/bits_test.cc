@@ -7,7 +7,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace bits_test {
 
 bool bit_of(const std::string& bytes, std::uint64_t at) {
   return at / 8 < bytes.size() && (static_cast<std::uint8_t>(bytes[at / 8]) >> (7 - at % 8) & 1) != 0;
@@ -56,5 +56,5 @@ TEST(Bits, NumbersAreReadAsTheyWereWritten) {
   EXPECT_EQ(read_bits("\xff", 4, 8), 0xF0U) << "zeros follow";
 }
 
-}  // namespace
+}  // namespace bits_test
 }  // namespace skein

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 namespace skein {
-namespace {
+namespace field_table_test {
 
 std::map<std::string, std::string> content_of(const FieldTable& table) {
   std::map<std::string, std::string> all;
@@ -71,5 +71,5 @@ TEST(FieldTable, KeepsLittleBesideItsFields) {
   EXPECT_LT(fields.memory() / 100000, 62U);
 }
 
-}  // namespace
+}  // namespace field_table_test
 }  // namespace skein

@@ -9,7 +9,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace geohash_test {
 
 geo::Point somewhere(Random& random) {
   const auto part = [&] { return static_cast<double>(random.below(1'000'001)) / 1e6; };
@@ -49,5 +49,5 @@ TEST(Geohash, CellsCoverTheArea) {
   }
 }
 
-}  // namespace
+}  // namespace geohash_test
 }  // namespace skein

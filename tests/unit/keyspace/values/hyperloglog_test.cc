@@ -8,7 +8,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace hyperloglog_test {
 
 TEST(HyperLogLog, BothFormsSayTheSame) {
   std::string sparse = hll::make();
@@ -60,5 +60,5 @@ TEST(HyperLogLog, DamageIsToldAndNeverReadPast) {
   EXPECT_FALSE(hll::is_one(std::string("HYLL\0", 5) + std::string(11, '\0'))) << "registers are missing";
 }
 
-}  // namespace
+}  // namespace hyperloglog_test
 }  // namespace skein

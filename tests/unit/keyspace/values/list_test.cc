@@ -11,7 +11,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace list_test {
 
 std::string text_of(const packed::Element& element) {
   packed::Element::Scratch scratch;
@@ -152,5 +152,5 @@ TEST(List, AQueueStaysAsSmallAsWhatIsInIt) {
   }
 }
 
-}  // namespace
+}  // namespace list_test
 }  // namespace skein

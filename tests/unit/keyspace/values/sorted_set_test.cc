@@ -13,7 +13,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace sorted_set_test {
 
 using Pairs = std::vector<std::pair<double, std::string>>;
 
@@ -176,5 +176,5 @@ TEST(SortedSet, FindsPlacesAmongEqualScores) {
   EXPECT_EQ(set.rank_of_member("x", true), 10000U);
 }
 
-}  // namespace
+}  // namespace sorted_set_test
 }  // namespace skein

@@ -8,7 +8,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace stream_groups_test {
 
 struct Numbered {
   StreamId id;
@@ -70,5 +70,5 @@ TEST(StreamGroups, AnEntryIsInTheGroupAndWithOneConsumer) {
   });
 }
 
-}  // namespace
+}  // namespace stream_groups_test
 }  // namespace skein

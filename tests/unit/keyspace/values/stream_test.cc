@@ -10,7 +10,7 @@
 #include <skein/base/random.h>
 
 namespace skein {
-namespace {
+namespace stream_test {
 
 using Words = std::vector<std::string>;
 using Content = std::vector<std::pair<StreamId, Words>>;
@@ -237,5 +237,5 @@ TEST(Stream, LagIsWhatTheGroupHasStillToGet) {
   }
 }
 
-}  // namespace
+}  // namespace stream_test
 }  // namespace skein
