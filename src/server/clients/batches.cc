@@ -30,10 +30,9 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
         }
         const std::uint64_t sent_before = parts_.clients.net().bytes_out;
         run_batch();
-        if (parts_.time.is_over()) {
-          send_loans();
-          return i + 1;
-        }
+        // Loans are not sent in two halves for the turn's time: kLentForOneSend bounds them.
+        if (lender_ != nullptr) continue;
+        if (parts_.time.is_over()) return i + 1;
         if (parts_.clients.net().bytes_out - sent_before >= kSentInARow) {
           again = true;
           break;
@@ -42,6 +41,7 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
       if (lender_ != nullptr) [[unlikely]] {
         if (!batch_.empty()) run_batch();
         send_loans();
+        if (parts_.time.is_over()) return i + 1;
       }
     }
     if (!batch_.empty()) run_batch();
@@ -155,10 +155,9 @@ void Batches::refuse_input(Client& client) {
   parts_.outputs.flush_early(client, is_served);
 }
 
-// The batch is nothing but more calls of the command that has lent, by the same client and the same clock.
+// The batch is nothing but more calls of the command that has lent, by the same client.
 bool Batches::only_lends_more() {
-  parts_.dispatcher.begin_batch();
-  return !parts_.time.is_over() && std::ranges::all_of(batch_, [&](const RequestBatch::Item& item) {
+  return std::ranges::all_of(batch_, [&](const RequestBatch::Item& item) {
     return item.session == &lender_->session && item.request.command == lent_by_;
   });
 }
@@ -170,9 +169,10 @@ void Batches::send_loans() {
 
 void Batches::run_batch() {
   if (lender_ != nullptr && only_lends_more()) [[unlikely]] {
-    // Eviction or a later clock would free what is lent, and these calls need neither.
+    // Eviction or a later clock would free what is lent. These calls had come when the clock was read.
     lender_ = nullptr;
     batch_.start();
+    parts_.dispatcher.begin_batch();
   } else {
     send_loans();
     parts_.turn.begin_batch();
