@@ -107,7 +107,7 @@ class LargeValues {
 
  private:
   static constexpr std::size_t kDataSet = 800'000'000;
-  static constexpr std::size_t kInOneSend = 16;
+  static constexpr std::size_t kInOneSend = 128;
 
   void store(std::size_t size) {
     const std::string reply = "$" + std::to_string(size) + "\r\n" + std::string(size, 'v') + "\r\n";
