@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# What every change has to pass, in well under 25 minutes on two cores: everything in a
-# release build (asserts are on in it), under ASan and UBSan all layers with
-# their unit tests, the simulator and the fuzz corpora, and what the last commit changed under clang-tidy.
+# What every change has to pass, in under 35 minutes on two cores: everything in a release build (asserts are on in it),
+# under ASan and UBSan all layers with their unit tests, the simulator and the fuzz corpora, and what the last commit
+# changed under clang-tidy.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root"
@@ -19,16 +19,28 @@ build release
 
 # The end-to-end tests run with the release server.
 sanitized='^(unit_.*|command_tests|sim|sim_sentinel|sim_rewrite|fuzz_corpora)$'
-cmake --preset asan >/dev/null
-mapfile -t programs < <(ninja -C build/asan -t targets all | sed -n 's/: phony$//p' |
-  grep -E '^(unit_[a-z_]*|command_tests|sim_tests|sentinel_sim_tests|sim_rewrite|fuzz_corpora)$' | sort -u)
-build asan --target "${programs[@]}"
+sanitize() {
+  local -a programs
+  cmake --preset asan >/dev/null
+  mapfile -t programs < <(ninja -C build/asan -t targets all | sed -n 's/: phony$//p' |
+    grep -E '^(unit_[a-z_]*|command_tests|sim_tests|sentinel_sim_tests|sim_rewrite|fuzz_corpora)$' | sort -u)
+  build asan --target "${programs[@]}"
+}
+
+# End-to-end tests mostly wait: the compilers get the processor time that they leave.
+(
+  chrt --idle --pid 0 "$BASHPID" || renice -n 19 "$BASHPID"
+  sanitize
+  scripts/tidy.sh --changed
+) >build/beside.log 2>&1 &
+beside=$!
 
 failed=0
-scripts/tidy.sh --changed || failed=1
+# One more than there are cores: those that may run beside others mostly wait.
+ctest --test-dir build/release -j "$(($(nproc) + 1))" --output-on-failure || failed=1
+wait "$beside" || failed=1
+cat build/beside.log
 # Of the simulator a few seeds and all stories; what only counts or measures is the release build's.
 SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-10} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
   ctest --test-dir build/asan -j "$(nproc)" -R "$sanitized" --output-on-failure || failed=1
-# One more than there are cores: those that may run beside others mostly wait.
-ctest --test-dir build/release -j "$(($(nproc) + 1))" --output-on-failure || failed=1
 exit "$failed"
