@@ -73,8 +73,9 @@ class Failovers:
         self.cluster.wait_agreed(self.cluster.servers, timeout=40)
         for replica, primary in self.pairs():
             wait_link_up(replica, 30)
-            # By the bus, too: a replica that was started just now cannot be handed over to.
-            wait_until(lambda: nodes(primary)[own_id(replica)]["link"] == "connected", 30, "the link to the replica")
+            # By the bus, too: a vote for a replica that was started just now is lost where the voter has no link to it yet.
+            for voter in self.cluster.servers:
+                wait_until(lambda: nodes(voter)[own_id(replica)]["link"] == "connected", 30, "the links to the replica")
             wait_until(lambda: replica_offset(replica) == offset(primary) and digest(primary) == digest(replica), 30,
                        f"{replica.address} to hold what {primary.address} holds")
 
