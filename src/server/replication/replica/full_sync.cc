@@ -55,7 +55,7 @@ std::string refuse_file(const DumpPlace& place) {
 }  // namespace
 
 FullSync::FullSync(Parts parts, const Source& source, UnixMillis now)
-    : parts_(std::move(parts)),
+    : parts_(parts),
       source_(source),
       same_history_(source.ours && source.ours->id == source.id),
       now_(now),
