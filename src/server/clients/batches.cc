@@ -30,10 +30,14 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
         }
         const std::uint64_t sent_before = parts_.clients.net().bytes_out;
         run_batch();
-        // Loans are not sent in two halves for the turn's time: kLentForOneSend bounds them.
-        if (lender_ != nullptr) continue;
-        if (parts_.time.is_over()) return i + 1;
-        if (parts_.clients.net().bytes_out - sent_before >= kSentInARow) {
+        const std::uint64_t sent = parts_.clients.net().bytes_out - sent_before;
+        // The turn's time does not cut one send in two: kLentForOneSend bounds that.
+        if (lender_ != nullptr && sent == 0) continue;
+        if (parts_.time.is_over()) {
+          send_loans();
+          return i + 1;
+        }
+        if (sent >= kSentInARow) {
           again = true;
           break;
         }
