@@ -145,7 +145,8 @@ class Heirs(unittest.TestCase):
         late.ask("CLUSTER", "RESET", "HARD")
         late.ask("CONFIG", "SET", "key-load-delay", "2000")
         late.ask("CLUSTER", "MEET", first.host, first.port)
-        wait_until(lambda: own_id(first) in nodes(late) and len(nodes(late)) == len(cluster.servers), 20, "it to know all")
+        # It may hear of its own former id, too.
+        wait_until(lambda: set(map(own_id, cluster.servers)) <= set(nodes(late)), 20, "it to know all")
         wait_until(lambda: late.ask("CLUSTER", "REPLICATE", own_id(first)) == b"OK", 20, "it to follow")
         wait_until(lambda: late.info("persistence")["loading"] == "1", 20, "the data to be loaded")
         heir.ask("CLUSTER", "FAILOVER", "TAKEOVER")

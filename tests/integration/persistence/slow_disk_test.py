@@ -17,10 +17,10 @@ RECORDER = os.environ.get("SKEIN_DISK_RECORDER")
 
 @unittest.skipUnless(RECORDER, "needs the recorder that the build makes")
 class SlowDiskTest(unittest.TestCase):
-    def server(self, policy, sync_seconds, rename_seconds=0, waits=True):
+    def server(self, policy, sync_seconds, rename_seconds=0, waits=True, appendonly="yes"):
         words = ["env", f"LD_PRELOAD={RECORDER}", f"DISK_SYNC_MICROS={int(sync_seconds * 1e6)}",
                  f"DISK_RENAME_MICROS={int(rename_seconds * 1e6)}"] + ["DISK_WRITES_WAIT=1"] * waits
-        server = Server(prefix=words, appendonly="yes", appendfsync=policy, enable_debug_command="yes").start()
+        server = Server(prefix=words, appendonly=appendonly, appendfsync=policy, enable_debug_command="yes").start()
         self.addCleanup(server.stop)
         return server
 
@@ -153,8 +153,7 @@ class SlowDiskTest(unittest.TestCase):
 
     def test_a_replica_does_not_hold_the_stream_for_ever(self):
         primary = self.primary("key")
-        replica = self.server("everysec", 20)
-        replica.ask("CONFIG", "SET", "appendonly", "no")
+        replica = self.server("everysec", 20, appendonly="no")
         follow(replica, primary)
         replica.ask("CONFIG", "SET", "appendonly", "yes")
         wait_until(lambda: "rewrite finished successfully" in replica.log(), 60, "the first base")
