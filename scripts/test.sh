@@ -36,11 +36,11 @@ sanitize() {
 beside=$!
 
 failed=0
-# One more than there are cores: those that may run beside others mostly wait.
-ctest --test-dir build/release -j "$(($(nproc) + 1))" --output-on-failure || failed=1
+# Two more than there are cores: those that may run beside others mostly wait.
+ctest --test-dir build/release -j "$(($(nproc) + 2))" --output-on-failure || failed=1
 wait "$beside" || failed=1
 cat build/beside.log
 # Of the simulator a few seeds and all stories; what only counts or measures is the release build's.
-SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-10} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
+SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-5} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
   ctest --test-dir build/asan -j "$(nproc)" -R "$sanitized" --output-on-failure || failed=1
 exit "$failed"

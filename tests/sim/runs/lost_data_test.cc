@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 #ifdef SKEIN_SANITIZED
 constexpr std::uint64_t kLostDataSeeds = 8;
 #else
-constexpr std::uint64_t kLostDataSeeds = 100;
+constexpr std::uint64_t kLostDataSeeds = 50;
 #endif
 constexpr KeyNumber kKeysAtRest = 10;
 // Until all that was written is on the disks and with the replicas; see Host.

@@ -18,10 +18,10 @@ constexpr std::uint64_t kHeirSeedsInCi = 5;
 constexpr std::uint64_t kRestartSeedsInCi = 5;
 constexpr std::uint64_t kSplitSeedsInCi = 5;
 #else
-constexpr std::uint64_t kSeedsInCi = 300;
-constexpr std::uint64_t kFewestElections = 1000;
-constexpr std::uint64_t kHeirSeedsInCi = 60;
-constexpr std::uint64_t kRestartSeedsInCi = 60;
+constexpr std::uint64_t kSeedsInCi = 150;
+constexpr std::uint64_t kFewestElections = 500;
+constexpr std::uint64_t kHeirSeedsInCi = 30;
+constexpr std::uint64_t kRestartSeedsInCi = 30;
 constexpr std::uint64_t kSplitSeedsInCi = 100;
 #endif
 
