@@ -19,6 +19,8 @@ find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(nlohmann_json REQUIRED)
+# Compiled as C++, so that its errors unwind our frames; static, as calls into it are most of a short script.
+find_library(LUA_LIBRARY liblua5.1-c++.a REQUIRED)
 
 add_library(skein_flags INTERFACE)
 target_compile_options(skein_flags INTERFACE

@@ -22,7 +22,9 @@ skein_layer(cluster/router SEES base cluster/topology)
 skein_layer(command SEES base resp config keyspace)
 skein_layer(dispatch SEES base resp config stats keyspace command cluster/topology cluster/router)
 skein_layer(listening SEES base resp config keyspace command)
-skein_layer(services SEES base doctor config stats keyspace command listening dispatch sentinel cluster/topology cluster/node)
+skein_layer(scripting/engine SEES base resp LIBS ${LUA_LIBRARY} FOLDERS libraries debugger)
+skein_layer(scripting SEES base resp config keyspace command scripting/engine)
+skein_layer(services SEES base doctor config stats keyspace command listening scripting dispatch sentinel cluster/topology cluster/node)
 
 # Commands, a family a folder. Those of data see their keyspace and nothing of the node.
 skein_layer(commands/strings SEES base resp keyspace command)
@@ -37,19 +39,20 @@ skein_layer(commands/geo SEES base resp keyspace keyspace/values command)
 skein_layer(commands/keys SEES base resp config keyspace command)
 skein_layer(commands/transfer SEES base resp keyspace persist command services)
 skein_layer(commands/transactions SEES base resp keyspace command dispatch services)
+skein_layer(commands/scripting SEES base resp config stats keyspace persist command listening dispatch scripting/engine scripting services)
 skein_layer(commands/connection SEES base resp config stats keyspace command listening services)
 skein_layer(commands/pubsub SEES base resp command listening services)
 skein_layer(commands/introspection SELDOM SEES base resp command services)
 skein_layer(commands/replication SELDOM SEES base resp command services cluster/topology cluster/node)
 skein_layer(commands/cluster SELDOM SEES base doctor resp keyspace command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
-skein_layer(commands/server SELDOM SEES base resp config stats keyspace command listening services)
-skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command services LIBS crypto)
-skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command listening services sentinel cluster/node)
+skein_layer(commands/server SELDOM SEES base resp config stats keyspace command listening scripting services)
+skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command scripting services LIBS crypto)
+skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command listening scripting services sentinel cluster/node)
 skein_layer(commands/sentinel SELDOM SEES base resp command services sentinel)
 skein_layer(commands SEES base config command commands/strings commands/hashes commands/sets commands/lists commands/zsets
                           commands/streams commands/bitmaps commands/hyperloglogs commands/geo commands/keys commands/transfer commands/transactions
-                          commands/pubsub commands/connection commands/introspection commands/replication commands/cluster
+                          commands/scripting commands/pubsub commands/connection commands/introspection commands/replication commands/cluster
                           commands/server commands/debug commands/reports commands/sentinel)
 
 skein_layer(net SEES base resp cluster/bus LIBS uring)
@@ -70,7 +73,7 @@ skein_layer(server/checking SELDOM SEES base keyspace persist append_only disk s
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config command disk sentinel services net server/log)
-skein_layer(server SEES base doctor resp config stats keyspace persist command listening dispatch services commands net disk server/log server/process server/clients
+skein_layer(server SEES base doctor resp config stats keyspace persist command listening dispatch scripting services commands net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
             FOLDERS node life owners reports)
 

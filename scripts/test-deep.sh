@@ -3,7 +3,7 @@
 # the simulator and of the comparison with redis-server, redis's own tests, and the README's two commands on a
 # fresh Debian 12. Takes hours on two cores; each part can be asked for alone.
 #
-#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [fresh]
+#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [fresh]
 #
 # Servers and their clients mostly wait: their parts go one after the other, and beside them, with the processor time that they
 # leave, what only computes. Each part writes to build/deep/. What has passed on the committed sources as they are, documents
@@ -27,7 +27,7 @@ build() {
 
 deep_tidy() { scripts/tidy.sh; }
 
-# One more than there are cores, as in test.sh: those that may run beside others mostly wait.
+# One more than there are cores: those that may run beside others mostly wait.
 deep_asan() {
   build asan
   # Members with mistakes in them show that the simulator finds mistakes, which the release build does ten times as fast.
@@ -122,6 +122,15 @@ deep_conformance() {
 deep_hostile() {
   build release --target skein-server
   SKEIN_HOSTILE_REQUESTS=200000 SKEIN_HOSTILE_PACKETS=20000 /usr/bin/python3 tests/integration/hostile/hostile_test.py
+  SKEIN_HOSTILE_SCRIPTS=200000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/hostile/hostile_scripts_test.py
+}
+
+# Scripts as long and as many as is promised, and the applications that take long to install.
+deep_scripts() {
+  build release --target skein-server
+  SKEIN_SCRIPTS=100000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/scripts/compared_scripts_test.py
+  SKEIN_SLOW_SCRIPT_SECONDS=20 /usr/bin/python3 tests/integration/scripts/slow_scripts_test.py InACluster
+  /usr/bin/python3 tests/integration/scripts/applications_test.py
 }
 
 # The README's commands in a Debian 12 that has nothing but what they install. It gets this
@@ -164,7 +173,7 @@ deep_fresh() {
 }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan trials conformance differential hostile)
+serving=(fresh asan tsan trials conformance differential hostile scripts)
 
 # What a part tests and how much, as one word; empty where something is not committed.
 sources() {
@@ -175,7 +184,7 @@ sources() {
   esac
   # Nor does one of these build the simulator.
   case $1 in
-    tsan | fuzz | trials | conformance | differential | hostile) others+=(-e $'\ttests/sim/') ;;
+    tsan | fuzz | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/sim/') ;;
   esac
   [ -z "$(git status --porcelain)" ] || return 0
   { echo "${SKEIN_FUZZ_SECONDS:-60} ${SKEIN_DEEP_SEEDS:-1000}"; git ls-tree -r HEAD; } |

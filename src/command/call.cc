@@ -1,6 +1,7 @@
 #include <skein/command/call.h>
 
 #include <skein/base/text.h>
+#include <skein/command/node_facts.h>
 #include <skein/command/waiting_room.h>
 
 namespace skein {
@@ -11,7 +12,7 @@ void tell_owed_removals(KeyspaceContext& context, EffectSink& effects) {
     return;
   for (const auto& [db, key] : owed) {
     const std::string_view removal[] = {"DEL", key};
-    effects.add(db, removal);
+    effects.add_removal(db, removal);
   }
   owed.clear();
 }
@@ -43,6 +44,11 @@ void Call::tell_replicas() {
 SuspendedCall& Call::suspend(SuspendReason reason) {
   suspended = true;
   return node.waiting.admit(session, reason, command, arguments);
+}
+
+void Call::yield_to_long_call() {
+  if (!node.facts.busy_refusal.empty()) return reply.error(node.facts.busy_refusal);
+  suspend(SuspendReason::kBusy);
 }
 
 }  // namespace skein

@@ -54,19 +54,20 @@ std::uint64_t mix(const Folded& f, std::size_t size) {
 }
 
 // Which gates a command has to pass.
-std::uint32_t gates_of(const CommandSpec& spec) {
+std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   std::uint32_t gates = gate::kReplyMode | gate::kOneShot | gate::kListens;
-  const auto has = [&](std::uint32_t f) { return (spec.flags & f) != 0; };
+  const auto has = [&](std::uint32_t f) { return (flags & f) != 0; };
   if (!has(flag::kNoAuth)) gates |= gate::kAuth;
   if (!spec.traits.runs_in_multi) gates |= gate::kMulti;
   if (!spec.keys.empty() || spec.movable_keys) gates |= gate::kCluster | gate::kFlight;
   if (!spec.traits.never_paused) gates |= gate::kPauseAll;
-  if (has(flag::kWrite | flag::kMayReplicate)) gates |= gate::kPauseWrite;
+  if (has(flag::kWrite | flag::kMayReplicate) || spec.traits.keeps_notes) gates |= gate::kPauseWrite;
   // In a cluster messages are no part of the stream.
   if (has(flag::kWrite | flag::kMayReplicate) && !has(flag::kPubsub)) gates |= gate::kLease;
   if (has(flag::kDenyOom)) gates |= gate::kMemory;
   if (has(flag::kWrite)) gates |= gate::kReadOnly | gate::kDisk | gate::kFewReplicas;
-  if (has(flag::kReadOnly)) gates |= gate::kUnwritten;
+  // The calls of a script are judged one by one.
+  if (has(flag::kReadOnly) && !spec.traits.runs_script) gates |= gate::kUnwritten;
   if (spec.traits.tells_disk_trouble) gates |= gate::kDisk;
   if (!has(flag::kStale)) gates |= gate::kStale;
   if (!has(flag::kLoading)) gates |= gate::kLoading;
@@ -76,7 +77,33 @@ std::uint32_t gates_of(const CommandSpec& spec) {
   return gates;
 }
 
+// The bits of a form's index. The form behind all of these is that of a script which declares nothing.
+constexpr std::uint32_t kDeclarable[] = {flag::kWrite, flag::kDenyOom, flag::kStale};
+constexpr std::size_t kDeclaredForms = std::size_t{1} << std::size(kDeclarable);
+
+std::vector<Command> forms_of(Command command) {
+  command.declared_flags = nullptr;
+  std::vector<Command> forms(kDeclaredForms + 1, command);
+  for (std::size_t index = 0; index < kDeclaredForms; ++index) {
+    std::uint32_t flags = command.flags & ~flag::kMayReplicate;
+    for (std::size_t bit = 0; bit < std::size(kDeclarable); ++bit)
+      flags = (index >> bit & 1) != 0 ? flags | kDeclarable[bit] : flags & ~kDeclarable[bit];
+    forms[index].flags = flags;
+    forms[index].gates = gates_of(*command.spec, flags);
+  }
+  return forms;
+}
+
 }  // namespace
+
+const Command& Command::form_of(NodeView& node, std::span<const std::string_view> arguments) const {
+  const auto declared = declared_flags(node, arguments);
+  if (!declared) return forms[kDeclaredForms];
+  std::size_t place = 0;
+  for (std::size_t bit = 0; bit < std::size(kDeclarable); ++bit)
+    place |= (*declared & kDeclarable[bit]) != 0 ? std::size_t{1} << bit : 0;
+  return forms[place];
+}
 
 std::uint32_t acl_categories(const CommandSpec& spec) {
   std::uint32_t c = spec.acl_also;
@@ -106,7 +133,7 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
   command->traits = spec.traits;
   command->unroutable = spec.unroutable;
   command->arity = spec.arity;
-  command->gates = gates_of(spec);
+  command->gates = gates_of(spec, spec.flags);
   command->index = static_cast<std::uint16_t>(all_.size() - 1);
   command->changes_connection = spec.traits.changes_connection || (spec.flags & flag::kBlocking) != 0;
   command->container = container;
@@ -119,6 +146,10 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
       command->single_key = spec.keys.size() == 1 && first.last == 0;
     }
   }
+  // A script mostly works on its first key, which is then fetched with the batch.
+  if (spec.traits.runs_script) command->first_key = static_cast<std::uint16_t>(spec.keys.begin()->index + 1);
+  command->declared_flags = spec.declared_flags;
+  if (spec.declared_flags != nullptr) command->forms = forms_of(*command);
   for (const CommandSpec* sub : spec.subcommands) command->subcommands.push_back(add(*sub, command));
   return command;
 }

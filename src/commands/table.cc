@@ -17,6 +17,7 @@
 #include <skein/commands/pubsub/specs.h>
 #include <skein/commands/replication/specs.h>
 #include <skein/commands/reports/specs.h>
+#include <skein/commands/scripting/specs.h>
 #include <skein/commands/sentinel/specs.h>
 #include <skein/commands/server/specs.h>
 #include <skein/commands/sets/specs.h>
@@ -40,7 +41,8 @@ std::span<const CommandSpec* const> all_command_specs() {
                                   debug_commands(),         report_commands(),
                                   introspection_commands(), cluster_commands(),
                                   replicaof_commands(),     replication_stream_commands(),
-                                  role_commands(),          persistence_commands()});
+                                  role_commands(),          persistence_commands(),
+                                  scripting_commands()});
   return all;
 }
 

@@ -80,8 +80,20 @@ inline constexpr std::array kEncodingRows{
 };
 
 inline constexpr std::array kScriptRows{
-    integer<&S::busy_reply_threshold>("busy-reply-threshold", "5000", 0, kLongMax).also("lua-time-limit"),
-    boolean<&S::lua_enable_deprecated_api>("lua-enable-deprecated-api", "no").at_start().trait(kHidden),
+    integer<&S::busy_reply_threshold>("busy-reply-threshold", "5000", 0, kLongMax)
+        .also("lua-time-limit")
+        .acts()
+        .noted("milliseconds of a script after which other clients get BUSY; 0: they wait"),
+    boolean<&S::lua_enable_deprecated_api>("lua-enable-deprecated-api", "no")
+        .at_start()
+        .trait(kHidden)
+        .acts(),
+    memory<&S::lua_memory_limit>("lua-memory-limit", "2147483648", 0, kLongMax)
+        .acts()
+        .noted("not redis's: what scripts may hold, and functions as much again; 0: any amount"),
+    memory<&S::lua_eval_cache_limit>("lua-eval-cache-limit", "33554432", 0, kLongMax)
+        .acts()
+        .noted("not redis's: beyond it scripts that SCRIPT LOAD has not brought are forgotten; 0: never"),
 };
 
 inline constexpr std::array kPersistenceRows{

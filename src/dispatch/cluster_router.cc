@@ -6,6 +6,8 @@
 #include <skein/command/key_finder.h>
 #include <skein/resp/reply_errors.h>
 
+#include <algorithm>
+
 namespace skein {
 
 void ClusterRouter::update(const Topology& topology, bool cluster_ok) {
@@ -19,6 +21,13 @@ void ClusterRouter::update(const Topology& topology, bool cluster_ok) {
   if (!same_state) return fill_served_slots(served_, *topology_, cluster_ok_);
   for (const Slot slot : changed)
     served_[slot.value] = cluster_ok_ && topology_->owner(slot) == kSelf && !is_moving(slot) ? 1 : 0;
+}
+
+bool ClusterRouter::would_lose_slots(const Topology& next) const {
+  if (!topology_ || topology_->slots_revision() == next.slots_revision()) return false;
+  return std::ranges::any_of(next.slots_unlike(*topology_), [&](Slot slot) {
+    return topology_->owner(slot) == kSelf && next.owner(slot) != kSelf;
+  });
 }
 
 void ClusterRouter::note_left_slots(const Topology& next, std::span<const Slot> changed) {

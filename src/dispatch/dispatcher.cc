@@ -64,6 +64,11 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
     ticks_ = read_ticks();
     return Dispatched::kDone;
   }
+  if (command->declared_flags != nullptr) [[unlikely]] {
+    Prepared declared = request;
+    declared.command = &command->form_of(*node_, request.arguments);
+    return dispatch(session, declared);
+  }
   std::uint32_t shut = command->gates & (parts_.facts.gates | session.gates());
   // Whether much can be had is asked each time.
   if ((command->gates & gate::kMemory) != 0 && bytes_to_take(session, request) >= NodeFacts::kMuch)
@@ -97,10 +102,12 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
   const bool one_shot = (shut & (gate::kOneShot | gate::kReplyMode | gate::kListens)) != 0;
   if ((shut & gate::kListens) != 0) [[unlikely]]
     session.hold_pushes();
-  const Dispatched result = run(session, request, CallOrigin::kClient);
+  const Dispatched result = run(session, request, {CallOrigin::kClient, nullptr, session.writer(), effects_});
   if (one_shot) [[unlikely]] {
     if ((shut & gate::kListens) != 0) session.release_pushes();
-    if ((shut & gate::kOneShot) != 0) session.end_asking();
+    const bool goes_on =
+        session.suspended != nullptr && session.suspended->reason == SuspendReason::kRunsLong;
+    if ((shut & gate::kOneShot) != 0 && !goes_on) session.end_asking();
     if ((shut & gate::kReplyMode) != 0 && result == Dispatched::kDone) session.end_reply();
   }
   return result;
@@ -126,14 +133,15 @@ void Dispatcher::apply(Session& primary, const Prepared& request) {
   if ((command->gates & primary.gates() & gate::kMulti) != 0) {
     queue_in_transaction(primary, *command, request.arguments);
   } else {
-    (void)run(primary, request, CallOrigin::kPrimary);
+    // The stream itself is handed on.
+    (void)run(primary, request, {CallOrigin::kPrimary, nullptr, primary.writer(), nullptr});
   }
   parts_.keyspace.context().rules.expired_live_on = false;
 }
 
-Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin origin, const Call* caller) {
+Dispatched Dispatcher::run(Session& session, const Prepared& request, const Setting& setting) {
   const Command& command = *request.command;
-  ReplyWriter& reply = session.writer();
+  ReplyWriter& reply = setting.reply;
   Call call{.arguments = request.arguments,
             .command = command,
             .session = session,
@@ -141,14 +149,13 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin
             .keyspace = parts_.keyspace,
             .node = *node_,
             .now = parts_.facts.now,
-            .origin = origin,
-            .caller = caller,
+            .origin = setting.origin,
+            .caller = setting.caller,
             .hinted_position = request.hinted ? command.first_key : std::uint16_t{0},
             .hinted_slot = request.slot,
             .hinted_hash = request.hash,
             .ready_key = request.ready_key,
-            // The stream itself is handed on.
-            .effects = origin == CallOrigin::kPrimary ? nullptr : effects_};
+            .effects = setting.effects};
   const std::uint64_t errors_before = reply.errors();
   const std::uint64_t dirty_before = parts_.keyspace.context().unsaved.count();
   parts_.keyspace.context().caller = session.id();
@@ -157,7 +164,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin
   const Ticks took = now - ticks_;
   ticks_ = now;
   // A call that its handler suspends has run: what is still to come is its reply.
-  if (request.ready_key == nullptr) [[likely]] {
+  if (request.ready_key == nullptr && !call.goes_on) [[likely]] {
     parts_.stats.record(command.index, took);
     parts_.listeners.tell(call);
   }
@@ -167,7 +174,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin
     note_long(call, took);
   const std::uint64_t errors = reply.errors() - errors_before;
   if (errors != call.counted_errors) [[unlikely]]
-    after_errors(session, command);
+    after_errors(call);
   if (call.effects != nullptr) {
     KeyspaceContext& context = parts_.keyspace.context();
     if (!context.owed.removals.empty()) [[unlikely]]
@@ -180,9 +187,18 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, CallOrigin
   return Dispatched::kDone;
 }
 
-void Dispatcher::after_errors(const Session& session, const Command& command) {
-  parts_.stats.fail(command.index);
-  parts_.stats.count_error(const_cast<Session&>(session).writer().last_error_code());
+void Dispatcher::end_long_call(const Call& call, Ticks began, std::uint64_t errors_before) {
+  const Ticks took = read_ticks() - began;
+  parts_.stats.record(call.command.index, took);
+  parts_.listeners.tell(call);
+  note_long(call, took);
+  if (call.reply.errors() - errors_before != call.counted_errors) after_errors(call);
+  call.session.end_asking();
+}
+
+void Dispatcher::after_errors(const Call& call) {
+  parts_.stats.fail(call.command.index);
+  parts_.stats.count_error(call.reply.last_error_code());
 }
 
 void Dispatcher::note_long(const Call& call, Ticks took) {

@@ -91,7 +91,7 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
           command.name));
     }
     if (which == gate::kDisk && !parts_.facts.file_trouble.empty())
-      return refuse(fmt::format("MISCONF Errors writing to the AOF file: {}", parts_.facts.file_trouble));
+      return refuse(errors::file_fails(parts_.facts.file_trouble));
     return refuse(error);
   }
   if (session.is_monitor && command.is(flag::kWrite | flag::kReadOnly | flag::kMayReplicate)) [[unlikely]]
@@ -112,11 +112,8 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
     node_->waiting.admit(session, SuspendReason::kNoLease, command, request.arguments);
     return Passed::kSuspended;
   }
-  if ((shut & gate::kUnwritten) != 0 && shows_unwritten(session, request)) {
-    return refuse(
-        fmt::format("MISCONF Errors writing to the AOF file: {}. It lacks a change that this would show.",
-                    parts_.facts.file_trouble));
-  }
+  if ((shut & gate::kUnwritten) != 0 && shows_unwritten(session, request))
+    return refuse(errors::file_lacks_change(parts_.facts.file_trouble));
   if ((shut & gate::kFlight) != 0 && touches_flight(session, request)) {
     node_->waiting.admit(session, SuspendReason::kKeysInFlight, command, request.arguments);
     return Passed::kSuspended;
@@ -134,7 +131,7 @@ bool Dispatcher::touches_flight(const Session& session, const Prepared& request)
 bool Dispatcher::shows_unwritten(const Session& session, const Prepared& request) {
   return any_call(session, *request.command, request.arguments,
                   [&](const Command& command, std::span<const std::string_view> arguments) {
-                    return command.is(flag::kReadOnly) &&
+                    return (command.gates & gate::kUnwritten) != 0 &&
                            parts_.facts.shows_unwritten(session.db, command, arguments);
                   });
 }
@@ -142,6 +139,8 @@ bool Dispatcher::shows_unwritten(const Session& session, const Prepared& request
 bool Dispatcher::finds_flight(const Command& command, std::span<const std::string_view> arguments, int db) {
   const FlyingKeys& flying = parts_.keyspace.context().flying;
   if (command.traits.moves_slot && flying.is_crowded()) return true;
+  // A script may use keys that it does not name, and cannot wait once it has begun.
+  if (command.traits.runs_script) return !flying.empty();
   found_.clear();
   // A call whose keys cannot be found might mean any.
   if (!find_keys(command, arguments, found_)) return true;

@@ -25,12 +25,14 @@ NestedCalls::~NestedCalls() {
   dispatcher_.ticks_ = began_;
 }
 
-void NestedCalls::run(const Command& command, std::span<const std::string_view> arguments) {
+void NestedCalls::run(const Command& command, std::span<const std::string_view> arguments, ReplyWriter& reply,
+                      EffectSink* effects) {
+  if (dispatcher_.has_stopped_nesting_) return;
   Prepared request{.arguments = arguments, .command = &command};
   dispatcher_.hint(request, caller_.session.db);
   const CallOrigin origin =
       caller_.origin == CallOrigin::kPrimary ? CallOrigin::kPrimary : CallOrigin::kNested;
-  dispatcher_.run(caller_.session, request, origin, &caller_);
+  dispatcher_.run(caller_.session, request, {origin, &caller_, reply, effects});
 }
 
 void run_transaction(Dispatcher& dispatcher, Call& exec) {

@@ -8,10 +8,8 @@
 namespace skein {
 
 bool is_passed_over(std::span<const std::string_view> words) {
-  const auto is = [&](std::string_view first, std::string_view second) {
-    return words.size() >= 2 && equals_ignore_case(words[0], first) && equals_ignore_case(words[1], second);
-  };
-  return is("script", "load") || is("script", "flush") || is("cluster", "setslot");
+  return words.size() >= 2 && equals_ignore_case(words[0], "cluster") &&
+         equals_ignore_case(words[1], "setslot");
 }
 
 std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {

@@ -22,6 +22,7 @@ void queue_in_transaction(Session& session, const Command& command,
     transaction.bytes += bytes;
     if ((command.gates & gate::kMemory) != 0) transaction.bytes_to_keep += bytes;
     transaction.gates |= command.gates;
+    if (command.traits.runs_script || command.traits.compiles) transaction.may_run_long = true;
   }
   session.writer().status("QUEUED");
 }

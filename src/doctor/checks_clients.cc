@@ -42,6 +42,25 @@ std::optional<Complaint> paused(const NodeCondition& node) {
                    "CLIENT UNPAUSE"};
 }
 
+std::optional<Complaint> slow_script(const NodeCondition& node) {
+  // A node that is kept busy by short scripts is nearly always inside one.
+  constexpr milliseconds kSlow{100};
+  if (!node.script || (node.script->runs_for < kSlow && !node.script->refuses)) return std::nullopt;
+  const NodeCondition::Script& script = *node.script;
+  const std::string text =
+      fmt::format("the script {} of {} has run for {} ms, and other clients {}", script.name, script.client,
+                  script.runs_for.count(), script.refuses ? "get BUSY" : "wait");
+  if (!script.has_written) return Complaint{text, script.kill_command};
+  const std::string_view handover = node.replicas == 0 ? ""
+                                    : node.in_cluster
+                                        ? "CLUSTER FAILOVER at a replica, then "
+                                        : "SENTINEL FAILOVER, or REPLICAOF NO ONE at a replica, then ";
+  return Complaint{
+      text + "; it has written, and cannot be killed",
+      fmt::format("wait for its end, or {}SHUTDOWN NOSAVE: no replica and no file has any of its writes",
+                  handover)};
+}
+
 std::optional<Complaint> failing_over(const NodeCondition& node) {
   if (!node.is_failing_over) return std::nullopt;
   return Complaint{"writes wait for FAILOVER, and that for a replica which has everything",
@@ -71,6 +90,7 @@ constexpr Check kClientChecks[] = {
     {"kOtherHostsRefused", Severity::kWarning, other_hosts_refused},
     {"kLoading", Severity::kWarning, loading},
     {"kPaused", Severity::kWarning, paused},
+    {"kSlowScript", Severity::kCritical, slow_script},
     {"kFailingOver", Severity::kWarning, failing_over},
     {"kEnding", Severity::kWarning, ending},
     {"kEndRefused", Severity::kWarning, end_refused},

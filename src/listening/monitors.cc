@@ -37,11 +37,15 @@ void Monitors::forget(Session& session) {
 
 // What an operator does is shown to nobody.
 void Monitors::on_called(const Call& call) {
-  if (call.command.is(flag::kAdmin | flag::kSkipMonitor)) return;
+  if (!call.command.is(flag::kAdmin | flag::kSkipMonitor)) show(call);
+}
+
+void Monitors::show(const Call& call) {
+  if (sessions_.empty()) return;
   constexpr std::int64_t kMicros = 1'000'000;
   const std::int64_t now = clock_();
   std::string line = fmt::format("+{}.{:06} [{} {}]", now / kMicros, now % kMicros, call.session.db,
-                                 shown_address(call.session));
+                                 call.is_of_script() ? "lua" : shown_address(call.session));
   for (std::size_t i = 0; i < call.size(); ++i) {
     line += ' ';
     line += i < 64 && (call.secrets >> i & 1) != 0 ? "\"(redacted)\"" : quote(call.arg(i));

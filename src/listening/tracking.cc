@@ -73,15 +73,21 @@ void Tracking::listen_if_used() {
 void Tracking::on_called(const Call& call) {
   TrackingSession* const tracking = call.session.tracking.get();
   if (tracking == nullptr) return;
-  if (call.command.is(flag::kReadOnly) && tracking->remembers()) {
-    found_.clear();
-    if (find_keys(call.command, call.arguments, found_) && !is_without_slot(call.command, call.arguments)) {
-      for (const FoundKey& found : found_) remember(call.session.id(), call.key(found.position));
-    }
+  if (call.command.is(flag::kReadOnly) && !call.command.traits.runs_script && tracking->remembers()) {
+    remember_keys(call);
+    // As in redis, the keys that a script has named count as read once it reads any.
+    if (call.is_of_script()) remember_keys(*call.caller);
   }
   // CLIENT CACHING, said of the next call, holds for a whole transaction.
   if (call.origin == CallOrigin::kClient && call.session.transaction == nullptr)
     tracking->end_caching(call.command.container);
+}
+
+void Tracking::remember_keys(const Call& call) {
+  found_.clear();
+  if (!find_keys(call.command, call.arguments, found_) || is_without_slot(call.command, call.arguments))
+    return;
+  for (const FoundKey& found : found_) remember(call.session.id(), call.key(found.position));
 }
 
 void Tracking::remember(std::uint64_t session, const KeyRef& key) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
+#include <skein/base/memory.h>
 
 #include "rdb_format.h"
 #include "rdb_reader.h"
@@ -18,6 +19,12 @@ namespace {
 using Version = std::uint16_t;
 constexpr std::size_t kFooterSize = sizeof(Version) + rdb::kChecksumSize;
 
+std::string_view with_footer(rdb::Encoder& out) {
+  out.little_endian(Version{rdb::kWrittenVersion});
+  out.little_endian(crc64(0, out.view()));
+  return out.view();
+}
+
 }  // namespace
 
 ValueDumper::ValueDumper(bool compress)
@@ -28,9 +35,33 @@ std::string_view ValueDumper::dump(const Entry& entry) {
   out_->start_over();
   out_->byte(rdb::type_of(entry));
   rdb::encode_value(*out_, entry);
-  out_->little_endian(Version{rdb::kWrittenVersion});
-  out_->little_endian(crc64(0, out_->view()));
-  return out_->view();
+  return with_footer(*out_);
+}
+
+std::string dump_libraries(const std::vector<std::string>& codes, bool compress) {
+  rdb::Encoder out(nullptr, {.compress = compress});
+  for (const std::string& code : codes) {
+    out.byte(rdb::opcode::kFunction);
+    out.string(code);
+  }
+  return std::string(with_footer(out));
+}
+
+Result<std::vector<std::string>> restore_libraries(std::string_view payload) {
+  payload.remove_suffix(kFooterSize);
+  rdb::Scratch scratch;
+  rdb::Reader reader(payload, scratch);
+  std::vector<std::string> codes;
+  while (const auto type = reader.little_endian<std::uint8_t>()) {
+    if (*type == rdb::opcode::kFunctionPreRelease) return Error("Pre-GA function format not supported");
+    if (*type != rdb::opcode::kFunction) return Error("given type is not a function");
+    const auto code = reader.text();
+    if (!code || !can_allocate(2 * code->size())) return Error("Failed loading library payload");
+    codes.emplace_back(*code);
+    // No further record is read behind one that cannot be a library: each would take a string.
+    if (!code->starts_with("#!")) break;
+  }
+  return codes;
 }
 
 bool is_dump_payload(std::string_view payload, bool checks_sum) {

@@ -210,6 +210,7 @@ class RdbLoader::State {
   void on_end(std::size_t size) {
     intake_.finish();
     take_refusal();
+    if (keyspace_ != nullptr) keyspace_->libraries().add_texts(facts_.functions);
     // One byte is never left waiting, so the record is in the slice, and the sum ends behind it.
     sum_up_to(static_cast<std::size_t>(taken_ + size - slice_at_));
     phase_ = version_ >= rdb::kChecksumVersion ? Phase::kChecksum : Phase::kComplete;

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <skein/base/assert.h>
 #include <skein/replication/log.h>
 #include <skein/resp/request_text.h>
 
@@ -23,6 +22,14 @@ constexpr std::size_t kKept = 1024UL * 1024;
 std::string alone(std::string_view name) {
   std::string bytes;
   request_text::append(bytes, {name});
+  return bytes;
+}
+
+std::string as_request(std::string_view name, std::span<const std::string_view> arguments) {
+  std::string bytes;
+  append_head(bytes, '*', arguments.size());
+  append_word(bytes, name);
+  for (const std::string_view word : arguments.subspan(1)) append_word(bytes, word);
   return bytes;
 }
 
@@ -65,9 +72,10 @@ void EffectEncoder::put_words(std::string_view name, std::span<const std::string
 void EffectEncoder::append_scratch() {
   if (!asides_.empty()) [[unlikely]] {
     const ReplOffset begin = log_.end();
-    for (const auto& [from, to] : std::exchange(asides_, {})) {
-      if (log_.asides() != nullptr)
-        log_.asides()->add(begin + static_cast<std::int64_t>(from), begin + static_cast<std::int64_t>(to));
+    for (auto& [from, to, instead] : std::exchange(asides_, {})) {
+      if (log_.asides() == nullptr) break;
+      log_.asides()->add(begin + static_cast<std::int64_t>(from), begin + static_cast<std::int64_t>(to),
+                         std::move(instead));
     }
   }
   log_.append(scratch_);
@@ -86,9 +94,9 @@ void EffectEncoder::put_select(int db) {
 void EffectEncoder::put(int db, std::string_view name, std::span<const std::string_view> arguments) {
   if (units_ > 0 && in_unit_count_++ == 1) {
     scratch_.insert(unit_begins_at_, multi_);
-    for (auto& [from, to] : asides_) {
-      from += multi_.size();
-      to += multi_.size();
+    for (Aside& aside : asides_) {
+      aside.from += multi_.size();
+      aside.to += multi_.size();
     }
   }
   if (db != selected_) [[unlikely]]
@@ -114,7 +122,16 @@ void EffectEncoder::add_for_replicas(int db, std::span<const std::string_view> a
   // In the scratch, where its place is known.
   begin_unit();
   add(db, arguments);
-  asides_.emplace_back(effect_begins_at_, scratch_.size());
+  asides_.push_back({effect_begins_at_, scratch_.size(), {}});
+  end_unit();
+}
+
+void EffectEncoder::add_for_file(int db, std::span<const std::string_view> arguments) {
+  static constexpr std::string_view kPing[] = {"PING"};
+  if (log_.asides() == nullptr) return;
+  begin_unit();
+  add_for_replicas(db, kPing);
+  asides_.back().instead = as_request(names_.of(arguments[0]), arguments);
   end_unit();
 }
 
@@ -129,10 +146,8 @@ void EffectEncoder::end_unit() {
 }
 
 void EffectEncoder::add_bare(std::span<const std::string_view> arguments) {
-  SKEIN_ASSERT(units_ == 0);
   const ReplOffset begin = log_.end();
-  put_words(names_.of(arguments[0]), arguments);
-  append_scratch();
+  log_.append(as_request(names_.of(arguments[0]), arguments));
   if (log_.asides() != nullptr) log_.asides()->add(begin, log_.end());
 }
 

@@ -19,6 +19,7 @@
 #include "life/role_changes.h"
 #include "life/shutdown.h"
 #include "node/active_expiry.h"
+#include "node/forked_debugging.h"
 #include "node/gatekeeper.h"
 #include "node/lease_watch.h"
 #include "node/process_tuning.h"
@@ -49,6 +50,11 @@ void Cron::run() {
   parts_.tuning.feed_watchdog();
   if (is_paused_) return;
   if (parts_.turn.is_held()) {
+    const MonoTime held_now = parts_.front.facts.now.mono;
+    parts_.replication.keep_alive(held_now);
+    parts_.append_only.keep_file(held_now);
+    parts_.front.turns.check_limits(held_now);
+    parts_.turn.end();
     if (std::exchange(owes_round_, true)) return;
     return parts_.turn.postpone([this] {
       owes_round_ = false;
@@ -78,7 +84,7 @@ void Cron::once_a_second() {
   parts_.settings_effects.apply_limits();
   parts_.log.tell_left_out();
   collect_orphans([this](pid_t child) {
-    return parts_.snapshots.is_child(child) ||
+    return parts_.snapshots.is_child(child) || parts_.debug_forks.is_child(child) ||
            (parts_.sentinel != nullptr && parts_.sentinel->runs_script(child));
   });
 }

@@ -16,6 +16,7 @@ namespace skein {
 class ActiveExpiry;
 class AppendOnly;
 class Config;
+class ForkedDebugging;
 class Front;
 class Gatekeeper;
 class LeaseWatch;
@@ -56,6 +57,7 @@ class Cron {
     RoleChanges& role_changes;
     Shutdown& shutdown;
     SettingEffects& settings_effects;
+    const ForkedDebugging& debug_forks;
   };
   explicit Cron(Parts parts) : parts_(parts), timer_(parts.loop) {}
 

@@ -50,6 +50,11 @@ void NodeActions::crash(bool by_assert) {
 
 void NodeActions::log_notice(std::string_view line) { parts_.log.notice(line); }
 void NodeActions::log_warning(std::string_view line) { parts_.log.warning(line); }
+void NodeActions::log_of_script(int level, std::string_view line) {
+  constexpr void (Log::*kByLevel[])(std::string_view) = {&Log::debug, &Log::verbose, &Log::notice,
+                                                         &Log::warning};
+  (parts_.log.*kByLevel[level])(line);
+}
 void NodeActions::log_outsider(std::string_view cause, std::string_view line) {
   parts_.log.outsider(cause, LogLevel::kWarning, line);
 }

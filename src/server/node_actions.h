@@ -46,6 +46,7 @@ class NodeActions final : public ProcessActions {
   [[nodiscard]] std::int64_t wall_micros() override;
   void log_notice(std::string_view line) override;
   void log_warning(std::string_view line) override;
+  void log_of_script(int level, std::string_view line) override;
   void log_outsider(std::string_view cause, std::string_view line) override;
   void sleep(microseconds time) override;
   [[noreturn]] void crash(bool by_assert) override;

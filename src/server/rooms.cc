@@ -24,6 +24,8 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
       config(std::move(loaded.config)),
       sentinel_lines(std::move(loaded.sentinel_lines)),
       keyspace(config->databases, config->cluster_enabled, Random::from_system().next()),
+      scripts(config.settings(), keyspace, Random::from_system().next(),
+              [this](std::string_view line) { log.warning(line); }),
       role(replication, cluster, process.command_line.sentinel),
       lease({role, front}),
       lazy_free({keyspace, jobs}),
@@ -41,7 +43,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
           {config, log, process, keyspace, role, loading, snapshots, replication, append_only, departure}),
       shutdown({loop, config, log, process, keyspace, role, front, turn, replication, sentinels, gatekeeper,
                 writers, role_changes, last_save, departure}),
-      memory_owner({config, role, front, loading, replication, lazy_free, gatekeeper}),
+      memory_owner({config, role, front, loading, replication, lazy_free, gatekeeper, scripts}),
       snapshot_owner({keyspace, front, snapshots, replication, tuning, gatekeeper}),
       shard_owner({config, keyspace, role, append_only, lazy_free, gatekeeper, writers, shutdown}),
       member_owner({loop, config, log, keyspace, role, front, loading, replication, lazy_free, lease,
@@ -50,11 +52,12 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
                         replication, append_only, memory_limit, memory_owner, tuning, gatekeeper,
                         role_changes}),
       cron({loop, config, log, tick_clock, front, turn, loading, snapshots, replication, append_only,
-            sentinel, tuning, lease, expiry, gatekeeper, role_changes, shutdown, settings_effects}),
+            sentinel, tuning, lease, expiry, gatekeeper, role_changes, shutdown, settings_effects,
+            debug_forks}),
       info({config, process, keyspace, role, front, snapshots, replication, migrations, memory_limit,
             memory_owner, sentinels, lazy_free, expiry, cron, departure}),
       condition({config, role, front, loading, snapshots, replication, append_only, memory_limit, sentinels,
-                 departure}),
+                 departure, long_call}),
       actions({log, front, sentinels, lazy_free, expiry, role_changes, shutdown, departure, cron, info,
                condition}),
       front({loop, config, keyspace, log, commands, turn, role}, [this] { gatekeeper.refresh(); }),
@@ -73,9 +76,11 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
       services({config.settings(), front.facts, front.watch, front.waiting},
                {config, front.commands, front.stats, front.slowlog, front.sessions, front.channels,
                 front.tracking, front.monitors, front.dispatcher, front, settings_effects, actions,
-                replication, snapshots, append_only, migrations}),
-      long_call({loop, config, keyspace, role, front, turn, loading, replication, departure}) {
+                replication, snapshots, append_only, migrations, scripts}),
+      debug_forks({loop, log, front}),
+      long_call({loop, config, log, keyspace, role, front, turn, loading, replication, departure}) {
   services.long_calls = &long_call;
+  services.debug_forks = &debug_forks;
   keyspace.context().owed.collects_discarded = true;
   front.dispatcher.set_node(services);
   front.facts.is_memory_short = [this] {

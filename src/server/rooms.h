@@ -10,6 +10,7 @@
 #include <asio/io_context.hpp>
 
 #include <skein/config/parse.h>
+#include <skein/scripting/scripts.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/migrations/migrations.h>
@@ -27,6 +28,7 @@
 #include "life/role_changes.h"
 #include "life/shutdown.h"
 #include "node/active_expiry.h"
+#include "node/forked_debugging.h"
 #include "node/gatekeeper.h"
 #include "node/lazy_free.h"
 #include "node/lease_watch.h"
@@ -70,6 +72,7 @@ struct Rooms {
   JobThread jobs{loop};
   TickClock tick_clock;
   Keyspace keyspace;
+  Scripts scripts;
 
   Role role;
   Departure departure;
@@ -105,6 +108,7 @@ struct Rooms {
   std::unique_ptr<ClusterRunner> cluster;
   std::unique_ptr<SentinelRunner> sentinel;  // where this node is one
   Services services;
+  ForkedDebugging debug_forks;
   LongCall long_call;  // last: a call under way refers to the parts
 };
 

@@ -166,7 +166,8 @@ CommandBed::CommandBed(BedOptions options)
                                                             .replication = replication,
                                                             .snapshots = snapshots,
                                                             .append_only = append_only,
-                                                            .migrations = migrations}) {
+                                                            .migrations = migrations,
+                                                            .scripts = scripts}) {
   dispatcher.set_node(services);
   dispatcher.set_effects(&effects);
   keyspace.context().owed.collects_removals = true;

@@ -32,6 +32,7 @@
 #include <skein/listening/channels.h>
 #include <skein/listening/monitors.h>
 #include <skein/listening/tracking.h>
+#include <skein/scripting/scripts.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/config_actions.h>
@@ -90,6 +91,9 @@ class RecordedActions : public ClientActions,
   [[noreturn]] void crash(bool by_assert) override;
   void log_notice(std::string_view line) override;
   void log_warning(std::string_view line) override;
+  void log_of_script(int level, std::string_view line) override {
+    asked.push_back(fmt::format("log_of_script {} {}", level, line));
+  }
   void log_outsider(std::string_view cause, std::string_view line) override;
   std::int64_t wall_micros() override { return 1'700'000'000'000'000; }
   void set_active_expire(bool on) override;
@@ -193,6 +197,8 @@ class CommandBed {
 
   Config config;
   Keyspace keyspace;
+  Scripts scripts{config.settings(), keyspace, 1,
+                  [this](std::string_view line) { actions.log_warning(line); }};
   CommandTable commands{all_command_specs()};
   CommandStats stats{commands.all().size()};
   Slowlog slowlog;

@@ -1,7 +1,8 @@
 # Every target's corpus, driven by GoogleTest; with SKEIN_FUZZ (clang) also one libFuzzer
 # program per target. SKEIN_FUZZ_ROUNDS=n makes a longer run of the corpora.
-set(fuzz_targets resp keys calls bus nodes_conf config text rdb restore psync append_only sentinel)
+set(fuzz_targets resp keys calls bus nodes_conf config text rdb restore psync append_only sentinel script)
 list(TRANSFORM fuzz_targets REPLACE "(.+)" "fuzz_\\1.cc" OUTPUT_VARIABLE fuzz_sources)
+list(APPEND fuzz_targets script_codecs libraries)  # in fuzz_script.cc
 
 # `fixture.cc` is the node without sockets that the command tests run on.
 add_library(fuzz_targets STATIC ${fuzz_sources} member.cc ${CMAKE_SOURCE_DIR}/tests/command/fixture.cc)

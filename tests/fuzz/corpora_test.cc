@@ -55,6 +55,9 @@ constexpr std::array kTargets{
     Target{"psync", fuzz_psync},
     Target{"append_only", fuzz_append_only},
     Target{"sentinel", fuzz_sentinel},
+    Target{"script", fuzz_script},
+    Target{"script_codecs", fuzz_script_codecs},
+    Target{"libraries", fuzz_libraries},
 };
 
 struct Seed {

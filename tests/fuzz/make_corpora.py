@@ -702,6 +702,42 @@ COLLECTIONS = {
 }
 
 
+def scripts():
+    for name, source in {
+        "calls": "redis.setresp(3) return {redis.call('echo', 1.5), redis.pcall('x'), {map = {a = true}}, {double = 1}}",
+        "patterns": "return {('a(b)c'):find('%b()'), ('k=v'):gsub('(%w+)=()', '%2%1'), ('x y'):match('%f[%w]%w-$')}",
+        "tables": "local t = {3, 1, 2} table.sort(t) table.insert(t, 1, table.remove(t)) return table.concat(t, ',', 1, 3)",
+        "loading": "return {loadstring('return ...', '=x')(1), load(('return [==[a]==]'):gmatch('.'))()}",
+        "errors": "return {xpcall(function() error({err = 'E x'}) end, type), pcall(rawset, _G, 1, 2), unpack({1}, -1, 2)}",
+        "coroutines": "local f = coroutine.wrap(function(a) while true do a = coroutine.yield(a .. a) end end) return f(f('x'))",
+        "proxies": "local p = newproxy(true) getmetatable(p).__gc = error setfenv(0, {}) collectgarbage('stop') return getfenv(1)",
+        "codecs": "return {cjson.encode({1, {a = 0.5}}), cmsgpack.pack({1, 'x'}), struct.pack('>!4bi3s', 1, -2, 'x'), bit.tohex(7, -3)}",
+        "format": "return ('%5.2f %-4d %q %s %#x %c'):format(1.5, 7, 'a\\0\\n', ('x'):rep(120), 255, 65)",
+        "replies": "return {{ok = 'a'}, {err = 'E b'}, {big_number = '1'}, {set = {a = 1}}, {verbatim_string = {format = 'txt', string = 's'}}}",
+        "endless": "local t = {} t[1], t[2] = t, t while pcall(cmsgpack.pack, t) do end return t",
+    }.items():
+        write("script", name, source)
+    write("script_codecs", "json", '{"a": [1, -2.5e3, true, null, "\\u00e9\\ud83d\\ude00\\n"], "b": {}}')
+    write("script_codecs", "message_pack", b"\x82\xa1a\x94\x01\xd1\xff\x00\xcb" + struct.pack(">d", 0.1) + b"\xc0\xd9\x01b\xdc\0\1\xc3")
+    write("script_codecs", "struct", b">!2Bc0i3sdx\n\x02ab\0\1\2\3text\0" + bytes(12))
+    write("script_codecs", "pattern", "(%a+)[%s,]-()%1?\none, one two")
+    write("script_codecs", "json_lax_numbers", "[+1, 01, 0x1F, -inf, NaN, 1e400, 123456789012345678]")
+    write("script_codecs", "json_cut", '{"a": "\\ud83d\\u12')
+    write("script_codecs", "json_deep", "[" * 1001 + "]" * 1001)
+    write("script_codecs", "message_pack_widths", b"\x98\xcc\xff\xcd\1\0\xce\1\0\0\0\xcf" + b"\xff" * 8 + b"\xd0\x80\xd2\x80\0\0\0\xca\x7f\xc0\0\0\xe0")
+    write("script_codecs", "message_pack_counts", b"\xdd\xff\xff\xff\xff\xdf\0\0\0\1\xdb\0\0\0\1a\xda\xff\xff")
+    write("script_codecs", "struct_sizes", b"<i0I32!16c2147483647\n" + bytes(40))
+    write("script_codecs", "pattern_sets", "%f[^%z]%b<>[]%]a-c]+$\n<a<b>>]abc")
+    plain = "#!lua name=a\nredis.register_function('f', function() end)"
+    named = "#!lua name=b\nredis.register_function{function_name='g', callback=function() end, flags={'no-writes'}}"
+    for name, codes in {"none": [], "one": [plain], "two": [plain, named], "twice": [plain, plain],
+                        "same_function": [plain, plain.replace("name=a", "name=c")], "no_head": [plain[2:]],
+                        "other_engine": ["#!js name=a\n"], "fails_halfway": [named, plain + " x = 1"]}.items():
+        write("libraries", name, with_sum(b"".join(b"\xf5" + rdb_string(code) for code in codes) + struct.pack("<H", 10)))
+    for name, body in {"a_value": b"\0" + rdb_string(plain), "before_release": b"\xf6" + rdb_string("a"), "cut": b"\xf5\x40"}.items():
+        write("libraries", name, with_sum(body + struct.pack("<H", 10)))
+
+
 def restore():
     def put(name, body, version=10):
         write("restore", name, with_sum(body + struct.pack("<H", version)))
@@ -825,5 +861,5 @@ def sentinel():
 
 
 if __name__ == "__main__":
-    for corpus in (resp, keys, calls, bus, nodes_conf, config, text, rdb, restore, psync, append_only, sentinel):
+    for corpus in (resp, keys, calls, bus, nodes_conf, config, text, rdb, restore, psync, append_only, sentinel, scripts):
         corpus()

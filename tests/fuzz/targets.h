@@ -16,18 +16,21 @@ namespace skein::fuzz {
 
 using Input = std::span<const std::uint8_t>;
 
-void fuzz_resp(Input input);         // requests on a client's connection
-void fuzz_keys(Input input);         // calls, a line each, whose keys are looked for
-void fuzz_calls(Input input);        // calls on data, a line each
-void fuzz_bus(Input input);          // one packet of the cluster bus
-void fuzz_nodes_conf(Input input);   // a nodes.conf
-void fuzz_config(Input input);       // a configuration file
-void fuzz_text(Input input);         // patterns, quoting, numbers
-void fuzz_rdb(Input input);          // an RDB file
-void fuzz_restore(Input input);      // a payload of RESTORE
-void fuzz_psync(Input input);        // what a primary sends to its replica
-void fuzz_append_only(Input input);  // an append-only file, or a manifest
-void fuzz_sentinel(Input input);     // a Sentinel's configuration, and what it is told
+void fuzz_resp(Input input);           // requests on a client's connection
+void fuzz_keys(Input input);           // calls, a line each, whose keys are looked for
+void fuzz_calls(Input input);          // calls on data, a line each
+void fuzz_bus(Input input);            // one packet of the cluster bus
+void fuzz_nodes_conf(Input input);     // a nodes.conf
+void fuzz_config(Input input);         // a configuration file
+void fuzz_text(Input input);           // patterns, quoting, numbers
+void fuzz_rdb(Input input);            // an RDB file
+void fuzz_restore(Input input);        // a payload of RESTORE
+void fuzz_psync(Input input);          // what a primary sends to its replica
+void fuzz_append_only(Input input);    // an append-only file, or a manifest
+void fuzz_sentinel(Input input);       // a Sentinel's configuration, and what it is told
+void fuzz_script(Input input);         // a script's source
+void fuzz_script_codecs(Input input);  // what scripts decode
+void fuzz_libraries(Input input);      // a payload of FUNCTION RESTORE
 
 // What a target throws when something did not hold. Nothing else is thrown on purpose.
 class Finding : public std::runtime_error {

@@ -59,6 +59,7 @@ if(NOT SKEIN_SANITIZE)
 endif()
 integration_test(differential 300 --count 30000 --seed 1)
 integration_test(hostile/hostile_test 300)
+integration_test(hostile/hostile_scripts_test 120)
 integration_test(hostile/stranger_test 120)
 integration_test(hostile/bus_attack_test 120)
 integration_test(replicas/slow_replica_test 180)
@@ -91,6 +92,13 @@ replication_test(redis_to_skein RedisToSkein)
 replication_test(skein_to_skein SkeinToSkein)
 replication_test(topologies Chains Promotion Restarts)
 replication_test(roles SwitchedUnderLoad Figures FirstTutorial FifthTutorial)
+
+# Scripts.
+waiting_test(scripts/slow_scripts_test 240)
+waiting_test(scripts/compared_scripts_test 120)
+waiting_test(scripts/kept_scripts_test 120)
+waiting_test(scripts/debugger_test 60)
+waiting_test(scripts/libraries_test 180)
 
 # Failover and moving slots.
 waiting_test(replicas/failover_command_test 120)

@@ -7,5 +7,6 @@
 namespace skein {
 
 inline constexpr std::string_view kRedisVersion = "7.0.15";
+inline constexpr int kRedisVersionNumber = 0x07000f;  // a byte for each part
 
 }  // namespace skein

@@ -21,7 +21,7 @@ namespace skein {
 
 enum class CallOrigin : std::uint8_t {
   kClient,
-  kNested,   // run by another call of a client's, as by EXEC: it cannot wait
+  kNested,   // run by another call of a client's, by EXEC or a script: it cannot wait
   kPrimary,  // the primary's stream or the append-only file, and the calls that those run
 };
 
@@ -37,6 +37,10 @@ class EffectSink {
   virtual void add_call(int db, std::span<const std::string_view> arguments) { add(db, arguments); }
   // An effect that changes no data and is for replicas alone: a message that was published.
   virtual void add_for_replicas(int db, std::span<const std::string_view> arguments) { add(db, arguments); }
+  // An effect that replicas are not to carry out.
+  virtual void add_for_file(int db, std::span<const std::string_view> arguments) { add(db, arguments); }
+  // The removal of a key that no command has asked for.
+  virtual void add_removal(int db, std::span<const std::string_view> arguments) { add(db, arguments); }
   // The effects between these two leave together or not at all. A unit that is begun inside another is a part
   // of it.
   virtual void begin_unit() = 0;
@@ -68,6 +72,7 @@ struct Call {
   std::uint64_t secrets = 0;  // a bit per argument position that SLOWLOG must not show
   bool propagated = false;    // the handler gave its own effect, or none
   bool suspended = false;
+  bool goes_on = false;              // suspended halfway (LongCalls): it is counted when it has ended
   std::uint64_t counted_errors = 0;  // of its reply: errors of calls that it has run, and that are theirs
 
   // No argument below this size lies in memory of its own.
@@ -75,6 +80,7 @@ struct Call {
 
   [[nodiscard]] std::size_t size() const { return arguments.size(); }
   [[nodiscard]] std::string_view arg(std::size_t i) const { return arguments[i]; }
+  [[nodiscard]] bool is_of_script() const { return caller != nullptr && caller->command.traits.runs_script; }
   [[nodiscard]] Database& db() const { return keyspace.db(session.db); }
   // The key at an argument position, with its hash.
   [[nodiscard]] KeyRef key(std::size_t position) const {
@@ -113,6 +119,9 @@ struct Call {
   // The call answers later: it is kept with its arguments, nothing further of this
   // connection is executed, and the reply is written when it is resumed or ended.
   SuspendedCall& suspend(SuspendReason reason);
+  // For a call that is allowed while another runs long, and cannot be served just now: as all others it
+  // waits, or is refused.
+  void yield_to_long_call();
 };
 
 }  // namespace skein

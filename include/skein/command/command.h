@@ -18,21 +18,26 @@ struct CommandSpec;  // skein/command/spec.h
 struct Command {
   const CommandSpec* spec = nullptr;
   Handler handler = nullptr;
+  DeclaredFlags declared_flags = nullptr;
   std::uint32_t flags = 0;  // as the spec has them
   CommandTraits traits{};
   std::string_view unroutable;  // as the spec has it
   int arity = 0;
   std::uint32_t gates = 0;  // skein/command/gates.h: those this command has to pass
   std::uint16_t index = 0;  // into statistics
-  std::uint16_t first_key =
-      0;                    // argument position of the first key by a plain position; 0: none or not plain
+  // Where the first key stands; 0: none, or at no fixed place. A script may have an argument there.
+  std::uint16_t first_key = 0;
   bool single_key = false;  // exactly the one key at first_key
   bool changes_connection = false;
   Command* container = nullptr;
   std::string name;    // lower case, "get" or "config|get": as redis shows it
   std::string called;  // what clients have to type (rename-command), lower case
   std::vector<Command*> subcommands;
+  // With `declared_flags`: this command once for each answer of that, with the flags and gates that follow.
+  std::vector<Command> forms;
 
+  // The form that a call is judged as.
+  [[nodiscard]] const Command& form_of(NodeView& node, std::span<const std::string_view> arguments) const;
   [[nodiscard]] bool is(std::uint32_t any_of) const { return (flags & any_of) != 0; }
   // Whether clients are told that it is there.
   [[nodiscard]] bool is_listed() const { return !traits.hidden; }

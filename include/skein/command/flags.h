@@ -5,11 +5,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
 
 namespace skein {
 
+class NodeView;
 struct Call;
 using Handler = void (*)(Call&);
+// The flags kWrite, kDenyOom and kStale as the script of a call declares them; nothing where it does not.
+using DeclaredFlags = std::optional<std::uint32_t> (*)(NodeView& node,
+                                                       std::span<const std::string_view> arguments);
 
 // Redis's own, as COMMAND shows them.
 namespace flag {
@@ -54,6 +61,10 @@ struct CommandTraits {
   bool runs_in_multi = false;
   // Runs the calls a transaction holds, and is judged by them at the gates (EXEC).
   bool executes = false;
+  // Runs a script, which may use any key and may take long (EVAL, FCALL).
+  bool runs_script = false;
+  // Runs no script and may take as long: it compiles one (SCRIPT LOAD, FUNCTION LOAD).
+  bool compiles = false;
   // Not paused by CLIENT PAUSE although it is no read.
   bool never_paused = false;
   // Works on what is here of a slot that is moving, wherever the rest of it is (MIGRATE).

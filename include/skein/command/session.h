@@ -55,6 +55,9 @@ class Peer {
   // Something is about to be written to its output that it has not asked for: it leaves with the turn's
   // replies.
   virtual void expect_push() {}
+  // The words of the next request of a session whose call is suspended, for the script debugger. None: it has
+  // not come yet. Nothing: it never will.
+  [[nodiscard]] virtual std::optional<std::vector<std::string>> take_request() { return std::nullopt; }
 };
 
 // A call that owns its arguments.
@@ -71,6 +74,7 @@ struct Transaction {
   std::size_t bytes_to_keep = 0;  // of those of calls that may be refused for lack of memory
   std::size_t memory = 0;         // allocated for all of it
   bool refused = false;           // a call could not be queued: EXEC answers EXECABORT
+  bool may_run_long = false;      // one of the calls runs or compiles a script
   std::uint32_t gates = 0;        // that one of the calls has to pass
 };
 
@@ -90,6 +94,7 @@ enum class SuspendReason : std::uint8_t {
   kHandover,      // SHUTDOWN, while a replica takes over
   kRunsLong,      // its own next slice
   kBusy,          // the end of another client's call that runs long
+  kDebugged,      // the end of the process in which its script is debugged
   kKeys           // a value at one of its keys
 };
 
@@ -114,6 +119,9 @@ struct SuspendedCall {
   std::uint64_t arrival = 0;
   MonoTime until{};
 };
+
+// SCRIPT DEBUG: the next script runs under the debugger, in a copy of the node or in the node itself.
+enum class DebugMode : std::uint8_t { kOff, kForked, kInPlace };
 
 enum class ReplyMode : std::uint8_t { kOn, kOff, kSkipNext, kSkipping };
 
@@ -195,6 +203,7 @@ class Session {
   MonoTime last_active{};
   const Command* last_command = nullptr;
   ReplyMode reply_mode = ReplyMode::kOn;
+  DebugMode debug_mode = DebugMode::kOff;
   std::unique_ptr<Transaction> transaction;
   std::vector<WatchedKey> watched;
   std::size_t watched_memory = 0;

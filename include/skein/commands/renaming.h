@@ -13,8 +13,8 @@ namespace skein {
 
 class CommandTable;
 
-// A configuration is written for every command of redis 7.0: names that stand for nothing here yet are taken,
-// and kept from others, as if their commands were there.
+// A configuration may be written for a server and read by a Sentinel: names of commands that the table lacks
+// are taken, and kept from others, as if their commands were there.
 class Renaming {
  public:
   explicit Renaming(CommandTable& commands);

@@ -209,6 +209,8 @@ struct EncodingSettings {
 struct ScriptSettings {
   milliseconds busy_reply_threshold{};
   bool lua_enable_deprecated_api{};
+  std::uint64_t lua_memory_limit{};
+  std::uint64_t lua_eval_cache_limit{};
 };
 
 struct StatisticsSettings {

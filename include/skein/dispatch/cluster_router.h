@@ -40,6 +40,9 @@ class ClusterRouter final : public Router {
   [[nodiscard]] std::optional<std::string> refuse_transaction(const Transaction& transaction,
                                                               const Session& session) override;
 
+  // Whether an update would take a slot from this node.
+  [[nodiscard]] bool would_lose_slots(const Topology& next) const;
+
   // Slots that were this node's and have become another's since this was last asked.
   [[nodiscard]] std::vector<Slot> take_left_slots() { return std::exchange(left_, {}); }
 

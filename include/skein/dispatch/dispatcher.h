@@ -93,11 +93,17 @@ class Dispatcher {
   // Counts a call that was answered late: its error, and its time from the beginning to now if that was long.
   // The call itself was counted when it was suspended.
   void conclude(const ConcludedCall& call);
+  // Counts a call that has gone on beyond its handler's return (Call::goes_on), as if it had run in one
+  // piece.
+  void end_long_call(const Call& call, Ticks began, std::uint64_t errors_before);
+  // The node ends while such a call is halfway: no further call is run for it.
+  void stop_nesting() { has_stopped_nesting_ = true; }
 
  private:
   friend class NestedCalls;
 
   enum class Passed : std::uint8_t { kRun, kAnswered, kSuspended };
+  static constexpr std::size_t kLongestGuessedKey = 256;
 
   [[gnu::always_inline]] void hint(Prepared& request, int db) const {
     const Command* command = request.command;
@@ -105,6 +111,11 @@ class Dispatcher {
         command != nullptr && command->first_key != 0 && command->first_key < request.arguments.size();
     if (!request.hinted) return;
     const std::string_view key = request.arguments[command->first_key];
+    // A script without keys has an argument there, which may be of any size.
+    if (key.size() > kLongestGuessedKey && command->traits.runs_script) [[unlikely]] {
+      request.hinted = false;
+      return;
+    }
     const KeyRef ref = parts_.keyspace.db(db).ref(key);
     request.hash = ref.hash;
     request.slot = ref.slot;
@@ -137,7 +148,13 @@ class Dispatcher {
         gate::kMulti | gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kFlight | gate::kBusy;
     return (command.gates & gate::kMemory) == 0 || (shut & kKept) != 0;
   }
-  Dispatched run(Session& session, const Prepared& request, CallOrigin origin, const Call* caller = nullptr);
+  struct Setting {
+    CallOrigin origin;
+    const Call* caller;
+    ReplyWriter& reply;
+    EffectSink* effects;
+  };
+  Dispatched run(Session& session, const Prepared& request, const Setting& setting);
   void reject(Session& session, const Command* command, std::string_view error);
   void redirect(Session& session, const Command& command, std::string_view error);
   void note_long(const Call& call, Ticks took);
@@ -148,13 +165,14 @@ class Dispatcher {
   [[nodiscard]] bool shows_unwritten(const Session& session, const Prepared& request);
   [[nodiscard]] bool finds_flight(const Command& command, std::span<const std::string_view> arguments,
                                   int db);
-  void after_errors(const Session& session, const Command& command);
+  void after_errors(const Call& call);
 
   Parts parts_;
   NodeView* node_ = nullptr;
   EffectSink* effects_ = nullptr;
   std::vector<FoundKey> found_;  // for their memory
   int depth_ = 0;                // of NestedCalls
+  bool has_stopped_nesting_ = false;
   Ticks ticks_ = 0;
 };
 

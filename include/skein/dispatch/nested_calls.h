@@ -1,5 +1,5 @@
-// The calls that one call runs, as EXEC does. While a NestedCalls lives their effects are one unit; their
-// time is the caller's too, and their errors are their own. A nested call may run calls in its turn.
+// The calls that one call runs, as EXEC and scripts do. While a NestedCalls lives their effects are one unit;
+// their time is the caller's too, and their errors are their own. A nested call may run calls in its turn.
 //
 // No gate is asked here: the caller has passed them for its calls.
 #pragma once
@@ -22,7 +22,13 @@ class NestedCalls {
   ~NestedCalls();
 
   // `command` takes so many arguments. The reply is written behind what the caller has written.
-  void run(const Command& command, std::span<const std::string_view> arguments);
+  void run(const Command& command, std::span<const std::string_view> arguments) {
+    run(command, arguments, caller_.reply, effects_);
+  }
+  // For a script, which reads the reply itself and may keep effects from some of their readers.
+  void run(const Command& command, std::span<const std::string_view> arguments, ReplyWriter& reply,
+           EffectSink* effects);
+  [[nodiscard]] EffectSink* effects() const { return effects_; }
 
  private:
   Dispatcher& dispatcher_;

@@ -48,6 +48,15 @@ struct NodeCondition {
     bool of_all = false;  // reads, too
     milliseconds left{};
   };
+  struct Script {
+    std::string name;
+    std::string client;
+    milliseconds runs_for{};
+    std::string kill_command;
+    bool has_written = false;
+    bool refuses = false;  // others get BUSY; before that they wait
+  };
+  std::optional<Script> script;             // that has the data to itself
   std::optional<Pause> pause;               // CLIENT PAUSE
   bool is_failing_over = false;             // FAILOVER waits for a replica that has everything
   std::size_t max_clients = 0;              // set while there is no room for another connection

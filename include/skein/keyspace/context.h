@@ -28,6 +28,7 @@ struct KeyspaceRules {
   bool expired_live_on = false;
   // A call that runs long has paused halfway: nothing else may change the data, or copy them.
   bool is_held_by_call = false;
+  bool is_half_changed = false;  // by that call
   AccessRule access;
   ValueRules values;
 };
@@ -55,9 +56,14 @@ struct KeyspaceDebts {
 class UnsavedChanges {
  public:
   [[nodiscard]] std::uint64_t count() const { return count_; }
+  // Saved or not: it only grows.
+  [[nodiscard]] std::uint64_t ever() const { return saved_ + count_; }
   // A snapshot has been saved that was begun when there were `included`.
-  void on_saved(std::uint64_t included) { count_ -= std::min(count_, included); }
-  void on_all_saved() { count_ = 0; }
+  void on_saved(std::uint64_t included) {
+    saved_ += std::min(count_, included);
+    count_ -= std::min(count_, included);
+  }
+  void on_all_saved() { on_saved(count_); }
   // A data set has come that is in no file here.
   void on_received(std::uint64_t keys) { count_ += keys; }
 
@@ -81,6 +87,7 @@ class UnsavedChanges {
   friend class Keyspace;
 
   std::uint64_t count_ = 0;
+  std::uint64_t saved_ = 0;
 };
 
 struct KeyspaceContext {

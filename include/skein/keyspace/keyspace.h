@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <skein/keyspace/database.h>
+#include <skein/keyspace/library_codes.h>
 
 namespace skein {
 
@@ -19,10 +20,10 @@ class Keyspace {
   [[nodiscard]] Database& db(int index) { return *databases_[static_cast<std::size_t>(index)]; }
   [[nodiscard]] const Database& db(int index) const { return *databases_[static_cast<std::size_t>(index)]; }
   [[nodiscard]] std::size_t total_keys() const;
-  // The code of the function libraries that came with the data set. They are kept and saved, and not run; a
-  // flush leaves them.
-  [[nodiscard]] std::vector<std::string>& libraries() { return libraries_; }
-  [[nodiscard]] const std::vector<std::string>& libraries() const { return libraries_; }
+  [[nodiscard]] LibraryCodes& libraries() { return libraries_; }
+  [[nodiscard]] const LibraryCodes& libraries() const { return libraries_; }
+  // A command has changed the libraries: that is to be saved.
+  void count_library_change() { ++context_.unsaved.count_; }
 
   // Takes everything out of one database, or of all when `db` is negative, and tells whoever listens.
   [[nodiscard]] std::vector<DetachedTables> flush(int db);
@@ -31,7 +32,7 @@ class Keyspace {
  private:
   KeyspaceContext context_;
   std::vector<std::unique_ptr<Database>> databases_;
-  std::vector<std::string> libraries_;
+  LibraryCodes libraries_;
 };
 
 }  // namespace skein

@@ -24,6 +24,8 @@ class Monitors final : public CallListener {
   void forget(Session& session);
 
   void on_called(const Call& call) override;
+  // A call that runs a script is shown before the calls of that.
+  void show(const Call& call);
 
  private:
   CallListeners& calls_;

@@ -94,6 +94,7 @@ class Tracking final : public KeyListener, public CallListener {
   };
   using Table = std::unordered_map<Name, Readers, Hash, Same>;
 
+  void remember_keys(const Call& call);
   void remember(std::uint64_t session, const KeyRef& key);
   static constexpr std::size_t kAtOnce = 1000;
   void forget_some(std::size_t most);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/base/result.h>
 #include <skein/keyspace/entry.h>
@@ -43,5 +44,10 @@ class ValueDumper {
 // is of a type that is not built yet. Everything is checked, whoever sent it.
 [[nodiscard]] Result<OwnedEntry> restore_value(std::string_view payload, std::string_view key,
                                                std::optional<UnixMillis> expiry, const ValueRules& rules);
+
+// FUNCTION DUMP's payload: the libraries as in an RDB file, with the same end as a value's.
+[[nodiscard]] std::string dump_libraries(const std::vector<std::string>& codes, bool compress);
+// The codes in a payload that passed is_dump_payload. The error is redis's.
+[[nodiscard]] Result<std::vector<std::string>> restore_libraries(std::string_view payload);
 
 }  // namespace skein

@@ -28,11 +28,14 @@ class EffectEncoder {
   void add_call(int db, std::span<const std::string_view> arguments);
   // An effect that is nothing to whoever keeps the data (PUBLISH).
   void add_for_replicas(int db, std::span<const std::string_view> arguments);
+  // An effect that is for the file alone. The stream has a PING in its place.
+  void add_for_file(int db, std::span<const std::string_view> arguments);
   // The effects added between these two calls are appended as a whole, in MULTI and EXEC if there is more
   // than one. Units nest: a unit inside another is a part of it.
   void begin_unit();
   void end_unit();
-  // A command of the stream itself: PING, REPLCONF GETACK. Belongs to no database.
+  // A command of the stream itself: PING, REPLCONF GETACK. Belongs to no database, and goes before a unit
+  // that has not ended.
   void add_bare(std::span<const std::string_view> arguments);
 
   // A reader that begins here has selected no database yet.
@@ -57,8 +60,13 @@ class EffectEncoder {
   std::size_t in_unit_count_ = 0;
   std::size_t unit_begins_at_ = 0;  // in the scratch
   std::size_t effect_begins_at_ = 0;
-  // In the scratch, for replicas alone: from, to.
-  std::vector<std::pair<std::size_t, std::size_t>> asides_;
+  // A part of the scratch that is for replicas alone.
+  struct Aside {
+    std::size_t from;
+    std::size_t to;
+    std::string instead;
+  };
+  std::vector<Aside> asides_;
   std::string scratch_;  // the effect or unit being put together
 };
 

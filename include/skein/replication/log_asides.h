@@ -1,11 +1,14 @@
 // Stretches of the replication stream that are for replicas alone: pings, questions how far they are,
-// published messages. A reader that writes the stream to a file leaves them out.
+// published messages. A reader that writes the stream to a file leaves them out, or writes what they stand
+// for: an effect that a script keeps from replicas.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <deque>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include <skein/base/ids.h>
 
@@ -14,11 +17,11 @@ namespace skein {
 class LogAsides {
  public:
   // Behind those that were added before.
-  void add(ReplOffset begin, ReplOffset end) {
-    if (!ranges_.empty() && ranges_.back().end == begin) {
+  void add(ReplOffset begin, ReplOffset end, std::string instead = {}) {
+    if (!ranges_.empty() && ranges_.back().end == begin && instead.empty()) {
       ranges_.back().end = end;
     } else {
-      ranges_.push_back({begin, end});
+      ranges_.push_back({begin, end, std::move(instead)});
     }
   }
   // The stream begins anew elsewhere.
@@ -36,6 +39,7 @@ class LogAsides {
       const ReplOffset end = at + static_cast<std::int64_t>(piece.size());
       if (aside == ranges_.end() || aside->begin >= end) return take(piece);
       if (aside->begin > at) take(piece.substr(0, static_cast<std::size_t>(aside->begin - at)));
+      if (aside->begin >= at && !aside->instead.empty()) take(std::string_view(aside->instead));
       const auto next = static_cast<std::size_t>(std::min(aside->end, end) - at);
       piece.remove_prefix(next);
       at = at + static_cast<std::int64_t>(next);
@@ -46,6 +50,7 @@ class LogAsides {
   struct Range {
     ReplOffset begin;
     ReplOffset end;
+    std::string instead;
   };
   std::deque<Range> ranges_;
 };

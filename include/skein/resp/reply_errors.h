@@ -105,6 +105,14 @@ inline constexpr std::string_view kShutdownFailed = "ERR Errors trying to SHUTDO
   return word.substr(0, std::min(limit, word.find('\0')));
 }
 
+inline std::string file_fails(std::string_view trouble) {
+  return fmt::format("MISCONF Errors writing to the AOF file: {}", trouble);
+}
+
+inline std::string file_lacks_change(std::string_view trouble) {
+  return file_fails(trouble) + ". It lacks a change that this would show.";
+}
+
 inline std::string wrong_arity(std::string_view full_name) {
   return fmt::format("ERR wrong number of arguments for '{}' command", full_name);
 }

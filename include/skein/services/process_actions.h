@@ -55,6 +55,8 @@ class ProcessActions {
 
   virtual void log_notice(std::string_view line) = 0;
   virtual void log_warning(std::string_view line) = 0;
+  // redis.log: `level` is 0 (debug) to 3 (warning).
+  virtual void log_of_script(int level, std::string_view line) = 0;
   // A warning that whoever reaches the port can bring about: told once a second for
   // each cause. `cause` in a few words.
   virtual void log_outsider(std::string_view cause, std::string_view line) = 0;

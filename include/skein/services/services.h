@@ -16,12 +16,14 @@ class ClusterNode;
 class CommandStats;
 class Config;
 class ConfigActions;
+class DebugForks;
 class Dispatcher;
 class LongCalls;
 class MigrationActions;
 class Monitors;
 class ProcessActions;
 class ReplicationActions;
+class Scripts;
 class SentinelActions;
 class SessionRegistry;
 class Slowlog;
@@ -45,6 +47,7 @@ struct ServiceParts {
   SnapshotActions& snapshots;
   AppendOnlyActions& append_only;
   MigrationActions& migrations;
+  Scripts& scripts;
 };
 
 class Services final : public NodeView, public ServiceParts {
@@ -53,6 +56,9 @@ class Services final : public NodeView, public ServiceParts {
 
   // Null where there is no event loop.
   LongCalls* long_calls = nullptr;
+  DebugForks* debug_forks = nullptr;
+  // The process is a copy in which a script is debugged: it has no other threads, and must change no file.
+  bool is_copy = false;
   // Null outside cluster mode.
   ClusterNode* cluster = nullptr;
   ClusterActions* cluster_actions = nullptr;

@@ -50,7 +50,7 @@ constexpr CommandSpec kClusterDoctor{
     .since = "7.0.0",
     .group = Group::kCluster,
     .arity = at_least(2),
-    .flags = flag::kAdmin | flag::kLoading | flag::kStale,
+    .flags = flag::kAdmin | flag::kLoading | flag::kStale | flag::kAllowBusy,
     .args = kDoctorArgs,
     .tips = {"nondeterministic_output"},
     .handler = doctor,

@@ -7,6 +7,7 @@
 #include <skein/base/text.h>
 #include <skein/command/handling/help.h>
 #include <skein/commands/debug/specs.h>
+#include <skein/scripting/scripts.h>
 #include <skein/services/append_only_actions.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/config_actions.h>
@@ -95,6 +96,13 @@ void debug_skip_checksums(Call& call) {
   const auto on = call.integer(2);
   if (!on) return;
   services_of(call).process.skips_payload_sums = *on != 0;
+  call.reply.ok();
+}
+
+void debug_allow_in_scripts(Call& call) {
+  const auto on = call.integer(2);
+  if (!on) return;
+  services_of(call).scripts.allows_administration = *on != 0;
   call.reply.ok();
 }
 
@@ -191,6 +199,8 @@ constexpr DebugCommand kCommands[] = {
     {"SEGFAULT", 2, kAny, debug_segfault, "", "Ends the process by an invalid access."},
     {"SET-ACTIVE-EXPIRE", 3, 3, debug_set_active_expire, "<0|1>",
      "Switches off and on that expired keys are looked for."},
+    {"SET-DISABLE-DENY-SCRIPTS", 3, 3, debug_allow_in_scripts, "<0|1>",
+     "Lets scripts call administrators' commands."},
     {"SET-SKIP-CHECKSUM-VALIDATION", 3, 3, debug_skip_checksums, "<0|1>",
      "Has RESTORE take payloads whose checksum is wrong."},
     {"SLEEP", 3, 3, debug_sleep, "<seconds>", "Stops the server for a time, which may have decimals."},

@@ -316,7 +316,7 @@ void sort(Call& call, bool may_store) {
     if (type != ValueType::kList && type != ValueType::kSet && type != ValueType::kZset)
       return call.reply.error(errors::kWrongType);
     // A set has no order of its own that every server would know.
-    if (wish->keeps_order && type == ValueType::kSet && wish->target_at != 0) {
+    if (wish->keeps_order && type == ValueType::kSet && (wish->target_at != 0 || call.is_of_script())) {
       wish->keeps_order = false;
       wish->by_text = true;
     }

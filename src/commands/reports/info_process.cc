@@ -7,6 +7,7 @@
 #include <skein/command/waiting_room.h>
 #include <skein/config/config.h>
 #include <skein/listening/tracking.h>
+#include <skein/scripting/scripts.h>
 #include <skein/services/replication_actions.h>
 
 #include "info.h"
@@ -36,14 +37,19 @@ void write_usage(const InfoSource& from, InfoText& to) {
   to.bytes("total_system_memory", facts.total_system_memory);
 }
 
-void write_scripts(InfoText& to) {
-  to.zeros({"used_memory_lua", "used_memory_vm_eval"});
-  to.human("used_memory_lua_human", 0);
-  to.zeros({"used_memory_scripts_eval", "number_of_cached_scripts", "number_of_functions",
-            "number_of_libraries", "used_memory_vm_functions", "used_memory_vm_total"});
-  to.human("used_memory_vm_total_human", 0);
-  to.zeros({"used_memory_functions", "used_memory_scripts"});
-  to.human("used_memory_scripts_human", 0);
+void write_scripts(const InfoSource& from, InfoText& to) {
+  const ScriptFigures figures = from.services.scripts.figures();
+  to.field("used_memory_lua", figures.eval_engine);
+  to.field("used_memory_vm_eval", figures.eval_engine);
+  to.human("used_memory_lua_human", figures.eval_engine);
+  to.field("used_memory_scripts_eval", figures.eval_tables);
+  to.field("number_of_cached_scripts", figures.scripts);
+  to.field("number_of_functions", figures.functions);
+  to.field("number_of_libraries", figures.libraries);
+  to.field("used_memory_vm_functions", figures.function_engine);
+  to.bytes("used_memory_vm_total", figures.eval_engine + figures.function_engine);
+  to.field("used_memory_functions", figures.function_tables);
+  to.bytes("used_memory_scripts", figures.eval_tables + figures.function_tables);
 }
 
 }  // namespace
@@ -106,7 +112,7 @@ void write_memory_section(const InfoSource& from, InfoText& to) {
   const InfoFacts& facts = from.facts;
   const Config& config = from.services.config;
   write_usage(from, to);
-  write_scripts(to);
+  write_scripts(from, to);
   to.bytes("maxmemory", config->maxmemory);
   to.field("maxmemory_policy", config.text("maxmemory-policy").value_or(""));
   to.decimals("allocator_frag_ratio", ratio(facts.allocator_active, facts.allocator_allocated));

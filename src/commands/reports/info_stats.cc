@@ -8,6 +8,7 @@
 #include <skein/config/config.h>
 #include <skein/listening/channels.h>
 #include <skein/listening/tracking.h>
+#include <skein/scripting/scripts.h>
 #include <skein/services/append_only_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/snapshot_actions.h>
@@ -116,6 +117,7 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.field("expire_cycle_cpu_milliseconds", facts.expire_cycle_cpu_ms);
   to.field("evicted_keys", keyspace.counters.evicted_keys);
   to.field("evicted_clients", from.facts.evicted_clients);
+  to.field("evicted_scripts", from.services.scripts.cache.evicted());
   to.field("total_eviction_exceeded_time", facts.eviction_exceeded_ms);
   to.field("current_eviction_exceeded_time", facts.eviction_exceeded_now_ms);
   to.field("keyspace_hits", keyspace.counters.hits);

@@ -2,6 +2,7 @@
 #include <skein/base/memory.h>
 #include <skein/base/text.h>
 #include <skein/command/handling/help.h>
+#include <skein/scripting/scripts.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
@@ -144,8 +145,10 @@ void memory_stats(Call& call) {
   field(reply, "clients.slaves", replication.replicas_memory + replication.memory_beyond_backlog);
   field(reply, "clients.normal", clients_memory(from.services));
   field(reply, "cluster.links", facts.cluster_links_memory);
-  for (const std::string_view name : {"aof.buffer", "lua.caches", "functions.caches"})
-    field(reply, name, std::uint64_t{0});
+  field(reply, "aof.buffer", std::uint64_t{0});
+  const ScriptFigures scripts = from.services.scripts.figures();
+  field(reply, "lua.caches", scripts.eval_tables);
+  field(reply, "functions.caches", scripts.function_tables);
   reply_databases(call);
   field(reply, "overhead.total", beside_data);
   field(reply, "keys.count", std::uint64_t{keys});

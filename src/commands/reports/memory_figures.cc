@@ -4,6 +4,7 @@
 
 #include <skein/command/session_line.h>
 #include <skein/command/session_registry.h>
+#include <skein/scripting/scripts.h>
 #include <skein/services/replication_actions.h>
 
 #include "info.h"
@@ -28,6 +29,8 @@ std::uint64_t memory_beside_data(const InfoSource& from) {
       from.facts.startup_memory + clients_memory(from.services) + from.facts.cluster_links_memory;
   const ReplicationFacts replication = from.services.replication.replication_facts();
   sum += replication.log_memory + replication.replicas_memory;
+  const ScriptFigures scripts = from.services.scripts.figures();
+  sum += scripts.eval_engine + scripts.eval_tables + scripts.function_engine + scripts.function_tables;
   const Keyspace& keyspace = from.call.keyspace;
   for (int i = 0; i < keyspace.count(); ++i) sum += table_memory(keyspace.db(i));
   return std::min(sum, from.facts.used_memory);

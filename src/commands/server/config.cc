@@ -5,6 +5,7 @@
 #include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/resp/reply_errors.h>
+#include <skein/scripting/scripts.h>
 #include <skein/services/config_actions.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/services.h>
@@ -154,6 +155,7 @@ void config_resetstat(Call& call) {
       context.counters.evicted_keys = 0;
   services_of(call).stats.reset();
   services_of(call).process.reset_statistics();
+  services_of(call).scripts.cache.reset_statistics();
   call.reply.ok();
 }
 

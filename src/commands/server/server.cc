@@ -39,6 +39,7 @@ void flush(Call& call, int db) {
   const auto later = frees_later(call);
   if (!later) return;
   auto tables = call.keyspace.flush(db);
+  if (services_of(call).is_copy) return call.reply.ok();
   if (db < 0) services_of(call).snapshots.on_flushed_all();
   if (*later) services_of(call).process.free_later(std::move(tables));
   // Replicas hear of it also when there was nothing to remove here.

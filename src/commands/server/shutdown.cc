@@ -51,6 +51,8 @@ void shutdown(Call& call) {
     }
     return;
   }
+  // A call that runs long has changed the data halfway.
+  if ((call.node.facts.gates & gate::kBusy) != 0 && !wish->request.nosave) return call.yield_to_long_call();
   // Half a dataset must not replace the file it is being read from.
   if ((call.node.facts.gates & gate::kLoading) != 0) {
     wish->request.save = false;

@@ -121,7 +121,7 @@ void pop(Call& call, std::size_t count) {
     return taken.size();
   });
   if (!done) return;
-  if (is_all) {
+  if (is_all && call.size() > 2) {
     call.propagate({"DEL", call.arg(1)});
   } else if (taken.size() > 0) {
     propagate_removal(call, taken);

@@ -46,6 +46,11 @@ std::optional<ReadWish> read_wish(Call& call, bool is_group) {
   for (std::size_t i = 1; i < call.size() && wish.first_key == 0; ++i) {
     const std::size_t more = call.size() - i - 1;
     if (more >= 1 && call.is_word(i, "block")) {
+      if (call.is_of_script()) {
+        call.reply.error(
+            fmt::format("ERR {} command is not allowed with BLOCK option from scripts", call.arg(0)));
+        return std::nullopt;
+      }
       wish.until = read_timeout_millis(call, ++i);
       if (!wish.until) return std::nullopt;
     } else if (more >= 1 && call.is_word(i, "count")) {

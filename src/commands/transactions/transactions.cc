@@ -2,6 +2,7 @@
 #include <skein/command/watch.h>
 #include <skein/commands/transactions/specs.h>
 #include <skein/dispatch/nested_calls.h>
+#include <skein/services/long_calls.h>
 #include <skein/services/services.h>
 
 namespace skein {
@@ -51,7 +52,9 @@ void exec(Call& call) {
     session.end_transaction();
     call.reply.null_array();
   } else {
-    run_transaction(services_of(call).dispatcher, call);
+    const Handler run = [](Call& itself) { run_transaction(services_of(itself).dispatcher, itself); };
+    LongCalls* const long_calls = services_of(call).long_calls;
+    session.transaction->may_run_long&& long_calls != nullptr ? long_calls->run(call, run) : run(call);
   }
 }
 

@@ -102,11 +102,15 @@ void AppendOnly::on_new_data() { state_->rewriting.run(state_->machine().begin_a
 
 void AppendOnly::on_end_of_turn() { state_->files.stream().on_end_of_turn(); }
 
-void AppendOnly::on_cron(MonoTime now) {
+void AppendOnly::keep_file(MonoTime now) {
   const Parts& parts = state_->parts;
   if (state_->is_on())
     state_->files.stream().on_cron(now,
                                    !parts.config->no_appendfsync_on_rewrite || !parts.snapshots.has_child());
+}
+
+void AppendOnly::on_cron(MonoTime now) {
+  keep_file(now);
   state_->rewriting.run(state_->machine().on_cron(now, state_->rewriting.facts()));
 }
 

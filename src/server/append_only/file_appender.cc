@@ -158,7 +158,8 @@ void FileAppender::write_elsewhere(bool syncs) {
   job->end.offset = end_of_stream();
   job->writes = true;
   job->syncs = syncs;
-  if (syncs) unsafe_.begin_sync();
+  // The changes of a call that has paused are not in the stream yet.
+  if (syncs && !parts_.keyspace.context().rules.is_half_changed) unsafe_.begin_sync();
   run(write_, write_thread_, job);
 }
 

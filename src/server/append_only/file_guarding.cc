@@ -112,8 +112,8 @@ bool FileAppender::may_tell_unsafe(const Session& session, const Prepared& reque
   if (request.hinted && command.single_key) return unsafe_.has(request.hash);
   return any_call(session, command, request.arguments,
                   [&](const Command& called, std::span<const std::string_view> words) {
-                    return called.is(flag::kReadOnly | flag::kWrite) &&
-                           shows_change(session.db, called, words);
+                    return called.traits.runs_script || (called.is(flag::kReadOnly | flag::kWrite) &&
+                                                         shows_change(session.db, called, words));
                   });
 }
 

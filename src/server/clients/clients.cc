@@ -22,6 +22,27 @@ void Client::wake() { clients_.net().make_ready(connection); }
 
 void Client::expect_push() { clients_.expect_push(*this); }
 
+std::optional<std::vector<std::string>> Client::take_request() {
+  // Below the size from which an argument is set aside.
+  constexpr RequestLimits kLimits{.max_bulk = ClientConnection::kLarge / 2};
+  Arguments words;
+  while (life == Life::kOpen && !session.closing) {
+    const auto status = connection.input().empty()
+                            ? RequestParser::Status::kNeedMore
+                            : parser.parse(connection.input(), kLimits, words, connection.asides(0));
+    if (status == RequestParser::Status::kError) break;
+    if (status == RequestParser::Status::kNeedMore) {
+      if (connection.is_read_out()) break;
+      connection.set_reading(true);
+      return std::vector<std::string>{};
+    }
+    std::vector<std::string> request(words.begin(), words.end());
+    connection.consume(parser.consumed());
+    if (!request.empty()) return request;
+  }
+  return std::nullopt;
+}
+
 Client& Clients::adopt(ByteStream stream) {
   auto client = std::make_unique<Client>(*this, net_, std::move(stream), sessions_.next_id());
   Client& adopted = *client;

@@ -14,10 +14,14 @@ void WaitClock::set() {
   }
   timer_.expires_after(std::max<nanoseconds>(set_to_ - read_boot_clock(), nanoseconds{0}));
   timer_.async_wait([this](const asio::error_code& cancelled) {
-    if (cancelled) return;
-    waiting_.give_up_overdue(read_boot_clock());
-    set();
+    if (!cancelled && !stands_still_) go_on();
   });
+}
+
+void WaitClock::go_on() {
+  stands_still_ = false;
+  waiting_.give_up_overdue(read_boot_clock());
+  set();
 }
 
 }  // namespace skein

@@ -43,10 +43,13 @@ bool changes_data_or_role(const Effect& effect) {
       []<typename Kind>(const Kind&) {
         return (std::is_same_v<Kind, SlotsLost> || std::is_same_v<Kind, ReplicateFrom> ||
                 std::is_same_v<Kind, StopReplicating> || std::is_same_v<Kind, EmptyDataset> ||
-                std::is_same_v<Kind, PauseWriters> || std::is_same_v<Kind, ResumeWriters> ||
                 std::is_same_v<Kind, HandoverEnded>);
       },
       effect);
+}
+
+bool concerns_writers(const Effect& effect) {
+  return std::holds_alternative<PauseWriters>(effect) || std::holds_alternative<ResumeWriters>(effect);
 }
 
 LinkId link_of(BusKey key) { return (key & 1) != 0 ? LinkId::inbound(key >> 1) : LinkId::outbound(key >> 1); }
@@ -170,7 +173,10 @@ void ClusterRunner::carry_out_effects(bool for_operator) {
   for (;;) {
     Effects effects = postponed_.empty() || is_held ? node_->take_effects() : std::exchange(postponed_, {});
     for (Effect& effect : effects) {
-      if (is_held && changes_data_or_role(effect)) [[unlikely]] {
+      // Writers stop and go on at once, so that a replica can take over from a node that a script keeps busy.
+      // They do not go on before a change of role that came first.
+      if (is_held && (changes_data_or_role(effect) || (!postponed_.empty() && concerns_writers(effect))))
+          [[unlikely]] {
         postponed_.push_back(std::move(effect));
       } else {
         std::visit([this](auto& what) { carry_out(what); }, effect);
@@ -182,7 +188,8 @@ void ClusterRunner::carry_out_effects(bool for_operator) {
     break;
   }
   for_operator_ = false;
-  if (postponed_.empty()) publish_changes();
+  // A script is routed to its end as it was at its beginning: half of its writes would stand otherwise.
+  if (!is_held) publish_changes();
 }
 
 void ClusterRunner::carry_out_slot_move() {
@@ -270,7 +277,7 @@ void ClusterRunner::carry_out(const CloseLink& effect) { bus_.close(effect.link.
 void ClusterRunner::carry_out(const TrustLink& effect) { bus_.vouch(effect.link.value()); }
 
 void ClusterRunner::carry_out(const SendPacket& effect) {
-  // A packet may say that an effect is carried out, as that writers have stopped at an offset.
+  // A packet may say that an effect is carried out, as that this node is a replica now.
   if (!silent_ && postponed_.empty()) bus_.send(effect.link.value(), effect.bytes, effect.is_urgent());
 }
 
@@ -302,6 +309,7 @@ void ClusterRunner::follow_source() {
 
 void ClusterRunner::carry_out(const EmptyDataset&) {
   auto tables = keyspace_.flush(-1);
+  keyspace_.libraries().clear();
   owner_.free_later(std::move(tables));
 }
 

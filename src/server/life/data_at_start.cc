@@ -66,7 +66,6 @@ void DataAtStart::on_append_only_loaded(const AppendOnly::Loaded& loaded, MonoTi
   }
   // An operator who has just switched it on has the data in a dump.
   if (!loaded.found) return loaded.is_lost ? finish({}) : load_dump();
-  parts_.keyspace.libraries() = loaded.facts.functions;
   parts_.replication.on_loaded(loaded.facts, starts_as_replica());
   parts_.log.notice(fmt::format("DB loaded from append only file: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));
@@ -158,7 +157,6 @@ void DataAtStart::on_loaded(const std::string& dump, const Loading::Loaded& load
   // A dump whose keys had all expired, or with much behind its end, may be what somebody wants to look into.
   if ((loaded.keys > 0 || loaded.expired == 0) && loaded.scraps <= RdbLoadOptions::kFewScraps)
     parts_.snapshots.dumps().note(dump, loaded.keys);
-  parts_.keyspace.libraries() = loaded.facts.functions;
   auto& owed = parts_.keyspace.context().owed.removals;
   const bool as_replica = starts_as_replica();
   // Replicas that go on where they were have to hear what has expired since. Where the backlog could not tell

@@ -31,8 +31,12 @@ namespace skein {
 
 Result<void> Shutdown::begin(const ShutdownRequest& request) {
   if (parts_.departure.is_final) return {};
-  if (parts_.turn.is_held())
-    return Error("BUSY A call is halfway through its work: end it first, or wait for it");
+  if (parts_.turn.is_held()) {
+    // The unit of the call's effects has not ended: no replica and no file has any of it.
+    SKEIN_ASSERT(request.nosave);
+    parts_.log.warning("User requested shutdown while a script runs. What it has written is not kept.");
+    return end(request);
+  }
   if (parts_.departure.ending.is_under_way()) {
     // A client that asks again wants to wait as well, or no longer.
     return request.now ? end(request) : Result<void>{};

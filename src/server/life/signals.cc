@@ -37,8 +37,13 @@ void Signals::wait_for_signal() {
 }
 
 void Signals::on_stop_signal(int signal) {
-  if (parts_.turn.is_held()) return parts_.turn.postpone([this, signal] { on_stop_signal(signal); });
   const std::string_view name = signal == SIGINT ? "SIGINT" : signal == SIGQUIT ? "SIGQUIT" : "SIGTERM";
+  if (parts_.turn.is_held()) {
+    parts_.log.warning(fmt::format(
+        "Received {} while a script runs: shutting down when that has ended. CLUSTER DOCTOR tells how to end it.",
+        name));
+    return parts_.turn.postpone([this, signal] { on_stop_signal(signal); });
+  }
   parts_.turn.begin();
   if (parts_.departure.ending.is_under_way() && signal != SIGINT) {
     parts_.log.notice(fmt::format("Received {}: shutting down already", name));

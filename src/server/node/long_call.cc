@@ -1,12 +1,16 @@
 #include "long_call.h"
 
-#include <optional>
 #include <utility>
 
+#include <fmt/format.h>
 #include <asio/post.hpp>
 
+#include <skein/base/clock.h>
+#include <skein/base/fiber.h>
 #include <skein/config/config.h>
-#include <skein/dispatch/nested_calls.h>
+#include <skein/scripting/script_stack.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/loading.h>
 
@@ -16,50 +20,95 @@
 
 namespace skein {
 
-struct LongCall::Running {
-  Running(Dispatcher& dispatcher, const Call& first, std::unique_ptr<LongWork> its_work)
-      : work(std::move(its_work)),
-        call(first),
-        began(dispatcher.ticks()),
-        errors_before(first.reply.errors()) {
-    unit.emplace(dispatcher, call);
-  }
+namespace {
 
-  std::unique_ptr<LongWork> work;
-  Call call;  // outlives the handler's own
-  Ticks began;
-  std::uint64_t errors_before;
-  std::vector<std::string_view> arguments;  // of the copies that the waiting room keeps
-  std::optional<NestedCalls> unit;
-};
+// Counted from the turn's beginning, so that many short calls pause as one long one does.
+constexpr milliseconds kCallSlice{10};
+constexpr milliseconds kCallRest{2};
+// In place of a busy-reply-threshold of 0, for a call that nobody could kill.
+constexpr seconds kLongestUnpaused{5};
 
-LongCall::LongCall(Parts parts) : parts_(parts) {}
-LongCall::~LongCall() = default;
+}  // namespace
 
-LongWork* LongCall::work() { return running_ != nullptr ? running_->work.get() : nullptr; }
+LongCall::LongCall(Parts parts) : parts_(parts), rest_timer_(parts.loop) {}
 
-// A load, a sync, a handover and the end go on by events of their own, which do not wait for a call.
-bool LongCall::may_pause(const Call& call) const {
-  return call.origin == CallOrigin::kClient && !parts_.loading.is_loading() &&
-         (!parts_.role.is_replica() || parts_.replication.is_link_up()) &&
-         !parts_.front.gates.shuts(gate::kPauseWrite | gate::kPauseAll) &&
-         !parts_.departure.ending.is_under_way();
+LongCall::~LongCall() {
+  if (!call_) return;
+  is_abandoned_ = true;
+  parts_.front.dispatcher.stop_nesting();
+  const bool has_ended = fiber_->run();
+  SKEIN_ASSERT(has_ended);
 }
 
-void LongCall::run(Call& call, std::unique_ptr<LongWork> work) {
-  call.propagate_nothing();
-  auto running = std::make_unique<Running>(parts_.front.dispatcher, call, std::move(work));
-  bool has_ended = running->work->go_on(running->call);
-  while (!has_ended && !may_pause(call)) has_ended = running->work->go_on(running->call);
-  call.secrets = running->call.secrets;
-  call.counted_errors = running->call.counted_errors;
-  if (has_ended) return;
+void LongCall::run(Call& call, Handler handler) {
+  if (call.origin != CallOrigin::kClient) return handler(call);
+  if (fiber_ == nullptr) fiber_ = Fiber::make(kScriptStack, [this] { handler_(*call_); });
+  if (fiber_ == nullptr) {
+    call.session.end_transaction();
+    return call.reply.error(errors::kOutOfMemory);
+  }
+  call_.emplace(call);
+  handler_ = handler;
+  began_ = parts_.front.dispatcher.ticks();
+  errors_before_ = call.reply.errors();
+  changes_before_ = parts_.keyspace.context().unsaved.ever();
+  const bool has_ended = fiber_->run();
+  // The work gives its effects itself, and a call that only reads has nothing to wait for.
+  call.effects = nullptr;
+  call.counted_errors = call_->counted_errors;
+  if (has_ended) return call_.reset();
+  call.goes_on = true;
   const std::vector<std::string>& kept = call.suspend(SuspendReason::kRunsLong).call.arguments;
-  running->arguments.assign(kept.begin(), kept.end());
-  running->call.arguments = running->arguments;
-  running_ = std::move(running);
+  arguments_.assign(kept.begin(), kept.end());
+  call_->arguments = arguments_;
+  call.session.hold_pushes();  // a transaction's reply is half written
   hold_data(true);
+  parts_.front.wait_clock.stand_still();
   go_on_later();
+}
+
+// A load, a sync, a handover and the end go on by events of their own, which do not wait for a call.
+bool LongCall::may_pause() const {
+  if (!call_ || is_abandoned_) return false;
+  return parts_.turn.is_held() ||
+         (!parts_.loading.is_loading() &&
+          !(parts_.role.is_replica() && parts_.replication.is_awaiting_data()) &&
+          !parts_.front.gates.holds(GateCause::kWritersHeld) && !parts_.departure.ending.is_under_way());
+}
+
+bool LongCall::is_overdue(MonoTime now) const {
+  return std::chrono::duration_cast<milliseconds>(now - call_->now.mono) >=
+         parts_.config->busy_reply_threshold;
+}
+
+LongCalls::Breath LongCall::breathe(LongWork& work) {
+  if (!call_) return Breath::kGoOn;
+  const MonoTime now = read_boot_clock();
+  if (now - parts_.front.facts.now.mono >= kCallSlice) {
+    if (may_pause()) {
+      pause(work);
+    } else if (is_overdue(now) && (parts_.config->busy_reply_threshold.count() != 0 ||
+                                   now - call_->now.mono > kLongestUnpaused)) {
+      return is_abandoned_ ? Breath::kAbandoned : Breath::kOverdue;
+    }
+  }
+  return is_abandoned_ ? Breath::kAbandoned : Breath::kGoOn;
+}
+
+bool LongCall::rest(LongWork& work) {
+  if (!may_pause()) return false;
+  rests_ = true;
+  pause(work);
+  return !is_abandoned_;
+}
+
+bool LongCall::has_written() const { return parts_.keyspace.context().unsaved.ever() != changes_before_; }
+
+void LongCall::pause(LongWork& work) {
+  work_ = &work;
+  parts_.keyspace.context().rules.is_half_changed = has_written();
+  fiber_->pause();
+  work_ = nullptr;
 }
 
 void LongCall::hold_data(bool is_held) {
@@ -70,14 +119,29 @@ void LongCall::hold_data(bool is_held) {
 
 // The loop looks at its sockets and timers before it runs what was posted.
 void LongCall::go_on_later() {
-  asio::post(parts_.loop, [this] { go_on(); });
+  if (!std::exchange(rests_, false)) return asio::post(parts_.loop, [this] { go_on(); });
+  rest_timer_.expires_after(kCallRest);
+  rest_timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled) go_on();
+  });
+}
+
+// A replica has been told where the stream ends. The call must not end, and add to it, before this node knows
+// whether the replica has taken over.
+bool LongCall::waits_for_takeover() const {
+  return parts_.front.gates.holds(GateCause::kWritersHeld) && parts_.role.is_in_cluster() &&
+         !parts_.role.cluster().has_postponed();
 }
 
 void LongCall::go_on() {
+  if (parts_.departure.is_final) return;
   parts_.turn.begin();
-  parts_.keyspace.context().caller = running_->call.session.id();
-  parts_.front.dispatcher.begin_batch();
-  if (running_->work->go_on(running_->call)) return end();
+  parts_.keyspace.context().caller = call_->session.id();
+  rests_ = waits_for_takeover();
+  if (!rests_) {
+    parts_.front.dispatcher.begin_batch();
+    if (fiber_->run()) return end();
+  }
   parts_.turn.end();
   refuse_if_due();
   go_on_later();
@@ -85,32 +149,42 @@ void LongCall::go_on() {
 
 void LongCall::refuse_if_due() {
   NodeFacts& facts = parts_.front.facts;
-  if (!facts.busy_refusal.empty()) return;
-  const auto ran = std::chrono::duration_cast<milliseconds>(facts.now.mono - running_->call.now.mono);
-  if (ran < parts_.config->busy_reply_threshold) return;
-  facts.busy_refusal = running_->work->refusal();
+  if (facts.busy_refusal == work_->refusal() || parts_.config->busy_reply_threshold.count() == 0 ||
+      !is_overdue(facts.now.mono))
+    return;
+  parts_.log.warning(fmt::format(
+      "Slow script detected: {} has run for {} milliseconds, and other clients are answered BUSY. {} ends it "
+      "unless it has written; CLUSTER DOCTOR tells more.",
+      work_->name, std::chrono::duration_cast<milliseconds>(facts.now.mono - call_->now.mono).count(),
+      work_->kill_command()));
+  facts.busy_refusal = work_->refusal();
   parts_.front.turns.resume(SuspendReason::kBusy);
 }
 
 void LongCall::end() {
-  const auto ended = std::move(running_);
-  Session& session = ended->call.session;
-  const bool has_failed = session.writer().errors() != ended->errors_before + ended->call.counted_errors;
-  ended->unit.reset();
+  Session& session = call_->session;
+  // The slots that it has written to may be another node's by now.
+  const bool is_in_doubt =
+      parts_.role.is_in_cluster() && parts_.role.cluster().has_postponed() && has_written();
   hold_data(false);
-  const auto kept = session.answer_suspended([](ReplyWriter&) {});
-  parts_.front.dispatcher.conclude(
-      {.command = ended->call.command,
-       .arguments = ended->arguments,
-       .secrets = ended->call.secrets,
-       .began = ended->began,
-       .session = &session,
-       .error_code = has_failed ? session.writer().last_error_code() : std::string_view{}});
-  // The lease may have lapsed meanwhile, and the turn's end may take the slots away.
+  parts_.keyspace.context().rules.is_half_changed = false;
+  session.last_active = read_boot_clock();
+  parts_.front.dispatcher.end_long_call(*call_, began_, errors_before_);
+  call_.reset();
+  session.release_pushes();
+  (void)session.answer_suspended([](ReplyWriter&) {});
+  // Otherwise the lease decides, which may have lapsed meanwhile.
   parts_.front.turns.answered_late(session);
+  if (is_in_doubt) {
+    session.output().clear();
+    parts_.front.close_session(session, false);
+  }
   parts_.turn.end();
   parts_.front.turns.let_go_closed();
-  // Before any client, whose next call may run long again.
+  // Before any client, whose next call may run long again. A call that waited for a key gets what was written
+  // in time for it.
+  parts_.front.turns.serve_waiting();
+  parts_.front.wait_clock.go_on();
   for (const auto& again : std::exchange(postponed_, {})) again();
   parts_.front.resume_later(SuspendReason::kBusy);
 }

@@ -1,21 +1,26 @@
-// The one call that runs long (services/long_calls.h): its slices as turns of their own, and the work of
-// other rooms that waits for its end. The loop is never entered from inside a call.
+// The one call that runs long (services/long_calls.h): its stack, its slices as turns of their own, and the
+// work of other rooms that waits for its end. The loop is never entered from inside a call.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 
+#include <skein/base/ticks.h>
+#include <skein/command/call.h>
 #include <skein/services/long_calls.h>
 
 namespace skein {
 
 class Config;
+class Fiber;
 class Front;
-class Keyspace;
 class Loading;
+class Log;
 class Replication;
 class Role;
 class Turn;
@@ -26,6 +31,7 @@ class LongCall final : public LongCalls {
   struct Parts {
     asio::io_context& loop;
     const Config& config;
+    Log& log;
     Keyspace& keyspace;
     const Role& role;
     Front& front;
@@ -37,15 +43,19 @@ class LongCall final : public LongCalls {
   explicit LongCall(Parts parts);
   ~LongCall() override;
 
-  void run(Call& call, std::unique_ptr<LongWork> work) override;
-  [[nodiscard]] LongWork* work() override;
+  void run(Call& call, Handler handler) override;
+  [[nodiscard]] Breath breathe(LongWork& work) override;
+  [[nodiscard]] bool rest(LongWork& work) override;
+  [[nodiscard]] LongWork* work() override { return work_; }
   // As Turn::postpone.
   void postpone(std::function<void()> again) { postponed_.push_back(std::move(again)); }
 
  private:
-  struct Running;
-
-  [[nodiscard]] bool may_pause(const Call& call) const;
+  [[nodiscard]] bool may_pause() const;
+  [[nodiscard]] bool waits_for_takeover() const;
+  [[nodiscard]] bool is_overdue(MonoTime now) const;
+  [[nodiscard]] bool has_written() const;
+  void pause(LongWork& work);
   void hold_data(bool is_held);
   void go_on_later();
   void go_on();
@@ -53,8 +63,20 @@ class LongCall final : public LongCalls {
   void end();
 
   Parts parts_;
-  std::unique_ptr<Running> running_;
+  asio::steady_timer rest_timer_;
+  std::unique_ptr<Fiber> fiber_;  // made for the first call
   std::vector<std::function<void()>> postponed_;
+
+  // The call under way.
+  std::optional<Call> call_;  // outlives the handler's own
+  Handler handler_ = nullptr;
+  std::vector<std::string_view> arguments_;  // of the copies that the waiting room keeps
+  LongWork* work_ = nullptr;                 // while it has paused
+  Ticks began_ = 0;
+  std::uint64_t errors_before_ = 0;
+  std::uint64_t changes_before_ = 0;
+  bool rests_ = false;
+  bool is_abandoned_ = false;
 };
 
 }  // namespace skein

@@ -64,6 +64,7 @@ bool MemoryLimit::fits(std::size_t bytes) const {
 }
 
 MemoryVerdict MemoryLimit::make_room() {
+  if (parts_.turn.is_held()) return verdict_;
   if (allocated_bytes() <= parts_.settings.maxmemory || !owner_.may_evict()) return MemoryVerdict::kWithin;
   if (used() <= enough()) return MemoryVerdict::kWithin;
   // Room is coming without anybody losing a key.

@@ -1,6 +1,7 @@
 #include "memory_owner.h"
 
 #include <skein/config/config.h>
+#include <skein/scripting/scripts.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/loading.h>
@@ -21,11 +22,11 @@ bool MemoryOwner::may_evict() const {
 }
 
 // A client, replica or cluster node that does not read must not cost anybody a key, nor what a stranger has
-// sent by the cluster bus, nor what clients have sent and nobody has executed.
+// sent by the cluster bus, nor what clients have sent and nobody has executed, nor what scripts hold.
 std::size_t MemoryOwner::uncounted() const {
   const std::size_t bus = parts_.role.is_in_cluster() ? parts_.role.cluster().buffered() : 0;
   return parts_.front.turns.unsent() + parts_.front.turns.unexecuted() +
-         parts_.replication.memory_beyond_backlog() + bus;
+         parts_.replication.memory_beyond_backlog() + bus + parts_.scripts.engines_memory();
 }
 
 bool MemoryOwner::frees_pending() const { return parts_.lazy_free.frees_tables(); }

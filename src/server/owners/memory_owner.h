@@ -12,6 +12,7 @@ class LazyFree;
 class Loading;
 class Replication;
 class Role;
+class Scripts;
 
 class MemoryOwner final : public MemoryLimit::Owner {
  public:
@@ -23,6 +24,7 @@ class MemoryOwner final : public MemoryLimit::Owner {
     Replication& replication;
     LazyFree& lazy_free;
     Gatekeeper& gatekeeper;
+    const Scripts& scripts;
   };
   explicit MemoryOwner(Parts parts) : parts_(parts) {}
 

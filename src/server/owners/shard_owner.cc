@@ -26,7 +26,8 @@ void ShardOwner::before_new_data(const DataReplacement& by) { parts_.append_only
 void ShardOwner::on_stream_restarts() { parts_.append_only.on_stream_restarts(); }
 
 void ShardOwner::on_new_data(const RdbFacts& facts) {
-  parts_.keyspace.libraries() = facts.functions;
+  parts_.keyspace.libraries().clear();
+  parts_.keyspace.libraries().add_texts(facts.functions);
   parts_.append_only.on_new_data();
 }
 

@@ -15,7 +15,7 @@ RdbFacts SnapshotOwner::snapshot_facts() const {
   RdbFacts facts;
   facts.created = read_wall_clock();
   facts.used_memory = allocated_bytes();
-  facts.functions = parts_.keyspace.libraries();
+  facts.functions = parts_.keyspace.libraries().texts();
   facts.replication = parts_.replication.facts_for_snapshot();
   return facts;
 }

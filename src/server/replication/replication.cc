@@ -213,10 +213,7 @@ void Replication::on_file_kept(std::optional<ReplOffset> until) {
 
 void Replication::ask_for_offsets() { replicas_.ask_for_offsets(); }
 
-// No word of the stream itself may stand inside the unit of a call that runs long.
-bool Replication::stream_is_held() const {
-  return handover_.is_under_way() || owner_.writers_wait() || parts_.keyspace.context().rules.is_held_by_call;
-}
+bool Replication::stream_is_held() const { return handover_.is_under_way() || owner_.writers_wait(); }
 
 void Replication::on_end_of_turn() {
   if (!parts_.keyspace.context().owed.removals.empty()) tell_owed_removals();
@@ -229,6 +226,11 @@ void Replication::on_cron(Now now) {
   if (handover_.is_under_way()) judge_failover(now.mono);
   input_rate_.sample(link_.bytes_in(), now.mono);
   output_rate_.sample(replicas_.bytes_out(), now.mono);
+}
+
+void Replication::keep_alive(MonoTime now) {
+  replicas_.keep_alive(now);
+  link_.keep_alive(now);
 }
 
 void Replication::apply_settings() {

@@ -13,6 +13,7 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
+#include <skein/services/long_calls.h>
 
 #include "front.h"
 #include "life/departure.h"
@@ -70,6 +71,14 @@ void ConditionSource::note_clients(NodeCondition& node) {
   if (parts_.front.pause() != PauseKind::kNone) {
     node.pause = {.of_all = parts_.front.pause() == PauseKind::kAll,
                   .left = at_least_none(parts_.front.facts.pause_until - now)};
+  }
+  if (const LongWork* work = parts_.long_calls.work()) {
+    node.script = {.name = std::string(work->name),
+                   .client = work->call.session.address,
+                   .runs_for = at_least_none(now - work->call.now.mono),
+                   .kill_command = std::string(work->kill_command()),
+                   .has_written = work->has_written,
+                   .refuses = !parts_.front.facts.busy_refusal.empty()};
   }
   node.is_failing_over = parts_.replication.is_failing_over();
   if (!parts_.front.has_room()) node.max_clients = parts_.config->maxclients;

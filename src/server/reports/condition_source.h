@@ -9,6 +9,7 @@ class AppendOnly;
 class Config;
 class Front;
 class Loading;
+class LongCalls;
 class MemoryLimit;
 class Replication;
 class Role;
@@ -29,6 +30,7 @@ class ConditionSource {
     MemoryLimit& memory_limit;
     SentinelHandover& sentinels;
     const Departure& departure;
+    LongCalls& long_calls;
   };
   explicit ConditionSource(Parts parts) : parts_(parts) {}
 

@@ -115,6 +115,7 @@ class Loading::State {
     beside.context().rules.delete_expired = false;
     Loaded loaded = load_now(path, &beside, options);
     if (!loaded.outcome) return loaded;
+    keyspace_.libraries().add_texts(loaded.facts.functions);
     const auto uncounted = keyspace_.context().unsaved.uncounted();
     for (int i = 0; i < beside.count(); ++i) {
       Database& from = beside.db(i);

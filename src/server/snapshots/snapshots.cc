@@ -199,10 +199,14 @@ class Snapshots::State {
     return {};
   }
 
-  Result<void> write_base(const std::string& path) { return write_snapshot_file(base_plan(), path); }
-  // Functions have no commands yet that would bring them back.
+  Result<void> write_base(const std::string& path) {
+    if (keyspace_.context().rules.is_half_changed)
+      return Error("it needs a new base, and a script is halfway through its writes");
+    return write_snapshot_file(base_plan(), path);
+  }
+  // A base of commands has keys alone.
   [[nodiscard]] bool base_is_snapshot() const {
-    return config_->aof_use_rdb_preamble || !keyspace_.libraries().empty();
+    return config_->aof_use_rdb_preamble || !keyspace_.libraries().all().empty();
   }
 
   Result<void> begin_stream(const RdbWriteOptions& what, StreamReader reader) {
@@ -276,10 +280,16 @@ class Snapshots::State {
     // The file is checked first, so that one which cannot be loaded costs no key that is there.
     Result<void> loaded = Loading::check_file(path(), options);
     if (loaded) {
-      if (how.flush) (void)keyspace_.flush(-1);
-      loaded =
-          (how.merge ? loading_.merge_file_now(path(), options) : loading_.load_file_now(path(), options))
-              .outcome;
+      if (how.flush) {
+        (void)keyspace_.flush(-1);
+        keyspace_.libraries().clear();
+      }
+      const std::vector<std::string> had = keyspace_.libraries().texts();
+      const auto read =
+          how.merge ? loading_.merge_file_now(path(), options) : loading_.load_file_now(path(), options);
+      loaded = read.outcome;
+      if (loaded && !how.merge && std::ranges::find_first_of(had, read.facts.functions) != had.end())
+        loaded = Error("a function library of the file is there already");
       if (loaded) dumps_.note(path(), std::nullopt);
       if (how.flush) keyspace_.context().unsaved.on_all_saved();
     }

@@ -23,7 +23,7 @@ TEST_F(Collections, ReplicasHearWhatCameOfIt) {
   run("ZADD", "z", "1", "a", "2", "b");
   run("BZMPOP", "0", "1", "z", "MAX", "COUNT", "5");
   EXPECT_THAT(take_effects(),
-              ElementsAre("0 HSET h f 0.1", "0 HSET h f 0.3", "0 SADD s a", "0 DEL s", "0 RPUSH l 1 2 3 4",
+              ElementsAre("0 HSET h f 0.1", "0 HSET h f 0.3", "0 SADD s a", "0 SREM s a", "0 RPUSH l 1 2 3 4",
                           "0 RPOP l 4", "0 RPUSH l 1 2", "0 LMOVE l m LEFT RIGHT", "0 RPOPLPUSH l m",
                           "0 ZADD z 1 a 2 b", "0 ZPOPMAX z 2"));
 }

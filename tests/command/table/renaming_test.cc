@@ -1,6 +1,7 @@
 // rename-command takes every name of redis 7.0, and no other.
 #include <skein/command/command.h>
 #include <skein/commands/renaming.h>
+#include <skein/commands/strings/specs.h>
 #include <skein/commands/table.h>
 
 #include <gtest/gtest.h>
@@ -8,8 +9,8 @@
 namespace skein {
 namespace {
 
-TEST(Renaming, NamesWithoutACommandYetAreNamesAllTheSame) {
-  CommandTable table(all_command_specs());
+TEST(Renaming, NamesWithoutACommandAreNamesAllTheSame) {
+  CommandTable table(string_commands());
   Renaming renaming(table);
   ASSERT_EQ(table.find("eval"), nullptr);
   EXPECT_TRUE(renaming.rename("EVAL", ""));

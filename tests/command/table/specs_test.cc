@@ -271,6 +271,12 @@ const std::multimap<std::string, std::string> kSamples = {
     {"geosearchstore", "GEOSEARCHSTORE k1 k2 FROMMEMBER m BYRADIUS 1 m"},
     {"sort", "SORT k1 BY store GET get LIMIT 0 1 STORE k2"},
     {"sort_ro", "SORT_RO k1 ALPHA"},
+    {"eval", "EVAL x 2 k1 k2 a"},
+    {"eval_ro", "EVAL_RO x 1 k1"},
+    {"evalsha", "EVALSHA x 1 k1 a"},
+    {"evalsha_ro", "EVALSHA_RO x 2 k1 k2"},
+    {"fcall", "FCALL f 1 k1 a"},
+    {"fcall_ro", "FCALL_RO f 1 k1"},
 };
 
 TEST_F(Specs, SampleCallsShowTheirKeys) {
@@ -325,6 +331,8 @@ TEST_F(Specs, NoCallWithKeysRunsUnrouted) {
       if (!command.takes(call.size())) continue;
       // It leaves all shard channels, wherever they are.
       if (command.name == "sunsubscribe" && call.size() == 1) continue;
+      // A script may name no key; each of its own calls is routed.
+      if (command.traits.runs_script && call[2] == "0") continue;
       if (empty_node.refuse(command, call, stranger).has_value()) continue;
       // Unless it refuses by itself.
       EXPECT_TRUE(command.spec->unroutable.empty()) << command.name;

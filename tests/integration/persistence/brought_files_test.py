@@ -98,20 +98,20 @@ class BehindTheEnd(FilesTest):
 
 @beyond_redis
 class OfOtherServers(FilesTest):
-    PASSED_OVER = [("SCRIPT", "LOAD", "return 1"), ("script", "flush"), ("CLUSTER", "SETSLOT", "5", "STABLE")]
+    WITHOUT_DATA = [("SCRIPT", "LOAD", "return 1"), ("script", "flush"), ("CLUSTER", "SETSLOT", "5", "STABLE")]
 
     def stream(self):
-        words = [("SELECT", 0), ("INCR", "n"), *self.PASSED_OVER, ("INCR", "n"), ("MULTI",), self.PASSED_OVER[0], ("INCR", "n"),
-                 ("EXEC",), self.PASSED_OVER[1]]
+        words = [("SELECT", 0), ("INCR", "n"), *self.WITHOUT_DATA, ("INCR", "n"), ("MULTI",), self.WITHOUT_DATA[0], ("INCR", "n"),
+                 ("EXEC",), self.WITHOUT_DATA[1]]
         return b"".join(request_bytes(*each) for each in words)
 
-    def test_three_commands_are_passed_over_in_a_file(self):
+    def test_commands_that_change_no_data_are_taken_in_a_file(self):
         server = self.server(appendonly="yes")
         (server.folder / "appendonly.aof").write_bytes(self.stream())
         self.assertEqual(b"3", server.start().ask("GET", "n"))
         other = self.server(appendonly="yes")
-        (other.folder / "appendonly.aof").write_bytes(self.stream() + request_bytes("SCRIPT", "KILL"))
-        self.assertIn("Unknown command 'SCRIPT'", self.refusal(other))
+        (other.folder / "appendonly.aof").write_bytes(self.stream() + request_bytes("HEXPIRE", "h", 1))
+        self.assertIn("Unknown command 'HEXPIRE'", self.refusal(other))
 
     def test_and_in_a_primarys_stream(self):
         empty = (self.saved().folder / "dump.rdb").read_bytes()

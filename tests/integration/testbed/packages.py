@@ -1,26 +1,88 @@
-"""Client libraries for node, from npm the first time."""
+"""Libraries and applications that tests need, from npm, Debian or conda-forge the first time."""
 
+import contextlib
 import fcntl
+import os
 import re
+import shutil
 import subprocess
 import unittest
 
 from .servers import REPOSITORY
 
-FOLDER = REPOSITORY / "build" / "node"
+BUILD = REPOSITORY / "build"
+# Debian's way to keep a package from starting its service; see scripts/install-deps.sh.
+POLICY = "/usr/sbin/policy-rc.d"
 
 
-def node_packages():
-    """The folder that has ioredis and node-redis, for NODE_PATH; skips the test where npm finds no network."""
-    FOLDER.mkdir(parents=True, exist_ok=True)
-    with (FOLDER / "lock").open("w") as lock:  # tests run beside each other
+@contextlib.contextmanager
+def _locked(folder):
+    """Tests run beside each other."""
+    folder.mkdir(parents=True, exist_ok=True)
+    with (folder / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not all((FOLDER / "node_modules" / name / "package.json").exists() for name in ("ioredis", "redis")):
-            done = subprocess.run(["npm", "install", "--prefix", str(FOLDER), "--no-audit", "--no-fund", "--no-save",
-                                   "--fetch-retries=1", "--fetch-retry-mintimeout=1000", "ioredis@5", "redis@5"],
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
-            if re.search(r"ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|ETIMEDOUT", done.stdout):
-                raise unittest.SkipTest(f"npm has no network: {done.stdout[:300]}")
-            if done.returncode != 0:
-                raise AssertionError(done.stdout)
-    return FOLDER / "node_modules"
+        yield
+
+
+def _install(words, no_network, timeout):
+    done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          timeout=timeout, check=False)
+    if done.returncode == 0:
+        return
+    if re.search(no_network, done.stdout):
+        raise unittest.SkipTest(f"no network to install from: {done.stdout[:300]}")
+    raise AssertionError(done.stdout)
+
+
+def node_packages(packages=("ioredis@5", "redis@5"), folder_name="node"):
+    """The folder that has these packages, for NODE_PATH; skips the test where npm finds no network.
+
+    Each list needs a folder of its own under build/, because npm removes what it was not asked for.
+    """
+    folder = BUILD / folder_name
+    with _locked(folder):
+        names = [package.rpartition("@")[0] for package in packages]
+        if not all((folder / "node_modules" / name / "package.json").exists() for name in names):
+            _install(["npm", "install", "--prefix", str(folder), "--no-audit", "--no-fund", "--no-save", "--ignore-scripts",
+                      "--fetch-retries=1", "--fetch-retry-mintimeout=1000", *packages],
+                     r"ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|ETIMEDOUT", 120)
+    return folder / "node_modules"
+
+
+def _is_installed(package):
+    return subprocess.run(["dpkg-query", "--show", "--showformat=${db:Status-Status}", package], capture_output=True,
+                          text=True, check=False).stdout == "installed"
+
+
+def debian_packages(*packages):
+    """Installs those that are missing and starts no service; skips the test without apt, root or a network."""
+    if not shutil.which("apt-get"):
+        raise unittest.SkipTest(f"no apt to install {' '.join(packages)}")
+    with _locked(BUILD / "apt"), contextlib.ExitStack() as afterwards:
+        missing = [package for package in packages if not _is_installed(package)]
+        if not missing:
+            return
+        if os.geteuid() != 0:
+            raise unittest.SkipTest(f"only root can install {' '.join(missing)}")
+        if not os.path.exists(POLICY):
+            afterwards.callback(os.remove, POLICY)
+            with open(POLICY, "w") as policy:
+                policy.write("#!/bin/sh\nexit 101\n")
+            os.chmod(POLICY, 0o755)
+        apt = ["env", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "apt-get", "-qq", "-o", "DPkg::Lock::Timeout=120"]
+        no_network = r"Temporary failure resolving|Could not resolve|Could not connect|Unable to connect"
+        _install([*apt, "--error-on=any", "update"], no_network, 300)
+        _install([*apt, "-y", "--no-install-recommends", "install", *missing], no_network, 900)
+
+
+def conda_program(name, version):
+    """The path of a program that Debian lacks, without its dependencies; skips the test without micromamba or a network."""
+    folder = BUILD / "conda"
+    program = folder / f"{name}-{version}" / "bin" / name
+    with _locked(folder):
+        if not program.exists():
+            if not shutil.which("micromamba"):
+                raise unittest.SkipTest(f"no micromamba to install {name}")
+            _install(["micromamba", "create", "--yes", "--quiet", "--no-deps", "--prefix", str(program.parents[1]),
+                      "--channel", "conda-forge", f"{name}={version}"], r"resolve host|connect to server", 600)
+    return program

@@ -17,7 +17,8 @@ inline std::string fixture(const std::string& name) {
 }
 
 // What redis does not have.
-inline constexpr std::string_view kOwnDirectives[] = {"cluster-handover-on-shutdown", "notify-cluster-wide",
+inline constexpr std::string_view kOwnDirectives[] = {"cluster-handover-on-shutdown", "lua-eval-cache-limit",
+                                                      "lua-memory-limit", "notify-cluster-wide",
                                                       "sentinel-handover-on-shutdown"};
 
 // Without the lines that begin with '#'.

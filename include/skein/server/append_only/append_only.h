@@ -79,6 +79,8 @@ class AppendOnly final : public AppendOnlyActions {
 
   void on_end_of_turn();
   void on_cron(MonoTime now);
+  // Of the cron's work what does not look at the data: writes and syncs that are due.
+  void keep_file(MonoTime now);
   // The reason why writes are refused; empty: they are not.
   [[nodiscard]] const std::string& trouble() const;
   // Reads of what has changed are refused, as the file lacks it; whether a call is one.

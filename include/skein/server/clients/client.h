@@ -26,6 +26,7 @@ class Client final : public Peer {
   [[nodiscard]] OwnedBytes take_argument(std::string_view argument) override;
   void wake() override;
   void expect_push() override;
+  [[nodiscard]] std::optional<std::vector<std::string>> take_request() override;
 
   ClientConnection connection;
   Session session;

@@ -17,12 +17,16 @@ class WaitClock {
     if (waiting_.next_deadline() != set_to_) [[unlikely]]
       set();
   }
+  // Around a call that runs long: no wait ends by time meanwhile.
+  void stand_still() { stands_still_ = true; }
+  void go_on();
 
  private:
   void set();
 
   WaitingRoom& waiting_;
   asio::steady_timer timer_;
+  bool stands_still_ = false;
   MonoTime set_to_{};  // MonoTime{}: not at all
 };
 

@@ -59,6 +59,10 @@ class ClusterRunner final : public ClusterActions,
   void carry_out_effects(bool operators);
   // The data has changed: a member that wants to know is told.
   void tell_data();
+  // A change of role, or the loss of a slot, waits for the end of a call that runs long.
+  [[nodiscard]] bool has_postponed() const {
+    return !postponed_.empty() || router_.would_lose_slots(node_->topology());
+  }
   // From now on no packet leaves, until told otherwise: the others keep what they think of this node.
   void fall_silent(bool silent) { silent_ = silent; }
   void carry_out_command() override { carry_out_effects(true); }

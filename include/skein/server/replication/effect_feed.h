@@ -23,6 +23,9 @@ class EffectFeed final : public EffectSink {
   void add_for_replicas(int db, std::span<const std::string_view> arguments) override {
     writer_.add_for_replicas(db, arguments);
   }
+  void add_for_file(int db, std::span<const std::string_view> arguments) override {
+    writer_.add_for_file(db, arguments);
+  }
   void begin_unit() override { writer_.begin_unit(); }
   void end_unit() override { writer_.end_unit(); }
   [[nodiscard]] ReplOffset position() const override { return log_.end(); }

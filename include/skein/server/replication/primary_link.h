@@ -97,6 +97,9 @@ class PrimaryLink {
   // This node's append-only file is on the disk up to there, or there is none: the primary is told, too.
   void on_file_kept(std::optional<ReplOffset> until);
   void on_cron(Now now);
+  // In its place while the stream is not read: the primary hears from this node, and its silence does not
+  // count.
+  void keep_alive(MonoTime now);
   // masterauth, masteruser, repl-timeout and the like have changed.
   void apply_settings();
 

@@ -72,6 +72,8 @@ class Replicas {
   void on_writable(Session& session);
   // Keep-alives, silent replicas, the diskless delay, the backlog's time to live.
   void on_cron(Now now);
+  // Of the cron's work only the pings.
+  void keep_alive(MonoTime now);
   // The history they follow is no more, or has another name: they come back and ask again.
   void disconnect_all(std::string_view why);
 

@@ -77,6 +77,9 @@ class Replication final : public ReplicationActions,
   Replicas& replicas() { return replicas_; }
   void on_end_of_turn();
   void on_cron(Now now);
+  // In its place while a call that runs long has the data: replicas and the primary hear that this node
+  // lives.
+  void keep_alive(MonoTime now);
   void apply_settings();
   void stop();  // for good
 

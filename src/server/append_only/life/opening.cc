@@ -163,6 +163,7 @@ Result<void> Opening::reload() {
   if (!manifest) return manifest.error();
   if (!*manifest) return Error("there is no append-only file");
   (void)parts_.keyspace.flush(-1);
+  parts_.keyspace.libraries().clear();
   const auto uncounted = parts_.keyspace.context().unsaved.uncounted();
   auto outcome = loading_.load_now(folder, **manifest).outcome;
   return outcome;

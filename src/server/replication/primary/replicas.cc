@@ -351,6 +351,7 @@ void Replicas::on_closed(Session& session) { state_->on_closed(session); }
 void Replicas::flush() { state_->flush(); }
 void Replicas::on_writable(Session& session) { state_->on_writable(session); }
 void Replicas::on_cron(Now now) { state_->on_cron(now); }
+void Replicas::keep_alive(MonoTime now) { state_->keep_alive(now); }
 void Replicas::disconnect_all(std::string_view why) { state_->disconnect_all(why); }
 std::uint64_t Replicas::acknowledged_by(ReplOffset written) const { return state_->acknowledged_by(written); }
 ReplicationActions::Keepers Replicas::kept_by(ReplOffset written) const { return state_->kept_by(written); }

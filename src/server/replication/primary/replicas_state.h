@@ -109,6 +109,7 @@ class Replicas::State {
 
   // replicas_time.cc
   void on_cron(Now now);
+  void keep_alive(MonoTime now);
   void answer_waits(bool all);
   void answer_disk_waits(bool all);
   void break_off_waits();
@@ -187,7 +188,6 @@ class Replicas::State {
   void arm_held_timer();
 
   // replicas_time.cc
-  void keep_alive(MonoTime now);
   [[nodiscard]] std::string_view overdue(Follower& follower, MonoTime now) const;
   void cut_silent(MonoTime now);
   [[nodiscard]] bool is_hung(const Follower& follower, MonoTime now) const;

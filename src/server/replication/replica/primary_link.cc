@@ -31,6 +31,7 @@ std::uint16_t PrimaryLink::port() const { return state_->port(); }
 void PrimaryLink::ask_to_take_over() { state_->ask_to_take_over(); }
 bool PrimaryLink::is_asking_to_take_over() const { return state_->is_asking_to_take_over(); }
 std::uint64_t PrimaryLink::bytes_in() const { return state_->bytes_in(); }
+void PrimaryLink::keep_alive(MonoTime now) { state_->keep_alive(now); }
 void PrimaryLink::acknowledge() { state_->acknowledge(); }
 void PrimaryLink::on_file_kept(std::optional<ReplOffset> until) { state_->on_file_kept(until); }
 void PrimaryLink::on_cron(Now now) { state_->on_cron(now); }

@@ -136,7 +136,20 @@ void PrimaryLink::State::on_file_kept(std::optional<ReplOffset> until) {
   if (owes_kept_ && until && *until >= *owes_kept_) acknowledge();
 }
 
-void PrimaryLink::State::on_cron(Now now) { handle(link_.on_tick(now.mono)); }
+// CLIENT PAUSE keeps the primary's writes waiting, too. The cron finds that it has ended.
+bool PrimaryLink::State::is_paused() const { return parts_.facts.pause_until != MonoTime{}; }
+
+void PrimaryLink::State::on_cron(Now now) {
+  if (link_.is_streaming() && stream_.has_work())
+    link_.note_heard(now.mono);  // its socket is not read meanwhile
+  handle(link_.on_tick(now.mono));
+}
+
+void PrimaryLink::State::keep_alive(MonoTime now) {
+  if (!link_.is_streaming()) return;
+  link_.note_heard(now);
+  on_cron({.mono = now});
+}
 
 void PrimaryLink::State::on_socket_up() {
   connected_ = true;
@@ -145,6 +158,14 @@ void PrimaryLink::State::on_socket_up() {
 }
 
 void PrimaryLink::State::on_socket_read(std::size_t bytes) {
+  // A read that was under way may bring a whole data set.
+  if (parts_.turn.is_held() && !link_.is_streaming()) [[unlikely]] {
+    return parts_.turn.postpone([weak = weak_from_this(), socket = std::weak_ptr(socket_), bytes] {
+      const auto self = weak.lock();
+      if (self != nullptr && !self->shut_ && self->socket_ != nullptr && self->socket_ == socket.lock())
+        self->on_socket_read(bytes);
+    });
+  }
   reading_ = false;
   bytes_in_ += bytes;
   const MonoTime now = read_boot_clock();
@@ -311,7 +332,7 @@ void PrimaryLink::State::go_on() {
     return execute_later();
   if (link_.is_streaming()) {
     if (stream_.has_work()) {
-      execute();
+      if (!is_paused()) execute();
       return;
     }
     reading_ = true;

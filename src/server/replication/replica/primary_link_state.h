@@ -33,6 +33,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   void acknowledge();
   void on_file_kept(std::optional<ReplOffset> until);
   void on_cron(Now now);
+  void keep_alive(MonoTime now);
   void apply_settings() { link_.set(settings_of_link()); }
   [[nodiscard]] milliseconds silence(MonoTime now) const;
   [[nodiscard]] bool is_data_lost() const { return data_lost_; }
@@ -79,6 +80,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   [[nodiscard]] static std::string one_line(std::string text);
   // Whether the link has to be kept until the data set that replaces ours is here; from then on it is left.
   bool leave_later(Leaving how);
+  [[nodiscard]] bool is_paused() const;
   void go_on();
   void execute();
   void execute_later();

@@ -69,10 +69,10 @@ TEST_F(Starting, DataThatTheSettingsDoNotLeadToAreNamed) {
 
 TEST_F(Starting, FunctionLibrariesGoWithTheDataAndOutliveAFlush) {
   ASSERT_TRUE(start());
-  node_->keyspace.libraries() = {"#!lua name=kept\n"};
+  node_->keyspace.libraries().add_texts({"#!lua name=kept\n"});
   ASSERT_EQ(ask("FLUSHALL\nSAVE"), "+OK\r\n+OK\r\n");
   ASSERT_TRUE(start());
-  EXPECT_THAT(node_->keyspace.libraries(), testing::ElementsAre("#!lua name=kept\n"));
+  EXPECT_THAT(node_->keyspace.libraries().texts(), testing::ElementsAre("#!lua name=kept\n"));
 }
 
 TEST_F(Stopping, WithSavePointsTheDataAreSaved) {

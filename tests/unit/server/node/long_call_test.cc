@@ -1,6 +1,7 @@
 // A call that runs long on a whole node: who is served meanwhile, and what waits for its end.
 #include <skein/command/spec.h>
 #include <skein/dispatch/dispatcher.h>
+#include <skein/dispatch/nested_calls.h>
 
 #include "peers/cluster_fixture.h"
 
@@ -12,49 +13,35 @@ bool toil_may_end = false;
 int toil_slices = 0;
 
 // TOIL key slices [killable]: sets the key to "begun" in its first slice and to "done" in its last.
-class Toil final : public LongWork {
- public:
-  explicit Toil(Call& call) : slices_(*call.integer(2)), is_killable_(call.size() > 3) {}
-
-  bool go_on(Call& call) override {
-    ++toil_slices;
-    if (std::exchange(is_first_, false) && !is_killable_) set(call, "begun");
-    if (is_killed_) {
-      call.reply.error("ERR killed");
-      return true;
+void toil_on(Call& call) {
+  Services& services = services_of(call);
+  const bool is_killable = call.size() > 3;
+  std::int64_t slices = *call.integer(2);
+  LongWork work{.call = call, .name = "toil", .has_written = !is_killable};
+  {
+    NestedCalls nested(services.dispatcher, call);
+    const auto set = [&](std::string_view value) {
+      Output unheard;
+      ReplyWriter reply(unheard);
+      const std::string_view words[] = {"SET", call.arg(1), value};
+      if (!is_killable) nested.run(*services.commands.find("SET"), words, reply, nested.effects());
+    };
+    set("begun");
+    for (++toil_slices; !toil_may_end && !work.is_killed && --slices != 0; ++toil_slices) {
+      if (!services.long_calls->rest(work)) break;
     }
-    if (!toil_may_end && --slices_ != 0) return false;
-    if (!is_killable_) set(call, "done");
-    call.reply.ok();
-    return true;
+    set("done");
   }
-  [[nodiscard]] std::string_view refusal() const override { return "BUSY toiling"; }
-  bool kill() override { return is_killed_ = is_killable_; }
-
- private:
-  static void set(Call& call, std::string_view value) {
-    Dispatcher& dispatcher = services_of(call).dispatcher;
-    const std::string_view words[] = {"SET", call.arg(1), value};
-    Prepared request{.arguments = words};
-    dispatcher.prepare(request, 0);
-    Session unheard(0, nullptr);
-    dispatcher.apply(unheard, request);
-    call.propagate(words);
-  }
-
-  std::int64_t slices_;
-  bool is_killable_;
-  bool is_first_ = true;
-  bool is_killed_ = false;
-};
-
-void toil(Call& call) { services_of(call).long_calls->run(call, std::make_unique<Toil>(call)); }
-void end_toil(Call& call) {
-  LongWork* const work = services_of(call).long_calls->work();
-  call.reply.integer(work != nullptr && work->kill() ? 1 : 0);
+  work.is_killed ? call.reply.error("ERR killed") : call.reply.ok();
 }
 
-constexpr CommandSpec kToil{.name = "TOIL", .arity = -3, .handler = toil};
+void toil(Call& call) { services_of(call).long_calls->run(call, toil_on); }
+void end_toil(Call& call) {
+  LongWork* const work = services_of(call).long_calls->work();
+  call.reply.integer(work != nullptr && (work->is_killed = !work->has_written) ? 1 : 0);
+}
+
+constexpr CommandSpec kToil{.name = "TOIL", .arity = -3, .traits = {.compiles = true}, .handler = toil};
 constexpr CommandSpec kEndToil{.name = "ENDTOIL", .arity = 1, .flags = flag::kAllowBusy, .handler = end_toil};
 
 class ALongCall : public MemberTest {
@@ -112,9 +99,11 @@ TEST_F(ALongCall, KeepsOutTheRestOfItsOwnBatch) {
 TEST_F(ALongCall, HasOthersRefusedFromTheThresholdOn) {
   boot({{"busy-reply-threshold", "30"}});
   begin_toil();
-  EXPECT_EQ(run("GET k"), "-BUSY toiling");
+  const std::string busy =
+      "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
+  EXPECT_EQ(run("GET k"), "-" + busy);
   EXPECT_EQ(run("MULTI; PING; EXEC"),
-            "+OK; -BUSY toiling; -EXECABORT Transaction discarded because of: BUSY toiling");
+            "+OK; -" + busy + "; -EXECABORT Transaction discarded because of: " + busy);
   let_it_end();
   EXPECT_EQ(run("PING"), "+PONG");
 }
@@ -138,10 +127,13 @@ TEST_F(ALongCall, ThatHasWrittenEndsThoughItsClientHasGone) {
   EXPECT_EQ(info("connected_clients"), "1");
 }
 
-TEST_F(ALongCall, InATransactionRunsToItsEndAtOnce) {
+TEST_F(ALongCall, InATransactionPausesWithAllOfIt) {
   boot();
-  EXPECT_EQ(run("MULTI; TOIL k 50; GET k; EXEC"), "+OK; +QUEUED; +QUEUED; +OK done");
-  EXPECT_EQ(toil_slices, 50);
+  Wire& worker = begin_toil("MULTI; TOIL k 0; SET k behind; EXEC");
+  Wire& reader = waiting_client("GET k");
+  let_it_end();
+  EXPECT_EQ(reader.next(), "behind");
+  EXPECT_EQ(worker.next(4), "+OK; +QUEUED; +QUEUED; +OK +OK");
 }
 
 TEST_F(ALongCall, ReachesAReplicaAsOneUnitWhenItEnds) {
@@ -153,7 +145,7 @@ TEST_F(ALongCall, ReachesAReplicaAsOneUnitWhenItEnds) {
   EXPECT_EQ(replica.next(5), "SELECT 0; MULTI; SET k begun; SET k done; EXEC");
 }
 
-TEST_F(ALongCall, PutsOffTheQuestionOfAWaitInItsOwnTurn) {
+TEST_F(ALongCall, LetsAWaitAskReplicasMeanwhile) {
   boot();
   Wire& replica = online_replica();
   Wire& writer = client();
@@ -162,7 +154,6 @@ TEST_F(ALongCall, PutsOffTheQuestionOfAWaitInItsOwnTurn) {
   writer.send("SET a 1; WAIT 1 0");
   worker.send("TOIL k 0 killable");
   wait_for([&] { return node_->turn.is_held(); });
-  let_it_end();
   EXPECT_EQ(replica.next(3), "SELECT 0; SET a 1; REPLCONF GETACK *");
 }
 
@@ -208,8 +199,8 @@ TEST_F(ALongCall, LetsAClientThatWaitsForAKeyBeServedOnlyAfterIt) {
   EXPECT_EQ(waiter.next(), "list a");
 }
 
-TEST_F(ALongCall, IsNotCutShortByShutdown) {
-  boot();
+TEST_F(ALongCall, IsNotSavedHalfwayByShutdown) {
+  boot({{"busy-reply-threshold", "1"}});
   begin_toil();
   EXPECT_EQ(code_of(run("SHUTDOWN SAVE")), "-BUSY");
   EXPECT_FALSE(std::filesystem::exists("dump.rdb"));

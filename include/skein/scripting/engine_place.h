@@ -1,0 +1,42 @@
+// An engine that is made when it is first needed: a node without scripts holds nothing for them.
+#pragma once
+
+#include <memory>
+
+#include <skein/config/settings.h>
+#include <skein/scripting/engine/script_engine.h>
+
+namespace skein {
+
+class EnginePlace {
+ public:
+  EnginePlace(EngineOptions::Kind kind, const Settings& settings, ScriptChance& chance)
+      : kind_(kind), settings_(settings), chance_(chance) {}
+
+  [[nodiscard]] Result<ScriptEngine*> open() {
+    if (engine_ == nullptr) {
+      engine_ = make_lua_engine({.kind = kind_,
+                                 .has_deprecated_api = settings_.lua_enable_deprecated_api,
+                                 .memory_limit = settings_.lua_memory_limit,
+                                 .chance = chance_});
+    }
+    if (engine_ == nullptr) return Error("There is no memory for scripts: see 'lua-memory-limit'");
+    return engine_.get();
+  }
+  // For code that it has compiled.
+  [[nodiscard]] ScriptEngine& engine() const { return *engine_; }
+  [[nodiscard]] bool is_at_work() const { return engine_ != nullptr && engine_->is_at_work(); }
+  void close() {
+    SKEIN_ASSERT(!is_at_work());
+    engine_.reset();
+  }
+  [[nodiscard]] std::size_t memory() const { return engine_ != nullptr ? engine_->memory() : 0; }
+
+ private:
+  EngineOptions::Kind kind_;
+  const Settings& settings_;
+  ScriptChance& chance_;
+  std::unique_ptr<ScriptEngine> engine_;
+};
+
+}  // namespace skein

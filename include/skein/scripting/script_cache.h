@@ -1,0 +1,74 @@
+// The compiled scripts of EVAL and SCRIPT LOAD, by their SHA-1. Their sources are not kept.
+//
+// Scripts that SCRIPT LOAD has brought stay until a flush. The others are forgotten beyond
+// lua-eval-cache-limit: first those that EVALSHA has never called, and of each kind the one that was used
+// longest ago.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <list>
+#include <string_view>
+#include <unordered_map>
+
+#include <skein/base/sha1.h>
+#include <skein/scripting/engine_place.h>
+
+namespace skein {
+
+// In the order in which scripts are forgotten.
+enum class ScriptUse : std::uint8_t { kBySource, kByName, kLoaded };
+
+struct CachedScript {
+  ScriptCode code{};
+  ScriptFlags flags = 0;
+  ScriptUse use = ScriptUse::kBySource;
+  std::size_t bytes = 0;
+  std::list<const Sha1*>::iterator place{};  // in the list of its use; a loaded one has none
+};
+
+class ScriptCache {
+ public:
+  using Entry = std::pair<const Sha1, CachedScript>;
+
+  ScriptCache(const Settings& settings, ScriptChance& chance)
+      : settings_(settings), place_(EngineOptions::Kind::kScripts, settings, chance) {}
+
+  // An entry lasts until the next script is added, or all are flushed. Null: there is none.
+  [[nodiscard]] Entry* find(const Sha1& name) {
+    const auto found = scripts_.find(name);
+    return found != scripts_.end() ? &*found : nullptr;
+  }
+  // Of a source that is not there. The error is without a code.
+  [[nodiscard]] Result<Entry*> add(const Sha1& name, std::string_view source, ScriptHost& host);
+  void note_use(Entry& entry, ScriptUse use);
+  void flush();
+
+  [[nodiscard]] ScriptEngine& engine() const { return place_.engine(); }
+  [[nodiscard]] std::size_t size() const { return scripts_.size(); }
+  [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
+  void reset_statistics() { evicted_ = 0; }
+  [[nodiscard]] std::size_t engine_memory() const { return place_.memory(); }
+  [[nodiscard]] std::size_t table_memory() const;
+
+ private:
+  struct Hash {
+    std::size_t operator()(const Sha1& name) const {
+      return std::hash<std::string_view>{}(name.hex().substr(0, 16));
+    }
+  };
+
+  [[nodiscard]] std::list<const Sha1*>& list_of(ScriptUse use) {
+    return by_age_[static_cast<std::size_t>(use)];
+  }
+  void make_room();
+
+  const Settings& settings_;
+  EnginePlace place_;
+  std::unordered_map<Sha1, CachedScript, Hash> scripts_;
+  std::array<std::list<const Sha1*>, 2> by_age_;  // the oldest first
+  std::size_t forgettable_bytes_ = 0;
+  std::uint64_t evicted_ = 0;
+};
+
+}  // namespace skein

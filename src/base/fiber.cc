@@ -1,0 +1,170 @@
+#include <skein/base/fiber.h>
+
+#include <sys/mman.h>
+
+#include <cstdint>
+#include <utility>
+
+#include <skein/base/assert.h>
+
+// swapcontext asks the kernel for the signal mask, twice a run, which would be a fifth of a short script's
+// time. It serves on other processors, and under ThreadSanitizer so that it is tested.
+#if defined(__x86_64__) && !defined(__SANITIZE_THREAD__) && !defined(__CET__)
+#define SKEIN_OWN_SWITCH 1
+#else
+#include <ucontext.h>
+#endif
+
+// A sanitizer has to know which stack is in use. These are null without one.
+// NOLINTBEGIN(bugprone-reserved-identifier)
+extern "C" {
+[[gnu::weak]] void __sanitizer_start_switch_fiber(void** kept, const void* bottom, std::size_t size);
+[[gnu::weak]] void __sanitizer_finish_switch_fiber(void* kept, const void** bottom, std::size_t* size);
+[[gnu::weak]] void __asan_unpoison_memory_region(const volatile void* memory, std::size_t size);
+[[gnu::weak]] void* __tsan_get_current_fiber();
+[[gnu::weak]] void* __tsan_create_fiber(unsigned flags);
+[[gnu::weak]] void __tsan_destroy_fiber(void* fiber);
+[[gnu::weak]] void __tsan_switch_to_fiber(void* fiber, unsigned flags);
+}
+// NOLINTEND(bugprone-reserved-identifier)
+
+#ifdef SKEIN_OWN_SWITCH
+// Keeps the registers that a call must leave alone on the stack, and the stack in `from`. A new stack's first
+// function takes `argument`.
+extern "C" void skein_switch_stack(void* argument, void** from, void* to);
+asm(R"(
+  .pushsection .text
+  .globl skein_switch_stack
+  .hidden skein_switch_stack
+  .type skein_switch_stack, @function
+skein_switch_stack:
+  .irp register, rbp, rbx, r12, r13, r14, r15
+  pushq %\register
+  .endr
+  movq %rsp, (%rsi)
+  movq %rdx, %rsp
+  .irp register, r15, r14, r13, r12, rbx, rbp
+  popq %\register
+  .endr
+  ret
+  .size skein_switch_stack, . - skein_switch_stack
+  .popsection
+)");
+#endif
+
+namespace skein {
+
+namespace {
+
+// Below the stack, and not to be touched: no frame is so large that it could reach over it.
+constexpr std::size_t kStackGuard = 256 * 1024;
+
+// One side of a switch.
+struct StackSide {
+#ifdef SKEIN_OWN_SWITCH
+  void* top = nullptr;
+#else
+  ucontext_t context{};
+#endif
+  const void* bottom = nullptr;
+  std::size_t size = 0;
+  void* kept_by_asan = nullptr;
+  void* known_to_tsan = nullptr;
+};
+
+}  // namespace
+
+struct Fiber::State {
+  [[gnu::always_inline]] void change(StackSide& from, StackSide& to) {
+    if (__sanitizer_start_switch_fiber != nullptr)
+      __sanitizer_start_switch_fiber(&from.kept_by_asan, to.bottom, to.size);
+    if (__tsan_switch_to_fiber != nullptr) {
+      from.known_to_tsan = __tsan_get_current_fiber();
+      __tsan_switch_to_fiber(to.known_to_tsan, 0);
+    }
+#ifdef SKEIN_OWN_SWITCH
+    skein_switch_stack(this, &from.top, to.top);
+#else
+    swapcontext(&from.context, &to.context);
+#endif
+    arrive(from, to);
+  }
+  static void arrive(StackSide& here, StackSide& left) {
+    if (__sanitizer_finish_switch_fiber != nullptr)
+      __sanitizer_finish_switch_fiber(here.kept_by_asan, &left.bottom, &left.size);
+  }
+
+  [[noreturn]] static void serve(State* self) {
+    arrive(self->inside, self->outside);
+    for (;;) {
+      self->work();
+      self->is_paused = false;
+      self->change(self->inside, self->outside);
+    }
+  }
+
+  void prepare(char* bottom, std::size_t size) {
+    inside.bottom = bottom;
+    inside.size = size;
+    if (__tsan_create_fiber != nullptr) inside.known_to_tsan = __tsan_create_fiber(0);
+#ifdef SKEIN_OWN_SWITCH
+    // From the top: a return address of 0, where backtraces end; `serve`; six registers.
+    void** const top = reinterpret_cast<void**>(bottom + size);
+    top[-2] = reinterpret_cast<void*>(serve);
+    inside.top = static_cast<void*>(top - 8);
+#else
+    getcontext(&inside.context);
+    inside.context.uc_stack = {.ss_sp = bottom, .ss_size = size};
+    // Its arguments are ints.
+    const auto address = reinterpret_cast<std::uint64_t>(this);
+    void (*const begin)(unsigned, unsigned) = [](unsigned high, unsigned low) {
+      serve(reinterpret_cast<State*>(std::uint64_t{high} << 32 | low));
+    };
+    makecontext(&inside.context, reinterpret_cast<void (*)()>(begin), 2, static_cast<unsigned>(address >> 32),
+                static_cast<unsigned>(address));
+#endif
+  }
+
+  std::function<void()> work;
+  char* memory = nullptr;
+  StackSide inside;
+  StackSide outside;
+  bool is_paused = false;
+};
+
+std::unique_ptr<Fiber> Fiber::make(std::size_t stack_size, std::function<void()> work) {
+  void* const memory =
+      mmap(nullptr, kStackGuard + stack_size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+  if (memory == MAP_FAILED) return nullptr;
+  auto state = std::make_unique<State>();
+  state->work = std::move(work);
+  state->memory = static_cast<char*>(memory);
+  if (mprotect(state->memory + kStackGuard, stack_size, PROT_READ | PROT_WRITE) != 0) {
+    munmap(memory, kStackGuard + stack_size);
+    return nullptr;
+  }
+  state->prepare(state->memory + kStackGuard, stack_size);
+  return std::unique_ptr<Fiber>(new Fiber(std::move(state)));
+}
+
+Fiber::Fiber(std::unique_ptr<State> state) : state_(std::move(state)) {}
+
+Fiber::~Fiber() {
+  SKEIN_ASSERT(!state_->is_paused);
+  if (__tsan_destroy_fiber != nullptr) __tsan_destroy_fiber(state_->inside.known_to_tsan);
+  if (__asan_unpoison_memory_region != nullptr)
+    __asan_unpoison_memory_region(state_->memory + kStackGuard, state_->inside.size);
+  munmap(state_->memory, kStackGuard + state_->inside.size);
+}
+
+bool Fiber::run() {
+  state_->change(state_->outside, state_->inside);
+  return !state_->is_paused;
+}
+
+void Fiber::pause() {
+  state_->is_paused = true;
+  state_->change(state_->inside, state_->outside);
+}
+
+}  // namespace skein

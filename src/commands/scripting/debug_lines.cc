@@ -1,0 +1,64 @@
+#include "debug_lines.h"
+
+#include <skein/command/node_facts.h>
+#include <skein/services/client_actions.h>
+#include <skein/services/debug_forks.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace skein {
+
+std::optional<std::vector<std::string>> ClientLine::read() {
+  auto request = watch_.pipe != nullptr ? watch_.pipe->read() : read_in_place();
+  went_on_at_ = read_ticks();
+  return request;
+}
+
+// The first rest comes before the first look at the input, which still holds the call itself until then.
+std::optional<std::vector<std::string>> ClientLine::read_in_place() {
+  constexpr std::size_t kMostOwed = 1024 * 1024;
+  while (watch_.rest()) {
+    if (call_.session.output().size() > kMostOwed && !call_.session.closing) continue;
+    auto request = call_.session.peer()->take_request();
+    if (!request || !request->empty()) return request;
+  }
+  return std::nullopt;
+}
+
+void ClientLine::write(std::string_view bytes) {
+  if (watch_.pipe != nullptr) return watch_.pipe->write(bytes);
+  call_.session.output().append(bytes);
+  call_.session.peer()->wake();
+}
+
+bool ClientLine::has_run_long() {
+  constexpr milliseconds kWithoutThreshold{5000};
+  const milliseconds threshold = call_.node.settings.busy_reply_threshold;
+  const double ran =
+      static_cast<double>(read_ticks() - went_on_at_) / call_.node.facts.ticks_per_micro / 1000;
+  return ran >= static_cast<double>((threshold.count() != 0 ? threshold : kWithoutThreshold).count());
+}
+
+void ClientLine::answer(std::vector<std::string> lines, bool is_last) {
+  if (is_last) {
+    last_lines_ = std::move(lines);
+    return;
+  }
+  std::string bytes = fmt::format("*{}\r\n", lines.size());
+  for (std::string& line : lines) {
+    std::replace_if(
+        line.begin(), line.end(), [](char c) { return c == '\r' || c == '\n'; }, ' ');
+    bytes += fmt::format("+{}\r\n", line);
+  }
+  write(bytes);
+}
+
+void ClientLine::end(std::string_view reply) {
+  last_lines_.emplace_back("<endsession>");
+  answer(std::exchange(last_lines_, {}), false);
+  write(reply);
+  if (watch_.pipe == nullptr) services_of(call_).clients.close_session(call_.session, true);
+}
+
+}  // namespace skein

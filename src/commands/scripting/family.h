@@ -1,0 +1,48 @@
+// What the sources of the scripting commands share.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include <skein/command/grammar.h>
+#include <skein/commands/scripting/specs.h>
+#include <skein/services/services.h>
+
+namespace skein {
+
+[[nodiscard]] SpecList eval_commands();
+[[nodiscard]] SpecList function_commands();
+
+// SCRIPT KILL and FUNCTION KILL.
+void kill_script(Call& call, bool of_function);
+// SCRIPT FLUSH and FUNCTION FLUSH: whether nothing but a mode follows.
+[[nodiscard]] inline bool has_flush_mode(const Call& call) {
+  return call.size() == 2 || (call.size() == 3 && (call.is_word(2, "sync") || call.is_word(2, "async")));
+}
+inline constexpr ArgSpec kFlushModes[] = {word_arg("async", "ASYNC"), word_arg("sync", "SYNC")};
+
+template <const std::string_view& kFirst>
+inline constexpr ArgSpec kScriptCallArgs[] = {text_arg(kFirst), int_arg("numkeys"),
+                                              optional(multiple(key_arg())),
+                                              optional(multiple(text_arg("arg")))};
+
+// The spec of a command that runs a script, with all that the six have in common.
+constexpr CommandSpec running_script(CommandSpec spec, bool is_read_only, std::string_view key_notes = {}) {
+  spec.complexity = "That of the script.";
+  spec.group = Group::kScripting;
+  spec.arity = at_least(3);
+  spec.flags = flag::kNoScript | flag::kSkipMonitor | flag::kNoMandatoryKeys | flag::kStale |
+               (is_read_only ? flag::kReadOnly : flag::kMayReplicate);
+  spec.traits.runs_script = true;
+  spec.acl_also = category::kScripting;
+  KeySpec keys = counted_keys(2, key_use::kAccess | (is_read_only ? key_use::kReadOnly
+                                                                  : key_use::kReadWrite | key_use::kUpdate));
+  keys.notes = key_notes;
+  spec.keys = {keys};
+  spec.unroutable = {};
+  return spec;
+}
+inline constexpr std::string_view kMayWriteKeys = "A script may do anything with its keys";
+inline constexpr std::string_view kMayReadKeys = "A script may read all of its keys";
+
+}  // namespace skein

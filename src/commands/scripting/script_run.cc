@@ -1,0 +1,218 @@
+#include "script_run.h"
+
+#include <skein/base/checksums.h>
+#include <skein/base/memory.h>
+#include <skein/command/key_finder.h>
+#include <skein/command/node_facts.h>
+#include <skein/dispatch/dispatcher.h>
+#include <skein/dispatch/nested_calls.h>
+#include <skein/resp/reply_writer.h>
+#include <skein/scripting/refusals.h>
+#include <skein/stats/command_stats.h>
+
+namespace skein {
+
+namespace {
+
+// The effects of calls behind redis.set_repl.
+class EffectsForSome final : public EffectSink {
+ public:
+  EffectsForSome(EffectSink& all, EffectReaders readers) : all_(all), readers_(readers) {}
+
+  void add(int db, std::span<const std::string_view> arguments) override {
+    if (readers_ == EffectReaders::kFile) all_.add_for_file(db, arguments);
+    add_for_replicas(db, arguments);
+  }
+  void add_for_replicas(int db, std::span<const std::string_view> arguments) override {
+    if (readers_ == EffectReaders::kReplicas) all_.add_for_replicas(db, arguments);
+  }
+  void add_removal(int db, std::span<const std::string_view> arguments) override {
+    all_.add_removal(db, arguments);
+  }
+  void begin_unit() override { all_.begin_unit(); }
+  void end_unit() override { all_.end_unit(); }
+  [[nodiscard]] ReplOffset position() const override { return all_.position(); }
+
+ private:
+  EffectSink& all_;
+  EffectReaders readers_;
+};
+
+// The calls are made by the client's own session, with a reply of their own.
+class CallsOfScript final : public ScriptCalls {
+ public:
+  CallsOfScript(Call& call, ScriptWatch& watch, const ScriptStanding& standing, std::size_t keys)
+      : call_(call),
+        services_(services_of(call)),
+        watch_(watch),
+        standing_(standing),
+        nested_(services_.dispatcher, call),
+        db_(call.session.db),
+        was_readonly_(call.session.readonly) {
+    output_.set_bound(services_.settings.lua_memory_limit);
+    if (keys > 0 && keeps_to_one_slot()) slot_ = slot_of_key(call.arg(3));
+  }
+  CallsOfScript(const CallsOfScript&) = delete;
+  CallsOfScript& operator=(const CallsOfScript&) = delete;
+  ~CallsOfScript() override {
+    call_.session.db = db_;
+    call_.session.readonly = was_readonly_;
+  }
+
+  std::string_view call(ScriptWords words) override {
+    output_.clear();
+    const Command* const command = find_command(words);
+    if (const std::string refusal = refuse(command, words); !refusal.empty()) [[unlikely]] {
+      writer_.error(refusal);
+      if (command != nullptr) services_.stats.reject(command->index);
+      services_.stats.count_error(writer_.last_error_code());
+    } else {
+      if (command->is(flag::kWrite)) standing_.has_written = watch_.work.has_written = true;
+      run(*command, words);
+    }
+    return reply();
+  }
+  std::optional<bool> may_call(ScriptWords words) override {
+    return find_command(words) != nullptr ? std::optional(true) : std::nullopt;
+  }
+  void set_protocol(int version) override { writer_.set_protocol(version); }
+  [[nodiscard]] int protocol() const override { return writer_.protocol(); }
+  void set_readers(EffectReaders readers) override { readers_ = readers; }
+  void on_inner_error(std::string_view text, bool is_counted) override {
+    if (!std::exchange(has_failed_, true)) services_.stats.fail(call_.command.index);
+    if (!is_counted) services_.stats.count_error(text.substr(0, text.find(' ')));
+  }
+
+ private:
+  // Scripts in files and streams of other servers use the original names.
+  [[nodiscard]] const Command* find_command(ScriptWords words) const {
+    return call_.origin == CallOrigin::kPrimary ? services_.commands.resolve_original(words)
+                                                : services_.commands.resolve(words);
+  }
+
+  // A copy of the node moves no key. Tests may allow what administrators do, as far as a transaction could.
+  [[nodiscard]] bool is_forbidden(const Command& command) const {
+    if (services_.is_copy) return command.is(flag::kNoScript) || command.traits.moves_slot;
+    return command.is(flag::kNoScript) && !(services_.scripts.allows_administration &&
+                                            command.is(flag::kAdmin) && !command.is(flag::kNoMulti));
+  }
+
+  [[nodiscard]] std::string refuse(const Command* command, ScriptWords words) {
+    if (command == nullptr) return "ERR Unknown Redis command called from script";
+    if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
+    if (is_forbidden(*command)) return "ERR This Redis command is not allowed from script";
+    const NodeFacts& facts = services_.facts;
+    if (std::string refusal = refuse_script_call(standing_, *command, facts.file_trouble); !refusal.empty())
+      return refusal;
+    const std::uint32_t shut = standing_.gates & command->gates;
+    if ((shut & gate::kUnwritten) != 0 && facts.shows_unwritten(call_.session.db, *command, words))
+      return errors::file_lacks_change(facts.file_trouble);
+    return std::string((shut & gate::kCluster) != 0 ? refuse_keys(*command, words) : "");
+  }
+
+  [[nodiscard]] bool keeps_to_one_slot() const {
+    return (standing_.gates & gate::kCluster) != 0 &&
+           (standing_.flags & (script_flag::kUndeclared | script_flag::kAllowCrossSlot)) == 0;
+  }
+
+  [[nodiscard]] std::string_view refuse_keys(const Command& command, ScriptWords words) {
+    const NodeFacts& facts = services_.facts;
+    std::optional<Slot> slot;
+    if (command.single_key) slot = slot_of_key(words[command.first_key]);
+    if (!slot || facts.served_slots[slot->value] == 0) {
+      if (const auto refusal = facts.router->refuse(command, words, call_.session))
+        return reword_routing(*refusal);
+    }
+    if (!keeps_to_one_slot()) return {};
+    if (std::vector<FoundKey> keys; !slot && find_keys(command, words, keys) && !keys.empty())
+      slot = slot_of_key(words[keys.front().position]);
+    if (!slot_) slot_ = slot;
+    return !slot || slot == slot_ ? ""
+                                  : "ERR Script attempted to access keys that do not hash to the same slot";
+  }
+
+  void run(const Command& command, ScriptWords words) {
+    services_.dispatcher.begin_batch();  // the script's own time is not this call's
+    if (readers_ == EffectReaders::kAll || nested_.effects() == nullptr) [[likely]]
+      return nested_.run(command, words, writer_, nested_.effects());
+    EffectsForSome effects(*nested_.effects(), readers_);
+    nested_.run(command, words, writer_, &effects);
+  }
+
+  [[nodiscard]] std::string_view reply() {
+    std::string_view whole;
+    if (output_.is_one_piece()) [[likely]] {
+      output_.for_each_piece(1, [&](std::string_view piece) { whole = piece; });
+    } else if (can_allocate(output_.size())) {
+      whole = joined_ = output_.str();
+    }
+    if (!whole.empty() && !output_.has_passed_bound()) [[likely]]
+      return whole;
+    output_ = Output();
+    output_.set_bound(services_.settings.lua_memory_limit);
+    return "-ERR The command has run, but there is no memory for its reply: see 'lua-memory-limit'\r\n";
+  }
+
+  Call& call_;
+  Services& services_;
+  ScriptWatch& watch_;
+  ScriptStanding standing_;
+  NestedCalls nested_;
+  Output output_;
+  ReplyWriter writer_{output_};
+  std::string joined_;
+  EffectReaders readers_ = EffectReaders::kAll;
+  std::optional<Slot> slot_;
+  int db_;
+  bool was_readonly_;
+  bool has_failed_ = false;
+};
+
+void answer_error(Call& call, const ScriptError& error) {
+  call.reply.error(error.text);
+  if (!error.is_counted) return;
+  ++call.counted_errors;
+  services_of(call).stats.fail(call.command.index);
+}
+
+}  // namespace
+
+std::optional<std::size_t> read_key_count(Call& call, std::string_view no_number) {
+  const auto count = call.integer(2, no_number);
+  if (!count) return std::nullopt;
+  if (*count >= 0 && static_cast<std::size_t>(*count) <= call.size() - 3)
+    return static_cast<std::size_t>(*count);
+  call.reply.error(*count < 0 ? "ERR Number of keys can't be negative" : errors::kTooFewKeys);
+  return std::nullopt;
+}
+
+void run_script(Call& call, ScriptWatch& watch, const ScriptToRun& script) {
+  const ScriptStanding standing{.flags = script.flags,
+                                .is_read_only_call = call.command.is(flag::kReadOnly),
+                                .gates = watch.gates};
+  if (const std::string refusal = refuse_script(standing, call.node.facts.file_trouble); !refusal.empty())
+    return call.reply.error(refusal);
+  // Many short scripts let the node breathe as one long one does. Where this one is to end it does at its
+  // first step.
+  (void)watch.interruption();
+  Output output;
+  output.set_bound(call.node.settings.lua_memory_limit);
+  ReplyWriter reply(output);
+  reply.set_protocol(call.reply.protocol());
+  std::optional<ScriptError> error;
+  {
+    CallsOfScript calls(call, watch, standing, script.keys);
+    error = script.engine.run({.code = script.code,
+                               .name = watch.work.name,
+                               .words = call.arguments,
+                               .keys = script.keys,
+                               .host = watch,
+                               .calls = calls,
+                               .reply = reply,
+                               .debug = script.debug});
+  }
+  if (error) return answer_error(call, *error);
+  output.for_each_piece(SIZE_MAX, [&](std::string_view piece) { call.reply.raw(piece); });
+}
+
+}  // namespace skein

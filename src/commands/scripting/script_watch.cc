@@ -1,0 +1,61 @@
+#include "script_watch.h"
+
+#include <skein/command/node_facts.h>
+#include <skein/services/debug_forks.h>
+#include <skein/services/process_actions.h>
+
+namespace skein {
+
+namespace {
+
+constexpr double kMicrosBetweenLooks = 200;
+
+std::uint32_t gates_for_script(const Call& call) {
+  if (call.origin == CallOrigin::kPrimary) return 0;
+  const NodeFacts& facts = call.node.facts;
+  // Room may be made now, but not between the calls of a transaction.
+  const bool asks =
+      (facts.gates & gate::kMemory) != 0 && call.origin == CallOrigin::kClient && facts.is_memory_short;
+  return asks && !facts.is_memory_short() ? facts.gates & ~gate::kMemory : facts.gates;
+}
+
+}  // namespace
+
+ScriptWatch::ScriptWatch(const Call& call, bool is_function, std::string_view name)
+    : work{.call = call, .is_function = is_function, .name = name},
+      gates(gates_for_script(call)),
+      services_(services_of(call)) {}
+
+std::string_view ScriptWatch::look() {
+  LongCalls* const long_calls = services_.long_calls;
+  const auto breath =
+      long_calls != nullptr && !work.is_killed ? long_calls->breathe(work) : LongCalls::Breath::kGoOn;
+  if (breath == LongCalls::Breath::kAbandoned || (pipe != nullptr && !pipe->is_open()))
+    return "The server is shutting down";
+  if (work.is_killed) return "Script killed by user with SCRIPT KILL...";
+  if (breath == LongCalls::Breath::kOverdue && !work.has_written) {
+    return "Script killed at busy-reply-threshold: while this node syncs, hands over or shuts down it cannot "
+           "serve SCRIPT KILL";
+  }
+  const Ticks now = read_ticks();
+  if (now >= ends_at_) return late_error_;
+  services_.scripts.next_look =
+      now + static_cast<Ticks>(kMicrosBetweenLooks * services_.facts.ticks_per_micro);
+  return {};
+}
+
+void ScriptWatch::limit(milliseconds time, std::string_view error) {
+  ends_at_ = read_ticks() + static_cast<Ticks>(static_cast<double>(microseconds(time).count()) *
+                                               services_.facts.ticks_per_micro);
+  late_error_ = error;
+}
+
+bool ScriptWatch::rest() {
+  return services_.long_calls != nullptr && services_.long_calls->rest(work) && !work.is_killed;
+}
+
+void ScriptWatch::log(int level, std::string_view text) {
+  if (!services_.is_copy) services_.process.log_of_script(level, text);
+}
+
+}  // namespace skein

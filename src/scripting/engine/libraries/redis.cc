@@ -1,0 +1,206 @@
+// The library `redis`: a script's way to commands, to the log and to the debugger.
+#include <skein/base/redis_version.h>
+#include <skein/base/sha1.h>
+
+#include "debugger/debugger.h"
+#include "libraries.h"
+#include "replies.h"
+#include "sandbox.h"
+#include "stack.h"
+
+namespace skein::lua {
+
+namespace {
+
+ScriptCalls& calls_of(lua_State* state, Sandbox& box, const char* function) {
+  if (box.calls == nullptr) [[unlikely]]
+    raise_object(state,
+                 lua_pushfstring(state, "redis.%s can only be called inside a script invocation", function));
+  return *box.calls;
+}
+
+ScriptCalls& calls_of(lua_State* state, const char* function) {
+  return calls_of(state, Sandbox::of(state), function);
+}
+
+// Into the sandbox's words. False, with an error object pushed, where the arguments are no call.
+bool read_words(lua_State* state, Sandbox& box) {
+  constexpr int kExactDigits = 17;
+  const int count = lua_gettop(state);
+  if (count == 0) {
+    push_object(state, "Please specify at least one argument for this redis lib call");
+    return false;
+  }
+  box.words.clear();
+  const std::size_t room = static_cast<std::size_t>(count) * kNumberRoom;
+  if (box.digits.size() < room) box.digits.resize(room);
+  char* digits = box.digits.data();
+  for (int i = 1; i <= count; ++i, digits += kNumberRoom) {
+    const int type = lua_type(state, i);
+    if (type != LUA_TSTRING && type != LUA_TNUMBER) {
+      push_object(state, "Lua redis lib command arguments must be strings or integers");
+      return false;
+    }
+    box.words.push_back(type == LUA_TSTRING ? to_text(state, i)
+                                            : write_number(digits, lua_tonumber(state, i), kExactDigits));
+  }
+  return true;
+}
+
+// Pushes the reply, and says whether it is an error.
+bool make_call(lua_State* state) {
+  Sandbox& box = Sandbox::of(state);
+  ScriptCalls& calls = calls_of(state, box, "call/pcall");
+  // One command may take long, and a script that was killed must not begin to write.
+  box.look(state);
+  if (!read_words(state, box)) return true;
+  const std::string_view reply = calls.call(box.words);
+  if (box.debugger != nullptr) [[unlikely]]
+    box.debugger->on_call(box.words, reply);
+  push_reply(state, reply);
+  return reply.starts_with('-');
+}
+
+int call_or_raise(lua_State* state) { return make_call(state) ? lua_error(state) : 1; }
+
+int call_or_return(lua_State* state) {
+  (void)make_call(state);
+  return 1;
+}
+
+int may_call(lua_State* state) {
+  Sandbox& box = Sandbox::of(state);
+  ScriptCalls& calls = calls_of(state, box, "acl_check_cmd");
+  if (!read_words(state, box)) return lua_error(state);
+  const auto is_allowed = calls.may_call(box.words);
+  if (!is_allowed) raise_object(state, "Invalid command passed to redis.acl_check_cmd()");
+  lua_pushboolean(state, *is_allowed ? 1 : 0);
+  return 1;
+}
+
+int set_protocol(lua_State* state) {
+  ScriptCalls& calls = calls_of(state, "setresp");
+  if (lua_gettop(state) != 1) raise_object(state, "redis.setresp() requires one argument.");
+  const std::int64_t version = to_int64(lua_tonumber(state, 1));
+  if (version != 2 && version != 3) raise_object(state, "RESP version must be 2 or 3.");
+  calls.set_protocol(static_cast<int>(version));
+  return 0;
+}
+
+int set_readers(lua_State* state) {
+  ScriptCalls& calls = calls_of(state, "set_repl");
+  if (lua_gettop(state) != 1) raise_object(state, "redis.set_repl() requires two arguments.");
+  const std::int64_t readers = to_int64(lua_tonumber(state, 1));
+  if (readers < 0 || readers > static_cast<int>(EffectReaders::kAll))
+    raise_object(state, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+  calls.set_readers(static_cast<EffectReaders>(readers));
+  return 0;
+}
+
+int sha1_of(lua_State* state) {
+  if (lua_gettop(state) != 1) raise_object(state, "wrong number of arguments");
+  push(state, Sha1::of(to_text(state, 1)).hex());
+  return 1;
+}
+
+// Otherwise an error object is the result.
+bool has_one_string(lua_State* state) {
+  if (lua_gettop(state) == 1 && lua_type(state, 1) == LUA_TSTRING) return true;
+  push_object(state, "wrong number or type of arguments");
+  return false;
+}
+
+int error_reply(lua_State* state) {
+  if (!has_one_string(state)) return 1;
+  const std::string_view text = to_text(state, 1);
+  push_error_reply(state, text.substr(text.starts_with('-') ? 1 : 0));
+  return 1;
+}
+
+int status_reply(lua_State* state) {
+  if (!has_one_string(state)) return 1;
+  lua_createtable(state, 0, 1);
+  set_text(state, "ok", to_text(state, 1));
+  return 1;
+}
+
+constexpr const char* kLevelNames[] = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"};
+
+int write_log(lua_State* state) {
+  const int count = lua_gettop(state);
+  if (count < 2) raise_object(state, "redis.log() requires two arguments or more.");
+  if (lua_isnumber(state, 1) == 0) raise_object(state, "First argument must be a number (log level).");
+  const std::int64_t level = to_int64(lua_tonumber(state, 1));
+  if (level < 0 || level >= std::ssize(kLevelNames)) raise_object(state, "Invalid debug level.");
+  Text line(state);
+  for (int i = 2; i <= count; ++i) {
+    if (lua_isstring(state, i) == 0) continue;
+    if (i > 2) line.add(' ');
+    line.add(to_text(state, i));
+  }
+  Sandbox& box = Sandbox::of(state);
+  box.host->log(static_cast<int>(level), line.view());
+  box.spend(state, 256);
+  return 0;
+}
+
+int set_breakpoint(lua_State* state) {
+  Debugger* const debugger = Sandbox::of(state).debugger;
+  if (debugger != nullptr) debugger->stop_at_next_line();
+  lua_pushboolean(state, debugger != nullptr ? 1 : 0);
+  return 1;
+}
+
+int show_values(lua_State* state) {
+  if (Debugger* const debugger = Sandbox::of(state).debugger) debugger->show_arguments(state);
+  return 0;
+}
+
+// Effects are what is replicated, always.
+int replicate_commands(lua_State* state) {
+  lua_pushboolean(state, 1);
+  return 1;
+}
+
+constexpr luaL_Reg kRunningFunctions[] = {
+    {"call", call_or_raise},   {"pcall", call_or_return},    {"setresp", set_protocol},
+    {"sha1hex", sha1_of},      {"error_reply", error_reply}, {"status_reply", status_reply},
+    {"set_repl", set_readers}, {"acl_check_cmd", may_call},
+};
+constexpr luaL_Reg kScriptFunctions[] = {{"breakpoint", set_breakpoint},
+                                         {"debug", show_values},
+                                         {"replicate_commands", replicate_commands}};
+
+void push_common(lua_State* state) {
+  lua_newtable(state);
+  lua_pushcfunction(state, write_log);
+  lua_setfield(state, -2, "log");
+  for (int level = 0; level < std::ssize(kLevelNames); ++level) set_number(state, kLevelNames[level], level);
+  set_text(state, "REDIS_VERSION", kRedisVersion);
+  set_number(state, "REDIS_VERSION_NUM", kRedisVersionNumber);
+}
+
+}  // namespace
+
+void open_redis(lua_State* state) {
+  push_common(state);
+  set_functions(state, kRunningFunctions);
+  if (Sandbox::of(state).options.kind == EngineOptions::Kind::kScripts)
+    set_functions(state, kScriptFunctions);
+  using enum EffectReaders;
+  for (const auto& [name, readers] : {std::pair{"REPL_NONE", kNobody},
+                                      {"REPL_AOF", kFile},
+                                      {"REPL_SLAVE", kReplicas},
+                                      {"REPL_REPLICA", kReplicas},
+                                      {"REPL_ALL", kAll}}) {
+    set_number(state, name, static_cast<int>(readers));
+  }
+}
+
+void open_redis_for_loading(lua_State* state) {
+  push_common(state);
+  lua_pushcfunction(state, register_function);
+  lua_setfield(state, -2, "register_function");
+}
+
+}  // namespace skein::lua

@@ -1,0 +1,151 @@
+// The library `table`. A table's length may be a billion with thirty elements in it, so every loop counts.
+#include <algorithm>
+
+#include "libraries.h"
+#include "locked_tables.h"
+#include "sandbox.h"
+#include "stack.h"
+
+namespace skein::lua {
+
+namespace {
+
+std::int64_t check_length(lua_State* state) {
+  luaL_checktype(state, 1, LUA_TTABLE);
+  return static_cast<int>(lua_objlen(state, 1));
+}
+
+void move_element(lua_State* state, Sandbox& box, std::int64_t from, std::int64_t to) {
+  box.spend(state, 2);
+  lua_rawgeti(state, 1, static_cast<int>(from));
+  lua_rawseti(state, 1, static_cast<int>(to));
+}
+
+int insert(lua_State* state) {
+  const std::int64_t end = check_length(state) + 1;
+  if (lua_gettop(state) != 2 && lua_gettop(state) != 3) raise(state, "wrong number of arguments to 'insert'");
+  const std::int64_t place = lua_gettop(state) == 3 ? luaL_checkint(state, 2) : end;
+  check_unlocked(state, 1);
+  if (place < end) {
+    Sandbox& box = Sandbox::of(state);
+    for (std::int64_t i = end; i > place; --i) move_element(state, box, i - 1, i);
+  }
+  lua_rawseti(state, 1, static_cast<int>(place));
+  return 0;
+}
+
+// A locked table has no elements, so this and `sort` never write to one.
+int remove(lua_State* state) {
+  const std::int64_t last = check_length(state);
+  const std::int64_t place = luaL_optint(state, 2, last);
+  if (place < 1 || place > last) return 0;
+  Sandbox& box = Sandbox::of(state);
+  lua_rawgeti(state, 1, static_cast<int>(place));
+  for (std::int64_t i = place; i < last; ++i) move_element(state, box, i + 1, i);
+  lua_pushnil(state);
+  lua_rawseti(state, 1, static_cast<int>(last));
+  return 1;
+}
+
+int concat(lua_State* state) {
+  const std::string_view between = lua_isnoneornil(state, 2) ? "" : check_text(state, 2);
+  const std::int64_t length = check_length(state);
+  const std::int64_t first = luaL_optint(state, 3, 1);
+  const std::int64_t last = luaL_optint(state, 4, length);
+  Sandbox& box = Sandbox::of(state);
+  Text text(state);
+  for (std::int64_t i = first; i <= last; ++i) {
+    lua_rawgeti(state, 1, static_cast<int>(i));
+    if (lua_isstring(state, -1) == 0) {
+      raise(state, "invalid value (%s) at index %d in table for 'concat'", luaL_typename(state, -1),
+            static_cast<int>(i));
+    }
+    constexpr int kLuasDigits = 14;
+    char room[kNumberRoom];
+    const std::string_view piece = lua_type(state, -1) == LUA_TNUMBER
+                                       ? write_number(room, lua_tonumber(state, -1), kLuasDigits)
+                                       : to_text(state, -1);
+    text.add(piece);
+    if (i < last) text.add(between);
+    box.spend(state, 4 + (piece.size() + between.size()) / 16);
+    lua_pop(state, 1);
+  }
+  text.push();
+  return 1;
+}
+
+// The upvalue is the script's comparison, or nil.
+int counted_comparison(lua_State* state) {
+  Sandbox::of(state).spend(state, 8);
+  if (lua_isnil(state, lua_upvalueindex(1))) {
+    lua_pushboolean(state, lua_lessthan(state, 1, 2));
+  } else {
+    lua_pushvalue(state, lua_upvalueindex(1));
+    lua_insert(state, 1);
+    lua_call(state, 2, 1);
+  }
+  return 1;
+}
+
+// Lua's own algorithm decides the order of equal elements, as in redis. A comparison written in Lua is seen
+// by the hook.
+int sort(lua_State* state) {
+  constexpr std::int64_t kFew = 32;
+  const std::int64_t length = check_length(state);
+  lua_settop(state, 2);
+  if (lua_iscfunction(state, 2) != 0 ||
+      (lua_isnil(state, 2) && (length > kFew || Sandbox::of(state).has_large_blocks())))
+    lua_pushcclosure(state, counted_comparison, 1);
+  Sandbox::of(state).spend(state, static_cast<std::size_t>(std::clamp<std::int64_t>(length, 0, kFew) * kFew));
+  return call_stock(state);
+}
+
+// The key and the value are on top of the stack, and the function's result takes their place.
+bool visit_ends(lua_State* state) {
+  Sandbox::of(state).spend(state, 8);
+  lua_pushvalue(state, 2);
+  lua_insert(state, -3);
+  lua_call(state, 2, 1);
+  return !lua_isnil(state, -1);
+}
+
+int for_each(lua_State* state) {
+  luaL_checktype(state, 1, LUA_TTABLE);
+  luaL_checktype(state, 2, LUA_TFUNCTION);
+  see_through(state, 1);
+  for (lua_pushnil(state); lua_next(state, 1) != 0; lua_pop(state, 1)) {
+    lua_pushvalue(state, -2);
+    lua_insert(state, -2);
+    if (visit_ends(state)) return 1;
+  }
+  return 0;
+}
+
+int for_each_element(lua_State* state) {
+  const std::int64_t last = check_length(state);
+  luaL_checktype(state, 2, LUA_TFUNCTION);
+  for (std::int64_t i = 1; i <= last; ++i, lua_pop(state, 1)) {
+    lua_pushinteger(state, i);
+    lua_rawgeti(state, 1, static_cast<int>(i));
+    if (visit_ends(state)) return 1;
+  }
+  return 0;
+}
+
+constexpr luaL_Reg kTableFunctions[] = {
+    {"insert", insert},
+    {"remove", remove},
+    {"concat", concat},
+    {"foreach", for_each},
+    {"foreachi", for_each_element},
+};
+
+}  // namespace
+
+void open_table(lua_State* state) {
+  open_stock(state, luaopen_table);
+  set_functions(state, kTableFunctions);
+  wrap_stock(state, "sort", sort);
+}
+
+}  // namespace skein::lua

@@ -1,0 +1,94 @@
+#include "locked_tables.h"
+
+#include "stack.h"
+
+namespace skein::lua {
+
+namespace {
+
+constexpr const char* kLocked = "Attempt to modify a readonly table";
+
+// The numbered fields of a locked table's metatable, which are found without hashing a name.
+enum Field : int { kMark = 1, kContents, kShownMetatable };
+
+int refuse_write(lua_State* state) { raise(state, "%s", kLocked); }
+
+int refuse_missing(lua_State* state) {
+  if (lua_gettop(state) != 2) raise(state, "Wrong number of arguments to luaProtectedTableError");
+  if (lua_isstring(state, 2) == 0)
+    raise(state, "Second argument to luaProtectedTableError must be a string or number");
+  raise(state, "Script attempted to access nonexistent global variable '%s'", lua_tostring(state, 2));
+}
+
+// Pushes that field if the value is a locked table.
+bool push_of_lock(lua_State* state, int index, Field field) {
+  if (lua_getmetatable(state, index) == 0) return false;
+  lua_rawgeti(state, -1, kMark);
+  const bool is_locked = lua_tocfunction(state, -1) == refuse_write;
+  lua_pop(state, 1);
+  if (is_locked) lua_rawgeti(state, -1, field);
+  lua_remove(state, is_locked ? -2 : -1);
+  return is_locked;
+}
+
+// The metatable is below the contents, which are popped.
+void put_contents(lua_State* state) {
+  lua_pushvalue(state, -1);
+  lua_rawseti(state, -3, kContents);
+  lua_setfield(state, -2, "__index");
+}
+
+}  // namespace
+
+void lock_table(lua_State* state) {
+  const int contents = lua_gettop(state);
+  lua_newtable(state);
+  lua_createtable(state, kShownMetatable, 2);
+  lua_pushcfunction(state, refuse_write);
+  lua_pushvalue(state, -1);
+  lua_rawseti(state, -3, kMark);
+  lua_setfield(state, -2, "__newindex");
+  if (lua_getmetatable(state, contents) != 0) {
+    lock_table(state);
+    lua_rawseti(state, -2, kShownMetatable);
+  }
+  lua_pushvalue(state, contents);
+  put_contents(state);
+  lua_setmetatable(state, -2);
+  lua_replace(state, contents);
+}
+
+void set_contents(lua_State* state, int index) {
+  lua_getmetatable(state, index);
+  lua_insert(state, -2);
+  put_contents(state);
+  lua_pop(state, 1);
+}
+
+bool see_through(lua_State* state, int index) {
+  if (!push_of_lock(state, index, kContents)) return false;
+  lua_replace(state, index);
+  return true;
+}
+
+void check_unlocked(lua_State* state, int index) {
+  if (!push_of_lock(state, index, kMark)) return;
+  lua_pushstring(state, kLocked);
+  lua_error(state);
+}
+
+bool push_shown_metatable(lua_State* state, int index) {
+  if (!push_of_lock(state, index, kShownMetatable)) return lua_getmetatable(state, index) != 0;
+  if (lua_istable(state, -1)) return true;
+  lua_pop(state, 1);
+  return false;
+}
+
+void refuse_missing_fields(lua_State* state) {
+  lua_createtable(state, 0, 1);
+  lua_pushcfunction(state, refuse_missing);
+  lua_setfield(state, -2, "__index");
+  lua_setmetatable(state, -2);
+}
+
+}  // namespace skein::lua

@@ -1,0 +1,292 @@
+#include "sandbox.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include <skein/base/memory.h>
+
+#include "debugger/debugger.h"
+#include "stack.h"
+
+namespace skein::lua {
+
+namespace {
+
+// Some five microseconds of plain instructions.
+constexpr int kUsualPace = 1000;
+// One instruction may copy, hash or compare a whole string: with large ones fewer go between two looks.
+constexpr std::size_t kBytesBetweenLooks = 64UL * 1024 * 1024;
+constexpr std::size_t kLargeBlock = kBytesBetweenLooks / kUsualPace;
+constexpr int kStepsAnInstruction = 4;
+// The system is asked for memory in steps of this size.
+constexpr std::size_t kGrant = 4UL * 1024 * 1024;
+// Lua's own defaults, in percent.
+constexpr int kCollectorPause = 200;
+constexpr int kCollectorSpeed = 200;
+
+constexpr const char* kGlobalsKey = "globals";
+constexpr const char* kKeptKey = "kept";
+constexpr const char* kCodesKey = "codes";
+constexpr int kCodesSlot = 1;
+
+// No instruction goes through a whole table. Lua does not say which blocks are tables, but their sizes are
+// multiples of 16, as those of few strings are.
+std::size_t weight_of(std::size_t size) { return size < kLargeBlock ? 0 : size % 16 == 0 ? size / 16 : size; }
+
+struct Source {
+  Sandbox& box;
+  std::string_view rest;
+  int pieces = 0;
+};
+
+const char* read_piece(lua_State*, void* data, std::size_t* size) {
+  Source& source = *static_cast<Source*>(data);
+  // Lua takes a text for bytecode by its first byte, and trusts bytecode.
+  if (source.pieces++ == 0) {
+    *size = 1;
+    return " ";
+  }
+  if (source.rest.empty() || (source.pieces > 2 && source.box.must_end())) return nullptr;
+  const std::string_view piece = source.rest.substr(0, Sandbox::kSourcePiece);
+  source.rest.remove_prefix(piece.size());
+  *size = piece.size();
+  return piece.data();
+}
+
+}  // namespace
+
+Sandbox::Sandbox(const EngineOptions& engine_options) : options(engine_options), pace_(kUsualPace) {
+  set_marks();
+  state_ = lua_newstate(allocate, this);
+  // Before any coroutine exists: each inherits its maker's hook.
+  if (state_ != nullptr) set_hook(state_, pace_);
+}
+
+Sandbox::~Sandbox() {
+  if (state_ != nullptr) lua_close(state_);
+}
+
+void* Sandbox::allocate(void* self, void* memory, std::size_t from, std::size_t to) {
+  return static_cast<Sandbox*>(self)->resize(memory, from, to);
+}
+
+void* Sandbox::resize(void* memory, std::size_t from, std::size_t to) {
+  if (to > from && used_ + to > mark_ && !may_grow(to - from, to)) [[unlikely]]
+    return nullptr;
+  void* moved = nullptr;
+  if (to == 0) {
+    std::free(memory);
+  } else if (moved = memory == nullptr ? std::malloc(to) : std::realloc(memory, to); moved == nullptr)
+      [[unlikely]] {
+    if (to > from) return nullptr;
+    moved = memory;
+  }
+  used_ += to - from;  // modulo 2^64: it may also be less
+  if (std::max(from, to) >= kLargeBlock) [[unlikely]]
+    count_large(from, to);
+  return moved;
+}
+
+void Sandbox::count_large(std::size_t from, std::size_t to) {
+  large_ += weight_of(to) - weight_of(from);
+  if (!is_ending()) pace_ = usual_pace();
+  if (to <= from) return;
+  has_made_large_ = true;
+  look_soon();
+}
+
+int Sandbox::usual_pace() const {
+  return static_cast<int>(kBytesBetweenLooks / std::max(large_, kLargeBlock)) +
+         (large_ > kLargeBlock ? 1 : 0);
+}
+
+// A coroutine that is running keeps its count until its hook is called.
+void Sandbox::look_soon() {
+  steps_left_ = 0;
+  if (state_ != nullptr) set_hook(state_, 1);
+}
+
+bool Sandbox::may_grow(std::size_t by, std::size_t to) {
+  if (options.fails_in != nullptr && *options.fails_in != 0 && --*options.fails_in == 0) return false;
+  if (is_unbounded_) return true;
+  const std::size_t limit = options.memory_limit != 0 ? options.memory_limit : SIZE_MAX;
+  const bool fits = by <= limit - std::min(limit, used_) &&
+                    (used_ + by <= granted_ || (to < SIZE_MAX / 2 && can_allocate(to + kGrant)));
+  if (fits && used_ + by > granted_) {
+    granted_ = used_ + by + kGrant;
+    if (options.fails_in == nullptr) mark_ = std::min(granted_, collect_at_);
+  }
+  // Lua 5.1 does not collect and try again, and the collector cannot be called from here.
+  wants_collection_ = wants_collection_ || !fits || used_ + by > collect_at_;
+  if (wants_collection_) look_soon();
+  return fits;
+}
+
+// Halfway between what is held and the limit, so that garbage never is what passes it.
+void Sandbox::set_marks() {
+  const std::size_t limit = options.memory_limit != 0 ? options.memory_limit : SIZE_MAX;
+  const std::size_t left = limit - std::min(limit, used_);
+  collect_at_ = used_ + std::min(left, std::max(left / 2, limit / 32));
+  granted_ = std::min(granted_, used_ + kGrant);
+  mark_ = options.fails_in == nullptr ? std::min(granted_, collect_at_) : 0;
+}
+
+void Sandbox::collect(lua_State* state) {
+  struct Unbounded {
+    bool& is_so;
+    ~Unbounded() { is_so = false; }
+  } const unbounded{is_unbounded_ = true};
+  wants_collection_ = false;
+  lua_gc(state, LUA_GCCOLLECT, 0);
+  set_marks();
+}
+
+void Sandbox::set_hook(lua_State* state, int count) {
+  lua_sethook(state, on_hook, LUA_MASKCOUNT | (debugger != nullptr ? LUA_MASKLINE : 0), count);
+}
+
+void Sandbox::set_debugger(Debugger* attached) {
+  debugger = attached;
+  set_hook(state_, pace_);
+}
+
+void Sandbox::on_hook(lua_State* state, lua_Debug* where) {
+  Sandbox& box = of(state);
+  if (box.host == nullptr) return;
+  const bool is_count = where->event == LUA_HOOKCOUNT;
+  if (is_count) {
+    if (lua_gethookcount(state) != box.pace_) box.set_hook(state, box.pace_);
+    box.look(state);
+  }
+  if (box.debugger != nullptr) box.debugger->on_hook(state, is_count);
+}
+
+void Sandbox::look(lua_State* state) {
+  steps_left_ = pace_ * kStepsAnInstruction;
+  if (must_end()) raise_ending(state);
+  if (wants_collection_) collect(state);
+}
+
+bool Sandbox::must_end() {
+  if (ending_.empty() && host != nullptr) ending_ = host->interruption();
+  return is_ending();
+}
+
+void Sandbox::end(lua_State* state, std::string_view why) {
+  ending_ = why;
+  raise_ending(state);
+}
+
+// The first instruction behind a pcall that has caught the error raises it again.
+void Sandbox::raise_ending(lua_State* state) {
+  pace_ = 1;
+  steps_left_ = 0;
+  set_hook(state, pace_);
+  set_hook(state_, pace_);
+  raise_object(state, ending_);
+}
+
+int Sandbox::load(lua_State* state, std::string_view text, const char* chunk_name) {
+  if (text.size() > ScriptEngine::kLargestSource) {
+    lua_pushfstring(state, "the source is longer than %d bytes",
+                    static_cast<int>(ScriptEngine::kLargestSource));
+    return LUA_ERRSYNTAX;
+  }
+  // Debian's parser does not anchor the chunk's name, and uses it after the collector has freed it.
+  lua_pushstring(state, chunk_name);
+  lua_gc(state, LUA_GCSTOP, 0);
+  Source source{*this, text};
+  const int status = lua_load(state, read_piece, &source, chunk_name);
+  lua_gc(state, LUA_GCRESTART, 0);
+  lua_remove(state, -2);
+  raise_if_ending(state);
+  return status;
+}
+
+ScriptCode Sandbox::keep_code(lua_State* state) {
+  const ScriptCode code = free_codes_.empty() ? ScriptCode{codes_ + 1} : free_codes_.back();
+  push_codes(state);
+  lua_insert(state, -2);
+  lua_rawseti(state, -2, static_cast<int>(code));
+  lua_pop(state, 1);
+  free_codes_.empty() ? void(++codes_) : free_codes_.pop_back();
+  return code;
+}
+
+void Sandbox::forget_code(ScriptCode code) {
+  lua_pushboolean(state_, 0);
+  lua_rawseti(state_, kCodesSlot, static_cast<int>(code));
+  free_codes_.push_back(code);
+}
+
+void Sandbox::push_codes(lua_State* state) const { lua_getfield(state, LUA_REGISTRYINDEX, kCodesKey); }
+
+// Both names are strings of the state already.
+void Sandbox::pin(const char* runner) {
+  push_codes(state_);
+  lua_getfield(state_, LUA_REGISTRYINDEX, runner);
+}
+
+void Sandbox::prepare(lua_State* state) {
+  lua_newtable(state);
+  lua_setfield(state, LUA_REGISTRYINDEX, kCodesKey);
+  lua_pushvalue(state, LUA_GLOBALSINDEX);
+  lua_setfield(state, LUA_REGISTRYINDEX, kGlobalsKey);
+  lua_newtable(state);
+  lua_setfield(state, LUA_REGISTRYINDEX, kKeptKey);
+}
+
+void Sandbox::keep_until_end(lua_State* state) {
+  is_untidy_ = true;
+  lua_getfield(state, LUA_REGISTRYINDEX, kKeptKey);
+  lua_pushvalue(state, -2);
+  lua_pushboolean(state, 1);
+  lua_rawset(state, -3);
+  lua_pop(state, 1);
+}
+
+void Sandbox::tidy(lua_State* state) {
+  lua_gc(state, LUA_GCSETPAUSE, kCollectorPause);
+  lua_gc(state, LUA_GCSETSTEPMUL, kCollectorSpeed);
+  lua_gc(state, LUA_GCRESTART, 0);
+  lua_getfield(state, LUA_REGISTRYINDEX, kGlobalsKey);
+  lua_replace(state, LUA_GLOBALSINDEX);
+  lua_getfield(state, LUA_REGISTRYINDEX, kKeptKey);
+  for (lua_pushnil(state); lua_next(state, -2) != 0;) {
+    lua_pop(state, 1);
+    lua_pushnil(state);
+    lua_setmetatable(state, -2);
+  }
+  lua_newtable(state);
+  lua_setfield(state, LUA_REGISTRYINDEX, kKeptKey);
+  is_untidy_ = false;
+}
+
+void Sandbox::enter(ScriptHost& visitor) {
+  host = &visitor;
+  steps_left_ = pace_ * kStepsAnInstruction;
+  set_marks();  // the limit may be another one
+}
+
+void Sandbox::leave() {
+  host = nullptr;
+  calls = nullptr;
+  registrations = nullptr;
+  ending_.clear();
+  lua_settop(state_, kRunnerSlot);
+  // Lua's collector works only while scripts allocate: the large values of the last one would stay.
+  const bool has_held_much = std::exchange(has_made_large_, false) && large_ > std::max(used_ / 2, kGrant);
+  if (is_untidy_ || wants_collection_ || has_held_much) [[unlikely]] {
+    is_unbounded_ = true;
+    (void)protect([&](lua_State* state) {
+      if (is_untidy_) tidy(state);
+      if (wants_collection_ || has_held_much) collect(state);
+    });
+    is_unbounded_ = false;
+    lua_settop(state_, kRunnerSlot);
+  }
+  pace_ = usual_pace();
+}
+
+}  // namespace skein::lua

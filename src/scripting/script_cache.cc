@@ -1,0 +1,79 @@
+#include <skein/scripting/script_cache.h>
+
+#include <algorithm>
+
+#include <skein/base/memory.h>
+#include <skein/scripting/first_line.h>
+
+namespace skein {
+
+namespace {
+
+// A node of the map with its link and hash; a node of a list with its two links.
+constexpr std::size_t kEntryBytes = sizeof(ScriptCache::Entry) + 2 * sizeof(void*);
+constexpr std::size_t kPlaceBytes = 3 * sizeof(void*);
+
+}  // namespace
+
+Result<ScriptCache::Entry*> ScriptCache::add(const Sha1& name, std::string_view source, ScriptHost& host) {
+  const auto head = parse_script_head(source);
+  if (!head) return head.error();
+  const auto opened = place_.open();
+  if (!opened) return opened.error();
+  make_room();
+  const std::size_t size = source.size();
+  const std::size_t before = engine_memory();
+  const auto code = engine().compile(source.substr(head->code_at), host);
+  if (!code) return code.error();
+  // The engine may have collected garbage meanwhile.
+  const std::size_t bytes = kEntryBytes + std::max(engine_memory() - std::min(before, engine_memory()), size);
+  Entry& entry =
+      *scripts_.emplace(name, CachedScript{.code = *code, .flags = head->flags, .bytes = bytes}).first;
+  auto& list = list_of(ScriptUse::kBySource);
+  entry.second.place = list.insert(list.end(), &entry.first);
+  forgettable_bytes_ += bytes;
+  return &entry;
+}
+
+// Before a script is added, so that the newest is always there for the EVALSHA that follows.
+void ScriptCache::make_room() {
+  const std::uint64_t limit = settings_.lua_eval_cache_limit;
+  while (limit != 0 && forgettable_bytes_ > limit) {
+    auto& list = list_of(list_of(ScriptUse::kBySource).empty() ? ScriptUse::kByName : ScriptUse::kBySource);
+    const auto oldest = scripts_.find(*list.front());
+    forgettable_bytes_ -= oldest->second.bytes;
+    engine().forget(oldest->second.code);
+    list.pop_front();
+    scripts_.erase(oldest);
+    ++evicted_;
+  }
+}
+
+void ScriptCache::note_use(Entry& entry, ScriptUse use) {
+  CachedScript& script = entry.second;
+  if (script.use == ScriptUse::kLoaded) return;
+  auto& from = list_of(script.use);
+  script.use = std::max(script.use, use);
+  if (script.use == ScriptUse::kLoaded) {
+    from.erase(script.place);
+    forgettable_bytes_ -= script.bytes;
+    return;
+  }
+  auto& to = list_of(script.use);
+  to.splice(to.end(), from, script.place);
+}
+
+void ScriptCache::flush() {
+  by_age_ = {};
+  scripts_ = decltype(scripts_){};
+  forgettable_bytes_ = 0;
+  place_.close();
+}
+
+std::size_t ScriptCache::table_memory() const {
+  if (scripts_.empty()) return 0;
+  return scripts_.size() * allocation_size(kEntryBytes) + scripts_.bucket_count() * sizeof(void*) +
+         (by_age_[0].size() + by_age_[1].size()) * allocation_size(kPlaceBytes);
+}
+
+}  // namespace skein

@@ -1,0 +1,149 @@
+#include "forked_debugging.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include <fmt/format.h>
+
+#include <skein/disk/child.h>
+#include <skein/resp/request_parser.h>
+#include <skein/resp/request_text.h>
+#include <skein/server/log/log.h>
+
+#include "front.h"
+
+namespace skein {
+
+namespace {
+
+// Each copy may come to hold as much memory as the node.
+constexpr std::size_t kMostCopies = 4;
+// A person is at the other end.
+constexpr milliseconds kRelayEvery{5};
+constexpr std::size_t kRelayPiece = 64 * 1024;
+// A copy's answers stay in its pipe while its client is owed so much.
+constexpr std::size_t kMostRelayed = 1024 * 1024;
+
+// The copy's end, where calls block.
+class CopyPipe final : public DebugPipe {
+ public:
+  CopyPipe(int socket, ChildReport& report) : socket_(socket), report_(report) {}
+
+  std::optional<std::vector<std::string>> read() override {
+    Arguments words;
+    while (input_.empty() || parser_.parse(input_, {}, words) != RequestParser::Status::kRequest) {
+      std::array<char, 4096> piece{};
+      const ssize_t got = ::recv(socket_, piece.data(), piece.size(), 0);
+      if (got == 0 || (got < 0 && errno != EINTR)) return std::nullopt;
+      if (got > 0) input_.append(piece.data(), static_cast<std::size_t>(got));
+    }
+    std::vector<std::string> request(words.begin(), words.end());
+    input_.erase(0, parser_.consumed());
+    return request;
+  }
+  void write(std::string_view bytes) override {
+    while (!bytes.empty()) {
+      const ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+      if (sent < 0 && errno != EINTR) return;
+      if (sent > 0) bytes.remove_prefix(static_cast<std::size_t>(sent));
+    }
+  }
+  bool is_open() override { return report_.note(0); }
+
+ private:
+  int socket_;
+  ChildReport& report_;
+  RequestParser parser_;
+  std::string input_;
+};
+
+}  // namespace
+
+struct ForkedDebugging::Copy {
+  Copy(std::uint64_t client, int end) : session(client), socket(end) {}
+  Copy(const Copy&) = delete;
+  Copy& operator=(const Copy&) = delete;
+  ~Copy() { ::close(socket); }
+
+  std::uint64_t session;
+  int socket;
+  std::unique_ptr<Child> child;
+  std::string unsent;  // of one request
+};
+
+ForkedDebugging::ForkedDebugging(Parts parts) : parts_(parts), timer_(parts.loop) {}
+ForkedDebugging::~ForkedDebugging() = default;
+
+bool ForkedDebugging::is_child(pid_t pid) const {
+  return std::any_of(copies_.begin(), copies_.end(),
+                     [&](const Copy& copy) { return copy.child->pid() == pid; });
+}
+
+Result<void> ForkedDebugging::start(Call& call, const std::function<void(DebugPipe&)>& work) {
+  if (copies_.size() == kMostCopies)
+    return Error(fmt::format("{} scripts are being debugged already", kMostCopies));
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return Error(std::strerror(errno));
+  auto child =
+      Child::start(parts_.loop, std::span(ends).last(1),
+                   [&](ChildReport& report) -> Result<void> {
+                     CopyPipe pipe(ends[1], report);
+                     work(pipe);
+                     return {};
+                   },
+                   {.on_progress = [](const ChildProgress&) {}, .on_end = [](const Child::Ending&) {}});
+  ::close(ends[1]);
+  if (!child) {
+    ::close(ends[0]);
+    return child.error();
+  }
+  parts_.log.notice(fmt::format("A script is debugged in a copy of this node, pid {}", (*child)->pid()));
+  if (copies_.empty()) relay_later();
+  copies_.emplace_back(call.session.id(), ends[0]).child = std::move(*child);
+  call.suspend(SuspendReason::kDebugged);
+  return {};
+}
+
+void ForkedDebugging::relay_later() {
+  timer_.expires_after(kRelayEvery);
+  timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (cancelled) return;
+    copies_.remove_if([this](Copy& copy) {
+      Session* const session = parts_.front.sessions.find(copy.session);
+      if (session != nullptr && relay(copy, *session)) return false;
+      if (session != nullptr) session->peer()->close(true);
+      return true;
+    });
+    if (!copies_.empty()) relay_later();
+  });
+}
+
+bool ForkedDebugging::relay(Copy& copy, Session& session) {
+  std::string piece(kRelayPiece, '\0');
+  while (session.output().size() < kMostRelayed && !session.closing) {
+    const ssize_t got = ::recv(copy.socket, piece.data(), piece.size(), MSG_DONTWAIT);
+    if (got < 0 && errno == EAGAIN) break;
+    if (got <= 0) return false;
+    session.output().append({piece.data(), static_cast<std::size_t>(got)});
+    session.peer()->wake();
+  }
+  if (copy.unsent.empty()) {
+    const auto request = session.peer()->take_request();
+    if (!request) return false;
+    if (request->empty()) return true;
+    request_text::append_head(copy.unsent, '*', request->size());
+    for (const std::string& word : *request) request_text::append_word(copy.unsent, word);
+  }
+  const ssize_t sent =
+      ::send(copy.socket, copy.unsent.data(), copy.unsent.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (sent > 0) copy.unsent.erase(0, static_cast<std::size_t>(sent));
+  return !session.closing;
+}
+
+}  // namespace skein

@@ -1,0 +1,132 @@
+#!/usr/bin/python3
+"""Generated scripts beside redis-server: the same replies, the same data, and the same stream to a replica.
+
+SKEIN_SCRIPTS says how many (4000), SKEIN_SEED which.
+"""
+
+import os
+import random
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from diffing.scripts import Grammar  # noqa: E402
+from testbed import Server, reference_binary  # noqa: E402
+from testbed.psync import BareReplica  # noqa: E402
+from testbed.replication import follow, wait_same_data  # noqa: E402
+
+COUNT = int(os.environ.get("SKEIN_SCRIPTS", 4000))
+SEED = int(os.environ.get("SKEIN_SEED", 1))
+OPTIONS = {"enable_debug_command": "yes", "repl_diskless_sync_delay": 0, "repl_ping_replica_period": 3600}
+
+
+class Compared(unittest.TestCase):
+    def setUp(self):
+        self.servers = [self.enterContext(Server(binary, **OPTIONS)) for binary in (None, reference_binary())]
+        self.clients = {version: [self.enterContext(server.connect()) for server in self.servers] for version in (2, 3)}
+        for client in self.clients[3]:
+            client.ask("HELLO", 3)
+        self.mismatches = []
+
+    def both(self, *words, version=2):
+        ours, theirs = (client.request(*words) for client in self.clients[version])
+        if ours != theirs:
+            self.mismatches.append(f"{str(words)[-700:]}\n   ours {ours[:400]}\n theirs {theirs[:400]}")
+
+    def assert_alike(self):
+        self.assertFalse(self.mismatches, f"seed {SEED}, {len(self.mismatches)} in all:\n" + "\n".join(self.mismatches[:12]))
+
+    def test_generated_scripts_and_functions(self):
+        replica = self.enterContext(Server(reference_binary(), **OPTIONS))
+        follow(replica, self.servers[0])
+        chance = random.Random(SEED)
+        grammar = Grammar(chance)
+        for _ in range(COUNT):
+            body, version = grammar.compared(), chance.choice([2, 3])
+            if chance.random() < 0.85 or "_G" in body:
+                self.both("EVAL", chance.choice(["", "", "#!lua\n", "#!lua flags=no-writes\n"]) + body, 0, version=version)
+            else:
+                self.both("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\nredis.register_function('f', function() {body} end)")
+                self.both("FCALL", "f", 0, version=version)
+        self.both("DEBUG", "DIGEST")
+        self.assert_alike()
+        wait_same_data(self.servers[0], replica)
+
+    def test_the_stream_has_effects_in_units(self):
+        replicas = [self.enterContext(BareReplica(server)) for server in self.servers]
+        for script in ("return redis.call('set', 'a', 1)", "return redis.call('get', 'a')",
+                       "redis.call('incr', 'a') redis.call('select', 3) return redis.call('rpush', 'l', 1.5)",
+                       "redis.call('incr', 'a') redis.call('incr', 'a') error('halfway')",
+                       "redis.call('incrbyfloat', 'f', 0.25) redis.call('publish', 'news', 'x')",
+                       "redis.call('sadd', 's', 'x') redis.call('spop', 's')",
+                       "redis.set_repl(redis.REPL_NONE) redis.call('set', 'b', 1) redis.set_repl(redis.REPL_REPLICA) "
+                       "redis.call('set', 'c', 1) redis.set_repl(redis.REPL_AOF) redis.call('set', 'd', 1)"):
+            self.both("EVAL", script, 0)
+        library = "#!lua name=l\nredis.register_function('f', function() return redis.call('incr', 'a') end)"
+        for words in (("SCRIPT", "LOAD", "return 1"), ("SCRIPT", "FLUSH"), ("function", "load", library), ("MULTI",), ("SET", "x", 1),
+                      ("FCALL", "f", 0), ("EXEC",), ("FUNCTION", "LOAD", library), ("FUNCTION", "DELETE", "l"),
+                      ("FUNCTION", "FLUSH"), ("SET", "last", 1)):
+            self.both(*words)
+        self.assert_alike()
+        self.assertEqual(*(replica.read_until([b"SET", b"last", b"1"]) for replica in replicas))
+
+    def test_heads_of_scripts_and_libraries(self):
+        for head in ("#!", "#!lua", "#!\n", "#!LUA\n", "#!lua 'x\n", "#!lua flags=\n", "#!lua flags=no-writes,\n", "#!lua flags=x\n",
+                     "#!lua x=1\n", "#!lua name=\n", "#!lua name=a-b\n", "#!lua name=a NAME=b\n", "#!js name=a\n", "#!lua\n", "#!lua name=a\n",
+                     "", "#!lua flags=no-cluster flags=allow-oom\n"):
+            for command in ("EVAL", "EVAL_RO"):
+                self.both(command, head + "return 1", 0)
+            self.both("FUNCTION", "LOAD", head + "return 1")
+        self.assert_alike()
+
+    def test_registering(self):
+        function = "function() return 1 end"
+        for arguments in ("", "1", "'f'", "'f', 1", f"{{}}, {function}", f"'a b', {function}", f"7, {function}", f"'f', {function}, 3", "{}",
+                          "{function_name = 'f'}", f"{{callback = {function}}}", "{function_name = {}}", "{callback = 1}", "{[true] = 1}",
+                          "{description = {}}", "{flags = 1}", "{flags = {'x'}}", "{flags = {{}}}", "{other = 1}",
+                          f"{{FUNCTION_NAME = 'f', callback = {function}, description = 5, flags = {{'NO-WRITES', 'allow-stale'}}}}"):
+            self.both("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\nredis.register_function({arguments})")
+            for version in (2, 3):
+                self.both("FUNCTION", "LIST", "WITHCODE", version=version)
+        for code in ("x = 1", "redis.call('ping')", "return string.rep", "redis.x = 1", "return +", "local t = nil t.x = 1", "error('x')"):
+            self.both("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\n{code}")
+        self.both("FUNCTION", "STATS", version=3)
+        self.assert_alike()
+
+    def test_each_restores_the_libraries_of_the_other(self):
+        for number, server in enumerate(self.servers):
+            server.ask("FUNCTION", "LOAD", f"#!lua name=l{number}\n{' ' * 99}redis.register_function('f{number}', function() return {number} end)")
+        payloads = [server.ask("FUNCTION", "DUMP") for server in self.servers]
+        for policy in ((), ("APPEND",), ("REPLACE",), ("FLUSH",), ("OTHER",), ("FLUSH", "MORE")):
+            for server, payload in zip(self.servers, reversed(payloads)):
+                server.ask("FUNCTION", "RESTORE", payload, "REPLACE")
+            self.both("FUNCTION", "RESTORE", payloads[0], *policy)
+            self.both("FCALL", "F0", 0)
+            self.both("FCALL", "f1", 0)
+            for server, payload in zip(self.servers, payloads):
+                server.ask("FUNCTION", "RESTORE", payload, "FLUSH")
+        self.assert_alike()
+
+    def test_calls_and_errors_are_counted_alike(self):
+        for script in ("return redis.call('incr')", "return redis.pcall('nosuch')", "redis.call('set', 'k', 'v') return redis.call('incr', 'k')",
+                       "return {err = 'MY own'}", "return {1, {err = 'INNER x'}}", "error('x')", "pcall(redis.call, 'lpop', 'k')", "return +"):
+            self.both("EVAL", script, 0)
+
+        def counts(server):
+            return {name: value.split(",")[:1] + value.split(",")[3:] for name, value in server.info("commandstats", "errorstats").items()
+                    if name not in ("cmdstat_ping", "cmdstat_info")}
+        self.assertEqual(*map(counts, self.servers))
+
+    def test_a_monitor_sees_the_script_and_then_its_calls(self):
+        monitors = [self.enterContext(server.connect()) for server in self.servers]
+        for monitor in monitors:
+            monitor.ask("MONITOR")
+        self.both("EVAL", "redis.call('select', 2) return redis.call('get', KEYS[1])", 1, "k")
+        ours, theirs = ([monitor.read_reply().split(b" ", 1)[1] for _ in range(3)] for monitor in monitors)
+        self.assertIn(b'"EVAL"', ours[0])
+        self.assertEqual(theirs[1:], ours[1:])
+
+
+if __name__ == "__main__":
+    unittest.main()
