@@ -1,12 +1,12 @@
 #include <skein/dispatch/cluster_router.h>
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
 #include <skein/command/key_finder.h>
 #include <skein/resp/reply_errors.h>
-
-#include <algorithm>
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-// What the sources of the scripting commands share.
+// Specs and helpers that EVAL, SCRIPT and FUNCTION share.
 #pragma once
 
 #include <cstddef>

@@ -95,7 +95,7 @@ struct ScriptError {
 struct ScriptStart {
   ScriptCode code{};
   std::string_view name;  // for errors; this view has to last
-  // Those of EVAL or FCALL. The host may have this span show copies of them during an interruption.
+  // The words of EVAL or FCALL. The host may have this span show copies of them during an interruption.
   const ScriptWords& words;
   std::size_t keys = 0;
   ScriptHost& host;
