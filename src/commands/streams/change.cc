@@ -149,7 +149,8 @@ void tell_exactly(Call& call, const Stream& stream, const TrimWish& trim, std::s
   const StreamIdText id(stream.last_id());
   if (id_at < words.size()) words[id_at] = id;
   if (!trim.trim.whole_nodes) return call.propagate(words);
-  const StreamIdText first(stream.first_id());
+  // An empty stream has no first id, and 0-0 would trim nothing.
+  const StreamIdText first(stream.size() != 0 ? stream.first_id() : kLastStreamId);
   const Digits length(static_cast<std::int64_t>(stream.size()));
   words[trim.threshold_at - 1] = "=";
   words[trim.threshold_at] = trim.by_id ? std::string_view(first) : std::string_view(length);

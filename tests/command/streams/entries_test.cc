@@ -110,6 +110,17 @@ TEST_F(StreamEntries, RoughTrimmingTakesWholeNodesAndReachesReplicasExactly) {
   )");
 }
 
+TEST_F(StreamEntries, RoughTrimmingThatLeavesNothingLeavesNothingOnReplicas) {
+  play(R"(
+    XADD x 1 f v -> '1-0'
+    XTRIM x MINID ~ 5 => 1
+        | replicas: XTRIM x MINID = 18446744073709551615-18446744073709551615 | events: xtrim x | watch: x
+    XADD x MINID ~ 5 2 f v => '2-0'
+        | replicas: XADD x MINID = 18446744073709551615-18446744073709551615 2-0 f v
+        | events: xadd x; xtrim x | watch: x
+  )");
+}
+
 TEST_F(StreamEntries, BadTrimmingIsRefused) {
   play(R"(
     XADD x 1 f v

@@ -67,6 +67,7 @@ STREAMS = [
     (3, "XADD", stream, some("NOMKSTREAM", TRIM), one(new_id, given_id), FIELDS),
     (1, "XADD", stream, new_id, many(0, 3, value)),
     (2, "XTRIM", stream, TRIM),
+    (1, "XTRIM", stream, "MINID", one(b"~", b"="), one(any_id, b"18446744073709551615")),
     (3, "XDEL", stream, many(1, 4, any_id)),
     (1, "XLEN", stream),
     (1, "XSETID", stream, any_id, some(words("ENTRIESADDED", one(b"0", b"100", b"-1", b"abc")),
