@@ -4,6 +4,7 @@
 SKEIN_SCRIPTS says how many (4000), SKEIN_SEED which.
 """
 
+import itertools
 import os
 import random
 import sys
@@ -11,6 +12,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
+from diffing.effects import canonical, same_command  # noqa: E402
 from diffing.scripts import Grammar  # noqa: E402
 from testbed import Server, reference_binary  # noqa: E402
 from testbed.psync import BareReplica  # noqa: E402
@@ -19,6 +21,20 @@ from testbed.replication import follow, wait_same_data  # noqa: E402
 COUNT = int(os.environ.get("SKEIN_SCRIPTS", 4000))
 SEED = int(os.environ.get("SKEIN_SEED", 1))
 OPTIONS = {"enable_debug_command": "yes", "repl_diskless_sync_delay": 0, "repl_ping_replica_period": 3600}
+
+
+def comparable(stream):
+    """Without the forms that are Skein's own (docs/differences.md): what consumer groups have handed out, the units that
+    redis-server needs for that, and the id at which a rough trim has stopped. every_write_test.py looks at what replicas make of them."""
+    kept = []
+    for words in stream:
+        if words == [b"EXEC"] and [b"MULTI"] in kept[-2:]:
+            del kept[-1 if kept[-1] == [b"MULTI"] else -2]
+        elif words[0].upper() in (b"XADD", b"XTRIM") and b"=" in words:
+            kept.append(words[:words.index(b"=")] + words[words.index(b"=") + 2:])
+        elif words[0].upper() not in (b"XCLAIM", b"XGROUP"):
+            kept.append(words)
+    return canonical(kept)
 
 
 class Compared(unittest.TestCase):
@@ -34,21 +50,38 @@ class Compared(unittest.TestCase):
         if ours != theirs:
             self.mismatches.append(f"{str(words)[-700:]}\n   ours {ours[:400]}\n theirs {theirs[:400]}")
 
+    def read_streams(self, replicas):
+        """What each server has sent since the last time."""
+        self.both("PUBLISH", "read", "so far")
+        streams = [replica.read_until([b"PUBLISH", b"read", b"so far"]) for replica in replicas]
+        for replica in replicas:
+            replica.acknowledge()
+        return streams
+
+    def compare_streams(self, replicas):
+        for ours, theirs in itertools.zip_longest(*map(comparable, self.read_streams(replicas)), fillvalue=(None, [])):
+            if not same_command(ours, theirs):
+                self.mismatches.append(f"in the stream\n   ours {ours!r:.400}\n theirs {theirs!r:.400}")
+                return
+
     def assert_alike(self):
         self.assertFalse(self.mismatches, f"seed {SEED}, {len(self.mismatches)} in all:\n" + "\n".join(self.mismatches[:12]))
 
     def test_generated_scripts_and_functions(self):
         replica = self.enterContext(Server(reference_binary(), **OPTIONS))
         follow(replica, self.servers[0])
+        streams = [self.enterContext(BareReplica(server)) for server in self.servers]
         chance = random.Random(SEED)
         grammar = Grammar(chance)
-        for _ in range(COUNT):
+        for number in range(1, COUNT + 1):
             body, version = grammar.compared(), chance.choice([2, 3])
             if chance.random() < 0.85 or "_G" in body:
                 self.both("EVAL", chance.choice(["", "", "#!lua\n", "#!lua flags=no-writes\n"]) + body, 0, version=version)
             else:
                 self.both("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\nredis.register_function('f', function() {body} end)")
                 self.both("FCALL", "f", 0, version=version)
+            if number % 100 == 0 or number == COUNT:
+                self.compare_streams(streams)
         self.both("DEBUG", "DIGEST")
         self.assert_alike()
         wait_same_data(self.servers[0], replica)
@@ -66,10 +99,10 @@ class Compared(unittest.TestCase):
         library = "#!lua name=l\nredis.register_function('f', function() return redis.call('incr', 'a') end)"
         for words in (("SCRIPT", "LOAD", "return 1"), ("SCRIPT", "FLUSH"), ("function", "load", library), ("MULTI",), ("SET", "x", 1),
                       ("FCALL", "f", 0), ("EXEC",), ("FUNCTION", "LOAD", library), ("FUNCTION", "DELETE", "l"),
-                      ("FUNCTION", "FLUSH"), ("SET", "last", 1)):
+                      ("FUNCTION", "FLUSH")):
             self.both(*words)
+        self.assertEqual(*self.read_streams(replicas))
         self.assert_alike()
-        self.assertEqual(*(replica.read_until([b"SET", b"last", b"1"]) for replica in replicas))
 
     def test_heads_of_scripts_and_libraries(self):
         for head in ("#!", "#!lua", "#!\n", "#!LUA\n", "#!lua 'x\n", "#!lua flags=\n", "#!lua flags=no-writes,\n", "#!lua flags=x\n",
