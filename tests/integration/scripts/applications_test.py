@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Applications and frameworks that depend on Lua scripts do their main job. All but Gitea are Debian's.
+"""Applications and frameworks that depend on Lua scripts do their main job. All but Gitea and huey are Debian's.
 
 For the long run only: each test installs its packages, which takes root. Everything listens on loopback, runs from a
 configuration of the test's own and asks nobody outside.
@@ -26,7 +26,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from libraries_test import ClusterTest, OneNodeTest, script_counts  # noqa: E402
 from testbed import free_port, wait_until  # noqa: E402
-from testbed.packages import conda_program, debian_packages  # noqa: E402
+from testbed.packages import conda_package, debian_packages  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
 CELERY_TASKS = """
@@ -49,6 +49,23 @@ import celery
 from tasks import add, total
 
 print(add.delay(2, 3).get(), celery.chord(add.s(number, number) for number in range(5))(total.s()).get())
+"""
+
+HUEY_TASKS = """
+import os
+import huey
+
+queue = huey.RedisHuey(url=os.environ["REDIS_URL"])
+
+@queue.task()
+def add(x, y):
+    return x + y
+"""
+
+HUEY_CALLER = """
+from tasks import add
+
+print(add(2, 3).get(blocking=True), add.schedule((4, 5), delay=2).get(blocking=True))
 """
 
 SIDEKIQ_JOB = """
@@ -302,7 +319,7 @@ class Applications:
         """A repository is renamed under a lock. The second renaming needs the lock that a script freed after the first."""
         port = free_port()
         path = self.write("app.ini", GITEA.format(folder=self.folder, port=port, url=self.url_with_kind))
-        gitea = [conda_program("gitea", "1.25"), "--work-path", self.folder, "--config", path]
+        gitea = [conda_package("gitea", "1.25") / "bin" / "gitea", "--work-path", self.folder, "--config", path]
         self.output_of(*gitea, "migrate")
         self.output_of(*gitea, "admin", "user", "create", "--username=ann", "--password=only-a-test", "--email=ann@mail.example",
                        "--must-change-password=false")
@@ -384,6 +401,14 @@ class OneNode(Applications, OneNodeTest):
         with concurrent.futures.ThreadPoolExecutor(4) as threads:
             self.assertEqual(["dear"] * 8, list(threads.map(read, range(8), timeout=patience(30))))
         self.assertEqual(1, len(computed))
+        self.assert_scripts_ran()
+
+    def test_huey(self):
+        """The consumer takes a delayed task from its schedule with a script."""
+        self.environment["PYTHONPATH"] = str(conda_package("huey", "2.6"))
+        self.write("tasks.py", HUEY_TASKS)
+        with self.running(sys.executable, "-m", "huey.bin.huey_consumer", "tasks.queue"):
+            self.assertEqual("5 9", self.output_of(sys.executable, self.write("caller.py", HUEY_CALLER)))
         self.assert_scripts_ran()
 
     def test_sidekiq(self):

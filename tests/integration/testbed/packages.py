@@ -75,14 +75,16 @@ def debian_packages(*packages):
         _install([*apt, "-y", "--no-install-recommends", "install", *missing], no_network, 900)
 
 
-def conda_program(name, version):
-    """The path of a program that Debian lacks, without its dependencies; skips the test without micromamba or a network."""
-    folder = BUILD / "conda"
-    program = folder / f"{name}-{version}" / "bin" / name
-    with _locked(folder):
-        if not program.exists():
+def conda_package(name, version):
+    """The folder of a package that Debian lacks, without its dependencies; skips the test without micromamba or a network.
+
+    Programs are in its `bin`; a Python library is in the folder itself.
+    """
+    folder = BUILD / "conda" / f"{name}-{version}"
+    with _locked(folder.parent):
+        if not any(folder.glob(f"conda-meta/{name}-*.json")):
             if not shutil.which("micromamba"):
                 raise unittest.SkipTest(f"no micromamba to install {name}")
-            _install(["micromamba", "create", "--yes", "--quiet", "--no-deps", "--prefix", str(program.parents[1]),
+            _install(["micromamba", "create", "--yes", "--quiet", "--no-deps", "--prefix", str(folder),
                       "--channel", "conda-forge", f"{name}={version}"], r"resolve host|connect to server", 600)
-    return program
+    return folder
