@@ -122,6 +122,7 @@ for ((slot = 0; slot <= slots; ++slot)); do
   # The Sentinels' tests stop a primary by TERM to have it fail, which a handover would forestall.
   sed -i 's/^\( *\)"enable-debug-command yes"/&\n\1"shutdown-timeout 0"/' "$own/tests/sentinel/run.tcl"
   # A rewrite begins when the sync under way has ended: whoever wants its child waits for it.
+  sed -i 's/^ *# disable AOF and wait for the child to be killed/get_child_pid 0\n&/' "$own/tests/unit/aofrw.tcl"
   cat >>"$own/tests/support/util.tcl" <<'END'
 rename get_child_pid child_pid_now
 proc get_child_pid {idx} {
