@@ -11,7 +11,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include <skein/base/sha1.h>
+#include <skein/scripting/engine/sha1.h>
 #include <skein/scripting/engine_place.h>
 
 namespace skein {

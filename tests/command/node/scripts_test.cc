@@ -1,5 +1,5 @@
 // Scripts on the call path: their effects, the gates by their flags, the cache, libraries of a data set.
-#include <skein/base/sha1.h>
+#include <skein/scripting/engine/sha1.h>
 
 #include "fixture.h"
 

@@ -1,6 +1,6 @@
 // The library `redis`: a script's way to commands, to the log and to the debugger.
 #include <skein/base/redis_version.h>
-#include <skein/base/sha1.h>
+#include <skein/scripting/engine/sha1.h>
 
 #include "debugger/debugger.h"
 #include "libraries.h"

@@ -1,4 +1,4 @@
-#include <skein/base/sha1.h>
+#include <skein/scripting/engine/sha1.h>
 
 #include <algorithm>
 
