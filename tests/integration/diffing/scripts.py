@@ -116,7 +116,8 @@ class Grammar:
         def elements():
             return "{" + self.several(self.pick([self.text, self.number, lambda: self.value(0)]), 0, self.pick([5, 40])) + "}"
         call = self.pick([
-            lambda: f"table.insert(t, {self.arguments(self.small, self.value)})",
+            # No large number as the place: both servers would move two billion elements.
+            lambda: f"table.insert(t, {self.pick([self.small] * 9 + [self.text])()}{self.pick([', ' + self.value()] * 4 + [''])})",
             lambda: f"table.remove(t, {self.small()})",
             lambda: "table.remove(t)",
             lambda: f"table.concat(t, {self.text()}, {self.small()}, {self.small()})",

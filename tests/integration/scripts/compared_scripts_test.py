@@ -71,6 +71,7 @@ class Compared(unittest.TestCase):
         replica = self.enterContext(Server(reference_binary(), **OPTIONS))
         follow(replica, self.servers[0])
         streams = [self.enterContext(BareReplica(server)) for server in self.servers]
+        print(f"seed {SEED}, {COUNT} scripts", flush=True)
         chance = random.Random(SEED)
         grammar = Grammar(chance)
         for number in range(1, COUNT + 1):

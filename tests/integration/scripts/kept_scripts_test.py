@@ -94,7 +94,7 @@ class Kept(unittest.TestCase):
         server.ask("SET", "k", "v")
         server.ask("CONFIG", "SET", "maxmemory", int(server.info("memory")["used_memory"]) + 10_000_000)
         server.ask("FUNCTION", "LOAD", "#!lua name=l\nlocal held = {} redis.register_function('hold', function() "
-                                       "for i = 1, 30000 do held[#held + 1] = ('x'):rep(1000) .. #held end end)")
+                                       "for i = 1, 30000 do held[#held + 1] = ('%05d'):format(#held):rep(200) end end)")
         with server.connect() as client:
             client.ask("FCALL", "hold", 0)
             client.ask("SET", "other", "v")

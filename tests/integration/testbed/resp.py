@@ -7,6 +7,8 @@ in turn).
 
 import socket
 
+from .waiting import patience
+
 AGGREGATES = {b"*": 1, b"~": 1, b">": 1, b"%": 2, b"|": 2}
 BLOBS = (b"$", b"!", b"=")
 
@@ -96,7 +98,8 @@ class Closed(Exception):
 class Connection:
     """One client: sends what it is told and gives back replies as the bytes they are."""
 
-    def __init__(self, port=None, host="127.0.0.1", path=None, timeout=20.0):
+    def __init__(self, port=None, host="127.0.0.1", path=None, timeout=None):
+        timeout = patience(20) if timeout is None else timeout
         if path:
             self.socket = socket.socket(socket.AF_UNIX)
             self.socket.settimeout(timeout)

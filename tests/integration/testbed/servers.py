@@ -92,7 +92,7 @@ class Server:
         except Closed:
             return None
 
-    def connect(self, timeout=20.0):
+    def connect(self, timeout=None):
         """A client, let in by password where there is one."""
         connection = Connection(self.port, self.host, timeout=timeout)
         if self.password:
