@@ -165,15 +165,16 @@ class Driver:
     def _sets_events(self):
         return any(b"NOTIFY-KEYSPACE-EVENTS" in words for words in self.carried_out)
 
-    def compare_invalidations(self):
+    def compare_invalidations(self, in_one_turn=False):
         """What clients that cache were told of keys since the last time; raises Mismatch. Events come first."""
         if self.caches:
             clients = {f"client {index}": client.connections for index, client in enumerate(self.clients)}
-            found = self.caches.difference(clients, self.in_one_turn)
+            in_one_turn = in_one_turn or self.in_one_turn
+            found = self.caches.difference(clients, in_one_turn)
             # Of its own changes redis tells a client behind EXEC, by what it has come to track in there; and of a prefix at the
             # end of a turn, of which a long pipeline takes several.
             calls = self.carried_out
-            may_be_late = not self.in_one_turn or len(calls) > 1
+            may_be_late = not in_one_turn or len(calls) > 1
             told_alone = [asked for asked, words in zip(self.calls, calls) if is_told_by_skein_alone(words)]
             if told_alone:
                 self._have_both_told(told_alone, clients)
@@ -336,6 +337,9 @@ class Driver:
                                     [b"TYPE", b"string"], [b"TYPE", b"string", b"MATCH", b"*t*", b"COUNT", b"3"]])
         for _ in range(self.random.choice([0, 0, 30])):
             self.command(client, [b"SET", b"scan:%d" % self.random.randrange(500), b"x"])
+            # TCP holds messages back from a client that reads none, and they would count for the next step.
+            self.compare_events()
+            self.compare_invalidations(in_one_turn=True)
         found = []
         for connection in client.connections:
             cursor, names = b"0", set()
