@@ -116,7 +116,8 @@ deep_trials() {
 
 deep_conformance() {
   build release --target skein-server
-  SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh
+  # Its longest files take eight minutes beside other work.
+  SKEIN_CONFORMANCE_SECONDS=${SKEIN_CONFORMANCE_SECONDS:-900} SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh
 }
 
 deep_hostile() {
@@ -178,10 +179,12 @@ serving=(fresh asan tsan trials conformance differential hostile scripts)
 # What a part tests and how much, as one word; empty where something is not committed.
 sources() {
   local -a others=(-e $'\tdocs/' -e '[.]md$')
-  # They run no test of tests/integration: mending one does not ask for them again.
+  # Mending a test does not ask again for the parts that do not run it.
   case $1 in
-    tidy | sim | fuzz | differential | conformance) others+=(-e $'\ttests/integration/[a-z]*/[a-z_]*_test[.]py$') ;;
+    tidy | sim | fuzz | conformance) others+=(-e $'\ttests/integration/.*[.]py$') ;;
+    differential) others+=(-e $'\ttests/integration/[a-z]*/[a-z_]*_test[.]py$') ;;
   esac
+  [ "$1" = conformance ] || others+=(-e $'\ttests/conformance/')
   # Nor does one of these build the simulator.
   case $1 in
     tsan | fuzz | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/sim/') ;;
