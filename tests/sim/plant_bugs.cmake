@@ -112,8 +112,8 @@ plant(cluster/node/failure/votes.cc
   [[.primary_heard = primary.is_none() || primary == kSelf]]
   [[.primary_heard = primary.is_none() || primary == kSelf || sim::planted.vote_for_the_living]])
 plant(cluster/node/failure/votes.cc
-  [[.without_lease = !lease_]]
-  [[.without_lease = !sim::planted.vote_without_lease && !lease_]])
+  [[.without_lease = may_be_replaced]]
+  [[.without_lease = !sim::planted.vote_without_lease && may_be_replaced]])
 plant(cluster/node/failure/votes.cc
   [[judge_vote(ask, voter_, topology_, facts)]]
   [[judge_vote(ask, sim::planted.vote_twice ? Voter{.current_epoch = voter_.current_epoch} : voter_, topology_, facts)]])

@@ -95,7 +95,7 @@ class Member final : private KnowledgeOwner, public Part {
   Messages messages{owned, {heartbeats, takeover}};
   NameSearch name_search{owned, {addresses, bus_links}};
   Owners owners{owned, {decisions, hearsay}};
-  Votes votes{owned, {caution_state, decisions, epochs, heartbeats, open_votes}};
+  Votes votes{owned, {caution_state, decisions, epochs, heartbeats, open_votes, takeover}};
   Confirmations confirmations{owned, {caution_state, decisions, epochs, heartbeats, takeover, votes}};
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners}};
   Caution caution{owned, {bus_links, caution_state, decisions, heartbeats, moves, takeover}};

@@ -7,6 +7,8 @@
 #include "seed_run.h"
 #include "twice_told.h"
 
+#include "stage.h"
+
 namespace skein::sim {
 
 namespace {
@@ -100,6 +102,24 @@ TEST(SplitSeeds, VotersThatMissTheOutcomeMakeNoMajorityOfTheirOwn) {
   const std::uint64_t count = seeds_wanted(kSplitSeedsInCi);
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     EXPECT_EQ(split_amid_an_election(seed), std::nullopt) << "seed " << seed;
+  }
+}
+
+// Host 2 hands over to 5, and the network splits before it hears that 5 has won. Host 1 goes on writing by
+// 5's answers: with the vote of 2 and that of 0 its replica would be elected beside it.
+TEST(SplitSeeds, APrimaryThatHandsOverVotesForNobodyElse) {
+  for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
+    Stage stage(seed, {.primaries = 3, .replicas_each = 1, .node_timeout = seconds{1}});
+    Sim& sim = stage.sim;
+    const ClusterNode& heir = sim.host(HostId{5}).node();
+    const Epoch before = heir.current_epoch();
+    sim.host(HostId{2}).shut_down();
+    ASSERT_TRUE(sim.run_until([&] { return heir.topology().self().config_epoch > before; }, seconds{2},
+                              microseconds{200}));
+    sim.cut_apart({HostId{1}, HostId{5}});
+    sim.run_for(seconds{8});
+    ASSERT_TRUE(sim.host(HostId{4}).node().topology().self().is_replica()) << "seed " << seed;
+    ASSERT_EQ(sim.take_violation(), std::nullopt) << "seed " << seed;
   }
 }
 

@@ -5,6 +5,8 @@
 #include "shown/decisions.h"
 #include "slots/epochs.h"
 
+#include "failure/takeover_state.h"
+
 namespace skein::member {
 
 void Votes::on_vote_request(const Arrival& arrival) {
@@ -13,6 +15,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
                         packet.forced};
   const NodeIndex primary = topology_.node(arrival.sender).primary;
   tell_of_missing_slots(arrival);
+  // The replica that this node yields to may have won unheard, and give its own vote elsewhere.
+  const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.takeover.is_yielding();
   const VoteFacts facts{.now = arrival.now.mono,
                         .node_timeout = settings_.node_timeout,
                         .primary_heard = primary.is_none() || primary == kSelf
@@ -20,7 +24,7 @@ void Votes::on_vote_request(const Arrival& arrival) {
                                              : health(primary).data_received,
                         .restarted = shared_.restarted,
                         .promoted = shared_.promoted,
-                        .without_lease = !lease_.is_good(arrival.now.mono),
+                        .without_lease = may_be_replaced,
                         .is_out_of_touch = uses_.caution_state.is_holding_back() &&
                                            lease_.verdict() == LeaseVerdict::kTooFewAnswers};
   const VoteVerdict verdict = judge_vote(ask, voter_, topology_, facts);

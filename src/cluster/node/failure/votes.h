@@ -10,6 +10,7 @@ class Decisions;
 class Epochs;
 class Heartbeats;
 class OpenVotes;
+class TakeoverState;
 
 class Votes final : public Part {
  public:
@@ -19,6 +20,7 @@ class Votes final : public Part {
     Epochs& epochs;
     Heartbeats& heartbeats;
     OpenVotes& open_votes;
+    const TakeoverState& takeover;
   };
   Votes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
