@@ -19,7 +19,7 @@ skein_layer(cluster/failover SEES base cluster/topology cluster/bus)
 skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/failover
             FOLDERS members failure failure/lost_data slots shown doctor)
 skein_layer(cluster/router SEES base cluster/topology)
-skein_layer(command SEES base resp config keyspace)
+skein_layer(command SEES base resp config keyspace FOLDERS users)
 skein_layer(dispatch SEES base resp config stats keyspace command cluster/topology cluster/router)
 skein_layer(listening SEES base resp config keyspace command)
 skein_layer(scripting/engine SEES base resp LIBS ${LUA_LIBRARY} crypto FOLDERS libraries debugger)
@@ -72,7 +72,7 @@ skein_layer(server/append_only SEES base resp config stats keyspace persist appe
 skein_layer(server/checking SELDOM SEES base keyspace persist append_only disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening cluster/node dispatch services net disk server/process)
-skein_layer(server/sentinel SELDOM SEES base resp config command disk sentinel services net server/log)
+skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command listening dispatch scripting services commands net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
             FOLDERS node life owners reports)

@@ -98,6 +98,7 @@ deep_differential() {
     said=$(/usr/bin/python3 tests/integration/differential.py --count 200000 2>&1) || status=1
     printf "== round {}\n%s\n" "$said"
     exit $status'
+  SKEIN_USERS=5000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/users/compared_users_test.py
 }
 
 # As often as is promised, where every change has a few.

@@ -5,6 +5,7 @@
 #include <bit>
 #include <cstring>
 
+#include <skein/base/assert.h>
 #include <skein/base/text.h>
 #include <skein/command/gates.h>
 
@@ -57,7 +58,7 @@ std::uint64_t mix(const Folded& f, std::size_t size) {
 std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   std::uint32_t gates = gate::kReplyMode | gate::kOneShot | gate::kListens;
   const auto has = [&](std::uint32_t f) { return (flags & f) != 0; };
-  if (!has(flag::kNoAuth)) gates |= gate::kAuth;
+  if (!has(flag::kNoAuth)) gates |= gate::kAuth | gate::kRights;
   if (!spec.traits.runs_in_multi) gates |= gate::kMulti;
   if (!spec.keys.empty() || spec.movable_keys) gates |= gate::kCluster | gate::kFlight;
   if (!spec.traits.never_paused) gates |= gate::kPauseAll;
@@ -75,6 +76,20 @@ std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   if (spec.traits.is_debug) gates |= gate::kDebug;
   if (spec.traits.executes) gates |= gate::kCluster | gate::kFlight | gate::kJudgedByCalls;
   return gates;
+}
+
+std::uint32_t acl_categories(const CommandSpec& spec) {
+  std::uint32_t c = spec.acl_also;
+  const auto has = [&](std::uint32_t f) { return (spec.flags & f) != 0; };
+  if (has(flag::kWrite)) c |= category::kWrite;
+  // Reading commands without keys (as scripts' containers) are no @read; redis excludes @scripting.
+  if (has(flag::kReadOnly) && (c & category::kScripting) == 0) c |= category::kRead;
+  if (has(flag::kAdmin)) c |= category::kAdmin | category::kDangerous;
+  if (has(flag::kPubsub)) c |= category::kPubsub;
+  if (has(flag::kFast)) c |= category::kFast;
+  if (has(flag::kBlocking)) c |= category::kBlocking;
+  if ((c & category::kFast) == 0) c |= category::kSlow;
+  return c;
 }
 
 // The bits of a form's index. The form behind all of these is that of a script which declares nothing.
@@ -105,22 +120,9 @@ const Command& Command::form_of(NodeView& node, std::span<const std::string_view
   return forms[place];
 }
 
-std::uint32_t acl_categories(const CommandSpec& spec) {
-  std::uint32_t c = spec.acl_also;
-  const auto has = [&](std::uint32_t f) { return (spec.flags & f) != 0; };
-  if (has(flag::kWrite)) c |= category::kWrite;
-  // Reading commands without keys (as scripts' containers) are no @read; redis excludes @scripting.
-  if (has(flag::kReadOnly) && (c & category::kScripting) == 0) c |= category::kRead;
-  if (has(flag::kAdmin)) c |= category::kAdmin | category::kDangerous;
-  if (has(flag::kPubsub)) c |= category::kPubsub;
-  if (has(flag::kFast)) c |= category::kFast;
-  if (has(flag::kBlocking)) c |= category::kBlocking;
-  if ((c & category::kFast) == 0) c |= category::kSlow;
-  return c;
-}
-
 CommandTable::CommandTable(std::span<const CommandSpec* const> specs) {
   for (const CommandSpec* spec : specs) top_level_.push_back(add(*spec, nullptr));
+  SKEIN_ASSERT(all_.size() <= kMostCommands);
   rebuild_index();
 }
 
@@ -130,6 +132,7 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
   command->spec = &spec;
   command->handler = spec.handler;
   command->flags = spec.flags;
+  command->categories = acl_categories(spec);
   command->traits = spec.traits;
   command->unroutable = spec.unroutable;
   command->arity = spec.arity;
@@ -143,6 +146,7 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
     const KeySpec& first = *spec.keys.begin();
     if (first.search == KeySpec::Search::kIndex && first.find == KeySpec::Find::kRange) {
       command->first_key = static_cast<std::uint16_t>(first.index);
+      command->first_key_use = first.use;
       command->single_key = spec.keys.size() == 1 && first.last == 0;
     }
   }

@@ -5,6 +5,7 @@
 #include <skein/command/command.h>
 #include <skein/command/session.h>
 #include <skein/command/session_line.h>
+#include <skein/command/users/user.h>
 
 namespace skein {
 
@@ -96,7 +97,7 @@ std::string describe_session(const Session& session, MonoTime now, std::size_t a
       (output.size() + owed) / kReplyBlock, output.memory() + owed,
       sizeof session + memory_of(session) + owed + argument_bytes, waits_to_send ? "rw" : "r",
       session.last_command != nullptr ? std::string_view(session.last_command->name) : "NULL",
-      session.user->name,
+      session.user != nullptr ? std::string_view(session.user->name) : "(superuser)",
       session.tracking != nullptr ? static_cast<std::int64_t>(session.tracking->redirect) : -1,
       session.protocol());
 }

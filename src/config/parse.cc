@@ -1,8 +1,8 @@
-#include <skein/base/sha256.h>
 #include <skein/base/text.h>
 #include <skein/config/command_line.h>
 #include <skein/config/later_directives.h>
 #include <skein/config/parse.h>
+#include <skein/config/user_lines.h>
 
 #include <algorithm>
 #include <array>
@@ -18,29 +18,15 @@ namespace {
 // Only a file that includes itself comes to so many.
 constexpr int kMostIncludes = 500;
 
-// The rights the default user has anyway: redis's CONFIG REWRITE writes this line into
-// every file, so it must not stop a server that takes such a file over. A password in it has to be
-// requirepass's, which is known when all has been read.
-bool says_what_holds_anyway(std::span<const std::string> words) {
-  constexpr std::array<std::string_view, 7> kDefault{"default", "on", "nopass", "sanitize-payload",
-                                                     "~*",      "&*", "+@all"};
-  const auto is_default_word = [&](const std::string& word) {
-    return word.starts_with('#') || std::find(kDefault.begin(), kDefault.end(), word) != kDefault.end();
-  };
-  const auto has = [&](std::string_view word) {
-    return std::find(words.begin(), words.end(), word) != words.end();
-  };
-  // A file of Redis 6.0 gives no right to channels, as there all had it.
-  return words[0] == "default" && has("on") && has("~*") && has("+@all") &&
-         std::all_of(words.begin(), words.end(), is_default_word);
-}
-
 class Loader {
  public:
   Loader(ConfigFiles& files, bool sentinel) : files_(files), sentinel_(sentinel) {}
 
   // The lines that follow are not the file's any more; those of the directives in `overruled` do not count.
-  void begin_options(Overrides overruled) { overruled_ = std::move(overruled); }
+  void begin_options(Overrides overruled) {
+    overruled_ = std::move(overruled);
+    reads_options_ = true;
+  }
 
   Result<void> read_text(std::string_view text, const std::string& name, bool numbered = true) {
     int number = 0;
@@ -60,16 +46,13 @@ class Loader {
     return {};
   }
 
-  Result<LoadedConfig> finish() {
+  Result<LoadedConfig> finish(std::string_view file_text) {
     if (sentinel_) leave_out_data();
-    for (const auto& [digest, origin] : password_digests_) {
-      const std::string& password = loaded_.config->requirepass;
-      if (!password.empty() && digest == "#" + sha256_hex(password)) continue;
-      const Directive& user = directive("user");
-      return config_error(origin, user.name,
-                          std::string(user.note) + ", and requirepass does not set this password; " +
-                              std::string(user.consequence));
-    }
+    auto counting =
+        counting_user_lines(std::move(loaded_.user_lines), file_text, loaded_.config->requirepass);
+    loaded_.user_lines = std::move(counting.lines);
+    loaded_.warnings.insert(loaded_.warnings.end(), counting.warnings.begin(), counting.warnings.end());
+    if (auto result = read_user_file(); !result) return result.error();
     if (loaded_.config->cluster_enabled && !loaded_.config->replicaof.host.empty()) {
       return config_error(set_at_[&directive("replicaof")], "replicaof",
                           "replicaof directive not allowed in cluster mode");
@@ -158,13 +141,26 @@ class Loader {
       loaded_.renamed_commands.push_back({values[0], values[1], origin});
       return {};
     }
-    if (row.name == "user" && says_what_holds_anyway(values)) {
-      for (const std::string& word : values) {
-        if (word.starts_with('#')) password_digests_.emplace_back(word, origin);
-      }
-      return {};
-    }
+    if (row.name == "user")
+      loaded_.user_lines.push_back({{values.begin(), values.end()}, origin, depth_ > 0 || reads_options_});
     set_at_[&row] = origin;
+    return {};
+  }
+
+  Result<void> read_user_file() {
+    const std::string& path = loaded_.config->aclfile;
+    if (path.empty()) return {};
+    if (!loaded_.user_lines.empty()) {
+      return config_error(
+          loaded_.user_lines.front().origin, "user",
+          "users stand in `user` lines or in an aclfile, never in both; move this line into " + path);
+    }
+    auto text = files_.read(path);
+    if (!text) {
+      return config_error(set_at_[&directive("aclfile")], "aclfile",
+                          "Error loading ACLs, opening file '" + path + "': " + text.error().message());
+    }
+    loaded_.user_file = std::move(*text);
     return {};
   }
 
@@ -221,9 +217,9 @@ class Loader {
   ConfigFiles& files_;
   const bool sentinel_;
   LoadedConfig loaded_;
-  std::unordered_map<const Directive*, Origin> set_at_;           // the last line of each
-  std::vector<std::pair<std::string, Origin>> password_digests_;  // the default user's, each behind a '#'
+  std::unordered_map<const Directive*, Origin> set_at_;  // the last line of each
   Overrides overruled_;
+  bool reads_options_ = false;
   int included_ = 0;
   int depth_ = 0;                // of files inside files
   bool stopped_inside_ = false;  // the error already names a line, in an included file
@@ -262,13 +258,13 @@ Result<LoadedConfig> load_config(std::string_view file_text, const CommandLine& 
   if (auto result = loader.read_text(input, "standard input"); !result) return result.error();
   if (auto result = loader.read_text(command_line.options, "command line", false); !result)
     return result.error();
-  return loader.finish();
+  return loader.finish(file_text);
 }
 
 Result<LoadedConfig> parse_config(std::string_view text, const std::string& name, ConfigFiles& files) {
   Loader loader(files, false);
   if (auto result = loader.read_text(text, name); !result) return result.error();
-  return loader.finish();
+  return loader.finish(text);
 }
 
 }  // namespace skein

@@ -109,9 +109,6 @@ class Rewriter {
       lines_.push_back("# ??? " + std::string(line));
       return;
     }
-    // It said what holds anyway, or this server would not run. What holds may be another password by now, and
-    // for redis-server such a line counts more than requirepass.
-    if (parts->row->name == "user") return;
     if (!parts->row->has_value()) {
       note_include(*parts);
       lines_.emplace_back(line);

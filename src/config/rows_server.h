@@ -148,18 +148,22 @@ inline constexpr std::array kProcessRows{
         .acts(SettingAction::kWatchdog),
 };
 
-inline constexpr std::string_view kNoAcl = "access control lists do not act yet";
-
 inline constexpr std::array kAccessRows{
     text<&S::requirepass>("requirepass", "").trait(kSensitive).acts(),
     file_only("rename-command", 2).trait(kRepeats).acts().noted("<command> <new name, or \"\" to remove it>"),
-    text<&S::aclfile>("aclfile", "").at_start().refused(kNoAcl),
-    file_only("user", 1).trait(kRepeats | kNoComment).refused(kNoAcl),
-    choice<&S::acl_pubsub_default>("acl-pubsub-default", "resetchannels", kPubsubWords),
-    integer<&S::acllog_max_len>("acllog-max-len", "128", 0, kLongMax),
+    text<&S::aclfile>("aclfile", "")
+        .at_start()
+        .acts()
+        .noted("the file with the users, in place of `user` lines"),
+    file_only("user", 1).trait(kRepeats | kNoComment).acts().noted("<name> <rules>"),
+    choice<&S::acl_pubsub_default>("acl-pubsub-default", "resetchannels", kPubsubWords).acts(),
+    boolean<&S::acl_filter_keys>("acl-filter-keys", "no")
+        .acts()
+        .noted("KEYS, SCAN and RANDOMKEY show only keys that the user may read"),
+    integer<&S::acllog_max_len>("acllog-max-len", "128", 0, kLongMax).acts(),
     choice<&S::enable_protected_configs>("enable-protected-configs", "no", kPermitWords).at_start().acts(),
     choice<&S::enable_debug_command>("enable-debug-command", "no", kPermitWords).at_start().acts(),
-    choice<&S::enable_module_command>("enable-module-command", "no", kPermitWords).at_start(),
+    choice<&S::enable_module_command>("enable-module-command", "no", kPermitWords).at_start().acts(),
     file_only("loadmodule", 1)
         .trait(kRepeats)
         .refused("modules cannot be loaded", "clients would miss its commands, and an RDB file its types"),

@@ -31,9 +31,9 @@ class Descriptor {
   int fd_;
 };
 
-inline int open_retrying(const std::string& path, int flags) {
+inline int open_retrying(const std::string& path, int flags, mode_t mode = 0666) {
   int fd = -1;
-  do fd = ::open(path.c_str(), flags | O_CLOEXEC, 0666);
+  do fd = ::open(path.c_str(), flags | O_CLOEXEC, mode);
   while (fd < 0 && errno == EINTR);
   return fd;
 }

@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/system_filter.h>
+#include <skein/disk/dump_place.h>
 #include <skein/disk/folder_sync.h>
 #include <skein/disk/leftovers.h>
 
@@ -45,6 +46,43 @@ void copy_rights(int from, int to) {
 bool is_about_the_name(int error) {
   return error == EBUSY || error == EXDEV || error == EACCES || error == EPERM || error == EROFS ||
          error == ETXTBSY || error == EISDIR;
+}
+
+Result<std::string> read_all(int descriptor) {
+  std::string content;
+  char buffer[16384];
+  for (;;) {
+    const ssize_t got = ::pread(descriptor, buffer, sizeof buffer, static_cast<off_t>(content.size()));
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return system_error("cannot read");
+    if (got == 0) return content;
+    content.append(buffer, static_cast<std::size_t>(got));
+  }
+}
+
+std::string temporary_of(const std::string& path) { return fmt::format("{}.tmp-{}", path, ::getpid()); }
+std::string copy_of(const std::string& path) { return path + ".whole"; }
+
+// Readable for nobody else, until it is given other rights: it may get passwords.
+int make_temporary(const std::string& temporary) {
+  const auto make = [&] { return open_retrying(temporary, O_RDWR | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR); };
+  const int fd = make();
+  if (fd >= 0 || errno != EEXIST) return fd;
+  // Left behind by a process that had this number before and was killed in the middle.
+  ::unlink(temporary.c_str());
+  return make();
+}
+
+Result<void> put_new_file(const std::string& temporary, const std::string& path, std::string_view content) {
+  const Descriptor fresh(make_temporary(temporary));
+  if (!fresh.is_open()) return system_error("cannot make a temporary file");
+  hold_unfinished(fresh.get());
+  auto done = write_at(fresh.get(), content, 0);
+  if (done) done = sync_descriptor(fresh.get());
+  if (done && ::rename(temporary.c_str(), path.c_str()) != 0) done = system_error("cannot rename");
+  if (done) return sync_folder_of(path);
+  ::unlink(temporary.c_str());
+  return done;
 }
 
 }  // namespace
@@ -101,15 +139,9 @@ Result<LockedFile> LockedFile::open(std::string path) {
 }
 
 Result<std::string> LockedFile::read() const {
-  std::string content;
-  char buffer[16384];
-  for (;;) {
-    const ssize_t got = ::pread(descriptor_, buffer, sizeof buffer, static_cast<off_t>(content.size()));
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return system_error("cannot read").within(path_);
-    if (got == 0) return content;
-    content.append(buffer, static_cast<std::size_t>(got));
-  }
+  auto text = read_all(descriptor_);
+  if (!text) return text.error().within(path_);
+  return whole_text(path_, std::move(*text));
 }
 
 Result<void> LockedFile::replace(std::string_view content) {
@@ -120,19 +152,22 @@ Result<void> LockedFile::replace(std::string_view content) {
   return {};
 }
 
+Result<void> LockedFile::replace_whole(std::string_view content) {
+  bool may_write_in_place = false;
+  auto done = replace_by_rename(content, may_write_in_place);
+  if (!done && may_write_in_place) done = overwrite_behind_copy(content);
+  if (!done) return done.error().within(path_);
+  return {};
+}
+
 Result<void> LockedFile::remove() {
   auto emptied = replace({});
   return ::unlink(path_.c_str()) == 0 ? Result<void>() : emptied;
 }
 
 Result<void> LockedFile::replace_by_rename(std::string_view content, bool& may_write_in_place) {
-  const std::string temporary = fmt::format("{}.tmp-{}", path_, ::getpid());
-  int fd = open_retrying(temporary, O_RDWR | O_CREAT | O_EXCL);
-  if (fd < 0 && errno == EEXIST) {
-    // Left behind by a process that had this number before and was killed in the middle.
-    ::unlink(temporary.c_str());
-    fd = open_retrying(temporary, O_RDWR | O_CREAT | O_EXCL);
-  }
+  const std::string temporary = temporary_of(path_);
+  const int fd = make_temporary(temporary);
   if (fd < 0) {
     may_write_in_place = is_about_the_name(errno);
     return system_error("cannot make a temporary file");
@@ -168,6 +203,39 @@ Result<void> LockedFile::overwrite(std::string_view content) {
   if (text.size() == content.size()) return {};
   if (::ftruncate(descriptor_, static_cast<off_t>(content.size())) != 0) return system_error("truncate");
   return sync_descriptor(descriptor_);
+}
+
+Result<void> LockedFile::overwrite_behind_copy(std::string_view content) {
+  if (content.empty() || !can_write_folder(std::filesystem::path(path_).parent_path()))
+    return overwrite(content);
+  const auto begin_with = [&](char first) {
+    auto written = write_at(descriptor_, {&first, 1}, 0);
+    return written ? sync_descriptor(descriptor_) : written;
+  };
+  auto done = put_new_file(temporary_of(path_), copy_of(path_), content);
+  if (done) done = begin_with('\0');
+  if (done) done = overwrite('\0' + std::string(content.substr(1)));
+  if (done) done = begin_with(content[0]);
+  if (done) ::unlink(copy_of(path_).c_str());
+  return done;
+}
+
+Result<void> write_whole_file(const std::string& path, std::string_view content) {
+  if (const std::string place = LockedFile::resolve(path); ::access(place.c_str(), F_OK) != 0) {
+    auto made = put_new_file(temporary_of(place), place, content);
+    return made ? made : made.error().within(place);
+  }
+  auto file = LockedFile::open(path);
+  return file ? file->replace_whole(content) : file.error();
+}
+
+std::string whole_text(const std::string& path, std::string text) {
+  if (!text.starts_with('\0')) return text;
+  const Descriptor copy(open_retrying(copy_of(LockedFile::resolve(path)), O_RDONLY | O_NOFOLLOW));
+  struct stat facts {};
+  if (!copy.is_open() || ::fstat(copy.get(), &facts) != 0 || facts.st_uid != ::geteuid()) return text;
+  auto whole = read_all(copy.get());
+  return whole ? std::move(*whole) : std::move(text);
 }
 
 }  // namespace skein

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/text.h>
+#include <skein/command/users/verdict.h>
 #include <skein/command/waiting_room.h>
 #include <skein/dispatch/transactions.h>
 
@@ -79,9 +80,12 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
   if (shut != 0 || copies_much) {
     if ((shut & gate::kReplyMode) != 0) session.begin_reply();
     if ((shut & gate::kOneShot) != 0) session.asked_again = false;
+    if ((shut & gate::kRights) != 0 && judge_call(*session.user, *command, request.arguments).allows())
+      shut &= ~std::uint32_t{gate::kRights};
     // In a cluster nearly every call has one key in a slot served here.
-    bool plain = (shut & ~std::uint32_t{gate::kFlight}) == gate::kCluster && command->single_key &&
-                 request.hinted && parts_.facts.served_slots[request.slot.value] != 0 && !copies_much;
+    bool plain = !copies_much && (shut == 0 || ((shut & ~std::uint32_t{gate::kFlight}) == gate::kCluster &&
+                                                command->single_key && request.hinted &&
+                                                parts_.facts.served_slots[request.slot.value] != 0));
     if (plain && (shut & gate::kFlight) != 0) [[unlikely]] {
       plain = !parts_.keyspace.context().flying.has(
           {request.arguments[command->first_key], request.hash, request.slot});

@@ -5,6 +5,7 @@
 
 #include <skein/base/memory.h>
 #include <skein/base/wire_words.h>
+#include <skein/command/access.h>
 #include <skein/command/key_finder.h>
 #include <skein/command/waiting_room.h>
 #include <skein/dispatch/transactions.h>
@@ -63,6 +64,12 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   if ((shut & gate::kAuth) != 0) return refuse(errors::kNoAuth);
   if ((shut & gate::kMulti) != 0 && command.is(flag::kNoMulti)) {
     return refuse("ERR Command not allowed inside a transaction");
+  }
+  // Still shut: the user may not make this call.
+  if ((shut & gate::kRights) != 0) {
+    const Verdict verdict = judge_call(*session.user, command, request.arguments);
+    node_->access.note(session, {verdict, command, request.arguments}, parts_.facts.now.mono);
+    return refuse(refusal_for_client(verdict, command));
   }
   // Before all that looks at the data, which are halfway through a change.
   if ((shut & gate::kBusy) != 0) {

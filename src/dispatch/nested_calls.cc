@@ -1,3 +1,4 @@
+#include <skein/command/access.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/nested_calls.h>
 
@@ -35,6 +36,20 @@ void NestedCalls::run(const Command& command, std::span<const std::string_view> 
   dispatcher_.run(caller_.session, request, {origin, &caller_, reply, effects});
 }
 
+bool NestedCalls::refuses_by_rights(const Command& command, std::span<const std::string_view> arguments) {
+  const Session& session = caller_.session;
+  if (!session.shuts(gate::kRights)) [[likely]]
+    return false;
+  const Verdict verdict = judge_call(*session.user, command, arguments);
+  if (verdict.allows()) return false;
+  caller_.node.access.note(session, {verdict, command, arguments}, caller_.now.mono);
+  caller_.reply.error(refusal_in_transaction(verdict));
+  CommandStats& stats = dispatcher_.parts_.stats;
+  stats.count_error(caller_.reply.last_error_code());
+  if (!std::exchange(has_refused_, true)) stats.fail(caller_.command.index);
+  return true;
+}
+
 void run_transaction(Dispatcher& dispatcher, Call& exec) {
   Session& session = exec.session;
   // The transaction stays the session's until its calls have run: CLIENT INFO shows it.
@@ -46,7 +61,7 @@ void run_transaction(Dispatcher& dispatcher, Call& exec) {
     std::vector<std::string_view> words;
     for (const OwnedCall& call : calls) {
       words.assign(call.arguments.begin(), call.arguments.end());
-      nested.run(*call.command, words);
+      if (!nested.refuses_by_rights(*call.command, words)) nested.run(*call.command, words);
     }
   }
   session.end_transaction();

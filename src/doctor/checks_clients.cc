@@ -27,6 +27,13 @@ std::optional<Complaint> other_hosts_refused(const NodeCondition& node) {
       "friends reach this port"};
 }
 
+std::optional<Complaint> idle_requirepass(const NodeCondition& node) {
+  if (!node.is_requirepass_idle) return std::nullopt;
+  return Complaint{
+      "requirepass is set and has no effect: the rules of the default user hold, and do not have this password",
+      "ACL GETUSER default shows them. ACL SETUSER default resetpass >password, then ACL SAVE or CONFIG REWRITE; or take requirepass out of the configuration"};
+}
+
 std::optional<Complaint> loading(const NodeCondition& node) {
   if (!node.loading_percent) return std::nullopt;
   return Complaint{fmt::format("data is being loaded, {} % so far, and clients get LOADING",
@@ -88,6 +95,7 @@ std::optional<Complaint> end_refused(const NodeCondition& node) {
 constexpr Check kClientChecks[] = {
     {"kFullOfClients", Severity::kCritical, full_of_clients},
     {"kOtherHostsRefused", Severity::kWarning, other_hosts_refused},
+    {"kRequirepassIdle", Severity::kWarning, idle_requirepass},
     {"kLoading", Severity::kWarning, loading},
     {"kPaused", Severity::kWarning, paused},
     {"kSlowScript", Severity::kCritical, slow_script},

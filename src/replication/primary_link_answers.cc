@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/resp/missing_right.h>
 #include <skein/resp/request_text.h>
 
 namespace skein {
@@ -213,6 +214,14 @@ void PrimaryLinkMachine::on_psync_refused(const std::string& line, MonoTime now,
     say(effects, Say::Level::kNotice,
         fmt::format("Master is currently unable to PSYNC but should be in the future: {}", line));
     retry(now, effects);
+    return;
+  }
+  if (const std::string right = missing_right(line); !right.empty()) {
+    fail(
+        fmt::format(
+            "The primary does not let us replicate: {} (masteruser lacks {} there, and needs +psync +replconf +ping)",
+            line, right),
+        now, effects);
     return;
   }
   // Nothing that another command would change.

@@ -169,6 +169,13 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
       if (const auto leaving = read_goodbye(text); !leaving.empty()) parts_->judges.on_goodbye(leaving);
       if (const auto staying = read_stay(text); !staying.empty()) parts_->judges.on_stay(staying);
       parts_->greetings.on_hello(text);
+    } else if (auto& waiting = link->messages.awaited; !waiting.empty()) {
+      const Awaited awaited = std::move(waiting.front());
+      waiting.pop_front();
+      if (const auto instance = awaited.asker.lock()) parts_->roles.note_refusal(*instance, awaited, reply);
+      // Tools that watch a Sentinel tell a wrong password by the flag "disconnected".
+      if (awaited.command == "SUBSCRIBE" && reply.text.starts_with("NOAUTH"))
+        parts_->links.close(*link, channel);
     }
     return take_effects();
   }
@@ -183,8 +190,7 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
 
 void Sentinel::on_answer(const Awaited& awaited, Instance& instance, const Reply& reply) {
   // A primary that cannot hand over is passed by.
-  if (instance.is_server() && awaited.use != AnswerUse::kHandover)
-    parts_->roles.note_refusal(instance, awaited, reply);
+  if (awaited.use != AnswerUse::kHandover) parts_->roles.note_refusal(instance, awaited, reply);
   switch (awaited.use) {
     case AnswerUse::kNone: return;
     case AnswerUse::kRole: return parts_->roles.on_role(instance, reply);

@@ -8,6 +8,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include <skein/disk/safe_file.h>
+
 namespace skein {
 
 Result<std::string> DiskConfigFiles::read(const std::string& path) {
@@ -21,7 +23,7 @@ Result<std::string> DiskConfigFiles::read(const std::string& path) {
   const int error = errno;
   ::close(descriptor);
   if (count < 0) return Error(std::strerror(error));
-  return text;
+  return whole_text(path, std::move(text));
 }
 
 std::vector<std::string> DiskConfigFiles::expand(const std::string& pattern) {

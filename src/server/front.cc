@@ -15,6 +15,9 @@ namespace skein {
 
 namespace {
 
+// So many lines about refused logins, and about refused commands, are written at once; then one a second.
+constexpr int kAuditBurst = 10;
+
 constexpr std::string_view kTooManyClients = "-ERR max number of clients reached\r\n";
 constexpr std::string_view kTooManyWithCluster =
     "-ERR max number of clients + cluster connections reached\r\n";
@@ -51,7 +54,10 @@ Front::Front(Parts parts, std::function<void()> pause_changed)
       tracking(parts.keyspace, sessions, call_listeners),
       monitors(call_listeners, read_wall_micros),
       watch(parts.keyspace),
-      access(parts.config.settings()),
+      access(parts.config.settings(), commands,
+             [&log = parts.logger](std::string_view cause, std::string_view line) {
+               log.outsider(cause, LogLevel::kNotice, line, kAuditBurst);
+             }),
       dispatcher({.commands = commands,
                   .keyspace = parts.keyspace,
                   .stats = stats,

@@ -9,6 +9,7 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
+#include <skein/command/access.h>
 #include <skein/command/session_registry.h>
 #include <skein/command/watch.h>
 #include <skein/dispatch/dispatcher.h>
@@ -83,7 +84,7 @@ class Front final : public ClientActions, private ClosingListener {
   WaitingRoom waiting;
   NodeFacts facts;
   GateMask gates{facts};
-  const Access access;
+  Access access;
   Dispatcher dispatcher;
   ClientTurns turns;
   WaitClock wait_clock;

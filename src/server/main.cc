@@ -15,6 +15,7 @@
 #include <skein/base/memory.h>
 #include <skein/base/memory_growth.h>
 #include <skein/base/redis_version.h>
+#include <skein/command/users/declarations.h>
 #include <skein/commands/renaming.h>
 #include <skein/config/command_line.h>
 #include <skein/config/parse.h>
@@ -121,7 +122,11 @@ Result<LoadedConfig> load(const ProcessFacts& process) {
   auto loaded = load_config(process.command_line, process.standard_input, files);
   if (loaded) {
     CommandTable commands(commands_of(process.command_line));
-    if (auto result = rename_commands(commands, loaded->renamed_commands); !result) loaded = result.error();
+    if (auto result = rename_commands(commands, loaded->renamed_commands); !result) {
+      loaded = result.error();
+    } else if (auto users = users_at_start(*loaded, commands); !users) {
+      loaded = users.error();
+    }
   }
   if (!loaded) {
     return Error(fmt::format("\n*** FATAL CONFIG FILE ERROR (Skein {}, Redis {}) ***\n{}", SKEIN_VERSION,

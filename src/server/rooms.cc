@@ -21,7 +21,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
     : log(logger),
       events(process_events),
       process(std::move(facts)),
-      config(std::move(loaded.config)),
+      config(loaded.config),
       sentinel_lines(std::move(loaded.sentinel_lines)),
       keyspace(config->databases, config->cluster_enabled, Random::from_system().next()),
       scripts(config.settings(), keyspace, Random::from_system().next(),
@@ -73,7 +73,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
                   front.gates, turn}),
       memory_limit({loop, config.settings(), keyspace, turn}, memory_owner),
       sentinels(loop, config.settings(), log),
-      services({config.settings(), front.facts, front.watch, front.waiting},
+      services({config.settings(), front.access, front.facts, front.watch, front.waiting},
                {config, front.commands, front.stats, front.slowlog, front.sessions, front.channels,
                 front.tracking, front.monitors, front.dispatcher, front, settings_effects, actions,
                 replication, snapshots, append_only, migrations, scripts}),
@@ -97,6 +97,11 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
   process.run_id = Random::from_system().hex(40);
   const bool renamed = rename_commands(front.commands, loaded.renamed_commands).has_value();
   SKEIN_ASSERT(renamed);
+  auto users = users_at_start(loaded, front.commands);
+  SKEIN_ASSERT(users.has_value());
+  if (const std::string notice = requirepass_notice(*users, config.settings()); !notice.empty())
+    log.warning(notice);
+  front.access.users().replace_all(std::move(*users));
   replication.name_commands(front.commands);
   front.facts.now = read_clocks();
   settings_effects.apply_limits();
@@ -126,7 +131,13 @@ Result<void> Rooms::add_sentinel() {
                                 [this](std::string_view channel, std::string_view text) {
                                   (void)front.channels.publish(channel, text);
                                 },
-                            .crash = [] { std::_Exit(99); }});
+                            .crash = [] { std::_Exit(99); },
+                            .with_users =
+                                [this](std::string text) {
+                                  return front.access.users().have_changed()
+                                             ? settings_effects.with_users(text)
+                                             : std::move(text);
+                                }});
   if (auto read = sentinel->read(std::move(sentinel_lines)); !read) return read;
   services.sentinel = sentinel.get();
   if (auto started = sentinel->start(); !started) {

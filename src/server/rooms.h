@@ -54,7 +54,7 @@ namespace skein {
 [[nodiscard]] std::span<const CommandSpec* const> commands_of(const CommandLine& command_line);
 
 struct Rooms {
-  // The commands that `loaded` renames exist, and their new names are free.
+  // The commands that `loaded` renames exist, their new names are free, and its users are declared well.
   Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_events, Log& logger,
         std::span<const CommandSpec* const> commands);
   ~Rooms();

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/memory.h>
+#include <skein/config/user_lines.h>
 #include <skein/disk/safe_file.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/server/append_only/append_only.h>
@@ -154,6 +155,24 @@ std::optional<ConfigActions::ApplyFailure> SettingEffects::apply_config(const Se
   return std::nullopt;
 }
 
+Result<std::string> SettingEffects::read_user_file() {
+  return DiskConfigFiles().read(parts_.config->aclfile);
+}
+
+Result<void> SettingEffects::write_user_file(std::string_view text) {
+  return write_whole_file(parts_.config->aclfile, text);
+}
+
+std::string SettingEffects::with_users(std::string_view text) const {
+  std::string bare = without_user_lines(text);
+  if (!parts_.config->aclfile.empty()) return bare;
+  const ProcessFacts& process = parts_.process;
+  ConfigFilesFrom files(process.start_directory);
+  const auto next = load_config(bare, process.command_line, process.standard_input, files);
+  return rewrite_user_lines(text, parts_.front.access.users().present(),
+                            next ? next->user_lines : std::vector<UserLine>{}, parts_.config->requirepass);
+}
+
 Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
   auto file = LockedFile::open(parts_.process.config_file);
   if (!file) return file.error();
@@ -169,13 +188,18 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
                            return std::make_unique<ConfigFilesFrom>(parts_.process.start_directory);
                          }};
     rewritten = skein::rewrite_config(*old_text, parts_.config, next, extent);
-    result = file->replace(rewritten.text);
+    result = file->replace_whole(with_users(rewritten.text));
   }
   if (!result) {
     parts_.log.warning(fmt::format("CONFIG REWRITE failed: {}", result.error().message()));
     return result;
   }
   parts_.log.notice("CONFIG REWRITE executed with success.");
+  if (!parts_.config->aclfile.empty() && parts_.front.access.users().have_changed()) {
+    parts_.log.warning(fmt::format(
+        "Users or requirepass have changed, and the next start goes by {}: ACL SAVE writes them there",
+        parts_.config->aclfile));
+  }
   if (!rewritten.refusal.empty()) {
     parts_.log.warning(
         fmt::format("With the configuration as it is now the next start will fail: {}", rewritten.refusal));

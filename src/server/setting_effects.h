@@ -1,5 +1,5 @@
-// Makes settings act: carries out the action of each directive that CONFIG SET has changed, and CONFIG
-// REWRITE.
+// Makes settings act: carries out the action of each directive that CONFIG SET has changed, and writes the
+// files that the next start reads: CONFIG REWRITE and ACL SAVE.
 #pragma once
 
 #include <skein/services/config_actions.h>
@@ -50,6 +50,11 @@ class SettingEffects final : public ConfigActions {
 
   std::optional<ApplyFailure> apply_config(const SettingsChange& change) override;
   Result<void> rewrite_config(RewriteExtent extent) override;
+  Result<std::string> read_user_file() override;
+  Result<void> write_user_file(std::string_view text) override;
+  // The text of the configuration file, with the `user` lines that give the next start the users of this
+  // moment.
+  [[nodiscard]] std::string with_users(std::string_view text) const;
   // Facts and limits that follow from settings and cost nothing to set again.
   void apply_limits();
 

@@ -97,6 +97,7 @@ BedClient::BedClient(CommandBed& bed, std::uint64_t id) : session(id, this), bed
   session.local = true;
   session.created = session.last_active = bed.facts.now.mono;
   bed.sessions.add(session);
+  bed.access.admit(session);
 }
 
 BedClient::~BedClient() {
@@ -151,23 +152,23 @@ CommandBed::CommandBed(BedOptions options)
                   .slowlog = slowlog,
                   .facts = facts,
                   .listeners = call_listeners}),
-      services({config.settings(), facts, watch, waiting}, {.config = config,
-                                                            .commands = commands,
-                                                            .stats = stats,
-                                                            .slowlog = slowlog,
-                                                            .sessions = sessions,
-                                                            .channels = channels,
-                                                            .tracking = tracking,
-                                                            .monitors = monitors,
-                                                            .dispatcher = dispatcher,
-                                                            .clients = actions,
-                                                            .config_actions = actions,
-                                                            .process = actions,
-                                                            .replication = replication,
-                                                            .snapshots = snapshots,
-                                                            .append_only = append_only,
-                                                            .migrations = migrations,
-                                                            .scripts = scripts}) {
+      services({config.settings(), access, facts, watch, waiting}, {.config = config,
+                                                                    .commands = commands,
+                                                                    .stats = stats,
+                                                                    .slowlog = slowlog,
+                                                                    .sessions = sessions,
+                                                                    .channels = channels,
+                                                                    .tracking = tracking,
+                                                                    .monitors = monitors,
+                                                                    .dispatcher = dispatcher,
+                                                                    .clients = actions,
+                                                                    .config_actions = actions,
+                                                                    .process = actions,
+                                                                    .replication = replication,
+                                                                    .snapshots = snapshots,
+                                                                    .append_only = append_only,
+                                                                    .migrations = migrations,
+                                                                    .scripts = scripts}) {
   dispatcher.set_node(services);
   dispatcher.set_effects(&effects);
   keyspace.context().owed.collects_removals = true;

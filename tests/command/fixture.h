@@ -23,6 +23,7 @@
 #include <vector>
 
 #include <skein/cluster/node/node.h>
+#include <skein/command/access.h>
 #include <skein/command/session_registry.h>
 #include <skein/command/waiting_room.h>
 #include <skein/command/watch.h>
@@ -54,6 +55,7 @@ class RecordedActions : public ClientActions,
   std::vector<std::string> asked;
   std::optional<ApplyFailure> apply_failure;
   std::optional<std::string> rewrite_failure;
+  std::string user_file;
   std::optional<std::string> shutdown_failure;
   bool shutdown_under_way = false;
   bool shutdown_waits = false;
@@ -69,6 +71,11 @@ class RecordedActions : public ClientActions,
 
   std::optional<ApplyFailure> apply_config(const SettingsChange& change) override;
   Result<void> rewrite_config(RewriteExtent extent) override;
+  Result<std::string> read_user_file() override { return user_file; }
+  Result<void> write_user_file(std::string_view text) override {
+    user_file = text;
+    return {};
+  }
   void pause_clients(PauseKind kind, MonoTime until) override;
   void close_session(Session& session, bool after_replies) override;
   Result<void> shut_down(const ShutdownRequest& request) override;
@@ -218,6 +225,9 @@ class CommandBed {
   RecordedAppendOnly append_only;
   RecordedMigrations migrations;
   RecordedEffects effects;
+  std::vector<std::string> audit_lines;
+  Access access{config.settings(), commands,
+                [this](std::string_view, std::string_view line) { audit_lines.emplace_back(line); }};
   Dispatcher dispatcher;
   Services services;
 

@@ -101,6 +101,10 @@ waiting_test(scripts/kept_scripts_test 120)
 waiting_test(scripts/debugger_test 60)
 waiting_test(scripts/libraries_test 180)
 
+# Users.
+waiting_test(users/users_test 120)
+waiting_test(users/compared_users_test 120)
+
 # Failover and moving slots.
 waiting_test(replicas/failover_command_test 120)
 waiting_test(failover/lease_test 240)

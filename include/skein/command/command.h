@@ -19,15 +19,17 @@ struct Command {
   const CommandSpec* spec = nullptr;
   Handler handler = nullptr;
   DeclaredFlags declared_flags = nullptr;
-  std::uint32_t flags = 0;  // as the spec has them
+  std::uint32_t flags = 0;       // as the spec has them
+  std::uint32_t categories = 0;  // of ACL, all that it has
   CommandTraits traits{};
   std::string_view unroutable;  // as the spec has it
   int arity = 0;
   std::uint32_t gates = 0;  // skein/command/gates.h: those this command has to pass
-  std::uint16_t index = 0;  // into statistics
+  std::uint16_t index = 0;  // into statistics, and users' rights
   // Where the first key stands; 0: none, or at no fixed place. A script may have an argument there.
   std::uint16_t first_key = 0;
-  bool single_key = false;  // exactly the one key at first_key
+  std::uint32_t first_key_use = 0;  // the most that a call does with it; 0: it may be no key
+  bool single_key = false;          // exactly the one key at first_key
   bool changes_connection = false;
   Command* container = nullptr;
   std::string name;    // lower case, "get" or "config|get": as redis shows it

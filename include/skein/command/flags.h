@@ -11,6 +11,9 @@
 
 namespace skein {
 
+// With subcommands. A user's rights have a bit for each.
+inline constexpr std::size_t kMostCommands = 512;
+
 class NodeView;
 struct Call;
 using Handler = void (*)(Call&);

@@ -19,13 +19,13 @@
 #include <skein/command/replica_session.h>
 #include <skein/command/subscriptions.h>
 #include <skein/command/tracking_session.h>
-#include <skein/command/user.h>
 #include <skein/resp/output.h>
 #include <skein/resp/reply_writer.h>
 
 namespace skein {
 
 struct Command;     // skein/command/command.h
+struct User;        // skein/command/users/user.h
 struct WantedKeys;  // skein/command/key_waits.h
 class Session;
 class WaitingRoom;  // skein/command/waiting_room.h
@@ -186,16 +186,18 @@ class Session {
   void end_reply();
 
   int db = 0;
-  const User* user = &kDefaultUser;
+  // In whose name its calls run. Null for the primary's stream and the append-only file, which nobody judges.
+  std::shared_ptr<const User> user;
   std::string name;
   std::string address;  // "ip:port", or "path:0" of a unix socket
   std::string local_address;
   int descriptor = -1;  // as CLIENT LIST shows it
   bool local = false;   // over loopback or a unix socket
   bool unix_socket = false;
-  bool readonly = false;     // READONLY: may read from a replica
-  bool asking = false;       // ASKING: may use a slot that is only just arriving
-  bool asked_again = false;  // by the command under way
+  bool readonly = false;       // READONLY: may read from a replica
+  bool asking = false;         // ASKING: may use a slot that is only just arriving
+  bool asked_again = false;    // by the command under way
+  bool has_logged_in = false;  // or came while the default user was open to all
   bool no_evict = false;
   bool closing = false;      // nothing more is executed
   bool dirty_watch = false;  // a watched key has changed

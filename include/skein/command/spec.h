@@ -155,7 +155,4 @@ struct CommandSpec {
 // The commands of a family.
 using SpecList = std::span<const CommandSpec* const>;
 
-// The ACL categories a spec has in all.
-[[nodiscard]] std::uint32_t acl_categories(const CommandSpec& spec);
-
 }  // namespace skein

@@ -56,10 +56,19 @@ struct ForeignLine {
   Origin origin;
 };
 
+struct UserLine {
+  std::vector<std::string> words;  // the user's name and its rules
+  Origin origin;
+  bool is_elsewhere = false;  // in an included file or among the options
+  [[nodiscard]] const std::string& name() const { return words.front(); }
+};
+
 struct LoadedConfig {
   Config config;
   std::vector<RenamedCommand> renamed_commands;
   std::vector<ForeignLine> sentinel_lines;
+  std::vector<UserLine> user_lines;
+  std::string user_file;  // the text of `aclfile`
   // Comments behind values that were cut.
   std::vector<ConfigNotice> notices;
   // Directives set to other than the default that have no effect yet: one sentence each.

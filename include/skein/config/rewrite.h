@@ -2,7 +2,8 @@
 //
 // Keeps order and comments, changes a directive's line where it stands, adds what differs
 // from its default at the end. What an included file or the command line would bring back at the
-// next start is overruled, so that it finds the values that are present now. Writes no file.
+// next start is overruled, so that it finds the values that are present now. Writes no file, and leaves
+// `user` lines to user_lines.h.
 #pragma once
 
 #include <skein/config/command_line.h>

@@ -155,6 +155,7 @@ struct AccessSettings {
   std::string requirepass;
   std::string aclfile;
   PubsubDefault acl_pubsub_default{};
+  bool acl_filter_keys{};
   std::uint64_t acllog_max_len{};
   Permit enable_protected_configs{};
   Permit enable_debug_command{};

@@ -28,6 +28,9 @@ class NestedCalls {
   // For a script, which reads the reply itself and may keep effects from some of their readers.
   void run(const Command& command, std::span<const std::string_view> arguments, ReplyWriter& reply,
            EffectSink* effects);
+  // For a queued call, whose user may have lost a right since. True: the refusal stands in place of its
+  // reply.
+  [[nodiscard]] bool refuses_by_rights(const Command& command, std::span<const std::string_view> arguments);
   [[nodiscard]] EffectSink* effects() const { return effects_; }
 
  private:
@@ -37,6 +40,7 @@ class NestedCalls {
   ReplOffset begins_at_;
   Ticks began_;
   std::uint64_t errors_before_;
+  bool has_refused_ = false;
 };
 
 // Runs the queued calls of EXEC's client, each with its reply, and ends the transaction.

@@ -61,6 +61,7 @@ struct NodeCondition {
   bool is_failing_over = false;             // FAILOVER waits for a replica that has everything
   std::size_t max_clients = 0;              // set while there is no room for another connection
   std::uint64_t strangers_refused = 0;      // by protected-mode, while it is on and there is no password
+  bool is_requirepass_idle = false;         // it is set, and is not a password of the default user
   std::optional<milliseconds> ends_within;  // a shutdown waits for replicas
   std::optional<milliseconds> end_refused_before;  // a shutdown was refused, so long ago
 

@@ -45,6 +45,8 @@ struct Shard {
     std::string server;  // host and port
     std::string sent_as;
     bool is_unknown = false;
+    std::string right;  // the rule that the user lacks; empty: the server has not said which
+    bool is_of_sentinel = false;
   };
   std::map<std::string, Refusal> refusals;  // by the command's original name
 

@@ -1,4 +1,4 @@
-// The actions that CONFIG asks of the node beyond the settings themselves.
+// The actions that CONFIG and ACL ask of the node beyond the settings themselves.
 #pragma once
 
 #include <optional>
@@ -24,6 +24,9 @@ class ConfigActions {
   virtual std::optional<ApplyFailure> apply_config(const SettingsChange& change) = 0;
   // Writes the configuration file the server was started with.
   virtual Result<void> rewrite_config(RewriteExtent extent) = 0;
+  // The file of `aclfile`. An error of reading is the system's word for it.
+  virtual Result<std::string> read_user_file() = 0;
+  virtual Result<void> write_user_file(std::string_view text) = 0;
 };
 
 }  // namespace skein

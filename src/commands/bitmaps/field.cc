@@ -1,6 +1,7 @@
 // Whole numbers of any width inside a string: BITFIELD, BITFIELD_RO.
 #include "family.h"
 
+#include <skein/base/text.h>
 #include <skein/keyspace/values/bits.h>
 
 namespace skein {
@@ -183,6 +184,18 @@ constexpr ArgSpec kBitfieldOperation[] = {ArgSpec{.name = "encoding_offset",
                                                   .arguments = kBitfieldOperationEncodingOffset},
                                           block_arg("write", kBitfieldOperationWrite)};
 constexpr ArgSpec kBitfieldArgs[] = {key_arg(), optional(multiple(one_of("operation", kBitfieldOperation)))};
+// GET and OVERFLOW change nothing. A call that does not hold together counts as a write.
+std::uint32_t bitfield_use(std::span<const std::string_view> arguments) {
+  for (std::size_t i = 2; i < arguments.size();) {
+    const std::size_t words = equals_ignore_case(arguments[i], "get")        ? 3
+                              : equals_ignore_case(arguments[i], "overflow") ? 2
+                                                                             : 0;
+    i += words;
+    if (words == 0 || i > arguments.size()) return key_use::kReadWrite | key_use::kAccess | key_use::kUpdate;
+  }
+  return key_use::kReadOnly | key_use::kAccess;
+}
+
 constexpr CommandSpec kBitfield{
     .name = "BITFIELD",
     .summary = "Reads, sets and counts up whole numbers of any width inside a string.",
@@ -199,6 +212,7 @@ constexpr CommandSpec kBitfield{
                      .notes = "GET alone only reads"}},
     .args = kBitfieldArgs,
     .handler = bitfield,
+    .variable_use = bitfield_use,
 };
 
 void bitfield_ro(Call& call) { bitfield(call, true); }

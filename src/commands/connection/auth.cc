@@ -2,6 +2,7 @@
 #include <skein/base/redis_version.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
+#include <skein/command/access.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
@@ -22,7 +23,7 @@ constexpr std::string_view kHelloNeedsAuth =
     "select the RESP protocol version at the same time";
 
 bool log_in(Call& call, std::string_view user, std::string_view password) {
-  if (call.node.access.log_in(call.session, user, password)) return true;
+  if (call.node.access.log_in(call.session, user, password, call.now.mono)) return true;
   call.reply.error(errors::kWrongPass);
   return false;
 }
@@ -33,7 +34,7 @@ void auth(Call& call) {
     call.reply.error(errors::kSyntax);
   } else if (call.size() == 2 && !call.node.access.asks_for_password()) {
     call.reply.error(kNoPasswordSet);
-  } else if (call.size() == 2 ? log_in(call, kDefaultUser.name, call.arg(1))
+  } else if (call.size() == 2 ? log_in(call, kDefaultUserName, call.arg(1))
                               : log_in(call, call.arg(1), call.arg(2))) {
     call.reply.ok();
   }

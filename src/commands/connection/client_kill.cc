@@ -2,6 +2,7 @@
 #include "client_specs.h"
 
 #include <skein/base/text.h>
+#include <skein/command/access.h>
 #include <skein/command/session_line.h>
 #include <skein/command/session_registry.h>
 #include <skein/resp/reply_errors.h>
@@ -17,7 +18,7 @@ struct Filter {
   std::optional<std::uint64_t> id;
   std::optional<std::string_view> address;
   std::optional<std::string_view> local_address;
-  std::optional<std::string_view> user;
+  std::shared_ptr<const User> user;
   std::optional<ClientClass> type;
   bool skip_self = true;
 
@@ -25,7 +26,7 @@ struct Filter {
     return (!address || session.address == *address) &&
            (!local_address || session.local_address == *local_address) &&
            (!type || class_of(session) == *type) && (!id || session.id() == *id) &&
-           (!user || session.user->name == *user);
+           (!user || session.user == user);
   }
 };
 
@@ -46,11 +47,11 @@ bool read_type(Call& call, std::size_t position, Filter& filter) {
 }
 
 bool read_user(Call& call, std::size_t position, Filter& filter) {
-  if (Access::find_user(call.arg(position)) == nullptr) {
+  filter.user = call.node.access.users().find(call.arg(position));
+  if (filter.user == nullptr) {
     call.reply.error(fmt::format("ERR No such user '{}'", errors::shown(call.arg(position))));
     return false;
   }
-  filter.user = call.arg(position);
   return true;
 }
 

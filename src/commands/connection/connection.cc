@@ -1,6 +1,7 @@
 // The connection family: PING, ECHO, SELECT, QUIT, RESET here; logging in is in
 // auth.cc, CLIENT in client*.cc.
 #include <skein/base/text.h>
+#include <skein/command/access.h>
 #include <skein/command/watch.h>
 #include <skein/commands/connection/specs.h>
 #include <skein/listening/channels.h>

@@ -123,7 +123,7 @@ struct NameFilter {
     switch (kind) {
       case Kind::kAll: return true;
       case Kind::kModule: return false;  // there are none
-      case Kind::kCategory: return (acl_categories(*command.spec) & category) != 0;
+      case Kind::kCategory: return (command.categories & category) != 0;
       case Kind::kPattern: return glob_match(pattern, command.name, true);
     }
     return false;

@@ -150,7 +150,7 @@ void write_key_use(ReplyWriter& reply, std::uint32_t use) {
 void write_command_row(ReplyWriter& reply, const Command& command) {
   const CommandSpec& spec = *command.spec;
   const LegacyRange range = legacy_range(spec);
-  const std::uint32_t categories = acl_categories(spec);
+  const std::uint32_t categories = command.categories;
   reply.array(10);
   reply.bulk(command.name);
   reply.integer(spec.arity);

@@ -5,10 +5,19 @@
 
 #include <skein/command/grammar.h>
 #include <skein/command/handling/scan_options.h>
+#include <skein/command/users/verdict.h>
 
 namespace skein {
 
 namespace {
+
+bool hides_keys(const Call& call) {
+  return call.session.shuts(gate::kRights) && call.node.settings.acl_filter_keys;
+}
+
+bool may_be_told(const Call& call, std::string_view key) {
+  return !hides_keys(call) || may_read_key(*call.session.user, key);
+}
 
 // Expired keys are left out and left alone: removing them is not this command's work.
 void keys(Call& call) {
@@ -16,7 +25,8 @@ void keys(Call& call) {
   const bool all = pattern == "*";
   std::vector<const Entry*> found;
   call.db().for_each([&](const Entry& entry) {
-    if ((all || glob_match(pattern, entry.key())) && !entry.expired_at(call.now.wall))
+    if ((all || glob_match(pattern, entry.key())) && !entry.expired_at(call.now.wall) &&
+        may_be_told(call, entry.key()))
       found.push_back(&entry);
   });
   call.reply.array(found.size());
@@ -57,7 +67,7 @@ void scan(Call& call) {
   Database& db = call.db();
   std::vector<std::string> names;
   const std::uint64_t next = db.scan(*cursor, options->count, [&](const Entry& entry) {
-    if (options->wants(entry.key())) names.emplace_back(entry.key());
+    if (options->wants(entry.key()) && may_be_told(call, entry.key())) names.emplace_back(entry.key());
   });
   std::erase_if(names, [&](const std::string& name) { return !is_shown(db, name, *options); });
   call.reply.array(2);
@@ -87,8 +97,29 @@ constexpr CommandSpec kScan{
     .handler = scan,
 };
 
+// A user that may not call KEYS must not cost as much by this: of a large database only so many keys are
+// tried.
+const Entry* random_readable_entry(Call& call) {
+  constexpr std::size_t kMostLookedAt = 10'000;
+  constexpr std::size_t kTriesBeforeAWalk = 32;
+  Database& db = call.db();
+  const bool is_small = db.size() <= kMostLookedAt;
+  for (std::size_t tries = is_small ? kTriesBeforeAWalk : kMostLookedAt; tries > 0; --tries) {
+    const Entry* entry = db.random_entry();
+    if (entry == nullptr || may_be_told(call, entry->key())) return entry;
+  }
+  if (!is_small) return nullptr;
+  const Entry* chosen = nullptr;
+  std::uint64_t seen = 0;
+  db.for_each([&](const Entry& entry) {
+    if (entry.expired_at(call.now.wall) || !may_be_told(call, entry.key())) return;
+    if (call.keyspace.context().random.one_in(++seen)) chosen = &entry;
+  });
+  return chosen;
+}
+
 void randomkey(Call& call) {
-  const Entry* entry = call.db().random_entry();
+  const Entry* entry = hides_keys(call) ? random_readable_entry(call) : call.db().random_entry();
   if (entry == nullptr) {
     call.reply.null();
   } else {

@@ -14,6 +14,7 @@
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/node_view.h>
+#include <skein/command/users/verdict.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
 #include <skein/keyspace/set_entry.h>
@@ -89,6 +90,8 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
     return std::nullopt;
   };
   const bool is_cluster = call.keyspace.context().rules.cluster_mode;
+  const bool may_read_others = !call.session.shuts(gate::kRights) ||
+                               may_read_any_key_in(*call.session.user, call.command, call.arguments);
   SortWish wish;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - i - 1;
@@ -110,12 +113,16 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
       wish.keeps_order = pattern.find('*') == std::string_view::npos;
       if (!wish.keeps_order && is_cluster && !stays_in_slot(pattern, call.arg(1)))
         return refuse("ERR BY option of SORT denied in Cluster mode.");
+      if (!wish.keeps_order && !may_read_others)
+        return refuse("ERR BY option of SORT denied due to insufficient ACL permissions.");
       wish.by = wish.keeps_order ? std::nullopt : std::optional(pattern);
       wish.has_patterns = wish.has_patterns || !wish.keeps_order;
     } else if (more >= 1 && call.is_word(i, "get")) {
       const std::string_view pattern = call.arg(++i);
       if (is_cluster && pattern != "#" && !stays_in_slot(pattern, call.arg(1)))
         return refuse("ERR GET option of SORT denied in Cluster mode.");
+      if (!may_read_others)
+        return refuse("ERR GET option of SORT denied due to insufficient ACL permissions.");
       wish.gets.push_back(pattern);
       wish.has_patterns = true;
     } else {

@@ -3,6 +3,7 @@
 
 #include "info.h"
 
+#include <skein/command/access.h>
 #include <skein/command/command.h>
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
@@ -144,6 +145,11 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.field("total_writes_processed", facts.writes);
   to.zeros({"io_threaded_reads_processed", "io_threaded_writes_processed", "reply_buffer_shrinks",
             "reply_buffer_expands"});
+  const RefusalLog& refusals = from.services.access.refusals();
+  to.field("acl_access_denied_auth", refusals.total(RefusalLog::Reason::kAuth));
+  to.field("acl_access_denied_cmd", refusals.total(RefusalLog::Reason::kCommand));
+  to.field("acl_access_denied_key", refusals.total(RefusalLog::Reason::kKey));
+  to.field("acl_access_denied_channel", refusals.total(RefusalLog::Reason::kChannel));
 }
 
 void write_commandstats_section(const InfoSource& from, InfoText& to) {

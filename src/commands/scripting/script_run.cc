@@ -2,6 +2,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/memory.h>
+#include <skein/command/access.h>
 #include <skein/command/key_finder.h>
 #include <skein/command/node_facts.h>
 #include <skein/dispatch/dispatcher.h>
@@ -73,7 +74,8 @@ class CallsOfScript final : public ScriptCalls {
     return reply();
   }
   std::optional<bool> may_call(ScriptWords words) override {
-    return find_command(words) != nullptr ? std::optional(true) : std::nullopt;
+    const Command* const command = find_command(words);
+    return command != nullptr ? std::optional(judge_rights(*command, words).allows()) : std::nullopt;
   }
   void set_protocol(int version) override { writer_.set_protocol(version); }
   [[nodiscard]] int protocol() const override { return writer_.protocol(); }
@@ -97,10 +99,18 @@ class CallsOfScript final : public ScriptCalls {
                                             command.is(flag::kAdmin) && !command.is(flag::kNoMulti));
   }
 
+  [[nodiscard]] Verdict judge_rights(const Command& command, ScriptWords words) const {
+    return call_.session.shuts(gate::kRights) ? judge_call(*call_.session.user, command, words) : Verdict{};
+  }
+
   [[nodiscard]] std::string refuse(const Command* command, ScriptWords words) {
     if (command == nullptr) return "ERR Unknown Redis command called from script";
     if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
     if (is_forbidden(*command)) return "ERR This Redis command is not allowed from script";
+    if (const Verdict verdict = judge_rights(*command, words); !verdict.allows()) {
+      services_.access.note(call_.session, {verdict, *command, words, true}, call_.now.mono);
+      return std::string(refusal_for_script(verdict));
+    }
     const NodeFacts& facts = services_.facts;
     if (std::string refusal = refuse_script_call(standing_, *command, facts.file_trouble); !refusal.empty())
       return refusal;

@@ -49,6 +49,7 @@ constexpr CommandSpec kPublish{
     .group = Group::kPubsub,
     .arity = exactly(3),
     .flags = flag::kPubsub | flag::kLoading | flag::kStale | flag::kFast,
+    .traits = {.channels = NamedChannels::kFirst},
     .args = kPublishArgs,
     .handler = publish,
 };

@@ -1,10 +1,14 @@
-// ACL as far as it can be told while there is one user: who it is, and what it may do.
+// ACL itself, and its subcommands that only tell. Those that change users are in acl_changes.cc.
 #include <algorithm>
 
+#include <skein/base/secrets.h>
 #include <skein/base/text.h>
+#include <skein/command/access.h>
 #include <skein/command/command.h>
+#include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/spec_words.h>
+#include <skein/command/users/rules.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/services.h>
 
@@ -14,7 +18,10 @@ namespace skein {
 
 namespace {
 
-void acl_whoami(Call& call) { call.reply.bulk(call.session.user->name); }
+void acl_whoami(Call& call) {
+  if (call.session.user == nullptr) return call.reply.null();
+  call.reply.bulk(call.session.user->name);
+}
 
 constexpr CommandSpec kAclWhoami{
     .name = "WHOAMI",
@@ -50,7 +57,7 @@ void acl_cat(Call& call) {
   for (const auto& command : services_of(call).commands.all()) {
     // A container is listed through its subcommands.
     if (!command->is_listed() || (command->handler == nullptr && !command->subcommands.empty())) continue;
-    if ((acl_categories(*command->spec) & category) != 0) names.push_back(command->name);
+    if ((command->categories & category) != 0) names.push_back(command->name);
   }
   call.reply.array(names.size());
   for (const std::string_view name : names) call.reply.bulk(name);
@@ -69,14 +76,10 @@ constexpr CommandSpec kAclCat{
     .handler = acl_cat,
 };
 
-std::string describe_default_user(const Access& access) {
-  const std::string password = access.asks_for_password() ? "#" + access.password_hash() : "nopass";
-  return fmt::format("user default on {} ~* &* +@all", password);
-}
-
 void acl_list(Call& call) {
-  call.reply.array(1);
-  call.reply.bulk(describe_default_user(call.node.access));
+  const Users::ByName& users = call.node.access.users().all();
+  call.reply.array(users.size());
+  for (const auto& [name, user] : users) call.reply.bulk(describe_user(*user));
 }
 
 constexpr CommandSpec kAclList{
@@ -91,8 +94,9 @@ constexpr CommandSpec kAclList{
 };
 
 void acl_users(Call& call) {
-  call.reply.array(1);
-  call.reply.bulk("default");
+  const Users::ByName& users = call.node.access.users().all();
+  call.reply.array(users.size());
+  for (const auto& [name, user] : users) call.reply.bulk(name);
 }
 
 constexpr CommandSpec kAclUsers{
@@ -111,26 +115,31 @@ void write_pair(ReplyWriter& reply, std::string_view name, std::string_view valu
   reply.bulk(value);
 }
 
+void write_rights(ReplyWriter& reply, const Selector& selector) {
+  write_pair(reply, "commands", describe_commands(selector));
+  write_pair(reply, "keys", describe_keys(selector));
+  write_pair(reply, "channels", describe_channels(selector));
+}
+
 void acl_getuser(Call& call) {
   ReplyWriter& reply = call.reply;
-  if (Access::find_user(call.arg(2)) == nullptr) {
-    reply.null();
-    return;
-  }
-  const std::string password = call.node.access.password_hash();
+  const auto user = call.node.access.users().find(call.arg(2));
+  if (user == nullptr) return reply.null();
   reply.map(6);
   reply.bulk("flags");
-  reply.set(password.empty() ? 2 : 1);
-  reply.bulk("on");
-  if (password.empty()) reply.bulk("nopass");
+  const auto flags = describe_flags(*user);
+  reply.set(flags.size());
+  for (const std::string_view word : flags) reply.bulk(word);
   reply.bulk("passwords");
-  reply.array(password.empty() ? 0 : 1);
-  if (!password.empty()) reply.bulk(password);
-  write_pair(reply, "commands", "+@all");
-  write_pair(reply, "keys", "~*");
-  write_pair(reply, "channels", "&*");
+  reply.array(user->digests.size());
+  for (const std::string& digest : user->digests) reply.bulk(digest);
+  write_rights(reply, user->selectors.front());
   reply.bulk("selectors");
-  reply.array(0);
+  reply.array(user->selectors.size() - 1);
+  for (const Selector& selector : std::span(user->selectors).subspan(1)) {
+    reply.map(3);
+    write_rights(reply, selector);
+  }
 }
 
 constexpr ArgSpec kAclGetuserArgs[] = {{.name = "username"}};
@@ -151,6 +160,115 @@ constexpr CommandSpec kAclGetuser{
     .handler = acl_getuser,
 };
 
+void acl_dryrun(Call& call) {
+  // The call that is tried may be an AUTH.
+  for (std::size_t i = 4; i < call.size(); ++i) call.keep_secret(i);
+  const auto user = call.node.access.users().find(call.arg(2));
+  if (user == nullptr)
+    return call.reply.error(fmt::format("ERR User '{}' not found", errors::shown(call.arg(2))));
+  const auto words = call.arguments.subspan(3);
+  const Command* const command = services_of(call).commands.resolve(words);
+  if (command == nullptr || !command->is_listed())
+    return call.reply.error(fmt::format("ERR Command '{}' not found", errors::shown(words[0])));
+  if (!command->takes(words.size())) return call.reply.error(errors::wrong_arity(command->name));
+  const Verdict verdict = judge_call(*user, *command, words);
+  if (verdict.allows()) return call.reply.ok();
+  const bool is_command = verdict.lack == Verdict::Lack::kCommand;
+  call.reply.bulk(fmt::format("This user has no permissions to {} the '{}' {}", is_command ? "run" : "access",
+                              errors::shown(object_of(verdict, *command, words)),
+                              is_command                            ? "command"
+                              : verdict.lack == Verdict::Lack::kKey ? "key"
+                                                                    : "channel"));
+}
+
+constexpr ArgSpec kAclDryrunArgs[] = {text_arg("username"), text_arg("command"),
+                                      optional(multiple(text_arg("arg")))};
+constexpr CommandSpec kAclDryrun{
+    .name = "DRYRUN",
+    .summary = "Tells whether a user may make a call, without making it.",
+    .complexity = "O(1)",
+    .since = "7.0.0",
+    .group = Group::kServer,
+    .arity = at_least(4),
+    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .args = kAclDryrunArgs,
+    .handler = acl_dryrun,
+};
+
+void acl_genpass(Call& call) {
+  constexpr std::int64_t kUsualBits = 256;
+  constexpr std::int64_t kMostBits = 4096;
+  if (call.size() > 3) return refuse_subcommand(call);
+  const auto bits = call.size() == 3 ? call.integer(2) : kUsualBits;
+  if (!bits) return;
+  if (*bits <= 0 || *bits > kMostBits) {
+    return call.reply.error(
+        "ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096");
+  }
+  const auto password = secret_hex(static_cast<std::size_t>(*bits + 3) / 4);
+  if (!password) return call.reply.error("ERR The system has no source of chance for a password");
+  call.reply.bulk(*password);
+}
+
+constexpr ArgSpec kAclGenpassArgs[] = {optional(int_arg("bits"))};
+constexpr CommandSpec kAclGenpass{
+    .name = "GENPASS",
+    .summary = "Makes up a password that cannot be guessed.",
+    .complexity = "O(1)",
+    .since = "6.0.0",
+    .group = Group::kServer,
+    .arity = at_least(2),
+    .flags = flag::kNoScript | flag::kLoading | flag::kStale,
+    .args = kAclGenpassArgs,
+    .handler = acl_genpass,
+};
+
+void write_refusal(Call& call, const RefusalLog::Entry& entry) {
+  ReplyWriter& reply = call.reply;
+  reply.map(7);
+  reply.bulk("count");
+  reply.integer(static_cast<std::int64_t>(entry.count));
+  write_pair(reply, "reason", name_of(entry.reason));
+  write_pair(reply, "context", name_of(entry.context));
+  write_pair(reply, "object", entry.object);
+  write_pair(reply, "username", entry.user);
+  reply.bulk("age-seconds");
+  reply.real(
+      std::chrono::duration<double>(std::chrono::duration_cast<milliseconds>(call.now.mono - entry.last))
+          .count());
+  write_pair(reply, "client-info", entry.client);
+}
+
+void acl_log(Call& call) {
+  constexpr std::int64_t kUsualCount = 10;
+  if (call.size() > 3) return refuse_subcommand(call);
+  RefusalLog& log = call.node.access.refusals();
+  if (call.size() == 3 && call.is_word(2, "reset")) {
+    log.clear();
+    return call.reply.ok();
+  }
+  const auto wanted = call.size() == 3 ? call.integer(2) : kUsualCount;
+  if (!wanted) return;
+  const std::size_t count =
+      std::min(static_cast<std::size_t>(std::max<std::int64_t>(*wanted, 0)), log.entries().size());
+  call.reply.array(count);
+  for (std::size_t i = 0; i < count; ++i) write_refusal(call, log.entries()[i]);
+}
+
+constexpr ArgSpec kAclLogOperation[] = {int_arg("count"), word_arg("reset", "RESET")};
+constexpr ArgSpec kAclLogArgs[] = {optional(one_of("operation", kAclLogOperation))};
+constexpr CommandSpec kAclLog{
+    .name = "LOG",
+    .summary = "Lists the last logins and calls that were refused, or forgets them.",
+    .complexity = "O(N), N being the entries shown",
+    .since = "6.0.0",
+    .group = Group::kServer,
+    .arity = at_least(2),
+    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .args = kAclLogArgs,
+    .handler = acl_log,
+};
+
 constexpr CommandSpec kAclHelp{
     .name = "HELP",
     .summary = "Lists the subcommands.",
@@ -162,14 +280,16 @@ constexpr CommandSpec kAclHelp{
     .handler = reply_help,
 };
 
-constexpr const CommandSpec* kAclSubcommands[] = {&kAclCat,  &kAclGetuser, &kAclHelp,
-                                                  &kAclList, &kAclUsers,   &kAclWhoami};
+constexpr const CommandSpec* kAclSubcommands[] = {&kAclCat,     &kAclDeluser, &kAclDryrun,  &kAclGenpass,
+                                                  &kAclGetuser, &kAclHelp,    &kAclList,    &kAclLoad,
+                                                  &kAclLog,     &kAclSave,    &kAclSetuser, &kAclUsers,
+                                                  &kAclWhoami};
 
 }  // namespace
 
 constexpr CommandSpec kAcl{
     .name = "ACL",
-    .summary = "Tells about users and what they may do.",
+    .summary = "Shows and changes users and what they may do.",
     .complexity = "Depends on the subcommand.",
     .since = "6.0.0",
     .group = Group::kServer,

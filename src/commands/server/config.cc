@@ -1,8 +1,8 @@
 // CONFIG: the running server's configuration. The config layer decides which values are valid; here a value
 // is asked for, applied through the node, and taken back when that fails.
+#include <skein/command/access.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/node_facts.h>
-#include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/scripting/scripts.h>
@@ -72,8 +72,7 @@ void config_set(Call& call) {
   Config& config = services_of(call).config;
   const auto words = call.arguments.subspan(2);
   for (const std::size_t position : sensitive_positions(words)) call.keep_secret(position + 2);
-  const Access& access = call.node.access;
-  const bool asked_for_password = access.asks_for_password();
+  Access& access = call.node.access;
   const SetContext context{
       .may_set_protected = access.allows(call.session, Guarded::kProtectedSettings),
       .loading = (call.node.facts.gates & gate::kLoading) != 0,
@@ -92,13 +91,10 @@ void config_set(Call& call) {
     const auto idle = idle_notice(config, *directive);
     if (!idle.empty()) services_of(call).process.log_warning("CONFIG SET: " + idle);
   }
-  // Without a password nobody has to log in, those least who have not been able to.
-  if (asked_for_password && !access.asks_for_password()) {
-    for (Session* session : services_of(call).sessions.all()) {
-      if (!session->authenticated()) access.admit(*session);
-    }
-  }
   call.reply.ok();
+  if (config->requirepass == change.before().requirepass) return;
+  access.take_requirepass();
+  settle_sessions(call);
 }
 
 constexpr ArgSpec kConfigSetArgsParameterValue[] = {{.name = "parameter"}, {.name = "value"}};
@@ -154,6 +150,7 @@ void config_resetstat(Call& call) {
   context.counters.hits = context.counters.misses = context.counters.expired_keys =
       context.counters.evicted_keys = 0;
   services_of(call).stats.reset();
+  call.node.access.refusals().reset_totals();
   services_of(call).process.reset_statistics();
   services_of(call).scripts.cache.reset_statistics();
   call.reply.ok();

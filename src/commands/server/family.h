@@ -6,10 +6,17 @@
 namespace skein {
 
 extern const CommandSpec kAcl;
+extern const CommandSpec kAclDeluser;
+extern const CommandSpec kAclLoad;
+extern const CommandSpec kAclSave;
+extern const CommandSpec kAclSetuser;
 extern const CommandSpec kConfig;
 extern const CommandSpec kLolwut;
 extern const CommandSpec kModuleCommand;
 extern const CommandSpec kMonitor;
 extern const CommandSpec kShutdown;
+
+// After a change of users, and behind the call's reply: sessions get their new rights, or are closed.
+void settle_sessions(Call& call);
 
 }  // namespace skein

@@ -1,4 +1,5 @@
 // MODULE: there are no modules. A client that loads one is told so.
+#include <skein/command/access.h>
 #include <skein/command/call.h>
 #include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>

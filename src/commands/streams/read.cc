@@ -310,8 +310,9 @@ void read(Call& call, bool is_group) {
   }
 }
 
-// Unless options that hold together lead to STREAMS, and a key and an id each follow.
-bool names_no_streams(std::span<const std::string_view> arguments) {
+// The position of STREAMS where options that hold together lead to it, and a key and an id each follow; else
+// 0.
+std::size_t find_streams(std::span<const std::string_view> arguments) {
   std::size_t at = 1;
   while (at < arguments.size() && !equals_ignore_case(arguments[at], "streams")) {
     const std::string_view option = arguments[at];
@@ -322,10 +323,21 @@ bool names_no_streams(std::span<const std::string_view> arguments) {
     } else if (equals_ignore_case(option, "noack")) {
       ++at;
     } else {
-      return true;
+      return 0;
     }
   }
-  return at + 1 >= arguments.size() || (arguments.size() - at - 1) % 2 != 0;
+  return at + 1 >= arguments.size() || (arguments.size() - at - 1) % 2 != 0 ? 0 : at;
+}
+
+bool names_no_streams(std::span<const std::string_view> arguments) { return find_streams(arguments) == 0; }
+
+// The key spec would take a group or a consumer of the name STREAMS for the keyword, and find the wrong keys.
+bool find_group_keys(std::span<const std::string_view> arguments, std::vector<FoundKey>& keys) {
+  const std::size_t at = find_streams(arguments);
+  if (at == 0) return false;
+  for (std::size_t i = 0; i < (arguments.size() - at - 1) / 2; ++i)
+    keys.push_back({at + 1 + i, key_use::kReadOnly | key_use::kAccess});
+  return true;
 }
 
 void xread(Call& call) { read(call, false); }
@@ -387,6 +399,7 @@ constexpr CommandSpec kXreadgroup{
                      .limit = 2}},
     .args = kXreadgroupArgs,
     .handler = xreadgroup,
+    .find_movable_keys = find_group_keys,
     .names_no_keys = names_no_streams,
     .unroutable = {},
 };

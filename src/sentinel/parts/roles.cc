@@ -5,12 +5,21 @@
 
 #include <fmt/format.h>
 
+#include <skein/resp/missing_right.h>
+#include <skein/sentinel/hello.h>
+
 namespace skein::sentinel {
 
 namespace {
 
 // A refusal that comes later is of a decision that may not stand any more.
 constexpr seconds kOrderStands{2};
+
+// A Sentinel uses one channel.
+std::string right_lacking(std::string_view error) {
+  const bool is_channel = error.find("channel") != std::string_view::npos;
+  return is_channel ? fmt::format("&{}", kHelloChannel) : missing_right(error);
+}
 
 }  // namespace
 
@@ -65,11 +74,14 @@ void Roles::note_refusal(const Instance& server, const Awaited& awaited, const R
     if (known != shard.refusals.end() && known->second.server == place()) shard.refusals.erase(known);
     return;
   }
-  const bool is_unknown = is_unknown_command(reply.text);
+  const bool is_unknown = server.is_server() && is_unknown_command(reply.text);
   if (!is_unknown && !reply.text.starts_with("NOPERM")) return;
-  const Shard::Refusal refusal{place(), shard.name_there(awaited.command), is_unknown};
+  const Shard::Refusal refusal{place(), shard.name_there(awaited.command), is_unknown,
+                               right_lacking(reply.text), !server.is_server()};
   const auto [known, is_new] = shard.refusals.try_emplace(awaited.command, refusal);
-  if (!is_new && known->second.sent_as == refusal.sent_as) return;
+  if (!is_new && known->second.sent_as == refusal.sent_as &&
+      known->second.right.starts_with('&') == refusal.right.starts_with('&'))
+    return;
   known->second = refusal;
   state_.say(fmt::format("{}: {}", describe_refusal(awaited.command, refusal),
                          cure_refusal(shard, awaited.command, refusal)));
@@ -81,7 +93,11 @@ std::string describe_refusal(const std::string& command, const Shard::Refusal& r
 }
 
 std::string cure_refusal(const Shard& shard, const std::string& command, const Shard::Refusal& refusal) {
-  if (!refusal.is_unknown) return "give the Sentinel's user (auth-user) the right to it";
+  if (!refusal.is_unknown) {
+    return fmt::format("give the Sentinel's user ({}) the right {}",
+                       refusal.is_of_sentinel ? "sentinel-user" : "auth-user",
+                       refusal.right.empty() ? "to it" : refusal.right);
+  }
   return fmt::format(
       "where it is renamed there, SENTINEL SET {0} rename-command {1} <its name>, which is 'sentinel "
       "rename-command {0} {1} <its name>' in the file",

@@ -19,7 +19,6 @@ Result<std::unique_ptr<LogReplay>> LogReplay::open(Parts parts, const std::strin
 
 LogReplay::LogReplay(Parts parts, CommandFile file)
     : parts_(parts), file_(std::move(file)), session_(0, this), batch_(parts.keyspace, parts.facts) {
-  session_.user = &kSuperuser;
   session_.is_primary_link = true;
 }
 

@@ -87,7 +87,7 @@ void Shutdown::ask_sentinel() {
   (void)parts_.front.channels.publish(sentinel::kHelloChannel,
                                       sentinel::write_goodbye(parts_.process.run_id));
   has_said_goodbye_ = true;
-  sentinel::FailoverWish::Primary self{parts_.process.run_id, parts_.front.access.password(), {}};
+  sentinel::FailoverWish::Primary self{parts_.process.run_id, parts_.config->requirepass, {}};
   const LastReplicas replicas = last_replicas();
   for (const auto& replica : replicas.all()) {
     if (replicas.has_everything(replica)) self.complete.push_back({replica.ip, {}, replica.port});

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include <skein/resp/missing_right.h>
 #include <skein/resp/request_text.h>
 
 namespace skein {
@@ -56,7 +57,11 @@ void TakeoverRequest::on_socket_read(std::size_t bytes) {
     --replies_wanted_;
     // What an open server says to a password is not worth giving up for.
     const bool refusal = line.starts_with('-') && !(replies_wanted_ > 0 && line.starts_with("-ERR AUTH"));
-    if (refusal) return refuse(line.substr(1));
+    if (refusal) {
+      const std::string right = missing_right(line);
+      return refuse(line.substr(1) +
+                    (right.empty() ? "" : "; give masteruser the right " + right + " there"));
+    }
     if (replies_wanted_ == 0) return;
   }
   if (socket_ != nullptr) socket_->read(buffer_);

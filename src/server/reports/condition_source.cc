@@ -83,6 +83,8 @@ void ConditionSource::note_clients(NodeCondition& node) {
   node.is_failing_over = parts_.replication.is_failing_over();
   if (!parts_.front.has_room()) node.max_clients = parts_.config->maxclients;
   if (parts_.front.access.refuses_strangers()) node.strangers_refused = parts_.front.strangers_refused();
+  node.is_requirepass_idle =
+      overrules_requirepass(*parts_.front.access.users().default_user(), parts_.config.settings());
   if (parts_.departure.ending.is_under_way())
     node.ends_within = at_least_none(parts_.departure.ending.deadline() - now);
   if (parts_.departure.refused_at && now - *parts_.departure.refused_at < kRefusalIsNews)

@@ -12,7 +12,6 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/host_text.h>
-#include <skein/command/access.h>
 #include <skein/net/name_lookup.h>
 #include <skein/server/log/log.h>
 #include <skein/server/sentinel/connection.h>
@@ -32,7 +31,8 @@ SentinelRunner::SentinelRunner(asio::io_context& loop, const Settings& settings,
       log_(logger),
       hooks_(std::move(hooks)),
       store_(std::make_unique<SentinelStateStore>(std::move(config_file),
-                                                  fmt::format("sentinel-{}.state", settings.port))),
+                                                  fmt::format("sentinel-{}.state", settings.port),
+                                                  hooks_.with_users)),
       sentinel_(Random::from_system(), read_clocks()),
       timer_(loop) {}
 
@@ -42,7 +42,7 @@ SentinelRunner::~SentinelRunner() {
 
 Result<void> SentinelRunner::read(std::vector<ForeignLine> lines) {
   using sentinel::Sentinel;
-  sentinel_.settings().requirepass = Access(settings_).password();
+  sentinel_.settings().requirepass = settings_.requirepass;
   std::string notice;
   auto all = store_->read(std::move(lines), notice);
   if (!all) return all.error();

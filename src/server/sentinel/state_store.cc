@@ -55,7 +55,7 @@ Result<void> SentinelStateStore::write_config(const Statements& statements) cons
   if (!file) return file.error();
   const auto old_text = file->read();
   if (!old_text) return old_text.error();
-  return file->replace(rewrite_sentinel_lines(*old_text, statements));
+  return file->replace_whole(last_edit_(rewrite_sentinel_lines(*old_text, statements)));
 }
 
 Result<void> SentinelStateStore::save(const Statements& statements) {

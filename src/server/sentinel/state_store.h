@@ -2,6 +2,7 @@
 // does, or where that cannot be written, in `sentinel-<port>.state` in its folder.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,8 +16,13 @@ class SentinelStateStore {
  public:
   using Statements = std::vector<std::vector<std::string>>;
 
-  SentinelStateStore(std::string config_file, std::string state_file)
-      : config_file_(std::move(config_file)), state_file_(std::move(state_file)) {}
+  // The text of the configuration file passes through it before it is written.
+  using LastEdit = std::function<std::string(std::string)>;
+
+  SentinelStateStore(std::string config_file, std::string state_file, LastEdit last_edit = std::identity())
+      : config_file_(std::move(config_file)),
+        state_file_(std::move(state_file)),
+        last_edit_(std::move(last_edit)) {}
 
   // What counts at a start: the lines of the configuration, and what was kept beside it. `notice` says
   // whether the other file was read, or why not; empty: there is none.
@@ -35,6 +41,7 @@ class SentinelStateStore {
 
   std::string config_file_;
   std::string state_file_;
+  LastEdit last_edit_;
   Statements given_;  // by the configuration file, as long as it is not written
   std::string trouble_;
 };

@@ -12,7 +12,8 @@ class Connection : public CommandTest {
  protected:
   void require_password(std::string_view password) {
     ASSERT_TRUE(config.set("requirepass", password));
-    client().session.shut(gate::kAuth, true);
+    access.take_requirepass();
+    access.admit(client().session);
   }
 };
 
@@ -68,6 +69,7 @@ TEST_F(Connection, AuthWithoutAPassword) {
 TEST_F(Connection, TakingThePasswordAwayLetsEverybodyIn) {
   require_password("sesame");
   BedClient& other = connect();
+  ASSERT_EQ(other.run("AUTH", "sesame"), ok());
   EXPECT_EQ(other.run("CONFIG", "SET", "requirepass", ""), ok());
   EXPECT_EQ(run("PING"), status("PONG"));
 }

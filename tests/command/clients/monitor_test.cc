@@ -36,7 +36,7 @@ TEST_F(Monitor, ShowsCallsAsTheyWereMade) {
 TEST_F(Monitor, ShowsNothingThatHasNotRun) {
   EXPECT_EQ(shown_of("GET"), "");
   EXPECT_EQ(shown_of("NOSUCH k"), "");
-  ASSERT_TRUE(config.set("requirepass", "secret"));
+  ASSERT_EQ(run("CONFIG", "SET", "requirepass", "secret"), ok());
   client().run("RESET");
   watcher.take_output();
   EXPECT_EQ(client().run("GET", "k"), error("NOAUTH Authentication required."));

@@ -286,10 +286,10 @@ TEST_F(ServerCommands, MemoryUsage) {
   EXPECT_EQ(run("MEMORY", "USAGE", "k", "SAMPLES", "-1"), kSyntax);
 }
 
-TEST_F(ServerCommands, AclKnowsOneUser) {
+TEST_F(ServerCommands, AclBeginsWithOneUser) {
   EXPECT_EQ(run("ACL", "WHOAMI"), bulk("default"));
   EXPECT_EQ(run("ACL", "LIST"), bulks({"user default on nopass ~* &* +@all"}));
-  ASSERT_TRUE(config.set("requirepass", "foo"));
+  ASSERT_EQ(run("CONFIG", "SET", "requirepass", "foo"), ok());
   EXPECT_EQ(
       run("ACL", "LIST"),
       bulks(

@@ -243,6 +243,7 @@ const std::multimap<std::string, std::string> kSamples = {
     {"xrange", "XRANGE k1 - +"},
     {"xread", "XREAD COUNT 2 STREAMS k1 k2 0 0"},
     {"xreadgroup", "XREADGROUP GROUP g c STREAMS k1 k2 > >"},
+    {"xreadgroup", "XREADGROUP COUNT 1 GROUP g STREAMS STREAMS k1 >"},
     {"xrevrange", "XREVRANGE k1 + -"},
     {"xsetid", "XSETID k1 1-1"},
     {"xtrim", "XTRIM k1 MAXLEN 10"},
@@ -303,6 +304,46 @@ TEST_F(Specs, SampleCallsShowTheirKeys) {
       EXPECT_TRUE(!known_ahead || command.first_key == found.front().position) << sample->second;
     }
   });
+}
+
+// Each key of each sample in turn is one that the user has no right to.
+TEST_F(Specs, NoKeyIsUsedWithoutTheRightToIt) {
+  ASSERT_EQ(line("ACL SETUSER u on nopass +@all ~k* &k*"), ok());
+  BedClient& user = connect();
+  ASSERT_EQ(user.line("AUTH u x"), ok());
+  const auto is_refusal = [](const std::string& reply) {
+    return reply.find("NOPERM") != std::string::npos ||
+           reply.starts_with("-ERR The user executing the script can't");
+  };
+  int tried = 0;
+  for (const auto& [name, sample] : kSamples) {
+    if (name == "sunsubscribe") continue;  // leaving a channel takes no right
+    const Command& command = *commands.find_full(name);
+    const std::vector<std::string> words = *split_words(sample);
+    ASSERT_EQ(line("ACL DRYRUN u " + sample), ok()) << sample;
+    for (std::size_t i = 1; i < words.size(); ++i) {
+      if (!words[i].starts_with('k')) continue;
+      ++tried;
+      std::vector<std::string> call = words;
+      call[i] = "other";
+      EXPECT_TRUE(is_refusal(user.run(call))) << sample << " at " << i;
+      if (command.traits.runs_in_multi) continue;
+      user.line("MULTI");
+      EXPECT_TRUE(is_refusal(user.run(call))) << sample << " at " << i << ", queued";
+      user.line("DISCARD");
+      // The right is lost between queueing and EXEC.
+      line("ACL SETUSER u ~other &other");
+      user.line("MULTI");
+      ASSERT_EQ(user.run(call), queued()) << sample;
+      line("ACL SETUSER u resetkeys ~k* resetchannels &k*");
+      EXPECT_TRUE(is_refusal(user.line("EXEC"))) << sample << " at " << i << ", by EXEC";
+      if (command.is(flag::kNoScript)) continue;
+      call.insert(call.begin(), {"EVAL", "return redis.pcall(unpack(ARGV))", "0"});
+      EXPECT_TRUE(is_refusal(user.run(call))) << sample << " at " << i << ", by a script";
+    }
+  }
+  EXPECT_GT(tried, 200);
+  EXPECT_EQ(line("DBSIZE"), integer(0));
 }
 
 // A node that owns nothing runs no call with keys, however odd: what has no slot is not run either.

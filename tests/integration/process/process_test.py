@@ -82,7 +82,7 @@ class Configuration(ProcessTest):
 
     @beyond_redis
     def test_protection_that_does_not_act_yet_stops_the_start(self):
-        for line in ("aclfile users.acl", "user joe on nopass ~* +@all", "tls-port 6390", "tls-cluster yes"):
+        for line in ("tls-port 6390", "tls-cluster yes"):
             with self.subTest(line):
                 self.assertIn(line.split()[0], self.refused(self.conf(line + "\n")))
 

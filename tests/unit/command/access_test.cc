@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <skein/command/command.h>
 #include <skein/command/session.h>
 
 namespace skein {
@@ -10,29 +11,30 @@ namespace {
 class AccessTest : public testing::Test {
  protected:
   Settings settings_;
-  const Access access_{settings_};
+  const CommandTable commands_{{}};
+  Access access_{settings_, commands_, [](std::string_view, std::string_view) {}};
   Session session_{1, nullptr};
 };
 
 TEST_F(AccessTest, WithoutAPasswordEverybodyIsInAndAnyPasswordIsTaken) {
   access_.admit(session_);
   EXPECT_TRUE(session_.authenticated());
-  EXPECT_TRUE(access_.log_in(session_, "default", "anything"));
-  EXPECT_FALSE(access_.log_in(session_, "alice", ""));
-  EXPECT_EQ(access_.password_hash(), "");
+  EXPECT_TRUE(access_.log_in(session_, "default", "anything", {}));
+  EXPECT_FALSE(access_.log_in(session_, "alice", "", {}));
 }
 
 TEST_F(AccessTest, OnlyTheWholePasswordLetsAClientIn) {
   settings_.requirepass = "abab";
+  access_.take_requirepass();
   access_.admit(session_);
   for (const std::string_view wrong : {"", "ab", "ababab", "ABAB"})
-    EXPECT_FALSE(access_.log_in(session_, "default", wrong));
-  EXPECT_FALSE(access_.log_in(session_, kSuperuser.name, "abab"));
+    EXPECT_FALSE(access_.log_in(session_, "default", wrong, {}));
+  EXPECT_FALSE(access_.log_in(session_, "(superuser)", "abab", {}));
   EXPECT_FALSE(session_.authenticated());
-  EXPECT_TRUE(access_.log_in(session_, "default", "abab"));
+  EXPECT_TRUE(access_.log_in(session_, "default", "abab", {}));
   EXPECT_TRUE(session_.authenticated());
   // A wrong one later does not log it out; a reset does.
-  EXPECT_FALSE(access_.log_in(session_, "default", "wrong"));
+  EXPECT_FALSE(access_.log_in(session_, "default", "wrong", {}));
   EXPECT_TRUE(session_.authenticated());
   access_.admit(session_);
   EXPECT_FALSE(session_.authenticated());
@@ -43,6 +45,7 @@ TEST_F(AccessTest, ProtectedModeEndsWithAPassword) {
   settings_.protected_mode = true;
   EXPECT_TRUE(access_.refuses_strangers());
   settings_.requirepass = "x";
+  access_.take_requirepass();
   EXPECT_FALSE(access_.refuses_strangers());
 }
 

@@ -135,8 +135,8 @@ TEST_F(Commands, GatesFollowFromFlags) {
 }
 
 TEST_F(Commands, AclCategoriesFollowFromFlags) {
-  EXPECT_EQ(acl_categories(kGet), category::kRead | category::kFast);
-  EXPECT_EQ(acl_categories(kTwo), category::kWrite | category::kSlow);
+  EXPECT_EQ(table.find("get")->categories, category::kRead | category::kFast);
+  EXPECT_EQ(table.find("two")->categories, category::kWrite | category::kSlow);
 }
 
 TEST_F(Commands, KeysAreWhereTheirSpecsSay) {

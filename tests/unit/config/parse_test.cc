@@ -185,24 +185,11 @@ TEST(Parse, Errors) {
 }
 
 TEST(Parse, RefusesToBeLessProtectedThanSaid) {
-  for (const std::string text :
-       {"aclfile /etc/users.acl\n", "tls-port 6380\n", "tls-cluster yes\n", "tls-auth-clients no\n",
-        "user alice on >x ~* +@all\n", "user default on >x ~* +@all\n", "user default off\n",
-        "user default on\n", "user default on nopass ~* &* -@all +@all\n"}) {
+  for (const std::string text : {"tls-port 6380\n", "tls-cluster yes\n", "tls-auth-clients no\n"}) {
     EXPECT_THAT(refusal("timeout 1\n" + text), HasSubstr("a.conf:2: ")) << text;
     EXPECT_THAT(refusal(text), HasSubstr("less protected")) << text;
   }
   EXPECT_TRUE(parsed("aclfile \"\"\ntls-port 0\ntls-auth-clients yes\n").warnings.empty());
-  // A digest is no comment; it has to be that of the password this server asks for.
-  const std::string secret =
-      "user default on #2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
-  for (const char* const rest :
-       {" ~* &* +@all\n", "\n", " #0 ~* &* +@all\nrequirepass secret\n", " ~* &* +@all\nrequirepass other\n",
-        " ~app:* &* -@all +get\nrequirepass secret\n"})
-    EXPECT_THAT(refusal(secret + rest), HasSubstr("less protected")) << rest;
-  EXPECT_EQ(parsed(secret + " ~* &* +@all\nrequirepass \"secret\"\n").config->requirepass, "secret");
-  // What CONFIG REWRITE of redis leaves in every file.
-  parsed("user default on nopass ~* &* +@all\nuser default on nopass sanitize-payload ~* &* +@all\n");
 }
 
 TEST(Parse, DoesNotWarnOfWhatIsTheCaseAnyway) {
@@ -213,9 +200,9 @@ TEST(Parse, DoesNotWarnOfWhatIsTheCaseAnyway) {
 }
 
 TEST(Parse, WarnsOnceOfWhatDoesNotActYet) {
-  const auto loaded = parsed("acllog-max-len 1\nacllog-max-len 2\nappendonly no\ntimeout 4\n");
+  const auto loaded = parsed("io-threads 3\nio-threads 2\nappendonly no\ntimeout 4\n");
   ASSERT_EQ(loaded.warnings.size(), 1U);
-  EXPECT_EQ(loaded.warnings[0].text, "acllog-max-len is accepted but does not act yet");
+  EXPECT_EQ(loaded.warnings[0].text, "io-threads is accepted but does not act yet");
   EXPECT_EQ(loaded.warnings[0].origin.str(), "a.conf:2");
 }
 

@@ -97,21 +97,6 @@ TEST(Rewrite, KeepsCommentsBehindValues) {
   EXPECT_THAT(text, testing::StartsWith("# seconds\ntimeout 9\n# ??? foo bar\nrename-command GET x # why\n"));
 }
 
-// Redis believes it more than requirepass, which may be another one by now.
-TEST(Rewrite, LeavesOutTheDefaultUser) {
-  FakeFiles files;
-  const std::string before =
-      "port 7000\nuser default on nopass sanitize-payload ~* &* +@all\nrequirepass secret\n"
-      "user default on #2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b ~* &* +@all\n";
-  auto loaded = parse_config(before, "a.conf", files);
-  ASSERT_TRUE(loaded) << loaded.error().message();
-  ASSERT_TRUE(loaded->config.set("requirepass", "other"));
-  const std::string after = rewrite_config(before, loaded->config);
-  EXPECT_TRUE(after.starts_with("port 7000\nrequirepass \"other\"\n")) << after;
-  EXPECT_EQ(after.find("user "), std::string::npos) << after;
-  EXPECT_TRUE(parse_config(after, "a.conf", files));
-}
-
 // Whatever lines a file is made of: it is refused with a reason, or its rewritten form
 // says the same.
 TEST(Rewrite, OfAnyFileThatLoadsMeansTheSame) {

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <skein/command/access.h>
 #include <skein/command/waiting_room.h>
 #include <skein/command/watch.h>
 #include <skein/dispatch/nested_calls.h>
@@ -160,7 +161,8 @@ class Gates : public testing::Test {
   WatchTable watch{keyspace};
   WaitingRoom waiting;
   Settings settings;
-  TestNode node{{settings, facts, watch, waiting}, dispatcher};
+  Access access{settings, table, [](std::string_view, std::string_view) {}};
+  TestNode node{{settings, access, facts, watch, waiting}, dispatcher};
   Session session{1, nullptr};
   Dispatched last = Dispatched::kDone;
 };

@@ -27,6 +27,8 @@ class SentinelRunner final : public SentinelActions {
   struct Hooks {
     std::function<void(std::string_view channel, std::string_view text)> publish;
     std::function<void()> crash;
+    // The text of the configuration file, with what ACL has changed.
+    std::function<std::string(std::string)> with_users;
   };
   SentinelRunner(asio::io_context& loop, const Settings& settings, Log& logger, std::string config_file,
                  Hooks hooks);

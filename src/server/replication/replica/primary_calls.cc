@@ -40,7 +40,6 @@ void PrimaryCalls::begin_session(std::uint64_t id) {
   const int db = session_->db;
   session_ = std::make_unique<Session>(id, this);
   session_->db = db;
-  session_->user = &kSuperuser;
   session_->is_primary_link = true;
 }
 

@@ -1,0 +1,163 @@
+// The subcommands of ACL that change users, or their file.
+#include <skein/command/access.h>
+#include <skein/command/grammar.h>
+#include <skein/command/users/rules.h>
+#include <skein/listening/channels.h>
+#include <skein/services/client_actions.h>
+#include <skein/services/config_actions.h>
+#include <skein/services/process_actions.h>
+#include <skein/services/services.h>
+
+#include "family.h"
+
+namespace skein {
+
+void settle_sessions(Call& call) {
+  Services& services = services_of(call);
+  for (Session* session : services.access.judge_sessions(services.sessions)) {
+    // The caller stays until it has read its reply, and must not be sent a message meanwhile.
+    const bool is_caller = session == &call.session;
+    if (is_caller) services.channels.forget(*session);
+    services.clients.close_session(*session, is_caller);
+  }
+}
+
+namespace {
+
+constexpr std::uint32_t kChangeFlags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale;
+
+// All rules or none.
+void acl_setuser(Call& call) {
+  for (std::size_t i = 2; i < call.size(); ++i) call.keep_secret(i);
+  const std::string_view name = call.arg(2);
+  if (!is_one_word(name)) return call.reply.error("ERR Usernames can't contain spaces or null characters");
+  const JoinedRules joined = join_selectors(call.arguments.subspan(3));
+  if (!joined.unclosed.empty()) {
+    return call.reply.error(fmt::format("ERR Unmatched parenthesis in acl selector starting at '{}'.",
+                                        errors::shown(joined.unclosed)));
+  }
+  Users& users = call.node.access.users();
+  const RuleContext context = rule_context(call.node.settings, services_of(call).commands);
+  User user = users.find(name) != nullptr ? *users.find(name) : new_user(name, context);
+  for (const std::string& rule : joined.rules) {
+    if (const RuleFault fault = apply_rule(user, rule, context); fault != RuleFault::kNone) {
+      return call.reply.error(
+          fmt::format("ERR Error in ACL SETUSER modifier '{}': {}", errors::shown(rule), text_of(fault)));
+    }
+  }
+  users.put(std::move(user));
+  call.reply.ok();
+  // Thousands of new users must not each cost a look at all clients.
+  if (users.has_sessions(name)) settle_sessions(call);
+}
+
+void acl_deluser(Call& call) {
+  const auto names = call.arguments.subspan(2);
+  if (std::ranges::find(names, kDefaultUserName) != names.end())
+    return call.reply.error("ERR The 'default' user cannot be removed");
+  Users& users = call.node.access.users();
+  bool had_sessions = false;
+  std::int64_t removed = 0;
+  for (const std::string_view name : names) {
+    had_sessions |= users.has_sessions(name);
+    removed += users.remove(name) ? 1 : 0;
+  }
+  call.reply.integer(removed);
+  if (had_sessions) settle_sessions(call);
+}
+
+// False once the call has been refused.
+bool has_user_file(Call& call) {
+  if (!call.node.settings.aclfile.empty()) return true;
+  call.reply.error(
+      "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER "
+      "command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store "
+      "users in the Redis configuration.");
+  return false;
+}
+
+void acl_load(Call& call) {
+  if (!has_user_file(call)) return;
+  Services& services = services_of(call);
+  const auto text = services.config_actions.read_user_file();
+  if (!text) {
+    return call.reply.error(fmt::format("ERR Error loading ACLs, opening file '{}': {}",
+                                        services.settings.aclfile, text.error().message()));
+  }
+  auto declared = parse_user_file(*text, services.settings, services.commands);
+  if (!declared) return call.reply.error("ERR " + declared.error().message());
+  if (const std::string notice = requirepass_notice(*declared, services.settings); !notice.empty())
+    services.process.log_warning(notice);
+  services.access.users().replace_all(std::move(*declared));
+  call.reply.ok();
+  settle_sessions(call);
+}
+
+void acl_save(Call& call) {
+  if (!has_user_file(call)) return;
+  const auto saved = services_of(call).config_actions.write_user_file(call.node.access.users().file_text());
+  if (saved) {
+    call.node.access.users().note_file_written();
+    return call.reply.ok();
+  }
+  services_of(call).process.log_warning("ACL SAVE failed: " + saved.error().message());
+  call.reply.error(
+      "ERR There was an error trying to save the ACLs. Please check the server logs for more information");
+}
+
+}  // namespace
+
+constexpr ArgSpec kAclSetuserArgs[] = {text_arg("username"), optional(multiple(text_arg("rule")))};
+constexpr HistoryEntry kAclSetuserHistory[] = {
+    {"6.2.0", "Channel patterns."},
+    {"7.0.0", "Selectors; key patterns for reading or writing alone."},
+};
+constexpr CommandSpec kAclSetuser{
+    .name = "SETUSER",
+    .summary = "Makes a user, or applies further rules to one.",
+    .complexity = "O(N), N being the rules",
+    .since = "6.0.0",
+    .group = Group::kServer,
+    .arity = at_least(3),
+    .flags = kChangeFlags,
+    .args = kAclSetuserArgs,
+    .history = kAclSetuserHistory,
+    .handler = acl_setuser,
+};
+
+constexpr ArgSpec kAclDeluserArgs[] = {multiple(text_arg("username"))};
+constexpr CommandSpec kAclDeluser{
+    .name = "DELUSER",
+    .summary = "Removes users and closes their connections.",
+    .complexity = "O(N), N being the connections",
+    .since = "6.0.0",
+    .group = Group::kServer,
+    .arity = at_least(3),
+    .flags = kChangeFlags,
+    .args = kAclDeluserArgs,
+    .handler = acl_deluser,
+};
+
+constexpr CommandSpec kAclLoad{
+    .name = "LOAD",
+    .summary = "Replaces all users by those of the ACL file.",
+    .complexity = "O(N), N being the users",
+    .since = "6.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .flags = kChangeFlags,
+    .handler = acl_load,
+};
+
+constexpr CommandSpec kAclSave{
+    .name = "SAVE",
+    .summary = "Writes all users to the ACL file.",
+    .complexity = "O(N), N being the users",
+    .since = "6.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .flags = kChangeFlags,
+    .handler = acl_save,
+};
+
+}  // namespace skein
