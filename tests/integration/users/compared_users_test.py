@@ -45,6 +45,10 @@ def judges_other_keys(call):
         return call[2:3] == [b"0"]
     if call[0].upper() == b"PFMERGE":
         return len(call) == 2
+    if call[0].upper() == b"SORT":
+        # And it takes the key behind STORE for an option, where there is one of that name.
+        words = [word.upper() for word in call]
+        return any(one == b"STORE" and other in (b"STORE", b"GET", b"BY", b"LIMIT") for one, other in zip(words, words[1:]))
     return call[0].upper().startswith(b"GEORADIUS") and sum(word.upper().startswith(b"STORE") for word in call) > 1
 
 
@@ -100,7 +104,7 @@ class Compared(unittest.TestCase):
         for call, one, other in zip(calls, ours, theirs):
             if told(one) != told(other):
                 described = [admin.request("ACL", "GETUSER", user) for admin in self.admins]
-                self.fail(f"seed {SEED}: {call}\nskein: {one}\nredis: {other}\n{described[0]}\n{described[1]}")
+                self.fail(f"seed {SEED}: {call}\nskein: {told(one) or one}\nredis: {told(other) or other}\n{described[0]}\n{described[1]}")
         return ours
 
     def make_user(self, name):
