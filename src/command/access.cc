@@ -13,7 +13,7 @@ namespace skein {
 
 namespace {
 
-// The time it takes tells neither which of the passwords fits nor whether there is such a user.
+// A login's duration tells neither which of the passwords fits nor whether there is such a user.
 bool takes_password(const User* user, std::string_view password) {
   if (user != nullptr && user->takes_any_password) return true;
   const std::string digest = sha256_hex(password);

@@ -63,7 +63,7 @@ Result<std::string> read_all(int descriptor) {
 std::string temporary_of(const std::string& path) { return fmt::format("{}.tmp-{}", path, ::getpid()); }
 std::string copy_of(const std::string& path) { return path + ".whole"; }
 
-// Readable for nobody else, until it is given other rights: it may get passwords.
+// A temporary file is its owner's alone until it is given other rights: it may get passwords.
 int make_temporary(const std::string& temporary) {
   const auto make = [&] { return open_retrying(temporary, O_RDWR | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR); };
   const int fd = make();

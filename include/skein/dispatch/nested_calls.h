@@ -1,7 +1,7 @@
 // The calls that one call runs, as EXEC and scripts do. While a NestedCalls lives their effects are one unit;
 // their time is the caller's too, and their errors are their own. A nested call may run calls in its turn.
 //
-// No gate is asked here: the caller has passed them for its calls.
+// `run` asks no gate: the caller has passed them for its calls, and judges the rights of each.
 #pragma once
 
 #include <span>

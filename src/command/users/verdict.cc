@@ -20,7 +20,7 @@ bool matches(const KeyPattern& pattern, std::string_view key) {
   // In redis's rules no wildcard stands for an empty name.
   if (key.empty()) return pattern.text.empty();
   if (key.size() < pattern.literal) return false;
-  // Prefixes are short and mostly differ early: a call of memcmp would cost more.
+  // Byte by byte, as prefixes are short and mostly differ early.
   for (std::size_t i = 0; i < pattern.literal; ++i) {
     if (key[i] != pattern.text[i]) return false;
   }

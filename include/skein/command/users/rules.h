@@ -36,7 +36,7 @@ enum class RuleFault : std::uint8_t {
 // No blank and no zero byte, as files could not hold such a name or pattern.
 [[nodiscard]] bool is_one_word(std::string_view text);
 
-// It is off, has no password and may do nothing.
+// A new user is off, has no password and may do nothing.
 [[nodiscard]] User new_user(std::string_view name, const RuleContext& context);
 // After a fault the user is as it was.
 [[nodiscard]] RuleFault apply_rule(User& user, std::string_view rule, const RuleContext& context);
