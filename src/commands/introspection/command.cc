@@ -207,6 +207,10 @@ bool erase_non_keys(std::vector<FoundKey>& keys) {
 // The keys of the call that is given as arguments. Writes the reply and returns nothing
 // when there is no such call, or it has no keys.
 std::optional<std::vector<FoundKey>> keys_of_call(Call& call, std::span<const std::string_view> inner) {
+  // MIGRATE's options may hold a password, and cluster clients ask for its keys with all of them.
+  if (constexpr std::size_t kFirstOption = 8; call.is_word(2, "migrate")) {
+    for (std::size_t i = kFirstOption; i < call.size(); ++i) call.keep_secret(i);
+  }
   const Command* command = services_of(call).commands.resolve(inner);
   std::vector<FoundKey> keys;
   if (command == nullptr || !command->is_listed()) {

@@ -54,6 +54,8 @@ TEST_F(Monitor, HidesSecrets) {
             shown("MIGRATE 127.0.0.1 1 k 0 100 AUTH (redacted)"));
   EXPECT_EQ(shown_of("MIGRATE 127.0.0.1 1 \"\" 0 100 AUTH2 user pw KEYS auth k"),
             shown("MIGRATE 127.0.0.1 1  0 100 AUTH2 (redacted) (redacted) KEYS auth k"));
+  EXPECT_EQ(shown_of("COMMAND GETKEYS MIGRATE 127.0.0.1 1 k 0 100 AUTH pw"),
+            shown("COMMAND GETKEYS MIGRATE 127.0.0.1 1 k 0 100 (redacted) (redacted)"));
 }
 
 // Whose words may hold passwords, as CONFIG SET requirepass.
