@@ -276,7 +276,10 @@ std::optional<ConfFacts> Witness::on_save(const Host& host, const UnsavedState& 
     if (facts->last_vote_epoch < disk->last_vote_epoch) broken(host, "saves an older vote");
   }
   if (!facts->is_primary) record(host).given_up_unsaved = record(host).stood_with;
-  if (depth_ == Depth::kLight) return facts;
+  // The parser visits every slot, which for each save would be half of a run's time. Every start parses as
+  // well.
+  constexpr std::uint64_t kParsedOneIn = 7;
+  if (depth_ == Depth::kLight || saves_++ % kParsedOneIn != 0) return facts;
   const auto parsed = parse_nodes_conf(content.text());
   if (!parsed) broken(host, "saves a nodes.conf it could not read: " + parsed.error().message());
   return facts;

@@ -123,6 +123,7 @@ class Witness {
   Journal& journal_;
   DataWitness& data_;
   Depth depth_;
+  std::uint64_t saves_ = 0;
   std::map<std::uint32_t, Record> records_;
   std::set<std::pair<std::string, std::uint16_t>> addresses_;
   std::set<NodeId> ids_;

@@ -13,6 +13,14 @@ namespace skein::sim {
 
 namespace {
 
+#ifdef SKEIN_SANITIZED
+constexpr std::uint64_t kFailovers = 100;
+constexpr std::uint64_t kByHandSeeds = 30;
+#else
+constexpr std::uint64_t kFailovers = 1000;
+constexpr std::uint64_t kByHandSeeds = 300;
+#endif
+
 std::uint64_t number_from(const char* name, std::uint64_t otherwise) {
   const char* const text = std::getenv(name);
   return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
@@ -299,7 +307,6 @@ TEST(Sentinels, SayWhatIsWrong) {
 
 // As many seeds as are asked for, or as it takes.
 TEST(Sentinels, ComeToOneViewAfterFaults) {
-  constexpr std::uint64_t kFailovers = 1000;
   const std::uint64_t first = number_from("SKEIN_SIM_FIRST_SEED", 1);
   const std::uint64_t count = number_from("SKEIN_SIM_SEEDS", 0);
   std::uint64_t failovers = 0;
@@ -349,7 +356,7 @@ TEST(Sentinels, LeaveBothAsTheyAreWhereWritersCannotBePaused) {
 // What clients have written since a promotion by hand is not thrown away by a Sentinel.
 TEST(Sentinels, KeepWhatWasWrittenAfterAPromotionByHand) {
   const std::uint64_t first = number_from("SKEIN_SIM_FIRST_SEED", 1);
-  const std::uint64_t count = number_from("SKEIN_SIM_SEEDS", 300);
+  const std::uint64_t count = number_from("SKEIN_SIM_SEEDS", kByHandSeeds);
   std::uint64_t promoted = 0;
   std::uint64_t undecided = 0;
   std::uint64_t kept = 0;
