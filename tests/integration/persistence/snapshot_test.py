@@ -13,6 +13,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, beyond_redis, reference_binary, wait_until  # noqa: E402
 from testbed.migrate_target import FakeTarget  # noqa: E402
+from testbed.procfs import descriptors_of, has_ended  # noqa: E402
 from testbed.replication import link_is_up  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
 
@@ -43,25 +44,9 @@ def child_of(server):
     return int(wait_until(lambda: children.read_text().split(), 10, "a child process")[0])
 
 
-def has_ended(pid):
-    """Whether a process is no more, or waits for whoever is to bury it."""
-    try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] == "Z"
-    except FileNotFoundError:
-        return True
-
-
 def sockets_of(process):
-    """And what epoll and timers are. Files may be closed meanwhile."""
-    found = []
-    for each in os.listdir(f"/proc/{process}/fd"):
-        try:
-            target = os.readlink(f"/proc/{process}/fd/{each}")
-        except FileNotFoundError:
-            continue
-        if "socket" in target or "anon_inode" in target:
-            found.append(target)
-    return found
+    """And what epoll and timers are."""
+    return [name for name in descriptors_of(process).values() if "socket" in name or "anon_inode" in name]
 
 
 class SnapshotTest(unittest.TestCase):

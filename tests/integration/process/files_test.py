@@ -2,7 +2,6 @@
 """The files around a process: whose they are, where they are after `dir` has changed, who may read them."""
 
 import os
-import pathlib
 import signal
 import subprocess
 import sys
@@ -12,13 +11,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Connection, beyond_redis, free_port, server_binary, wait_until  # noqa: E402
 from testbed.processes import ProcessTest  # noqa: E402
-
-
-def alive(pid):
-    try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
-    except OSError:
-        return False
+from testbed.procfs import has_ended  # noqa: E402
 
 
 class Owned(ProcessTest):
@@ -162,7 +155,7 @@ class Started(ProcessTest):
                               timeout=30, check=False)
         if done.returncode == 0:
             pid = int((self.folder / "pid").read_text())
-            self.addCleanup(lambda: [os.kill(pid, signal.SIGTERM), wait_until(lambda: not alive(pid), 15, "the daemon to end")])
+            self.addCleanup(lambda: [os.kill(pid, signal.SIGTERM), wait_until(lambda: has_ended(pid), 15, "the daemon to end")])
         return done.returncode, done.stderr
 
     @beyond_redis

@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Cluster, Server, beyond_redis, request_bytes, wait_until  # noqa: E402
 from testbed.filters import DEBIANS_UNIT, under  # noqa: E402
 from testbed.mounts import is_permitted  # noqa: E402
+from testbed.procfs import descriptors_of  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
@@ -127,7 +128,7 @@ class Refused(SystemTest):
         server = self.start(Server(prefix=under(f"close_range:{errno.ENOSYS}")))
         with server.connect():
             child = self.save_slowly(server)
-            held = [os.readlink(path) for path in pathlib.Path(f"/proc/{child}/fd").iterdir() if int(path.name) > 2]
+            held = [name for number, name in descriptors_of(child).items() if number > 2]
         self.assertEqual([], [name for name in held if name.startswith("socket:")])
         self.wait_saved(server)
 
@@ -135,8 +136,7 @@ class Refused(SystemTest):
         add, highest = 1, 60
         # The other set is the listeners', and stands in the clients'.
         with Server() as alike:
-            descriptors = pathlib.Path(f"/proc/{alike.pid}/fd").iterdir()
-            one, other = (each.name for each in descriptors if "eventpoll" in os.readlink(each))
+            one, other = (str(number) for number, name in descriptors_of(alike.pid).items() if "eventpoll" in name)
             members = [line.split()[:2] for line in pathlib.Path(f"/proc/{alike.pid}/fdinfo/{one}").read_text().splitlines()]
             of_clients = one if ["tfd:", other] in members else other
         server = self.start(Server(prefix=under(f"epoll_ctl:{errno.ENOSPC}:0={of_clients}:1={add}:2>{highest}")))

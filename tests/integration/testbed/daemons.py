@@ -5,6 +5,7 @@ import pathlib
 import signal
 import subprocess
 
+from .procfs import has_ended
 from .servers import Server, server_binary
 from .waiting import wait_until
 
@@ -51,14 +52,7 @@ class Daemon(Server):
             raise
 
     def running(self):
-        if self._pid is None:
-            return False
-        try:
-            state = pathlib.Path(f"/proc/{self._pid}/stat").read_text().rpartition(")")[2].split()[0]
-        except OSError:
-            return False
-        # It belongs to the machine's first process, which may take its time to notice.
-        return state != "Z"
+        return self._pid is not None and not has_ended(self._pid)
 
     def title(self):
         """What ps shows."""
