@@ -204,14 +204,22 @@ bool erase_non_keys(std::vector<FoundKey>& keys) {
   return !keys.empty();
 }
 
+// The call that is asked about may hold a password: MIGRATE in its options, with all of which cluster clients
+// ask for its keys, and a command without keys (AUTH, CONFIG SET) anywhere.
+void keep_secrets(Call& call, const Command* asked) {
+  constexpr std::size_t kFirstArgument = 3;
+  constexpr std::size_t kFirstOptionOfMigrate = 8;
+  const bool is_keyless = asked == nullptr || !has_keys(*asked);
+  if (!is_keyless && asked->name != "migrate") return;
+  for (std::size_t i = is_keyless ? kFirstArgument : kFirstOptionOfMigrate; i < call.size(); ++i)
+    call.keep_secret(i);
+}
+
 // The keys of the call that is given as arguments. Writes the reply and returns nothing
 // when there is no such call, or it has no keys.
 std::optional<std::vector<FoundKey>> keys_of_call(Call& call, std::span<const std::string_view> inner) {
-  // MIGRATE's options may hold a password, and cluster clients ask for its keys with all of them.
-  if (constexpr std::size_t kFirstOption = 8; call.is_word(2, "migrate")) {
-    for (std::size_t i = kFirstOption; i < call.size(); ++i) call.keep_secret(i);
-  }
   const Command* command = services_of(call).commands.resolve(inner);
+  keep_secrets(call, command);
   std::vector<FoundKey> keys;
   if (command == nullptr || !command->is_listed()) {
     call.reply.error("ERR Invalid command specified");

@@ -56,6 +56,9 @@ TEST_F(Monitor, HidesSecrets) {
             shown("MIGRATE 127.0.0.1 1  0 100 AUTH2 (redacted) (redacted) KEYS auth k"));
   EXPECT_EQ(shown_of("COMMAND GETKEYS MIGRATE 127.0.0.1 1 k 0 100 AUTH pw"),
             shown("COMMAND GETKEYS MIGRATE 127.0.0.1 1 k 0 100 (redacted) (redacted)"));
+  EXPECT_EQ(shown_of("COMMAND GETKEYS AUTH pw"), shown("COMMAND GETKEYS AUTH (redacted)"));
+  EXPECT_EQ(shown_of("COMMAND GETKEYSANDFLAGS ATUH pw"), shown("COMMAND GETKEYSANDFLAGS ATUH (redacted)"));
+  EXPECT_EQ(shown_of("COMMAND GETKEYS SET k v"), shown("COMMAND GETKEYS SET k v"));
 }
 
 // Whose words may hold passwords, as CONFIG SET requirepass.
