@@ -18,14 +18,19 @@ struct SmallEngine : EngineBed {
   }
 };
 
-// Whatever is decoded can be encoded, and reads the same then.
+// Whatever is decoded can be encoded, and reads the same then. But cmsgpack.pack writes nil for a table that
+// is nested too deep, as redis's does, and where that table was a key the map cannot be read again.
 constexpr std::string_view kDecodeAll = R"(
   local bytes = ARGV[1]
   local function check(decode, encode)
     local is_taken, value = pcall(decode, bytes)
     if not is_taken then return end
     local is_encoded, again = pcall(encode, value)
-    if is_encoded then assert(type(decode(again)) == type(value), 'FINDING') end
+    if not is_encoded then return end
+    local is_read, read = pcall(decode, again)
+    if not is_read and decode == cmsgpack.unpack and read:find('index is nil') then return end
+    if not is_read then error(read) end
+    assert(type(read) == type(value), 'FINDING')
   end
   check(cjson.decode, cjson.encode)
   check(cmsgpack.unpack, cmsgpack.pack)

@@ -726,6 +726,7 @@ def scripts():
     write("script_codecs", "json_deep", "[" * 1001 + "]" * 1001)
     write("script_codecs", "message_pack_widths", b"\x98\xcc\xff\xcd\1\0\xce\1\0\0\0\xcf" + b"\xff" * 8 + b"\xd0\x80\xd2\x80\0\0\0\xca\x7f\xc0\0\0\xe0")
     write("script_codecs", "message_pack_counts", b"\xdd\xff\xff\xff\xff\xdf\0\0\0\1\xdb\0\0\0\1a\xda\xff\xff")
+    write("script_codecs", "message_pack_deep_keys", b"\x81" * 20 + b"\1" * 21)
     write("script_codecs", "struct_sizes", b"<i0I32!16c2147483647\n" + bytes(40))
     write("script_codecs", "pattern_sets", "%f[^%z]%b<>[]%]a-c]+$\n<a<b>>]abc")
     plain = "#!lua name=a\nredis.register_function('f', function() end)"
