@@ -21,6 +21,12 @@ FIELD_TYPE = one(b"u8", b"u1", b"u4", b"i5", b"i8", b"i16", b"u16", b"u63", b"i6
 FIELD_OFFSET = one(b"0", b"#0", b"#1", b"#3", b"3", b"13", b"100", b"-1", b"#-1", b"abc", b"#")
 NUMBER = one(small, small, b"100", b"-100", b"255", b"-129", integer)
 
+
+def number_to_set(random):
+    """Not the least of all, which redis saturates to a narrow field's greatest (docs/differences.md)."""
+    return [b"%d" % -2**62 if word == b"%d" % -2**63 else word for word in NUMBER(random)]
+
+
 BITMAPS = [
     (8, "SETBIT", BITS_KEY, OFFSET, BIT),
     (3, "GETBIT", BITS_KEY, OFFSET),
@@ -30,7 +36,8 @@ BITMAPS = [
     (4, "BITOP", one("AND", "OR", "XOR", b"nand"), BITS_KEY, many(1, 3, BITS_KEY)),
     (1, "BITOP", "NOT", BITS_KEY, many(1, 2, BITS_KEY)),
     (8, "BITFIELD", BITS_KEY, many(1, 4, one(
-        words("GET", FIELD_TYPE, FIELD_OFFSET), words("SET", FIELD_TYPE, FIELD_OFFSET, NUMBER),
+        words("GET", FIELD_TYPE, FIELD_OFFSET), words("SET", FIELD_TYPE, FIELD_OFFSET, number_to_set),
+        words("SET", one(b"i64", b"u63"), FIELD_OFFSET, NUMBER),
         words("INCRBY", FIELD_TYPE, FIELD_OFFSET, NUMBER), words("INCRBY", b"i8", b"#0", NUMBER),
         words("SET", b"u8", b"#2", NUMBER), words("OVERFLOW", one("WRAP", "SAT", "FAIL", b"none"))))),
     (2, "BITFIELD_RO", BITS_KEY, many(1, 3, "GET", FIELD_TYPE, FIELD_OFFSET)),

@@ -25,13 +25,15 @@ OPTIONS = {"enable_debug_command": "yes", "repl_diskless_sync_delay": 0, "repl_p
 
 def comparable(stream):
     """Without the forms that are Skein's own (docs/differences.md): what consumer groups have handed out, the units that
-    redis-server needs for that, and the id at which a rough trim has stopped. every_write_test.py looks at what replicas make of them."""
+    redis-server needs for that, the id at which a rough trim has stopped, and the -0 of the id that is added with one.
+    every_write_test.py looks at what replicas make of them."""
     kept = []
     for words in stream:
         if words == [b"EXEC"] and [b"MULTI"] in kept[-2:]:
             del kept[-1 if kept[-1] == [b"MULTI"] else -2]
         elif words[0].upper() in (b"XADD", b"XTRIM") and b"=" in words:
-            kept.append(words[:words.index(b"=")] + words[words.index(b"=") + 2:])
+            at = words.index(b"=")
+            kept.append(words[:at] + [word.removesuffix(b"-0") for word in words[at + 2:]])
         elif words[0].upper() not in (b"XCLAIM", b"XGROUP"):
             kept.append(words)
     return canonical(kept)
