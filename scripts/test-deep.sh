@@ -183,12 +183,15 @@ sources() {
   # Mending a test does not ask again for the parts that do not run it.
   case $1 in
     tidy | sim | fuzz | conformance) others+=(-e $'\ttests/integration/.*[.]py$') ;;
-    differential) others+=(-e $'\ttests/integration/[a-z]*/[a-z_]*_test[.]py$') ;;
   esac
   [ "$1" = conformance ] || others+=(-e $'\ttests/conformance/')
   # Nor does one of these build the simulator.
   case $1 in
     tsan | fuzz | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/sim/') ;;
+  esac
+  # Or the fuzz targets.
+  case $1 in
+    tsan | sim | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/fuzz/[^/]*$') ;;
   esac
   [ -z "$(git status --porcelain)" ] || return 0
   { echo "${SKEIN_FUZZ_SECONDS:-60} ${SKEIN_DEEP_SEEDS:-1000}"; git ls-tree -r HEAD; } |
