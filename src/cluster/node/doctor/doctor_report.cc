@@ -5,8 +5,9 @@
 
 #include <fmt/format.h>
 
-#include <skein/base/time_text.h>
 #include <skein/cluster/node/doctor.h>
+
+#include "time_text.h"
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-#include <skein/base/time_text.h>
+#include "time_text.h"
 
 #include <chrono>
 
