@@ -189,9 +189,9 @@ sources() {
   case $1 in
     tsan | fuzz | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/sim/') ;;
   esac
-  # Or the fuzz targets.
+  # Or the fuzz targets and the tests without a process.
   case $1 in
-    tsan | sim | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/fuzz/[^/]*$') ;;
+    sim | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/fuzz/[^/]*$' -e $'\ttests/\\(unit\\|command\\)/.*_test[.]cc$') ;;
   esac
   [ -z "$(git status --porcelain)" ] || return 0
   { echo "${SKEIN_FUZZ_SECONDS:-60} ${SKEIN_DEEP_SEEDS:-1000}"; git ls-tree -r HEAD; } |
