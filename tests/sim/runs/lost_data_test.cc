@@ -112,6 +112,12 @@ TEST(LostData, NoReplicaThatIsHeardIsEmptied) {
   }
 }
 
+// The seed has a replica win and lose its data, with a file in which its sibling follows their old primary
+// still.
+TEST(LostData, ANewPrimaryWaitsForTheReplicasOfItsPredecessor) {
+  EXPECT_FALSE(run_seed(Seed{29521407}, true, Trouble::Mixture::kLostData).broken);
+}
+
 }  // namespace
 
 }  // namespace skein::sim

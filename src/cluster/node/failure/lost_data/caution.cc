@@ -25,7 +25,9 @@ void Caution::hold_back_without_data(Now now) {
   if (!has_something_to_lose || uses_.caution_state.is_holding_back()) return;
   std::vector<NodeId> heirs;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (node.primary == kSelf || may_be_predecessor(index)) heirs.push_back(node.id);
+    // The predecessor's other replicas follow this node by now, whatever the file says.
+    const bool is_sibling = index != kSelf && !node.primary.is_none() && may_be_predecessor(node.primary);
+    if (node.primary == kSelf || may_be_predecessor(index) || is_sibling) heirs.push_back(node.id);
   });
   if (heirs.empty()) return;
   uses_.decisions.decide(
