@@ -25,7 +25,7 @@ void Caution::hold_back_without_data(Now now) {
   if (!has_something_to_lose || uses_.caution_state.is_holding_back()) return;
   std::vector<NodeId> heirs;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    // The predecessor's other replicas follow this node by now, whatever the file says.
+    // The predecessor's other replicas may follow this node, whatever the file says.
     const bool is_sibling = index != kSelf && !node.primary.is_none() && may_be_predecessor(node.primary);
     if (node.primary == kSelf || may_be_predecessor(index) || is_sibling) heirs.push_back(node.id);
   });
