@@ -117,10 +117,7 @@ class AppendOnlyTest(unittest.TestCase):
         return server
 
     def rewritten(self, server):
-        def is_over():
-            facts = server.info("persistence")
-            return facts["aof_rewrite_in_progress"] == facts["aof_rewrite_scheduled"] == "0"
-        wait_until(is_over, 60, "the rewrite to end")
+        server.wait_rewritten(60)
         self.assertEqual(server.info("persistence")["aof_last_bgrewrite_status"], "ok", server.log())
 
     def folder_of(self, server):

@@ -57,7 +57,7 @@ class CheckingTest(unittest.TestCase):
             client.request("EXPIRE", "key:1", "100")
             client.request("RPUSH", "list", *range(200))
             client.request("BGREWRITEAOF")
-            wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0", 20)
+            server.wait_rewritten()
             for words in (["MULTI"], ["SET", "a", "1"], ["INCR", "a"], ["EXEC"], ["SET", "last", "1"]):
                 client.request(*words)
             client.request("SAVE")

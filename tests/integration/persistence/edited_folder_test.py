@@ -99,7 +99,7 @@ class EditedFolderTest(unittest.TestCase):
         self.started(server)
         self.fill(server)
         server.ask("BGREWRITEAOF")
-        wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0", 20)
+        server.wait_rewritten()
         with server.connect() as client:
             for words in (["SET", "one", "1"], ["MULTI"], ["SET", "two", "2"], ["SET", "three", "3"], ["EXEC"], ["SET", "four", "4"]):
                 client.ask(*words)

@@ -42,7 +42,7 @@ class FolderDamageTest(unittest.TestCase):
         first.start()
         work(first, 1500, 1)
         first.ask("BGREWRITEAOF")
-        wait_until(lambda: first.info("persistence")["aof_rewrite_in_progress"] == "0", 20)
+        first.wait_rewritten()
         work(first, 1500, 2)
         with first.connect() as client:
             # Its time may not be over before it is compared.

@@ -204,7 +204,7 @@ class FullDiskTest(unittest.TestCase):
         self.addCleanup(primary.stop)
         replica = self.server("everysec", replica_ignore_disk_write_errors="yes")
         follow(replica, primary)
-        wait_until(lambda: replica.info("persistence")["aof_rewrite_in_progress"] == "0", 20)
+        replica.wait_rewritten()
         self.limit(replica, 10)
         primary.ask("SET", "key", "1")
         wait_caught_up(primary, replica)

@@ -39,9 +39,13 @@ class Kept(unittest.TestCase):
         server.options |= {name.replace("_", "-"): value for name, value in options.items()}
         return server.start()
 
-    def background(self, server, command="BGSAVE", field="rdb_bgsave_in_progress"):
-        server.ask(command)
-        wait_until(lambda: server.info("persistence")[field] == "0", 30, "the child to end")
+    def background(self, server):
+        server.ask("BGSAVE")
+        wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the child to end")
+
+    def rewrite(self, server):
+        server.ask("BGREWRITEAOF")
+        server.wait_rewritten()
 
     def keys_in(self, folder, binary=None, **options):
         """What a server finds that is led to a copy, in a folder of its own."""
@@ -130,8 +134,8 @@ class Saves(Kept):
         self.again(server)
         server.ask("CONFIG", "SET", "appendonly", "no")
         server.ask("CONFIG", "SET", "appendonly", "yes")
-        wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0", 30, "the first base")
-        self.background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")
+        server.wait_rewritten()
+        self.rewrite(server)
         self.background(server)
         self.assertEqual(copies(server) + copies(server, "appendonly.aof"), [])
 
@@ -178,7 +182,7 @@ class UnderTheServer(Kept):
     def emptied(self):
         """One that had 100 keys, which its files still hold, and the folder as it was then."""
         server = self.start(100, appendonly="yes", save="")
-        self.background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")
+        self.rewrite(server)
         backup = shutil.copytree(server.folder / "appendonlydir", server.folder / "backup")
         return server, backup
 
@@ -229,7 +233,7 @@ class UnderTheServer(Kept):
         for wait in (wait_for_base, lambda server: None):
             server, backup = self.emptied()
             server.ask("FLUSHALL")
-            self.background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")
+            self.rewrite(server)
             self.fill(server, 5)
             shutil.rmtree(server.folder / "appendonlydir")
             backup.rename(server.folder / "appendonlydir")
@@ -281,7 +285,7 @@ class FullSyncs(Kept):
     def test_what_the_append_only_files_held_stays_too(self):
         replica = self.start(100, "old", appendonly="yes")
         follow(replica, self.start(10, "new"))
-        wait_until(lambda: replica.info("persistence")["aof_rewrite_in_progress"] == "0", 30, "the base")
+        replica.wait_rewritten()
         name = next(each for each in copies(replica, "appendonly.aof") if each.endswith(".manifest")).removesuffix(".manifest")
         self.assertIn(f"'appendfilename {name}'", replica.log())
         for binary in (None, reference_binary()):

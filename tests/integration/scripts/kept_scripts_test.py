@@ -31,7 +31,7 @@ class Kept(unittest.TestCase):
             for name in "abc":
                 server.ask("FUNCTION", "LOAD", library(name, 1))
             server.ask("BGREWRITEAOF")
-            wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0")
+            server.wait_rewritten()
             server.ask("FUNCTION", "LOAD", "REPLACE", library("a", 2))
             server.ask("FUNCTION", "DELETE", "b")
             server.ask("FUNCTION", "LOAD", library("d", 4))

@@ -111,6 +111,13 @@ class Server:
         lines = self.ask_text("INFO", *sections).splitlines()
         return dict(line.split(":", 1) for line in lines if ":" in line)
 
+    def wait_rewritten(self, timeout=30):
+        """A rewrite may be scheduled first, as after a full sync: it is not in progress then, and not over."""
+        def is_over():
+            facts = self.info("persistence")
+            return facts["aof_rewrite_in_progress"] == facts["aof_rewrite_scheduled"] == "0"
+        wait_until(is_over, timeout, "the rewrite to end")
+
     def is_sanitized(self):
         """A sanitizer's build: it keeps what was freed, and reserves more address space than there is."""
         return self.info("memory")["mem_allocator"] == "libc"
