@@ -200,6 +200,8 @@ void Witness::check_promises(const Host& host, const PacketView& packet) {
     broken(host, fmt::format("claims slots with config epoch {} while its disk has had {}",
                              packet.config_epoch().value, held.epoch.value));
   }
+  // The disk may have gone from before a slot came straight to a replica's file, from which no start claims.
+  if (!disk->is_primary && packet.config_epoch() <= record(host).given_up) return;
   if (claims_any && packet.config_epoch() == held.epoch && !is_subset(packet.slots(), held.slots)) {
     broken(host, "claims slots that its disk does not have");
   }

@@ -123,6 +123,11 @@ TEST(SplitSeeds, APrimaryThatHandsOverVotesForNobodyElse) {
   }
 }
 
+// The seed has a primary get a slot and be replaced while its disk is full; its heartbeats leave afterwards.
+TEST(Seeds, AClaimMayLeaveOnceTheDiskHasTheReplicaThatCameOfIt) {
+  EXPECT_FALSE(run_seed(Seed{28136504}).broken);
+}
+
 TEST(Seeds, ASeedIsTheSameRunEachTime) {
   for (const std::uint64_t seed : {11u, 12u, 13u}) {
     const SeedRun once = run_seed(Seed{seed}, false);
