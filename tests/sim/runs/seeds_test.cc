@@ -79,6 +79,11 @@ TEST(HeirSeeds, NobodyStandsWithTheDataOfOthers) {
   }
 }
 
+// The seed has a member come back after a primary has been replaced and has taken over in another shard.
+TEST(HeirSeeds, AnUpdateGivesNoNewEpochToOldSlots) {
+  EXPECT_FALSE(run_seed(Seed{26873375}, true, Trouble::Mixture::kHeirs).broken);
+}
+
 // All members start anew, with epochs of elections that nobody knows the end of: whoever writes at once must
 // know that it was not replaced.
 TEST(RestartSeeds, NobodyWritesInThePlaceOfItsHeir) {

@@ -20,13 +20,21 @@ void Claims::drop_old_claim(const Arrival& arrival) {
   const Epoch epoch = arrival.packet.config_epoch;
   if (!sender.is_primary() || epoch <= links(arrival.sender).told_epoch || epoch < sender.config_epoch)
     return;
-  // The operator's word is faster than the sender's packets: this one may be older than it.
-  const MonoTime assigned = links(arrival.sender).assigned;
-  if (assigned != MonoTime{} && arrival.now.mono - assigned < settings_.node_timeout) return;
+  if (was_just_assigned(arrival.sender, arrival.now.mono)) return;
   links(arrival.sender).told_epoch = epoch;
-  if (sender.slot_count == 0) return;
-  const SlotBitmap claimed = SlotBitmap::from_wire(arrival.packet.slots);
-  topology_.slots_of(arrival.sender).for_each([&](Slot slot) {
+  drop_unnamed(arrival.sender, arrival.packet.slots);
+}
+
+// The operator's word is faster than packets: a claim may be older than it.
+bool Claims::was_just_assigned(NodeIndex owner, MonoTime now) const {
+  const MonoTime assigned = links(owner).assigned;
+  return assigned != MonoTime{} && now - assigned < settings_.node_timeout;
+}
+
+void Claims::drop_unnamed(NodeIndex owner, std::string_view slots) {
+  if (topology_.node(owner).slot_count == 0) return;
+  const SlotBitmap claimed = SlotBitmap::from_wire(slots);
+  topology_.slots_of(owner).for_each([&](Slot slot) {
     if (!claimed.has(slot) && topology_.importing_from(slot).is_none()) uses_.owners.move_slot(slot, kNoNode);
   });
 }
@@ -86,6 +94,8 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
   }
   const NodeIndex former = known.primary;
   uses_.roles.set_primary(about);
+  // Older slots would count with the new epoch, and this node's UPDATE take them from their true owner.
+  if (!was_just_assigned(about, arrival.now.mono)) drop_unnamed(about, body.slots);
   uses_.epochs.assign_epoch(about, body.config_epoch);
   take_claim({about, body.config_epoch, former, arrival.now}, body.slots);
   note_heir(former, about, arrival.now.mono);
@@ -207,13 +217,12 @@ void Claims::leave_all_to_heir() { uses_.owners.move_all_slots(kSelf, kNoNode); 
 bool Claims::is_disowned(const Claim& claim, Slot slot) const {
   const NodeIndex owner = topology_.owner(slot);
   const NodeLinks& told = links(owner);
-  const auto is_recent = [&](MonoTime at) {
-    return at != MonoTime{} && claim.now.mono - at < settings_.node_timeout;
-  };
   if (told.claim_stamp == 0 || told.claim_stamp != claim.stamp) return false;
   if (told.claim_epoch != topology_.node(owner).config_epoch || topology_.node(owner).is_suspected())
     return false;
-  return !is_recent(told.claim_since) && !is_recent(told.assigned) && !told.claim.has(slot);
+  const bool is_new =
+      told.claim_since != MonoTime{} && claim.now.mono - told.claim_since < settings_.node_timeout;
+  return !is_new && !was_just_assigned(owner, claim.now.mono) && !told.claim.has(slot);
 }
 
 // `heir` followed `former` and has just shown itself a primary: in its place, if that one has

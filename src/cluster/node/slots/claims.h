@@ -35,6 +35,8 @@ class Claims final : public Part {
  private:
   void take_claim(const Claim& claim, std::string_view slots);
   void drop_old_claim(const Arrival& arrival);
+  [[nodiscard]] bool was_just_assigned(NodeIndex owner, MonoTime now) const;
+  void drop_unnamed(NodeIndex owner, std::string_view slots);
   bool follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now);
   void announce_winner(NodeIndex winner, MonoTime now);
   bool follow_above(const Claim& claim, bool is_heir);

@@ -312,5 +312,36 @@ TEST_F(OpenSlots, SlotsAreNotAssignedByOneThatHasJustStarted) {
   EXPECT_TRUE(may_assign(0));
 }
 
+// While the first primary is away the second is replaced, moves to the first one's shard, takes over there
+// and dies. What others tell of its new epoch is not about the slots that it had before.
+TEST(LongAway, AMemberDoesNotTellAPrimaryThatItsPredecessorHasItsSlots) {
+  constexpr std::size_t kAway = 0;
+  constexpr std::size_t kMoved = 1;
+  constexpr std::size_t kHeir = 3;
+  const std::string_view takeover[] = {"takeover"};
+  Loopback net(4);
+  net.form(3);
+  ASSERT_TRUE(net.node(kHeir).replicate(net.id(kMoved), net.now()));
+  net.run_for(2000ms);
+  const std::string away = net.id(kAway);
+  net.crash(kAway);
+  ASSERT_TRUE(net.node(kHeir).failover(takeover, net.now()));
+  net.run_for(2000ms);
+  const SlotBitmap inherited = net.node(kHeir).topology().slots_of(kSelf);
+  ASSERT_TRUE(net.node(kMoved).replicate(away, net.now()));
+  ASSERT_TRUE(net.node(kMoved).failover(takeover, net.now()));
+  net.run_for(2000ms);
+  net.crash(kMoved);
+
+  net.host(kHeir).is_frozen = true;  // the UPDATE comes before its claim
+  net.restart(kAway);
+  net.run_for(500ms);
+  ASSERT_TRUE(net.node(kAway).topology().self().is_replica());
+  net.host(kHeir).is_frozen = false;
+  net.run_for(4000ms);
+  EXPECT_TRUE(net.node(kHeir).topology().slots_of(kSelf) == inherited);
+  EXPECT_EQ(net.view(kAway, kHeir).slot_count, inherited.count());
+}
+
 }  // namespace
 }  // namespace skein
