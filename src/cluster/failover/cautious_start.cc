@@ -9,8 +9,8 @@ namespace {
 
 // Whether it can be told that nothing of this node's data is with that replica.
 bool has_nothing(const FormerReplica& replica) {
-  if (!replica.was_heard || replica.is_unsettled) return false;
-  if (!replica.still_follows) return replica.new_primary_was_heard;
+  if (!replica.was_heard) return false;
+  if (!replica.still_follows) return replica.has_left;
   if (replica.held && replica.held->is_whole) return replica.held->keys == 0;
   return replica.offset == ReplOffset{};
 }

@@ -52,11 +52,9 @@ struct FormerReplica {
   bool still_follows = true;  // this node
   bool may_stand = true;      // cluster-replica-no-failover is off
   bool takes_offers = false;  // by the bus: it is a Skein
-  // A primary whose claim has not been heard, or is of slots that it has lost: it may be about to follow this
-  // node.
-  bool is_unsettled = false;
-  // Of one that follows another: whether that one was heard, so that its claim has been judged.
-  bool new_primary_was_heard = false;
+  // It is, or follows, a primary whose claim was heard and stands. With a claim of slots that were lost, or
+  // behind another replica, it may be about to follow this node.
+  bool has_left = false;
   ReplOffset offset;             // as it says
   std::optional<HeldData> held;  // from those that know how to tell it
   int refusals = 0;              // so often it was offered the place and did not stand

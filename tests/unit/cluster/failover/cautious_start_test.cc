@@ -40,21 +40,11 @@ TEST_F(CautiousStartTest, ServesWhenNobodyHasData) {
   EXPECT_EQ(judge({}), CautionVerdict::kNobodyHasData);
 }
 
-TEST_F(CautiousStartTest, OneThatFollowsAnotherHasNothingOnceThatOneWasHeard) {
+TEST_F(CautiousStartTest, OneThatDoesNotFollowHasNothingOnceItHasLeftForGood) {
   FormerReplica left{.was_heard = true, .still_follows = false, .offset = ReplOffset{9}};
   EXPECT_EQ(judge({left}), CautionVerdict::kHoldBack);
-  left.new_primary_was_heard = true;
+  left.has_left = true;
   EXPECT_EQ(judge({left}), CautionVerdict::kNobodyHasData);
-}
-
-TEST_F(CautiousStartTest, WaitsForAPrimaryThatMayBeAboutToFollow) {
-  FormerReplica replaced{.was_heard = true,
-                         .still_follows = false,
-                         .is_unsettled = true,
-                         .new_primary_was_heard = true};
-  EXPECT_EQ(judge({replaced}), CautionVerdict::kHoldBack);
-  replaced.is_unsettled = false;
-  EXPECT_EQ(judge({replaced}), CautionVerdict::kNobodyHasData);
 }
 
 // Replicas that nobody hears may be gone for good.

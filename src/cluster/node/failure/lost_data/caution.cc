@@ -25,9 +25,7 @@ void Caution::hold_back_without_data(Now now) {
   if (!has_something_to_lose || uses_.caution_state.is_holding_back()) return;
   std::vector<NodeId> heirs;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    // The predecessor's other replicas may follow this node, whatever the file says.
-    const bool is_sibling = index != kSelf && !node.primary.is_none() && may_be_predecessor(node.primary);
-    if (node.primary == kSelf || may_be_predecessor(index) || is_sibling) heirs.push_back(node.id);
+    if (may_be_of_shard(index)) heirs.push_back(node.id);
   });
   if (heirs.empty()) return;
   uses_.decisions.decide(
@@ -46,17 +44,34 @@ void Caution::hold_back_without_data(Now now) {
 }
 
 // The node was replaced by this one perhaps a moment ago, with all of the data, and this node's file does not
-// know yet that it follows. A new member has no epoch, and others that lost all slots are soon heard to have
-// nothing.
+// know yet that it follows. A new member has no epoch, like one primary of a cluster that was made by hand,
+// but has not failed. Others that lost all slots are soon heard to have nothing.
 bool Caution::may_be_predecessor(NodeIndex index) const {
   const Node& node = topology_.node(index);
-  return index != kSelf && node.is_primary() && node.slot_count == 0 && node.config_epoch != Epoch{} &&
+  const bool is_new = node.config_epoch == Epoch{} && !node.has_failed();
+  return index != kSelf && node.is_primary() && node.slot_count == 0 && !is_new &&
          node.config_epoch < self().config_epoch;
+}
+
+// A replica ends up with the primary at the top of its chain, and a predecessor with this node: whatever the
+// table says, all of those may follow it in a moment.
+bool Caution::may_be_of_shard(NodeIndex index) const {
+  if (index == kSelf) return false;
+  // Headers of different ages can make a circle.
+  for (std::size_t steps = 0; steps < topology_.index_limit() && !index.is_none(); ++steps) {
+    if (index == kSelf || may_be_predecessor(index)) return true;
+    index = topology_.node(index).primary;
+  }
+  return false;
 }
 
 std::vector<FormerReplica> Caution::former_replicas(Now now) const {
   const auto was_heard = [&](NodeIndex index) {
     return health_.at(index).data_received >= uses_.caution_state.start().begun_at();
+  };
+  const auto stays_primary = [&](NodeIndex index) {
+    return !index.is_none() && was_heard(index) && topology_.node(index).is_primary() &&
+           links(index).claim_stamp != 0;
   };
   std::vector<FormerReplica> known;
   const auto add = [&](NodeIndex index) {
@@ -64,18 +79,16 @@ std::vector<FormerReplica> Caution::former_replicas(Now now) const {
     const auto told = std::find_if(told_.begin(), told_.end(),
                                    [&](const Told& replica) { return replica.replica == node.id; });
     const NodeHealth& heard = health_.at(index);
-    known.push_back(
-        {.index = index,
-         .was_heard = was_heard(index),
-         .answers = was_heard(index) && now.mono - heard.data_received <= settings_.node_timeout,
-         .still_follows = node.is_replica() && node.primary == kSelf,
-         .may_stand = !node.flags.has(NodeFlag::kNoFailover),
-         .takes_offers = settings_.mark_packets && heard.marks_packets,
-         .is_unsettled = node.is_primary() && links(index).claim_stamp == 0,
-         .new_primary_was_heard = node.is_primary() || (!node.primary.is_none() && was_heard(node.primary)),
-         .offset = heard.offset,
-         .held = told == told_.end() ? std::nullopt : told->held,
-         .refusals = told == told_.end() ? 0 : told->refusals});
+    known.push_back({.index = index,
+                     .was_heard = was_heard(index),
+                     .answers = was_heard(index) && now.mono - heard.data_received <= settings_.node_timeout,
+                     .still_follows = node.is_replica() && node.primary == kSelf,
+                     .may_stand = !node.flags.has(NodeFlag::kNoFailover),
+                     .takes_offers = settings_.mark_packets && heard.marks_packets,
+                     .has_left = stays_primary(node.is_primary() ? index : node.primary),
+                     .offset = heard.offset,
+                     .held = told == told_.end() ? std::nullopt : told->held,
+                     .refusals = told == told_.end() ? 0 : told->refusals});
   };
   for (const NodeId& id : uses_.caution_state.start().replicas()) {
     if (const NodeIndex index = topology_.find(id); !index.is_none()) add(index);

@@ -50,6 +50,7 @@ class Caution final : public Part {
   };
 
   [[nodiscard]] bool may_be_predecessor(NodeIndex index) const;
+  [[nodiscard]] bool may_be_of_shard(NodeIndex index) const;
   [[nodiscard]] std::vector<FormerReplica> former_replicas(Now now) const;
   [[nodiscard]] CautiousStart::Situation situation(std::span<const FormerReplica> known, Now now) const;
   void speak_again(Now now);
@@ -58,7 +59,7 @@ class Caution final : public Part {
   void watch_comparison(Now now);
   void hold_back_with_old_data(Now now);
   [[nodiscard]] bool is_replica_ahead() const;
-  [[nodiscard]] bool waits_for_predecessor() const;
+  [[nodiscard]] bool waits_for_unheard() const;
   [[nodiscard]] bool waits_for_answers(MonoTime now) const;
 
   Told& told_by(const NodeId& replica);

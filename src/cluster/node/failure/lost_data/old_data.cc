@@ -25,7 +25,7 @@ constexpr milliseconds kAnswerLimit{2000};
 
 void Caution::compare_data(const DataPlace& place, Now now) {
   if (!self().is_voter() || uses_.caution_state.is_holding_back()) return;
-  if (topology_.replicas_of(kSelf).empty() && !waits_for_predecessor()) return;
+  if (topology_.replicas_of(kSelf).empty() && !waits_for_unheard()) return;
   uses_.caution_state.set_own_place(place);
   compared_at_ = now.mono;
   asked_at_ = {};
@@ -38,18 +38,19 @@ bool Caution::is_replica_ahead() const {
   return std::any_of(told_.begin(), told_.end(), [](const Told& told) { return told.is_ahead; });
 }
 
-// A predecessor's first packet says whether it follows this node, which asks it then as any replica.
-bool Caution::waits_for_predecessor() const {
+// The first packet of a predecessor or a sibling says whether it follows this node, which asks it then as any
+// replica.
+bool Caution::waits_for_unheard() const {
   bool waits = false;
   topology_.for_each_node([&](NodeIndex index, const Node&) {
-    waits = waits || (may_be_predecessor(index) && health_.at(index).data_received <= shared_.started);
+    waits = waits || (may_be_of_shard(index) && health_.at(index).data_received <= shared_.started);
   });
   return waits;
 }
 
 bool Caution::waits_for_answers(MonoTime now) const {
   if (now - compared_at_ >= kAnswerLimit) return false;
-  if (waits_for_predecessor()) return true;
+  if (waits_for_unheard()) return true;
   const auto replicas = topology_.replicas_of(kSelf);
   return std::any_of(replicas.begin(), replicas.end(), [&](NodeIndex replica) {
     // A redis-server does not know the question.

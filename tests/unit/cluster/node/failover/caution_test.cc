@@ -175,6 +175,71 @@ TEST_F(Caution, WhomItHasJustReplacedMayHaveNewerData) {
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_voter());
 }
 
+// The first primary is replaced by one of its two replicas, while the other one, which keeps its data, is
+// down.
+class Siblings : public testing::Test {
+ protected:
+  Siblings() : net(5) {
+    net.form(3);
+    for (const std::size_t i : {kWinner, kSibling}) {
+      EXPECT_TRUE(net.node(i).replicate(net.id(kPredecessor), net.now()));
+      net.host(i).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+      net.host(i).keys.counts[0] = 5;
+    }
+    net.run_for(4000ms);
+    net.crash(kPredecessor);
+    net.crash(kSibling);
+    const auto& winner = net.node(kWinner);
+    EXPECT_TRUE(net.run_finely(20000ms,
+                               [&] { return winner.topology().self().is_primary() && !winner.is_saving(); }));
+  }
+  void start_empty(std::size_t i) {
+    net.host(i).data = DataFacts{};
+    net.host(i).keys.counts[0] = 0;
+    net.restart(i);
+    net.node(i).hold_back_without_data(net.now());
+    net.pump();
+  }
+  void expect_the_sibling_to_take_over() {
+    EXPECT_TRUE(net.run_finely(10000ms, [&] { return !net.node(kWinner).is_holding_back(); }));
+    EXPECT_TRUE(net.node(kSibling).topology().self().is_voter());
+    EXPECT_TRUE(net.node(kWinner).topology().self().is_replica());
+  }
+  static constexpr std::size_t kPredecessor = 0;
+  static constexpr std::size_t kWinner = 3;
+  static constexpr std::size_t kSibling = 4;
+  Loopback net;
+};
+
+TEST_F(Siblings, OneThatWasHeardToFollowThePredecessorIsWaitedFor) {
+  net.crash(kWinner);
+  for (const std::size_t i : {1, 2}) net.host(i).is_frozen = true;  // else they tell it who has won
+  net.restart(kSibling);
+  start_empty(kWinner);
+  net.run_finely(500ms);
+  ASSERT_TRUE(net.view(kSibling, kWinner).is_replica()) << "it has not heard of the election";
+  net.host(kSibling).is_frozen = true;
+  for (const std::size_t i : {1, 2}) net.host(i).is_frozen = false;
+  start_empty(kPredecessor);
+  ASSERT_TRUE(net.run_finely(8000ms, [&] { return net.view(kWinner, kPredecessor).is_replica(); }));
+  net.run_finely(300ms);
+  ASSERT_TRUE(net.node(kWinner).is_holding_back());
+  net.host(kSibling).is_frozen = false;
+  expect_the_sibling_to_take_over();
+}
+
+TEST_F(Siblings, OneThatFollowsAReplicaInTheFileIsWaitedFor) {
+  start_empty(kPredecessor);
+  ASSERT_TRUE(net.run_finely(8000ms, [&] { return net.view(kWinner, kPredecessor).is_replica(); }));
+  net.run_for(1000ms);
+  net.crash(kWinner);
+  start_empty(kWinner);
+  net.run_finely(4000ms);
+  ASSERT_TRUE(net.node(kWinner).is_holding_back());
+  net.restart(kSibling);
+  expect_the_sibling_to_take_over();
+}
+
 // One that lost its slots long ago is a member that says so: nobody waits for it after that.
 TEST_F(Caution, APrimaryWithoutSlotsIsWaitedForUntilItIsHeard) {
   const std::vector<std::string_view> range{"5461", "10921"};
@@ -293,6 +358,7 @@ TEST_F(Caution, StaysWhereNoReplicaHasNewerData) {
 TEST_F(Caution, TwoThatAreSilentDoNotWaitForEachOther) {
   for (const std::size_t i : {kPrimary, kOther, std::size_t{2}}) {
     net.host(i).data = DataFacts{};
+    net.host(i).keys.counts[0] = 0;
     net.crash(i);
   }
   net.host(kReplica).data = DataFacts{};
