@@ -240,6 +240,31 @@ TEST_F(Siblings, OneThatFollowsAReplicaInTheFileIsWaitedFor) {
   expect_the_sibling_to_take_over();
 }
 
+// Where nobody gives epochs, one primary keeps the 0 that all have begun with.
+TEST(Predecessors, OneWithoutAnEpochMayHaveTheData) {
+  constexpr std::size_t kWinner = 3;
+  Loopback net(4);
+  net.give_slots(0, 0, 99);
+  net.give_slots(1, 100, 199);
+  net.give_slots(2, 200, kSlotCount - 1);
+  for (const std::size_t i : {1, 2, 3})
+    ASSERT_TRUE(net.node(i).set_config_epoch(std::to_string(i), net.now()));
+  for (const std::size_t i : {1, 2, 3}) net.meet(0, i);
+  net.run_for(8000ms);
+  ASSERT_TRUE(net.node(kWinner).replicate(net.id(0), net.now()));
+  net.host(kWinner).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+  net.run_for(4000ms);
+  ASSERT_EQ(net.node(0).topology().self().config_epoch, Epoch{});
+  net.crash(0);
+  const auto& winner = net.node(kWinner);
+  ASSERT_TRUE(
+      net.run_finely(10000ms, [&] { return winner.topology().self().is_primary() && !winner.is_saving(); }));
+  net.crash(kWinner);
+  net.restart(kWinner);
+  net.node(kWinner).hold_back_without_data(net.now());
+  EXPECT_TRUE(net.node(kWinner).is_holding_back());
+}
+
 // One that lost its slots long ago is a member that says so: nobody waits for it after that.
 TEST_F(Caution, APrimaryWithoutSlotsIsWaitedForUntilItIsHeard) {
   const std::vector<std::string_view> range{"5461", "10921"};
