@@ -140,7 +140,9 @@ void IsolationWatch::look(const Hosts& hosts, const Network& network, WorldTime 
     auto& last = last_heard_[viewer->id().value];
     last.resize(hosts.size(), now);
     const bool serves = viewer->is_running() && viewer->node().state() == ClusterState::kOk;
-    if (!serves) serving_since_[viewer->id().value] = now;
+    WorldTime& serving_since = serving_since_.try_emplace(viewer->id().value, now).first->second;
+    // A restart may fit between two looks.
+    serving_since = serves ? std::max(serving_since, viewer->started_at()) : now;
     if (!viewer->is_running()) {
       std::fill(last.begin(), last.end(), now);  // what waits for it is news when it wakes
       continue;
@@ -149,7 +151,7 @@ void IsolationWatch::look(const Hosts& hosts, const Network& network, WorldTime 
     // A ping goes out within half the node timeout, its answer is missed after a whole one,
     // and what was on its way when the network was cut may still have arrived.
     const auto limit = 5 * viewer->settings().node_timeout / 2 + seconds{2};
-    if (now - serving_since_.try_emplace(viewer->id().value, now).first->second <= limit) continue;
+    if (now - serving_since <= limit) continue;
     const Topology& topology = viewer->node().topology();
     std::size_t voters = 0;
     for (const auto& host : hosts) {

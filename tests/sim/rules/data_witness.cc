@@ -119,6 +119,11 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyNumber key, Ke
     if (!later.is_saved || !later.slots.has(slot)) continue;
     const nanoseconds after = queue_.now() - later.at;
     if (after <= host.settings().node_timeout / kClockDrift) continue;
+    // Without the mark no voter confirms a primary, and time alone ends its doubt (docs/cluster.md).
+    const bool is_unknowable =
+        !host.settings().mark_packets && !later.winner->is_up() && !later.has_acknowledged;
+    if (is_unknowable && after >= rejoin_delay(host.settings().node_timeout)) later.is_outwaited = true;
+    if (later.is_outwaited) continue;
     broken(host,
            fmt::format("acknowledges a write to slot {} with epoch {}, {} us after {} was elected with {}",
                        slot.value, epoch.value, std::chrono::duration_cast<microseconds>(after).count(),

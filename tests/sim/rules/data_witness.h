@@ -5,6 +5,7 @@
 //    the primary, elections soon after a TAKEOVER, as that gives a vote which not everybody
 //    knows of, and slots that an operator moves.
 //  - A primary that voters confirm in its place keeps it only from an heir that has acknowledged nothing.
+//    Among members that pass for redis-server it does so by waiting, and only while that heir is down.
 //  - A replica that stands by itself holds data of the place it stands for: of its primary, or of one who
 //    had that place before, whatever nodes it has followed and whichever of them it has reached. It has
 //    known so since its start.
@@ -85,6 +86,7 @@ class DataWitness {
     WorldTime at;
     bool is_saved = false;  // before that a power loss undoes it
     bool has_acknowledged = false;
+    bool is_outwaited = false;  // it was down, and nobody could be asked about it
   };
   struct SlotKey {
     Slot slot;
