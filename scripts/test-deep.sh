@@ -72,7 +72,9 @@ deep_sim() {
   build release --target sim_tests sentinel_sim_tests sim_rewrite
   cores=$(nproc)
   share=$(((${SKEIN_DEEP_SEEDS:-1000} + cores - 1) / cores))
-  first=$((RANDOM * 1000))
+  # Seeds that have failed are run until they pass: others would hide what they found.
+  [ -s build/deep/sim.first ] || echo $((RANDOM * 1000)) >build/deep/sim.first
+  first=$(cat build/deep/sim.first)
   for ((core = 0; core < cores; ++core)); do
     # shellcheck disable=SC2016  # expanded by the inner shell
     SKEIN_SIM_SEEDS=$share SKEIN_SIM_FIRST_SEED=$((first + core * share)) bash -c '
@@ -86,6 +88,7 @@ deep_sim() {
     echo "== seeds from $((first + core * share))"
     tail -n 40 "build/release/sim-$core.log"
   done
+  [ "$status" != 0 ] || rm build/deep/sim.first
   return $status
 }
 
