@@ -176,7 +176,8 @@ class FullDiskTest(unittest.TestCase):
         for number in range(2, 5):
             server.signal((signal.SIGTERM, signal.SIGINT)[number % 2])
             wait_until(lambda number=number: server.log().count(", can't exit") == number, 20, "the signal to be refused")
-        self.assertEqual(writer.request("STRLEN", "changed"), b":%d\r\n" % LARGE)
+            # The log tells of the refusal before the server is done with it: only after a reply is the next signal no second one.
+            self.assertEqual(writer.request("STRLEN", "changed"), b":%d\r\n" % LARGE)
         self.limit(server)
         self.assertEqual(server.terminate(), 0)
         server.start()
