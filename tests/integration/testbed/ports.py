@@ -1,11 +1,8 @@
 """Free loopback ports, each with its cluster-bus port (10000 above) free as well."""
 
-import fcntl
 import os
-import pathlib
 import random
 import socket
-import tempfile
 
 # Below the range the kernel takes for outgoing connections (32768 and up), both of them, so
 # that no client of a test sits on a port a server is about to ask for.
@@ -17,7 +14,7 @@ SHARES = 12
 
 _random = random.Random(os.getpid() ^ int.from_bytes(os.urandom(4), "big"))
 _given = set()
-_share = None  # (lowest, highest, the open file whose lock makes it ours)
+_share = None  # (lowest, highest, the socket whose name makes it ours)
 
 
 def _is_free(host, port):
@@ -33,14 +30,15 @@ def _is_free(host, port):
 def _take_share():
     width = (BUS_OFFSET // SHARES)  # a share and its bus ports never meet another share
     for number in _random.sample(range(SHARES), SHARES):
-        file = open(pathlib.Path(tempfile.gettempdir()) / f"skein-test-ports-{os.getuid()}-{number}", "w")
+        # An abstract name holds wherever the ports do: a test in a chroot would not see a lock file.
+        claim = socket.socket(socket.AF_UNIX)
         try:
-            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            claim.bind(f"\0skein-test-ports-{number}")
         except OSError:
-            file.close()
+            claim.close()
             continue
         lowest = LOWEST + number * width
-        return lowest, lowest + width - 1, file
+        return lowest, lowest + width - 1, claim
     return LOWEST, HIGHEST, None
 
 
