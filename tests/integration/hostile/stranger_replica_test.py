@@ -103,7 +103,8 @@ class Strangers(unittest.TestCase):
             stranger.send(request_bytes("REPLCONF", "rdb-filter-only", words))
             self.assertTrue(stranger.read_reply().startswith(b"-ERR Unsupported rdb-filter-only option: functions"))
             peak = next(line for line in pathlib.Path(f"/proc/{primary.pid}/status").read_text().splitlines() if "VmHWM" in line)
-            self.assertLess(int(peak.split()[1]) * 1024, 200 * MB)
+            if not primary.is_sanitized():
+                self.assertLess(int(peak.split()[1]) * 1024, 200 * MB)
 
     def test_nobody_makes_a_replica_of_a_cluster_leave_its_primary(self):
         options = {"cluster_enabled": "yes", "cluster_node_timeout": 5000}
