@@ -29,6 +29,20 @@ std::shared_ptr<Instance> best_of(const Shard& shard, const Periods& periods, Mo
   return best;
 }
 
+// A replica that says it is a primary tells no offset, and a Sentinel that has just started knows of no
+// promotion. Its history shows whether it has all that the best one has, and more.
+std::shared_ptr<Instance> ahead_of(std::shared_ptr<Instance> best, const Periods& periods, MonoTime now) {
+  for (const auto& other : best->shard.replicas) {
+    if (other->role != Role::kPrimary || !other->history || !best->history) continue;
+    if (judge_fitness(*other, periods, now) != Fitness::kFit) continue;
+    History behind = *best->history;
+    // A redis-server that has only read its dump has no backlog, but a replica's offset is exact.
+    behind.counts_writes |= best->role == Role::kReplica;
+    if (other->history->holds(behind) && !behind.holds(*other->history)) best = other;
+  }
+  return best;
+}
+
 // A replica with data would follow one without them, and throw them away.
 bool somebody_has_data(const Shard& shard) {
   return std::any_of(shard.replicas.begin(), shard.replicas.end(), [](const auto& replica) {
@@ -110,7 +124,8 @@ std::shared_ptr<Instance> choose_replica(const Shard& shard, const Periods& peri
     if (fitness == Fitness::kFit || fitness == Fitness::kLacksData) return best;
   }
   best = best_of(shard, periods, now, Fitness::kFit);
-  if (best != nullptr || data_awaited_until(shard, periods, now)) return best;
+  if (best != nullptr) return ahead_of(best, periods, now);
+  if (data_awaited_until(shard, periods, now)) return nullptr;
   auto without = best_of(shard, periods, now, Fitness::kLacksData);
   // A primary that answers has the data. Where a person wants it, it hands over to whoever has got them by
   // then.

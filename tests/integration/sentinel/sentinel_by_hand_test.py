@@ -62,6 +62,14 @@ class PromotedByHand(Watched, unittest.TestCase):
         self.wait_for_replica(self.primary, self.promoted)
         self.assertEqual(b"1", self.again(lambda: self.primary.ask("GET", "old")))
 
+    def test_its_writes_stay_without_the_primary(self):
+        self.replicas[0].ask("SAVE")
+        self.lose_site()
+        for process in self.site[1:]:
+            process.start()
+        self.wait_for_replica(self.replicas[0], self.promoted)
+        self.assertEqual([WRITES] * 2, [self.writes(server) for server in self.replicas])
+
     def facts_of_promoted(self, sentinel):
         with sentinel.connect() as client:
             _, replicas = parse_reply(client.request("SENTINEL", "REPLICAS", "shop"))
