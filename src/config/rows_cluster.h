@@ -21,6 +21,15 @@ inline constexpr NumberField kBacklogField{[](const Settings& s) {
                                                  static_cast<std::uint64_t>(value < 16384 ? 16384 : value);
                                            }};
 
+// An operator's word takes back what replicas have done to it.
+inline constexpr NumberField kOldestPeerField{[](const Settings& s) {
+                                                return static_cast<std::int64_t>(s.oldest_peer());
+                                              },
+                                              [](Settings& s, std::int64_t value) {
+                                                s.oldest_peer_given = static_cast<PeerAge>(value);
+                                                s.oldest_peer_found = PeerAge::kCurrent;
+                                              }};
+
 inline constexpr std::array kReplicationRows{
     special("replicaof", "", kReplicaofField).also("slaveof").at_start().trait(kManyWords).needs(2).acts(),
     text<&S::masteruser>("masteruser", "").trait(kSensitive).acts(),
@@ -66,6 +75,10 @@ inline constexpr std::array kReplicationRows{
         .also("min-slaves-max-lag")
         .acts(),
     choice<&S::propagation_error_behavior>("propagation-error-behavior", "ignore", kPropagationWords).acts(),
+    with_field(choice<&S::oldest_peer_given>("oldest-peer", "none", kPeerAgeWords), kOldestPeerField)
+        .acts(SettingAction::kOldestPeer)
+        .noted(
+            "not redis's: data that this version of Redis cannot hold is refused; a replica in sync lowers it"),
 };
 
 inline constexpr std::array kClusterRows{

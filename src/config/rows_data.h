@@ -11,6 +11,7 @@ namespace skein {
 inline constexpr std::string_view kPolicyWords[] = {"volatile-lru",   "volatile-lfu", "volatile-random",
                                                     "volatile-ttl",   "allkeys-lru",  "allkeys-lfu",
                                                     "allkeys-random", "noeviction"};
+inline constexpr std::string_view kRdbFormatWords[] = {"redis", "valkey"};
 inline constexpr std::string_view kFsyncWords[] = {"everysec", "always", "no"};
 
 inline constexpr std::string_view kAlwaysLazy =
@@ -106,6 +107,9 @@ inline constexpr std::array kPersistenceRows{
         .acts(SettingAction::kLookAtDump),
     boolean<&S::rdbcompression>("rdbcompression", "yes").acts(),
     boolean<&S::rdbchecksum>("rdbchecksum", "yes").at_start().acts(),
+    choice<&S::rdb_format>("rdb-format", "redis", kRdbFormatWords)
+        .acts()
+        .noted("not redis's: whose format files and payloads have that hold hash fields with an expiry"),
     boolean<&S::rdb_del_sync_files>("rdb-del-sync-files", "no").acts(),
     boolean<&S::rdb_save_incremental_fsync>("rdb-save-incremental-fsync", "yes").acts(),
     boolean<&S::stop_writes_on_bgsave_error>("stop-writes-on-bgsave-error", "yes").acts(),

@@ -113,6 +113,7 @@ Result<void> SettingEffects::apply_client_limit() {
 Result<void> SettingEffects::apply(const Directive& directive, const SettingsChange& change) {
   switch (directive.action) {
     case SettingAction::kNone:
+    case SettingAction::kOldestPeer:
     case SettingAction::kLookAtDump: break;  // once, when all have been applied
     case SettingAction::kListen: return listen_anew(directive, change);
     case SettingAction::kEnterDirectory: {

@@ -1,12 +1,43 @@
 // The version of redis whose commands and replies these are: what HELLO and INFO say and
-// what client libraries decide by.
+// what client libraries decide by. And the versions of other servers, as far as data has to suit them.
 #pragma once
 
+#include <array>
+#include <cstddef>
+#include <cstdint>
 #include <string_view>
 
 namespace skein {
 
 inline constexpr std::string_view kRedisVersion = "7.0.15";
 inline constexpr int kRedisVersionNumber = 0x07000f;  // a byte for each part
+
+// How old another server is, as far as that decides what it can hold. The older, the greater: the oldest of
+// several is their maximum.
+enum class PeerAge : std::uint8_t {
+  kCurrent,  // Redis from 8.0 on, Valkey from 9.0 on, Skein
+  kRedis74,  // holds all that Skein does, and lacks some commands
+  kRedis70,  // no expiries of hash fields: also Redis 7.2, and Valkey before 9.0
+  kRedis62,  // no functions either, and RDB 9
+};
+
+// The values of `oldest-peer`, in the order of the enumerators.
+inline constexpr auto kPeerAgeWords = std::to_array<std::string_view>({"none", "7.4", "7.0", "6.2"});
+[[nodiscard]] constexpr std::string_view name_of(PeerAge age) {
+  return kPeerAgeWords[static_cast<std::size_t>(age)];
+}
+
+[[nodiscard]] constexpr bool holds_field_expiries(PeerAge age) { return age < PeerAge::kRedis70; }
+[[nodiscard]] constexpr bool holds_functions(PeerAge age) { return age < PeerAge::kRedis62; }
+
+// Beyond RDB 11 each family has a format that the other one refuses.
+enum class RdbFamily : std::uint8_t { kRedis, kValkey };
+
+// The reader that a file or a payload is written for.
+struct RdbAudience {
+  PeerAge age = PeerAge::kCurrent;
+  RdbFamily family = RdbFamily::kRedis;
+  friend bool operator==(const RdbAudience&, const RdbAudience&) = default;
+};
 
 }  // namespace skein

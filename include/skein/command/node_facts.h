@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include <skein/base/ids.h>
+#include <skein/base/redis_version.h>
 #include <skein/base/time.h>
 
 namespace skein {
@@ -55,6 +56,8 @@ struct NodeFacts {
   // shut.
   std::function<bool(int db, const Command& command, std::span<const std::string_view> arguments)>
       shows_unwritten;
+  // Of the replicas that are connected, and of theirs.
+  PeerAge oldest_replica = PeerAge::kCurrent;
   // The error for calls that meet kBusy; empty: they wait.
   std::string busy_refusal;
   bool file_is_replaced = false;  // a new file is being begun, which may end the trouble

@@ -10,6 +10,7 @@
 #include <string>
 
 #include <skein/base/ids.h>
+#include <skein/base/redis_version.h>
 #include <skein/base/time.h>
 
 namespace skein {
@@ -27,6 +28,10 @@ struct ReplicaSession {
   bool rdb_only = false;   // a tool that wants a snapshot and no stream
   bool wants_keys = true;  // rdb-filter-only
   bool wants_functions = true;
+  bool is_skein = false;            // capa skein: it reads all that this node writes
+  std::optional<int> valkey_major;  // version; a Skein tells one, too
+  // With its ACKs a Skein tells the oldest of its own replicas.
+  PeerAge oldest_behind = PeerAge::kCurrent;
 
   // In the order a full sync goes through them. A partial resync begins at kOnline.
   enum class Phase : std::uint8_t {

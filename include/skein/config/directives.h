@@ -56,6 +56,7 @@ enum class SettingAction : std::uint8_t {
   kCrashReports,
   kAllocatorThread,
   kWatchdog,
+  kOldestPeer,
 };
 
 enum DirectiveTrait : std::uint16_t {

@@ -6,8 +6,10 @@
 #pragma once
 
 #include <skein/base/endpoint_type.h>
+#include <skein/base/redis_version.h>
 #include <skein/base/time.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string>
@@ -227,6 +229,7 @@ struct PersistenceSettings {
   std::string dbfilename;
   bool rdbcompression{};
   bool rdbchecksum{};
+  RdbFamily rdb_format{};  // our own
   bool rdb_del_sync_files{};
   bool rdb_save_incremental_fsync{};
   bool stop_writes_on_bgsave_error{};
@@ -272,6 +275,11 @@ struct ReplicationSettings {
   int min_replicas_to_write{};
   seconds min_replicas_max_lag{};
   PropagationErrors propagation_error_behavior{};
+  // oldest-peer, our own: what an operator has said, and what replicas have lowered it to since.
+  PeerAge oldest_peer_given{};
+  PeerAge oldest_peer_found{};
+
+  [[nodiscard]] PeerAge oldest_peer() const { return std::max(oldest_peer_given, oldest_peer_found); }
 };
 
 struct ClusterSettings {
@@ -333,6 +341,9 @@ struct Settings : NetworkSettings,
                   PersistenceSettings,
                   ReplicationSettings,
                   ClusterSettings,
-                  TlsSettings {};
+                  TlsSettings {
+  // Of the files and payloads that are for nobody in particular.
+  [[nodiscard]] RdbAudience rdb_audience() const { return {oldest_peer(), rdb_format}; }
+};
 
 }  // namespace skein

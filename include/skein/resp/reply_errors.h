@@ -131,6 +131,13 @@ inline std::string unknown_subcommand(std::string_view subcommand, std::string_v
                      container);
 }
 
+// `what` is data that servers of this version cannot hold.
+inline std::string too_new_for_peer(std::string_view what, std::string_view version) {
+  return fmt::format(
+      "ERR oldest-peer is {0}, and Redis {0} cannot hold {1}. Once no replica is that old: CONFIG SET oldest-peer none",
+      version, what);
+}
+
 inline std::string unknown_client_type(std::string_view type) {
   return fmt::format("ERR Unknown client type '{}'", type);
 }

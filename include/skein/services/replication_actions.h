@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/redis_version.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 
@@ -65,6 +66,15 @@ struct ReplicationFacts {
   std::vector<Replica> replicas;
   std::uint64_t good_replicas = 0;  // min_slaves_good_slaves
 
+  std::string oldest_peer_lowered_by;  // the replica's address; empty: none has lowered it
+  // Set while a replica keeps asking for a data set that it cannot hold.
+  struct Refusal {
+    std::string replica;
+    std::string reason;
+    std::string cure;
+  };
+  std::optional<Refusal> refusal;
+
   // INFO stats.
   std::uint64_t full_syncs = 0;
   std::uint64_t partial_syncs = 0;
@@ -110,6 +120,9 @@ class ReplicationActions {
   virtual void on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) = 0;
   // REPLCONF GETACK from our primary: answer it, once what came before has been executed.
   virtual void acknowledge_to_primary() = 0;
+
+  // Our primary's stream tells its oldest-peer, which is to hold here after a promotion.
+  virtual void on_primary_oldest_peer(PeerAge) {}
 
   // WAIT. How many replicas have acknowledged everything this session has written.
   [[nodiscard]] virtual std::uint64_t acknowledged_by(const Session& session) = 0;
