@@ -12,10 +12,12 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, request_bytes, wait_until  # noqa: E402
+from testbed.ports import deaf_port  # noqa: E402
 from testbed.replication import server_of, wait_same_data  # noqa: E402
 from testbed.tamper import HoldPayload, Proxy  # noqa: E402
 
 MIB = 1024 * 1024
+ONE_PORT, OTHER_PORT = deaf_port(), deaf_port()
 
 
 class LazyReplica:
@@ -110,7 +112,7 @@ class SlowReplicas(unittest.TestCase):
         return int(server.info("memory")["used_memory"])
 
     def attach(self, server, *options, **how):
-        replica = LazyReplica(server, "listening-port", "1", *options, **how)
+        replica = LazyReplica(server, "listening-port", ONE_PORT, *options, **how)
         self.addCleanup(replica.close)
         return replica
 
@@ -168,9 +170,9 @@ class SlowReplicas(unittest.TestCase):
         # It comes back, and waits; another one need not.
         again = self.attach(server, "capa", "eof")
         wait_until(lambda: "state=wait_bgsave" in self.state(server))
-        self.assertRegex(server.log(), r"127\.0\.0\.1:1 waits \d seconds for its full sync")
+        self.assertRegex(server.log(), rf"127\.0\.0\.1:{ONE_PORT} waits \d seconds for its full sync")
         self.assertIn("larger client-output-buffer-limit for replicas (now 262144 0 0)", server.log())
-        other = LazyReplica(server, "listening-port", "2", "capa", "eof")
+        other = LazyReplica(server, "listening-port", OTHER_PORT, "capa", "eof")
         self.addCleanup(other.close)
         other.full_sync_begins()
         other.read_snapshot()
@@ -181,7 +183,7 @@ class SlowReplicas(unittest.TestCase):
         again.read_snapshot()
         wait_until(lambda: "state=online" in self.state(server))
         # Once it has caught up all is as it was.
-        wait_until(lambda: server.log().count("Synchronization with replica 127.0.0.1:1 succeeded") == 1)
+        wait_until(lambda: server.log().count(f"Synchronization with replica 127.0.0.1:{ONE_PORT} succeeded") == 1)
         again.close()
         wait_until(lambda: server.info("replication")["connected_slaves"] == "1")
         last = self.attach(server, "capa", "eof")
@@ -192,14 +194,14 @@ class SlowReplicas(unittest.TestCase):
         server = self.primary(repl_diskless_sync_delay=3600, repl_diskless_sync_max_replicas=2,
                               repl_backlog_size=64 * 1024, rdbcompression="no", client_output_buffer_limit="replica 1mb 0 0")
         write(server, 8, keys=800)
-        both = {port: LazyReplica(server, "listening-port", port, "capa", "eof") for port in ("1", "2")}
+        both = {port: LazyReplica(server, "listening-port", port, "capa", "eof") for port in (ONE_PORT, OTHER_PORT)}
         for replica in both.values():
             self.addCleanup(replica.close)
             replica.full_sync_begins()
-        offset = both["1"].offset
+        offset = both[ONE_PORT].offset
         write(server, 12)  # less than sixteen times what one may be behind, and more for two
         wait_until(lambda: server.info("replication")["connected_slaves"] == "1")
-        left = both.pop("1" if ",port=1," in self.state(server) else "2")
+        left = both.pop(ONE_PORT if f",port={ONE_PORT}," in self.state(server) else OTHER_PORT)
         self.assertTrue(both.popitem()[1].is_cut())
         left.read_snapshot()
         left.read(int(server.info("replication")["master_repl_offset"]) - offset)

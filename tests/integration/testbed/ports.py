@@ -1,5 +1,6 @@
 """Free loopback ports, each with its cluster-bus port (10000 above) free as well."""
 
+import atexit
 import os
 import random
 import socket
@@ -57,6 +58,14 @@ def free_port(hosts=("127.0.0.1",)):
             _given.update(wanted)
             return port
     raise AssertionError("no free port")
+
+
+def deaf_port():
+    """A port that stays this process's and refuses connections: what a replica that is only a socket says it listens on."""
+    holder = socket.socket()
+    holder.bind(("127.0.0.1", 0))
+    atexit.register(holder.close)
+    return holder.getsockname()[1]
 
 
 def free_ports(count, hosts=("127.0.0.1",)):

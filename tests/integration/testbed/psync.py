@@ -1,9 +1,11 @@
 """A replica that is nothing but a socket: it asks for a sync, keeps the snapshot's bytes and reads the stream."""
 
+from .ports import deaf_port
 from .resp import Closed, Connection, parse_reply, reply_end, request_bytes
 
 ACK_PERIOD = 0.1  # seconds
 PATIENCE = 200
+LISTENING_PORT = deaf_port()  # Skein asks there which version the replica is
 
 
 class BareReplica:
@@ -17,7 +19,7 @@ class BareReplica:
         if server.password:
             self.link.ask("AUTH", server.password)
         words = [word for each in capabilities for word in ("capa", each)]
-        self.link.ask("REPLCONF", "listening-port", "1", *words)
+        self.link.ask("REPLCONF", "listening-port", LISTENING_PORT, *words)
         for option in options:
             self.link.ask("REPLCONF", *option)
         self.link.send(request_bytes("PSYNC", replid, next_byte))
