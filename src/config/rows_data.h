@@ -111,6 +111,11 @@ inline constexpr std::array kPersistenceRows{
         .acts()
         .noted("not redis's: whose format files and payloads have that hold hash fields with an expiry"),
     boolean<&S::rdb_del_sync_files>("rdb-del-sync-files", "no").acts(),
+    boolean<&S::rdb_skip_unsupported>("rdb-skip-unsupported", "no")
+        .at_start()
+        .acts()
+        .noted(
+            "not redis's: a start leaves out keys of types that cannot be held, and keeps the files as they were"),
     boolean<&S::rdb_save_incremental_fsync>("rdb-save-incremental-fsync", "yes").acts(),
     boolean<&S::stop_writes_on_bgsave_error>("stop-writes-on-bgsave-error", "yes").acts(),
     integer<&S::rdb_key_save_delay>("rdb-key-save-delay", "0", INT_MIN, kIntMax).trait(kHidden).acts(),

@@ -7,6 +7,8 @@
 #include <skein/base/checksums.h>
 #include <skein/base/memory.h>
 
+#include "left_out.h"
+#include "long_operands.h"
 #include "rdb_format.h"
 #include "rdb_reader.h"
 #include "rdb_refusals.h"
@@ -23,6 +25,53 @@ std::string_view with_footer(rdb::Encoder& out) {
   out.little_endian(Version{rdb::kWrittenVersion});
   out.little_endian(crc64(0, out.view()));
   return out.view();
+}
+
+int version_of(std::string_view payload) {
+  return rdb::load_le<Version>(payload.data() + payload.size() - kFooterSize);
+}
+
+std::uint64_t stored_sum(std::string_view payload) {
+  return rdb::load_le<std::uint64_t>(payload.data() + payload.size() - rdb::kChecksumSize);
+}
+
+// Redis takes 0 for a version like any other.
+std::optional<rdb::Lineage> lineage_of_payload(std::string_view payload) {
+  return rdb::lineage_of(std::max(version_of(payload), 1));
+}
+
+struct PayloadValue {
+  const rdb::TypeRow* type;
+  std::string_view bytes;
+  rdb::Losses losses;
+};
+
+// Behind what Redis may put in front of the type.
+Result<PayloadValue> find_value(std::string_view payload) {
+  if (payload.size() <= kFooterSize) return Error("the payload holds no value");
+  const rdb::Lineage lineage = lineage_of_payload(payload).value_or(rdb::Lineage::kShared);
+  payload.remove_suffix(kFooterSize);
+  const auto take_opcode = [&](std::uint8_t code) {
+    const bool is_there = lineage == rdb::Lineage::kRedis && payload.starts_with(static_cast<char>(code));
+    if (is_there) payload.remove_prefix(1);
+    return is_there;
+  };
+  rdb::Losses losses;
+  if (take_opcode(rdb::opcode::kBlessed)) losses.add(rdb::Loss::kBlessing);
+  if (take_opcode(rdb::opcode::kKeyMeta)) {
+    rdb::LongOperands operands;
+    rdb::ValueReader& reader = operands.begin(rdb::LongRecord::kKeyMetadata);
+    if (reader.go_on(payload, true) != rdb::ValueReader::Look::kWhole)
+      return Error(reader.problem()).within("the key's metadata");
+    payload.remove_prefix(reader.taken());
+    losses.add(rdb::Loss::kKeyMetadata);
+  }
+  if (payload.empty()) return Error("the payload holds no value");
+  const auto type_byte = static_cast<std::uint8_t>(payload[0]);
+  const rdb::TypeRow* type = rdb::find_type(lineage, type_byte);
+  if (type == nullptr) return Error(fmt::format("there is no type {}", type_byte));
+  if (!type->is_held) return Error(fmt::format("type {} ({}) is not supported", type->type, type->name));
+  return PayloadValue{type, payload.substr(1), losses};
 }
 
 }  // namespace
@@ -65,50 +114,57 @@ Result<std::vector<std::string>> restore_libraries(std::string_view payload) {
 }
 
 bool is_dump_payload(std::string_view payload, bool checks_sum) {
-  if (payload.size() < kFooterSize) return false;
-  const char* footer = payload.data() + payload.size() - kFooterSize;
-  if (rdb::load_le<Version>(footer) > rdb::kNewestVersion) return false;
-  if (!checks_sum) return true;
-  const auto stored = rdb::load_le<std::uint64_t>(footer + sizeof(Version));
-  return stored == crc64(0, payload.substr(0, payload.size() - rdb::kChecksumSize));
+  if (payload.size() < kFooterSize || !lineage_of_payload(payload)) return false;
+  return !checks_sum ||
+         stored_sum(payload) == crc64(0, payload.substr(0, payload.size() - rdb::kChecksumSize));
 }
 
+bool is_unsummed_payload(std::string_view payload) {
+  return is_dump_payload(payload, false) && stored_sum(payload) == 0 &&
+         lineage_of_payload(payload) == rdb::Lineage::kRedis;
+}
+
+bool is_newer_payload(std::string_view payload) { return version_of(payload) > rdb::kWrittenVersion; }
+
 std::size_t unpacked_size(std::string_view payload) {
-  const rdb::TypeRow* type =
-      payload.empty() ? nullptr : rdb::find_type(static_cast<std::uint8_t>(payload[0]));
-  if (type != nullptr && type->make_builder != nullptr) {
+  const auto value = find_value(payload);
+  if (!value) return payload.size();
+  if (value->type->make_builder != nullptr) {
     rdb::Scratch scratch;
     rdb::ValueReader reader(scratch);
-    const auto builder = type->make_builder();
-    reader.begin(type->shape, *builder, {});
-    return std::max(reader.measure(payload.substr(1)), payload.size());
+    const auto builder = value->type->make_builder();
+    reader.begin(value->type->shape, *builder, {});
+    return std::max(reader.measure(value->bytes), payload.size());
   }
   // A packed value is one string that directly follows the type.
-  const rdb::StringHead head = rdb::read_string_head(payload, 1);
+  const rdb::StringHead head = rdb::read_string_head(value->bytes, 0);
   const bool is_packed =
       head.found == rdb::Found::kWhole && head.coding == rdb::StringHead::Coding::kCompressed;
   return is_packed ? std::max<std::size_t>(head.plain, payload.size()) : payload.size();
 }
 
 Result<OwnedEntry> restore_value(std::string_view payload, std::string_view key,
-                                 std::optional<UnixMillis> expiry, const ValueRules& rules) {
-  if (payload.size() <= kFooterSize) return Error("the payload holds no value");
-  payload.remove_suffix(kFooterSize);
-  const auto type_byte = static_cast<std::uint8_t>(payload[0]);
-  const rdb::TypeRow* type = rdb::find_type(type_byte);
-  if (type == nullptr) return Error(fmt::format("there is no type {}", type_byte));
-  if (!type->is_built()) return Error(fmt::format("type {} ({}) is not supported", type->type, type->name));
+                                 std::optional<UnixMillis> expiry, const ValueRules& rules,
+                                 const std::function<void(std::string_view)>& remark) {
+  auto value = find_value(payload);
+  if (!value) return value.error();
+  const rdb::TypeRow& type = *value->type;
   rdb::Scratch scratch;
   rdb::ValueReader reader(scratch);
-  const auto builder = type->make_builder != nullptr ? type->make_builder() : nullptr;
+  const auto builder = type.make_builder != nullptr ? type.make_builder() : nullptr;
   const rdb::ValueTarget target{.key = key, .expiry = expiry, .rules = &rules, .refuses_twice = true};
-  builder != nullptr ? reader.begin(type->shape, *builder, target) : reader.begin(type->from_string, target);
-  payload.remove_prefix(1);
-  if (reader.go_on(payload, true) != rdb::ValueReader::Look::kWhole)
-    return Error(rdb::refuse_value(*type, key, reader.problem()));
-  if (reader.taken() < payload.size())
-    return Error(rdb::refuse_value(*type, key, "more bytes follow the value"));
-  if (reader.is_empty()) return Error(rdb::refuse_value(*type, key, "it has no elements"));
+  builder != nullptr ? reader.begin(type.shape, *builder, target) : reader.begin(type.from_string, target);
+  if (reader.go_on(value->bytes, true) != rdb::ValueReader::Look::kWhole)
+    return Error(rdb::refuse_value(type, key, reader.problem()));
+  if (reader.taken() < value->bytes.size())
+    return Error(rdb::refuse_value(type, key, "more bytes follow the value"));
+  if (reader.is_empty()) return Error(rdb::refuse_value(type, key, "it has no elements"));
+  value->losses.add(reader.losses());
+  if (remark && value->losses.any()) {
+    rdb::LossCounts counts;
+    counts.add(value->losses, key);
+    for (const std::string& line : counts.lines()) remark(line);
+  }
   return reader.finish();
 }
 

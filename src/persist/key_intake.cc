@@ -88,6 +88,9 @@ void KeyIntake::finish() {
 }
 
 void KeyIntake::take(KeyRecord& record) {
+  // The bytes of the record's key may be gone; those of its entry are not.
+  if (record.losses.any() && !record.is_gone && (record.target.keep || !batch_)) [[unlikely]]
+    losses_.add(record.losses, record.target.keep ? record.entry->key() : record.target.key);
   if (record.target.keep) {
     record.entry->set_access_clock(batch_->db().access_clock(record.use));
     refuse_twice(batch_->add(std::move(record.entry), record.at));

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "left_out.h"
 #include "rdb_batch.h"
 #include "seen_keys.h"
 #include "values/value_makers.h"
@@ -52,6 +53,7 @@ class KeyIntake {
   [[nodiscard]] const std::optional<Refusal>& refusal() const { return refusal_; }
   [[nodiscard]] std::uint64_t loaded() const { return loaded_; }
   [[nodiscard]] std::uint64_t expired() const { return expired_; }
+  [[nodiscard]] const LossCounts& losses() const { return losses_; }
 
  private:
   void take(KeyRecord& record);
@@ -70,6 +72,7 @@ class KeyIntake {
   std::optional<Refusal> refusal_;
   std::uint64_t loaded_ = 0;
   std::uint64_t expired_ = 0;
+  LossCounts losses_;
 };
 
 }  // namespace skein::rdb

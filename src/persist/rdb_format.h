@@ -1,4 +1,5 @@
-// The numbers of the RDB format; docs/rdb.md tells what they mean. Value types are in rdb_types.h.
+// The numbers of the RDB format; docs/rdb.md tells what they mean. Value types are in rdb_types.h, the
+// versions that are read in rdb_versions.h.
 #pragma once
 
 #include <cstddef>
@@ -9,15 +10,22 @@ namespace skein::rdb {
 
 inline constexpr std::string_view kMagic = "REDIS";
 inline constexpr std::string_view kValkeyMagic = "VALKEY";
-inline constexpr std::size_t kHeaderSize = 9;  // magic and four digits
-inline constexpr int kOldestVersion = 1;
-inline constexpr int kNewestVersion = 11;
+inline constexpr std::string_view kEnvelopeMagic = "VCS";  // of a file that Valkey has compressed as a whole
+inline constexpr std::size_t kHeaderSize = 9;              // magic and four digits
 inline constexpr int kWrittenVersion = 10;
 // Since then a file ends with a checksum.
 inline constexpr int kChecksumVersion = 5;
 inline constexpr std::size_t kChecksumSize = 8;
 
 namespace opcode {
+// Of Redis alone.
+inline constexpr std::uint8_t kBlessed = 241;
+inline constexpr std::uint8_t kHashTemplate = 242;
+inline constexpr std::uint8_t kKeyMeta = 243;
+// Of Valkey alone.
+inline constexpr std::uint8_t kReplicatedCommand = 242;
+inline constexpr std::uint8_t kSlotImport = 243;
+// Of both.
 inline constexpr std::uint8_t kSlotInfo = 244;
 inline constexpr std::uint8_t kFunction = 245;
 inline constexpr std::uint8_t kFunctionPreRelease = 246;

@@ -1,12 +1,14 @@
 // Finds where each record of an RDB file ends, while its bytes are still arriving.
 //
 // A record is an opcode with its operands, or a type byte with a key. The value behind a key is
-// value_reader.h's, what a record means the loader's business.
+// value_reader.h's, operands of any number are long_operands.h's, and what a record means the loader's
+// business.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
 
+#include "long_operands.h"
 #include "values/rdb_types.h"
 
 namespace skein::rdb {
@@ -14,15 +16,15 @@ namespace skein::rdb {
 class Framer {
  public:
   enum class Look : std::uint8_t {
-    kWhole,     // the record ends at `extent().at`
-    kMore,      // not before there are `extent().wanted` bytes
-    kDamaged,   // at `extent().at` is what cannot be
-    kUnknown,   // the first byte is neither an opcode nor a type of any version we read
-    kNotBuilt,  // a type without a reader; the key is whole and ends at `extent().at`
+    kWhole,       // the record ends at `extent().at`
+    kMore,        // not before there are `extent().wanted` bytes
+    kDamaged,     // at `extent().at` is what cannot be
+    kUnknown,     // the first byte is neither an opcode nor a type of the lineage
+    kUnreadable,  // a type of unknown shape; the key is whole and ends at `extent().at`
   };
 
   // `record` begins with the record's first byte, and has at least that; each time as before and more behind.
-  [[nodiscard]] Look look(std::string_view record);
+  [[nodiscard]] Look look(Lineage lineage, std::string_view record);
   // Ready for the next one.
   void restart() { *this = Framer{}; }
 
@@ -31,7 +33,7 @@ class Framer {
   [[nodiscard]] const TypeRow* type() const { return type_; }
 
  private:
-  [[nodiscard]] Look look_at_operands(std::uint8_t code, std::string_view record);
+  [[nodiscard]] Look look_at_operands(Lineage lineage, std::uint8_t code, std::string_view record);
   [[nodiscard]] Look look_at_key(std::string_view record);
 
   Extent extent_;
@@ -40,6 +42,8 @@ class Framer {
 };
 
 // The name of an opcode, or nothing when there is none of this number.
-[[nodiscard]] std::string_view opcode_name(std::uint8_t code);
+[[nodiscard]] std::string_view opcode_name(Lineage lineage, std::uint8_t code);
+// What follows the record of an opcode that there is, as a part of it.
+[[nodiscard]] LongRecord long_record_of(Lineage lineage, std::uint8_t code);
 
 }  // namespace skein::rdb

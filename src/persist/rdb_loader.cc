@@ -14,6 +14,8 @@
 #include <skein/persist/rdb_writer.h>
 
 #include "key_intake.h"
+#include "left_out.h"
+#include "long_operands.h"
 #include "rdb_framer.h"
 #include "rdb_refusals.h"
 
@@ -56,10 +58,12 @@ class RdbLoader::State {
     if (failure_) return *failure_;
     place_all();
     if (failure_ || is_complete()) return outcome();
-    return Error(fmt::format("RDB file, at offset {}: it ends too early", offset()));
+    return error_at(offset(), "it ends too early");
   }
 
   [[nodiscard]] bool cannot_hold() const { return failure_ && cannot_hold_; }
+  [[nodiscard]] bool could_skip() const { return failure_ && could_skip_; }
+  [[nodiscard]] bool is_tried() const { return rdb::is_tried(version_); }
   [[nodiscard]] bool is_complete() const { return phase_ == Phase::kComplete && !failure_; }
   [[nodiscard]] std::uint64_t offset() const { return taken_ + waiting_.size(); }
   [[nodiscard]] std::uint64_t scraps() const { return scraps_; }
@@ -67,9 +71,16 @@ class RdbLoader::State {
   [[nodiscard]] std::uint64_t expired() const { return intake_.expired(); }
   [[nodiscard]] std::uint64_t expiring() const { return expiring_; }
   [[nodiscard]] const RdbFacts& facts() const { return facts_; }
+  [[nodiscard]] std::string skipped() const { return unsupported_.summary(); }
+  [[nodiscard]] std::vector<std::string> remarks() const {
+    std::vector<std::string> lines = intake_.losses().lines();
+    if (idle_modules_.count() > 0)
+      lines.push_back("passed over, as it holds nothing but numbers: " + idle_modules_.summary());
+    return lines;
+  }
 
  private:
-  enum class Phase : std::uint8_t { kHeader, kRecords, kValue, kChecksum, kComplete };
+  enum class Phase : std::uint8_t { kHeader, kRecords, kOperands, kValue, kChecksum, kComplete };
 
   Result<void> outcome() {
     if (!failure_) return {};
@@ -140,16 +151,18 @@ class RdbLoader::State {
       case Phase::kHeader: return take_fixed(bytes, rdb::kHeaderSize, &State::on_header);
       case Phase::kChecksum: return take_fixed(bytes, rdb::kChecksumSize, &State::on_checksum);
       case Phase::kComplete: return take_scraps(bytes.size());
+      case Phase::kOperands: return take_operands(bytes);
       case Phase::kValue: return take_value(bytes);
       case Phase::kRecords: break;
     }
-    switch (const Framer::Look look = framer_.look(bytes)) {
+    switch (const Framer::Look look = framer_.look(lineage_, bytes)) {
       case Framer::Look::kWhole: break;
       case Framer::Look::kMore: wanted_ = framer_.extent().wanted; return 0;
       default:
         place_all();
-        if (!failure_) cannot_hold_ = look == Framer::Look::kNotBuilt;
-        fail(Error(rdb::refuse_record(framer_, look, bytes, taken_)));
+        if (!failure_)
+          cannot_hold_ = look == Framer::Look::kUnreadable || (look == Framer::Look::kUnknown && !is_tried());
+        fail(Error(rdb::refuse_record(lineage_, framer_, look, bytes, taken_)));
         return 0;
     }
     const std::size_t size = framer_.extent().at;
@@ -190,6 +203,7 @@ class RdbLoader::State {
       return;
     }
     version_ = *version;
+    lineage_ = rdb::lineage_of(version_).value_or(rdb::Lineage::kShared);
     phase_ = Phase::kRecords;
   }
 
@@ -201,7 +215,7 @@ class RdbLoader::State {
               fmt::format("the checksum is {:016x}, but the bytes sum up to {:016x}", stored, checksum_));
       return;
     }
-    phase_ = Phase::kComplete;
+    complete();
     has_checksum_ = stored != 0 && wants_checksum();
     if (options_.tell)
       options_.tell(taken_ + bytes.size(), has_checksum_ ? "Checksum OK" : "The file has no checksum");
@@ -213,14 +227,26 @@ class RdbLoader::State {
     if (keyspace_ != nullptr) keyspace_->libraries().add_texts(facts_.functions);
     // One byte is never left waiting, so the record is in the slice, and the sum ends behind it.
     sum_up_to(static_cast<std::size_t>(taken_ + size - slice_at_));
-    phase_ = version_ >= rdb::kChecksumVersion ? Phase::kChecksum : Phase::kComplete;
+    phase_ = Phase::kChecksum;
+    if (version_ < rdb::kChecksumVersion) complete();
   }
+
+  // The file is sound. It has been read on behind the first thing that cannot be held, to count them all.
+  void complete() {
+    phase_ = Phase::kComplete;
+    if (!only_counts() || failure_) return;
+    could_skip_ = true;
+    refuse_at(unsupported_.first_at(), fmt::format("{}, which is not supported. All that cannot be held: {}",
+                                                   unsupported_.first(), unsupported_.summary()));
+  }
+  [[nodiscard]] bool only_counts() const { return unsupported_.count() > 0 && !options_.skips_unsupported; }
 
   void on_opcode(std::uint8_t code, std::string_view operands, std::size_t size) {
     const bool belongs_to_key = code == opcode::kExpiryMillis || code == opcode::kExpirySeconds ||
                                 code == opcode::kIdle || code == opcode::kFrequency;
     if (!belongs_to_key) place_all();
     if (failure_) return;
+    if (!belongs_to_key && begin_operands(code)) return;
     Reader reader(operands, scratch_);
     switch (code) {
       case opcode::kEof: on_end(size); return;
@@ -245,14 +271,59 @@ class RdbLoader::State {
       case opcode::kFunction:
         if (const auto code_text = reader.text()) facts_.functions.emplace_back(*code_text);
         break;
-      case opcode::kModuleAux: refuse_at(taken_, rdb::refuse_module(reader.length().value_or(0))); return;
+      case opcode::kBlessed: losses_.add(rdb::Loss::kBlessing); break;
+      case opcode::kReplicatedCommand:
+        refuse_at(
+            taken_,
+            "a command among the keys, of a snapshot that Valkey has made without a fork, is not supported");
+        return;
       case opcode::kFunctionPreRelease:
         refuse_at(taken_, "a function library of a form from before Redis 7.0's release is not supported");
         return;
       default: return;  // SLOT_INFO tells nothing that is needed
     }
     if (*reader.problem() != '\0')
-      fail_at(taken_, fmt::format("{}: {}", rdb::opcode_name(code), reader.problem()));
+      fail_at(taken_, fmt::format("{}: {}", rdb::opcode_name(lineage_, code), reader.problem()));
+  }
+
+  // False where the opcode's record is all of it.
+  bool begin_operands(std::uint8_t code) {
+    const rdb::LongRecord record = rdb::long_record_of(lineage_, code);
+    if (record == rdb::LongRecord::kNone) return false;
+    operands_.begin(record);
+    opcode_ = code;
+    record_at_ = taken_;
+    phase_ = Phase::kOperands;
+    return true;
+  }
+
+  std::size_t take_operands(std::string_view bytes) {
+    rdb::ValueReader& reader = operands_.reader();
+    switch (reader.go_on(bytes)) {
+      case rdb::ValueReader::Look::kWhole: on_operands(); break;
+      case rdb::ValueReader::Look::kMore: wanted_ = reader.wanted(); break;
+      case rdb::ValueReader::Look::kDamaged:
+        fail_at(record_at_, fmt::format("{}: {}", rdb::opcode_name(lineage_, opcode_), reader.problem()));
+        return 0;
+    }
+    return reader.taken();
+  }
+
+  void on_operands() {
+    phase_ = Phase::kRecords;
+    switch (operands_.record()) {
+      case rdb::LongRecord::kKeyMetadata: losses_.add(rdb::Loss::kKeyMetadata); break;
+      case rdb::LongRecord::kSlotImport:
+        unsupported_.add_record(record_at_, "an import of slots under way");
+        break;
+      case rdb::LongRecord::kModuleAux: {
+        const rdb::ModuleReading& data = operands_.module_aux();
+        (data.has_strings() ? unsupported_ : idle_modules_)
+            .add_record(record_at_, "data of the module type " + quote(data.module()));
+        break;
+      }
+      default: break;
+    }
   }
 
   // Redis writes -1 where it has none.
@@ -334,17 +405,17 @@ class RdbLoader::State {
   std::size_t take_key(const rdb::TypeRow& type, std::string_view bytes, std::size_t size) {
     const auto expiry = std::exchange(expiry_, std::nullopt);
     type_ = &type;
-    key_at_ = taken_;
+    record_at_ = taken_;
     Reader key_reader(bytes.substr(1, size - 1), key_scratch_);
     const auto key = key_reader.text();
     if (!key || key->size() > UINT32_MAX) {
-      fail_at(key_at_, fmt::format("a key of type {} ({}): {}", type.type, type.name,
-                                   key ? "it is too long" : key_reader.problem()));
+      fail_at(record_at_, fmt::format("a key of type {} ({}): {}", type.type, type.name,
+                                      key ? "it is too long" : key_reader.problem()));
       return 0;
     }
     if (db_ != 0 && keyspace_ != nullptr && keyspace_->context().rules.cluster_mode) {
-      refuse_at(key_at_, fmt::format("key {} is in database {}, and a cluster's node has only database 0",
-                                     rdb::show_key(*key), db_));
+      refuse_at(record_at_, fmt::format("key {} is in database {}, and a cluster's node has only database 0",
+                                        rdb::show_key(*key), db_));
       return 0;
     }
     is_gone_ = options_.drop_expired && expiry && *expiry < options_.now;
@@ -352,13 +423,16 @@ class RdbLoader::State {
       owed_room_ -= key->size() + 1;
       keyspace_->context().owed.removals.emplace_back(db_, *key);
     }
+    is_unsupported_ = !type.is_held || operands_.is_being_imported(*key);
     const rdb::ValueTarget target{.key = *key,
                                   .expiry = expiry,
-                                  .keep = keyspace_ != nullptr && !is_gone_,
-                                  .rules = &rules_};
+                                  .keep =
+                                      keyspace_ != nullptr && !is_gone_ && !is_unsupported_ && !only_counts(),
+                                  .rules = &rules_,
+                                  .shared_names = &operands_.shared_names()};
     // A key that was not written as plain bytes has been unpacked, into memory that the next key will take.
     const bool stays = key->data() >= bytes.data() && key->data() < bytes.data() + size;
-    const bool may_wait = stays || key->size() <= kLongestKept;
+    const bool may_wait = (stays || key->size() <= kLongestKept) && !is_unsupported_;
     if (const std::size_t value_size = may_wait ? pass_over(type, bytes.substr(size)) : 0; value_size != 0) {
       rdb::KeyRecord record = record_of(target, bytes.substr(size, value_size));
       if (!stays) record.target.key = intake_.keep_key(*key);
@@ -382,8 +456,9 @@ class RdbLoader::State {
             .target = target,
             .bytes = bytes,
             .use = std::exchange(use_, {}),
-            .at = key_at_,
-            .is_gone = is_gone_};
+            .at = record_at_,
+            .is_gone = is_gone_,
+            .losses = std::exchange(losses_, {})};
   }
 
   [[nodiscard]] std::size_t pass_over(const rdb::TypeRow& type, std::string_view bytes) {
@@ -401,7 +476,7 @@ class RdbLoader::State {
         wanted_ = value_.wanted();
         break;
       case rdb::ValueReader::Look::kDamaged:
-        fail_at(key_at_, rdb::refuse_value(*type_, value_.target().key, value_.problem()));
+        fail_at(record_at_, rdb::refuse_value(*type_, value_.target().key, value_.problem()));
         return 0;
     }
     return failure_ ? 0 : value_.taken();
@@ -410,8 +485,15 @@ class RdbLoader::State {
   // This key's place is behind the keys that wait for their values.
   void on_value() {
     rdb::KeyRecord record = record_of(value_.target(), {});
+    if (is_unsupported_ && !is_gone_) {
+      unsupported_.add_key(record_at_, record.target.key,
+                           type_->is_held ? "in a slot that is being imported"
+                                          : rdb::show_type(*type_, value_.module()));
+      return;
+    }
     record.is_made = true;
-    record.is_empty = value_.is_empty();
+    record.is_empty = value_.is_empty() && !is_unsupported_;
+    record.losses.add(value_.losses());
     if (record.target.keep && !record.is_empty) record.entry = value_.finish();
     intake_.add(std::move(record));
     // A dry run needs its key, which is about to go.
@@ -451,8 +533,12 @@ class RdbLoader::State {
   rdb::KeyIntake intake_;
   std::optional<Error> failure_;
   bool cannot_hold_ = false;  // the failure is one of these
+  bool could_skip_ = false;   // and skips_unsupported would have loaded the rest
   Phase phase_ = Phase::kHeader;
   int version_ = 0;
+  rdb::Lineage lineage_ = rdb::Lineage::kShared;
+  rdb::Unsupported unsupported_;
+  rdb::Unsupported idle_modules_;  // whose data beside the keys says that they have none
 
   std::uint64_t taken_ = 0;  // bytes of whole records
   std::string waiting_;      // the beginning of the next
@@ -460,13 +546,17 @@ class RdbLoader::State {
   Framer framer_;
   rdb::Scratch scratch_;
   rdb::Scratch key_scratch_;
+  rdb::LongOperands operands_;
+  std::uint8_t opcode_ = 0;  // whose those are
 
   // Of the key under way.
   const rdb::TypeRow* type_ = nullptr;
-  std::uint64_t key_at_ = 0;                        // in the file
-  std::string key_;                                 // while its value still comes
-  bool is_gone_ = false;                            // has expired, and is left out
-  std::size_t owed_room_ = options_.owed_removals;  // for names of those
+  std::uint64_t record_at_ = 0;  // in the file
+  std::string key_;              // while its value still comes
+  bool is_gone_ = false;         // has expired, and is left out
+  bool is_unsupported_ = false;
+  rdb::Losses losses_;                              // by the opcodes in front of it
+  std::size_t owed_room_ = options_.owed_removals;  // for names of keys that are gone
   rdb::ValueMaker under_way_;                       // of a value of which more has to come
   rdb::ValueReader& value_ = under_way_.value();
   rdb::ValueReader ahead_{scratch_};
@@ -491,7 +581,8 @@ class RdbLoader::State {
 };
 
 bool begins_as_snapshot(std::string_view first_bytes) {
-  return first_bytes.starts_with(rdb::kMagic) || first_bytes.starts_with(rdb::kValkeyMagic);
+  return first_bytes.starts_with(rdb::kMagic) || first_bytes.starts_with(rdb::kValkeyMagic) ||
+         first_bytes.starts_with(rdb::kEnvelopeMagic);
 }
 
 RdbLoader::RdbLoader(Keyspace* into, RdbLoadOptions options)
@@ -501,6 +592,10 @@ RdbLoader::~RdbLoader() = default;
 Result<void> RdbLoader::feed(std::string_view bytes) { return state_->feed(bytes); }
 bool RdbLoader::is_complete() const { return state_->is_complete(); }
 bool RdbLoader::cannot_hold() const { return state_->cannot_hold(); }
+bool RdbLoader::could_skip() const { return state_->could_skip(); }
+bool RdbLoader::is_tried() const { return state_->is_tried(); }
+std::string RdbLoader::skipped() const { return state_->skipped(); }
+std::vector<std::string> RdbLoader::remarks() const { return state_->remarks(); }
 Result<void> RdbLoader::finish() { return state_->finish(); }
 std::uint64_t RdbLoader::offset() const { return state_->offset(); }
 std::uint64_t RdbLoader::scraps() const { return state_->scraps(); }

@@ -10,9 +10,6 @@ namespace skein::rdb {
 
 namespace {
 
-// The greatest size that LZF can unpack so many bytes to: three of them stand for up to 264.
-std::uint64_t most_unpacked(std::uint64_t size) { return size / 3 * 264 + 264; }
-
 std::int64_t read_integer(const char* at, std::uint64_t size) {
   switch (size) {
     case 1: return load_le<std::int8_t>(at);

@@ -73,6 +73,9 @@ struct LengthCode {
 };
 [[nodiscard]] LengthCode read_length(std::string_view bytes, std::size_t at);
 
+// The greatest size that LZF can unpack so many bytes to: three of them stand for up to 264.
+[[nodiscard]] constexpr std::uint64_t most_unpacked(std::uint64_t size) { return size / 3 * 264 + 264; }
+
 // A string up to where its bytes begin.
 struct StringHead {
   enum class Coding : std::uint8_t { kPlain, kInteger, kCompressed };

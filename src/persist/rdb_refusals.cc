@@ -12,21 +12,25 @@ namespace skein::rdb {
 
 namespace {
 
-std::string refuse_unbuilt(const Framer& framer, std::string_view record, std::uint64_t offset) {
+std::string refuse_unreadable(const Framer& framer, std::string_view record, std::uint64_t offset) {
   Scratch scratch;
   Reader reader(record.substr(1, framer.extent().at - 1), scratch);
   const auto key = reader.text();
-  const TypeRow& type = *framer.type();
-  return fmt::format("RDB file, at offset {}: key {} is of type {} ({}), which is not supported", offset,
-                     key ? show_key(*key) : "that cannot be read", type.type, type.name);
+  return fmt::format("RDB file, at offset {}: key {} is {}, which is not supported", offset,
+                     key ? show_key(*key) : "that cannot be read", show_type(*framer.type()));
 }
 
 }  // namespace
 
 Result<int> judge_header(std::string_view header) {
   const bool valkey = header.starts_with(kValkeyMagic);
+  if (header.starts_with(kEnvelopeMagic)) {
+    return Error(
+        "RDB file, at offset 0: it is compressed as a whole, as Valkey 9.2 can do, which is not supported. Have "
+        "Valkey write it without that");
+  }
   if (!valkey && !header.starts_with(kMagic)) {
-    return Error("RDB file, at offset 0: it does not begin with REDIS and a version");
+    return Error("RDB file, at offset 0: it does not begin with REDIS or VALKEY and a version");
   }
   int version = 0;
   const std::size_t digits_at = valkey ? kValkeyMagic.size() : kMagic.size();
@@ -36,14 +40,16 @@ Result<int> judge_header(std::string_view header) {
     }
     version = version * 10 + (digit - '0');
   }
-  if (valkey || version < kOldestVersion || version > kNewestVersion) {
+  const VersionSpan read = valkey ? kValkeyVersions : VersionSpan{kSharedVersions.first, kRedisVersions.last};
+  if (!read.has(version)) {
     return Error(fmt::format("RDB file, at offset {}: version {}{} is not supported, those from {} to {} are",
-                             digits_at, valkey ? "of Valkey " : "", version, kOldestVersion, kNewestVersion));
+                             digits_at, valkey ? "of Valkey " : "", version, read.first, read.last));
   }
   return version;
 }
 
 bool names_a_version(std::string_view header) {
+  if (header.starts_with(kEnvelopeMagic)) return true;
   std::string_view digits;
   for (const std::string_view magic : {kValkeyMagic, std::string_view(kMagic)}) {
     if (header.starts_with(magic)) digits = header.substr(magic.size());
@@ -62,20 +68,20 @@ std::string show_text(std::string_view text) {
   return shown.substr(1, shown.rfind('"') - 1) + shown.substr(shown.rfind('"') + 1);
 }
 
-std::string refuse_record(const Framer& framer, Framer::Look look, std::string_view record,
+std::string refuse_record(Lineage lineage, const Framer& framer, Framer::Look look, std::string_view record,
                           std::uint64_t offset) {
   const auto code = static_cast<std::uint8_t>(record[0]);
   switch (look) {
     case Framer::Look::kUnknown:
       return fmt::format("RDB file, at offset {}: {} is neither a type nor an opcode that is supported",
                          offset, code);
-    case Framer::Look::kNotBuilt: return refuse_unbuilt(framer, record, offset);
+    case Framer::Look::kUnreadable: return refuse_unreadable(framer, record, offset);
     default: break;
   }
   const TypeRow* type = framer.type();
   return fmt::format("RDB file, at offset {}: damaged, in {} that begins at {}", offset + framer.extent().at,
                      type != nullptr ? fmt::format("a key of type {} ({})", type->type, type->name)
-                                     : fmt::format("{}", opcode_name(code)),
+                                     : fmt::format("{}", opcode_name(lineage, code)),
                      offset);
 }
 
@@ -83,12 +89,8 @@ std::string refuse_value(const TypeRow& type, std::string_view key, std::string_
   return fmt::format("key {} of type {} ({}): {}", show_key(key), type.type, type.name, problem);
 }
 
-std::string refuse_module(std::uint64_t id) {
-  // Nine characters of six bits each above ten bits of version.
-  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  std::string name;
-  for (int shift = 58; shift >= 10; shift -= 6) name.push_back(kAlphabet[(id >> shift) & 63]);
-  return fmt::format("data of the module type {}, and modules are not supported", quote(name));
+std::string show_type(const TypeRow& type, std::string_view module) {
+  return fmt::format("of type {} ({}{})", type.type, type.name, module.empty() ? "" : " " + quote(module));
 }
 
 }  // namespace skein::rdb

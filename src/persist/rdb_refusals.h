@@ -11,7 +11,7 @@
 
 namespace skein::rdb {
 
-// The version of a file by its first nine bytes.
+// The version of a file by its first nine bytes, one that has a lineage.
 [[nodiscard]] Result<int> judge_header(std::string_view header);
 
 // Whether they say which version it is, known or not.
@@ -23,10 +23,10 @@ namespace skein::rdb {
 [[nodiscard]] std::string show_text(std::string_view text);
 
 // After any look at `record`, which begins at `offset`, that found neither its end nor a need for more.
-[[nodiscard]] std::string refuse_record(const Framer& framer, Framer::Look look, std::string_view record,
-                                        std::uint64_t offset);
+[[nodiscard]] std::string refuse_record(Lineage lineage, const Framer& framer, Framer::Look look,
+                                        std::string_view record, std::uint64_t offset);
 [[nodiscard]] std::string refuse_value(const TypeRow& type, std::string_view key, std::string_view problem);
-// Data of a module, by the number that stands for its name.
-[[nodiscard]] std::string refuse_module(std::uint64_t id);
+// "of type 28 (array)". `module` is the name of a module's type, or empty.
+[[nodiscard]] std::string show_type(const TypeRow& type, std::string_view module = {});
 
 }  // namespace skein::rdb

@@ -231,6 +231,7 @@ struct PersistenceSettings {
   bool rdbchecksum{};
   RdbFamily rdb_format{};  // our own
   bool rdb_del_sync_files{};
+  bool rdb_skip_unsupported{};
   bool rdb_save_incremental_fsync{};
   bool stop_writes_on_bgsave_error{};
   bool appendonly{};

@@ -2,6 +2,7 @@
 // MIGRATE sends and RESTORE takes.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,6 +35,10 @@ class ValueDumper {
 
 // Version and checksum agree with the bytes; nothing is said of the value inside.
 [[nodiscard]] bool is_dump_payload(std::string_view payload, bool checks_sum = true);
+// It has 0 for a checksum, as those that Redis sends itself while it moves slots.
+[[nodiscard]] bool is_unsummed_payload(std::string_view payload);
+// Of bytes that passed is_dump_payload: Redis 7.0 would refuse their version.
+[[nodiscard]] bool is_newer_payload(std::string_view payload);
 
 // How large the value is once it is unpacked, or the payload where that says no more. Of bytes that passed
 // is_dump_payload; the value itself may still be damaged.
@@ -41,9 +46,11 @@ class ValueDumper {
 
 // The value of a payload that passed is_dump_payload, as an entry for the caller to put into a
 // database; its access clock is not set. An error when the value is damaged, has more behind it, or
-// is of a type that is not built yet. Everything is checked, whoever sent it.
+// is of a type that is not held here. Everything is checked, whoever sent it. `remark` hears what the value
+// is taken without.
 [[nodiscard]] Result<OwnedEntry> restore_value(std::string_view payload, std::string_view key,
-                                               std::optional<UnixMillis> expiry, const ValueRules& rules);
+                                               std::optional<UnixMillis> expiry, const ValueRules& rules,
+                                               const std::function<void(std::string_view)>& remark = {});
 
 // FUNCTION DUMP's payload: the libraries as in an RDB file, with the same end as a value's.
 [[nodiscard]] std::string dump_libraries(const std::vector<std::string>& codes, bool compress);

@@ -1,10 +1,10 @@
 // Takes an RDB file in, in pieces of any size as they come from a file or a socket, checks
 // every byte of it and, unless it only checks, puts its keys into a keyspace.
 //
-// Reads versions 1 to 11. Nothing that comes from outside is trusted: lengths, encodings and
-// the checksum are checked always, and no allocation is larger than the bytes that came
-// justify. What is damaged, or of a type that is not built yet, ends it with an error that
-// names the offset, and the type and key where there are any.
+// Reads the versions of Redis (1 to 17) and of Valkey (80, 81). Nothing that comes from outside is trusted:
+// lengths, encodings and the checksum are checked always, and no allocation is larger than the bytes that
+// came justify. What is damaged ends it with an error that names the offset, and the type and key where there
+// are any. What cannot be held is counted up to the end, and is an error there.
 #pragma once
 
 #include <cstdint>
@@ -40,6 +40,8 @@ struct RdbLoadOptions {
   // checksum only kFewScraps of them: a changed byte may look like the end.
   bool allows_scraps = false;
   static constexpr std::uint64_t kFewScraps = 64;
+  // Keys and records that cannot be held are left out, as far as their layout is known.
+  bool skips_unsupported = false;
   // How many databases there are, for a dry run; otherwise the keyspace knows. A cluster's node has one.
   int databases = INT32_MAX;
   // Of the hashes by which a dry run knows a key again. Nobody outside may know it: two keys made for a seed
@@ -72,6 +74,14 @@ class RdbLoader {
   // After an error: what came is sound as far as can be seen, and of a kind that is not held here. Not
   // damage.
   [[nodiscard]] bool cannot_hold() const;
+  // After an error: with `skips_unsupported` the rest would have been loaded.
+  [[nodiscard]] bool could_skip() const;
+  // False where the file's version is known from descriptions alone: what looks like damage may be none.
+  [[nodiscard]] bool is_tried() const;
+  // What cannot be held, by kinds and with a key of each; empty: nothing.
+  [[nodiscard]] std::string skipped() const;
+  // For the log: what keys were loaded without, and what else was passed over.
+  [[nodiscard]] std::vector<std::string> remarks() const;
 
   [[nodiscard]] std::uint64_t offset() const;    // bytes taken
   [[nodiscard]] std::uint64_t scraps() const;    // of them, those behind the end

@@ -75,14 +75,21 @@ std::optional<UnixMillis> expiry_of(const Call& call, std::int64_t ttl, bool abs
                                               static_cast<std::uint64_t>(call.now.wall.value))};
 }
 
-// Replicas are told the moment, and nothing of the time that has passed on the way.
-void propagate_restore(Call& call, UnixMillis expiry) {
-  std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
-  const Digits moment{expiry.value};
-  effect[2] = moment;
-  effect.emplace_back("ABSTTL");
+// Replicas are told the moment, and nothing of the time that has passed on the way. A payload of a newer
+// server reaches them as DUMP gives it here: they may be older than that server, or of the other family.
+void propagate_restore(Call& call, const KeyRef& key, std::optional<UnixMillis> moved_expiry) {
+  const bool is_newer = is_newer_payload(call.arg(3));
+  if (!moved_expiry && !is_newer) return;
   call.propagated = true;
   if (call.effects == nullptr) return;
+  std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
+  const Digits moment{moved_expiry.value_or(UnixMillis{}).value};
+  if (moved_expiry) {
+    effect[2] = moment;
+    effect.emplace_back("ABSTTL");
+  }
+  std::optional<ValueDumper> dumper;
+  if (is_newer) effect[3] = dumper.emplace(call.node.settings.rdbcompression).dump(*call.db().peek(key));
   tell_owed_removals(call.keyspace.context(), *call.effects);
   call.effects->add(call.session.db, effect);
 }
@@ -101,7 +108,10 @@ void restore(Call& call) {
     call.reply.error(errors::kBadTtl);
     return;
   }
-  if (!is_dump_payload(call.arg(3), !services_of(call).process.skips_payload_sums)) {
+  // What a primary or the append-only file brings has been taken once. A client's payload has to show that it
+  // is whole.
+  const bool is_vouched_for = call.session.is_primary_link && is_unsummed_payload(call.arg(3));
+  if (!is_vouched_for && !is_dump_payload(call.arg(3), !services_of(call).process.skips_payload_sums)) {
     call.reply.error(errors::kBadPayload);
     return;
   }
@@ -109,7 +119,11 @@ void restore(Call& call) {
   const std::size_t unpacked = unpacked_size(call.arg(3));
   if (unpacked > call.arg(3).size() && !has_room(call, unpacked, 2 * unpacked)) return;
   const auto expiry = expiry_of(call, *ttl, options->absolute);
-  auto entry = restore_value(call.arg(3), key.bytes, expiry, call.db().value_rules());
+  auto entry =
+      restore_value(call.arg(3), key.bytes, expiry, call.db().value_rules(), [&](std::string_view remark) {
+        services_of(call).process.log_outsider("payloads that were taken in part",
+                                               fmt::format("RESTORE of {}", remark));
+      });
   if (!entry) {
     services_of(call).process.log_outsider("payloads that were refused",
                                            fmt::format("RESTORE: the payload's integrity check failed: {}",
@@ -126,7 +140,7 @@ void restore(Call& call) {
   } else {
     (*entry)->set_access_clock(call.db().access_clock(options->use));
     call.db().adopt(key, std::move(*entry), KeyEvent::kRestore);
-    if (expiry && !options->absolute) propagate_restore(call, *expiry);
+    propagate_restore(call, key, options->absolute ? std::nullopt : expiry);
   }
   call.reply.ok();
 }

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "value_foreign.h"
+#include "value_hash_shared.h"
 #include "value_stream.h"
 
 namespace skein::rdb {
@@ -25,42 +27,83 @@ constexpr std::array kTextScores{Part{Kind::kRepeated, 2}, Part{Kind::kString}, 
 constexpr std::array kBinaryScores{Part{Kind::kRepeated, 2}, Part{Kind::kString}, Part{Kind::kBytes, 8}};
 constexpr std::array kPairs{Part{Kind::kRepeated, 2}, Part{Kind::kString}, Part{Kind::kString}};
 
-constexpr std::array kRows{
+constexpr std::array kTime{Part{Kind::kBytes, 8}};
+constexpr std::array kOneString{Part{Kind::kString}};
+constexpr std::array kOneLength{Part{Kind::kLength}};
+constexpr auto kBitmap = joined(kOneLength, kOneString);
+constexpr auto kTimeAndString = joined(kTime, kOneString);
+constexpr auto kTimeAndMarkedStrings = joined(kTime, kMarkedStrings);
+constexpr auto kPathsWithPairs = joined(std::array{Part{Kind::kRepeated, 4}, Part{Kind::kString}}, kPairs);
+
+constexpr TypeRow not_held(std::uint8_t type, std::string_view name, Shape shape = {},
+                           std::unique_ptr<ValueBuilder> (*make_reading)() = make_plain_reading) {
+  return {type, name, nullptr, shape, shape.empty() ? nullptr : make_reading, false};
+}
+
+template <std::uint8_t kType>
+constexpr TypeRow stream_row(std::string_view name) {
+  return {kType, name, nullptr, StreamShape<kType>::kParts, make_stream_builder<kType>};
+}
+
+constexpr std::array kSharedRows{
     TypeRow{kStringByte, "string", make_string},
     TypeRow{1, "list", nullptr, kStrings, make_list_builder},
     TypeRow{kSetByte, "set", nullptr, kStrings, make_set_builder},
     TypeRow{3, "sorted set, scores as text", nullptr, kTextScores, make_old_zset_builder},
     TypeRow{kHashByte, "hash", nullptr, kPairs, make_hash_builder},
     TypeRow{kZsetByte, "sorted set", nullptr, kBinaryScores, make_zset_builder},
-    TypeRow{6, "module value, before Redis 4.0"},
-    TypeRow{7, "module value"},
+    not_held(6, "module value, before Redis 4.0"),
+    not_held(7, "module value", kModuleData, make_module_reading),
     TypeRow{9, "hash as a zipmap", make_hash_of_zipmap},
     TypeRow{10, "list as a ziplist", make_list_of_ziplist},
     TypeRow{kIntsetByte, "set as an intset", make_set},
     TypeRow{12, "sorted set as a ziplist", make_zset_of_ziplist},
     TypeRow{13, "hash as a ziplist", make_hash_of_ziplist},
     TypeRow{14, "list of ziplists", nullptr, kStrings, make_list_of_ziplists_builder},
-    TypeRow{kStreamByteBefore7, "stream, before Redis 7.0", nullptr, StreamShape<kStreamByteBefore7>::kParts,
-            make_stream_builder<kStreamByteBefore7>},
+    stream_row<kStreamByteBefore7>("stream, before Redis 7.0"),
     TypeRow{kPackedHashByte, "hash as a listpack", make_hash},
     TypeRow{kPackedZsetByte, "sorted set as a listpack", make_zset},
     TypeRow{kListByte, "list of listpacks", nullptr, kMarkedStrings, make_list_of_listpacks_builder},
-    TypeRow{kStreamByte, "stream", nullptr, StreamShape<kStreamByte>::kParts,
-            make_stream_builder<kStreamByte>},
+    stream_row<kStreamByte>("stream"),
     TypeRow{20, "set as a listpack", make_set_of_listpack},
-    TypeRow{kStreamByteSince72, "stream, since Redis 7.2", nullptr, StreamShape<kStreamByteSince72>::kParts,
-            make_stream_builder<kStreamByteSince72>},
+    stream_row<kStreamByteSince72>("stream, since Redis 7.2"),
 };
 
-constexpr std::uint8_t kNoRow = 255;
+constexpr std::array kRedisRows{
+    not_held(22, "hash with expiries, of a pre-release of Redis 7.4"),
+    not_held(23, "hash with expiries as a listpack, of a pre-release of Redis 7.4"),
+    not_held(24, "hash with expiries"),
+    not_held(25, "hash with expiries as a listpack"),
+    stream_row<kStreamByteSince86>("stream, since Redis 8.6"),
+    stream_row<kStreamByteSince88>("stream, since Redis 8.8"),
+    not_held(28, "array", kArrayParts, make_array_reading),
+    TypeRow{29, "hash as names and a listpack", nullptr, kOwnNamesPacked, make_own_names_packed_builder},
+    TypeRow{30, "hash with shared names as a listpack", nullptr, kPackedValues,
+            make_shared_names_packed_builder},
+    TypeRow{31, "hash as names and values", nullptr, kOwnNamesSingle, make_own_names_single_builder},
+    TypeRow{32, "hash with shared names", nullptr, kSharedNamesSingle, make_shared_names_single_builder},
+    not_held(33, "roaring bitmap", kBitmap),
+    not_held(34, "set with expiries as a listpack", kTimeAndString),
+    not_held(35, "set with expiries", kTimeAndMarkedStrings),
+    not_held(36, "rate limiter", kOneLength),
+};
 
-// Row numbers by type byte, so that a key costs no search.
-constexpr auto kRowOf = [] {
-  std::array<std::uint8_t, kTypeBytes> rows{};
-  rows.fill(kNoRow);
-  for (std::size_t i = 0; i < kRows.size(); ++i) rows[kRows[i].type] = static_cast<std::uint8_t>(i);
+constexpr std::array kValkeyRows{
+    not_held(22, "hash with expiries"),
+    not_held(23, "path hash", kPathsWithPairs),
+};
+
+using RowsByType = std::array<const TypeRow*, kTypeBytes>;
+
+constexpr RowsByType index_rows(std::span<const TypeRow> own) {
+  RowsByType rows{};
+  for (const TypeRow& row : kSharedRows) rows[row.type] = &row;
+  for (const TypeRow& row : own) rows[row.type] = &row;
   return rows;
-}();
+}
+
+// By Lineage and type byte, so that a key costs no search.
+constexpr std::array kRowOf{index_rows({}), index_rows(kRedisRows), index_rows(kValkeyRows)};
 
 struct WrittenRow {
   Encoding encoding;
@@ -86,7 +129,8 @@ static_assert([] {
   for (std::size_t i = 0; i < kWritten.size(); ++i) {
     if (static_cast<std::size_t>(kWritten[i].encoding) != i) return false;
     // A type that is written can be read.
-    if (kRowOf[kWritten[i].type] == kNoRow) return false;
+    const auto is_it = [&](const TypeRow& row) { return row.type == kWritten[i].type; };
+    if (std::ranges::none_of(kSharedRows, is_it) && std::ranges::none_of(kRedisRows, is_it)) return false;
   }
   return kWritten.size() == kEncodings.size();
 }());
@@ -95,9 +139,8 @@ const WrittenRow& written(const Entry& entry) { return kWritten[static_cast<std:
 
 }  // namespace
 
-const TypeRow* find_type(std::uint8_t type) {
-  if (type >= kRowOf.size() || kRowOf[type] == kNoRow) return nullptr;
-  return &kRows[kRowOf[type]];
+const TypeRow* find_type(Lineage lineage, std::uint8_t type) {
+  return type < kTypeBytes ? kRowOf[static_cast<std::size_t>(lineage)][type] : nullptr;
 }
 
 std::uint8_t type_of(const Entry& entry) { return written(entry).type; }

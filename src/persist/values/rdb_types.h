@@ -1,8 +1,8 @@
 // The value types of RDB files, one row each: its byte, its name, and who makes it: a function where it is
 // one string, else a builder, of the parts it consists of. And how each encoding is written.
 //
-// A type that is not built yet has a row with a name alone: a file that holds one is refused by
-// name. Building it means filling the row.
+// A type that is not held here has a row, too. Where its shape is known its values are passed over and
+// counted; else the first one ends the reading.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,7 @@
 #include <skein/keyspace/entry.h>
 
 #include "rdb_encoder.h"
+#include "rdb_versions.h"
 #include "value_reader.h"
 
 namespace skein::rdb {
@@ -21,15 +22,16 @@ struct TypeRow {
   FromString from_string = nullptr;
   Shape shape = {};
   std::unique_ptr<ValueBuilder> (*make_builder)() = nullptr;
+  bool is_held = true;
 
-  [[nodiscard]] bool is_built() const { return from_string != nullptr || make_builder != nullptr; }
+  [[nodiscard]] bool is_readable() const { return from_string != nullptr || make_builder != nullptr; }
 };
 
 // Type bytes are below this.
-inline constexpr std::size_t kTypeBytes = 32;
+inline constexpr std::size_t kTypeBytes = 37;
 
-// The row of a type, or null when no version we read has such a type.
-[[nodiscard]] const TypeRow* find_type(std::uint8_t type);
+// The row of a type, or null when no version of that lineage has such a type.
+[[nodiscard]] const TypeRow* find_type(Lineage lineage, std::uint8_t type);
 
 // The type byte that a value is written with, and the value behind it.
 [[nodiscard]] std::uint8_t type_of(const Entry& entry);

@@ -34,6 +34,7 @@ void ValueMaker::make(KeyRecord& record) {
     return;
   }
   record.is_empty = value_.is_empty();
+  record.losses.add(value_.losses());
   if (record.target.keep && !record.is_empty) record.entry = value_.finish();
 }
 

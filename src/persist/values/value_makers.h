@@ -29,6 +29,7 @@ struct KeyRecord {
   KnownUse use;
   std::uint64_t at = 0;  // in the file
   bool is_gone = false;  // has expired, and is left out
+  Losses losses;
 
   bool is_made = false;
   const char* problem = nullptr;

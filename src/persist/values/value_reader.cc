@@ -59,12 +59,21 @@ bool read(Reader& reader, const Part& part, PartValue& into) {
   }
 }
 
+// The same for the string at the front of `bytes`, which is not unpacked.
+bool pass_string(Reader& reader, std::string_view bytes) {
+  Extent extent;
+  // One that is not whole is refused before anything is unpacked.
+  return extent.pass_string(bytes) == Found::kWhole ? reader.bytes(extent.at).has_value()
+                                                    : reader.string().has_value();
+}
+
 }  // namespace
 
 void ValueReader::begin(Shape shape, ValueBuilder& builder, const ValueTarget& target) {
   from_string_ = nullptr;
   shape_ = shape;
   builder_ = &builder;
+  reads_strings_ = builder.reads_strings();
   target_ = target;
   next_ = depth_ = 0;
   builder.begin();
@@ -108,6 +117,7 @@ std::size_t ValueReader::walk_parts(std::string_view bytes, Visit&& visit) {
   std::size_t at = 0;
   while (!is_at_end()) {
     const Part& part = shape_[next_];
+    if (part.kind == Part::Kind::kWhile) break;
     Extent extent;
     const std::string_view rest = bytes.substr(at);
     if (find_end(extent, rest, part) != Found::kWhole) break;
@@ -122,12 +132,13 @@ std::size_t ValueReader::walk_parts(std::string_view bytes, Visit&& visit) {
 
 std::size_t ValueReader::measure(std::string_view bytes) {
   std::size_t sum = 0;
-  walk_parts(bytes, [&](const Part& part, std::size_t at, std::size_t size) {
+  const std::size_t walked = walk_parts(bytes, [&](const Part& part, std::size_t at, std::size_t size) {
     const StringHead head = part.kind == Part::Kind::kString ? read_string_head(bytes, at) : StringHead{};
     const bool is_packed = head.found == Found::kWhole && head.coding == StringHead::Coding::kCompressed;
     sum += is_packed ? head.plain : size;
   });
-  return sum;
+  const bool asks_builder = !is_at_end() && shape_[next_].kind == Part::Kind::kWhile;
+  return asks_builder ? sum + most_unpacked(bytes.size() - walked) : sum;
 }
 
 std::size_t ValueReader::pass_over(Shape shape, std::string_view bytes) {
@@ -145,12 +156,21 @@ bool ValueReader::is_at_end() {
       return false;
     }
     --depth_;
+    // The builder is asked again.
+    if (shape_[rounds.first - 1].kind == Part::Kind::kWhile) {
+      next_ = rounds.first - 1;
+      return false;
+    }
   }
   return next_ == shape_.size();
 }
 
 ValueReader::Look ValueReader::take_part(std::string_view bytes, bool is_all) {
   const Part& part = shape_[next_];
+  if (part.kind == Part::Kind::kWhile) [[unlikely]] {
+    pass(part, builder_->goes_on(next_) ? 1 : 0);
+    return Look::kWhole;
+  }
   if (!is_all) {
     Extent extent;
     if (find_end(extent, bytes, part) == Found::kMore) {
@@ -160,7 +180,8 @@ ValueReader::Look ValueReader::take_part(std::string_view bytes, bool is_all) {
   }
   Reader reader(bytes, scratch_);
   PartValue value;
-  if (!read(reader, part, value)) {
+  if (!(reads_strings_ || part.kind != Part::Kind::kString ? read(reader, part, value)
+                                                           : pass_string(reader, bytes))) {
     problem_ = reader.problem();
     return Look::kDamaged;
   }
@@ -175,7 +196,7 @@ ValueReader::Look ValueReader::take_part(std::string_view bytes, bool is_all) {
 
 void ValueReader::pass(const Part& part, std::uint64_t rounds) {
   ++next_;
-  if (part.kind != Part::Kind::kRepeated) return;
+  if (part.kind != Part::Kind::kRepeated && part.kind != Part::Kind::kWhile) return;
   if (rounds == 0) {
     next_ += part.size;
     return;

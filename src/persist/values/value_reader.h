@@ -5,16 +5,20 @@
 // value_string.cc). Where all of a value is one string, a function makes it at once.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/base/text.h>
 #include <skein/keyspace/entry.h>
 #include <skein/keyspace/value_rules.h>
 
+#include "losses.h"
 #include "rdb_reader.h"
 
 namespace skein::rdb {
@@ -23,9 +27,10 @@ struct Part {
   enum class Kind : std::uint8_t {
     kString,
     kLength,
-    kBytes,    // `size` of them
-    kScore,    // a number as text with a length of one byte, as old versions wrote it
-    kRepeated  // a length, and as often as it says the `size` parts behind this one
+    kBytes,     // `size` of them
+    kScore,     // a number as text with a length of one byte, as old versions wrote it
+    kRepeated,  // a length, and as often as it says the `size` parts behind this one
+    kWhile      // no bytes: the `size` parts behind this one, as long as the builder `goes_on`
   };
   Kind kind;
   std::uint8_t size = 0;
@@ -33,6 +38,14 @@ struct Part {
 
 // In the order they come.
 using Shape = std::span<const Part>;
+
+template <std::size_t kFirst, std::size_t kSecond>
+[[nodiscard]] constexpr auto joined(const std::array<Part, kFirst>& first,
+                                    const std::array<Part, kSecond>& second) {
+  std::array<Part, kFirst + kSecond> parts{};
+  std::ranges::copy(second, std::ranges::copy(first, parts.begin()).out);
+  return parts;
+}
 
 struct PartValue {
   std::string_view bytes;  // of a string, of bytes or of a score; they live until the builder returns
@@ -48,6 +61,26 @@ struct PartValue {
 inline constexpr const char* kFieldTwice = "a field is there twice";
 inline constexpr const char* kMemberTwice = "a member is there twice";
 
+// Names of the fields of a hash, apart from their values.
+class FieldNames {
+ public:
+  void add(std::string_view name) {
+    bytes_ += name;
+    ends_.push_back(bytes_.size());
+  }
+  [[nodiscard]] std::size_t size() const { return ends_.size(); }
+  [[nodiscard]] std::string_view operator[](std::size_t index) const {
+    const std::size_t begin = index == 0 ? 0 : ends_[index - 1];
+    return std::string_view(bytes_).substr(begin, ends_[index] - begin);
+  }
+
+ private:
+  std::string bytes_;
+  std::vector<std::size_t> ends_;
+};
+// The lists that a file has brought so far, by their numbers.
+using SharedNames = std::vector<FieldNames>;
+
 // The key that a value is made for, and how it is made.
 struct ValueTarget {
   std::string_view key;
@@ -57,6 +90,7 @@ struct ValueTarget {
   // An element that comes twice is damage. In files it counts once: a dry run, which makes nothing, could not
   // tell.
   bool refuses_twice = false;
+  const SharedNames* shared_names = nullptr;  // a payload has none
 };
 
 // The result of reading a value. Nothing is made of a collection without elements, nor where it is only
@@ -75,12 +109,28 @@ class ValueBuilder {
   // with it.
   [[nodiscard]] virtual const char* take(const ValueTarget& target, std::size_t index,
                                          const PartValue& part) = 0;
+  // False: strings are not unpacked for it, and come without bytes.
+  [[nodiscard]] virtual bool reads_strings() const { return true; }
+  // Asked at a kWhile part, before each round. A round takes a byte at least.
+  [[nodiscard]] virtual bool goes_on(std::size_t /*index*/) { return false; }
   // All parts have come. Null, or what is wrong with them together.
   [[nodiscard]] virtual const char* end() { return nullptr; }
   // Whether the value under way has no elements, as far as it has come.
   [[nodiscard]] virtual bool is_empty() const = 0;
   // All parts have come, and are to be kept; it is not empty.
   [[nodiscard]] virtual OwnedEntry finish(const ValueTarget& target) = 0;
+  // What the value had, and what is made of it has not.
+  [[nodiscard]] virtual Losses losses() const { return {}; }
+  // Of a module's value, the name of its type.
+  [[nodiscard]] virtual std::string module() const { return {}; }
+};
+
+// Of parts of which no value is made.
+class PassingBuilder : public ValueBuilder {
+ public:
+  const char* take(const ValueTarget&, std::size_t, const PartValue&) override { return nullptr; }
+  [[nodiscard]] bool is_empty() const final { return true; }
+  OwnedEntry finish(const ValueTarget&) final { return nullptr; }
 };
 
 // The entry that a builder has made, with the expiry it is to have.
@@ -104,8 +154,10 @@ class ValueReader {
     made_.is_empty = false;
   }
   // How much memory the strings of a whole value take once they are unpacked, or as far as it can be read.
+  // From a kWhile part on, the most that the bytes can unpack to.
   [[nodiscard]] std::size_t measure(std::string_view bytes);
-  // How long the value at the front of `bytes` is. 0 where it is not there whole, or has a part that is none.
+  // How long the value at the front of `bytes` is. 0 where it is not there whole, or has a part that is none,
+  // or one of kWhile.
   [[nodiscard]] std::size_t pass_over(Shape shape, std::string_view bytes);
   // The key's bytes have moved.
   void set_key(std::string_view key) { target_.key = key; }
@@ -127,6 +179,8 @@ class ValueReader {
   [[nodiscard]] bool is_empty() const {
     return from_string_ != nullptr ? made_.is_empty : builder_->is_empty();
   }
+  [[nodiscard]] Losses losses() const { return from_string_ != nullptr ? Losses{} : builder_->losses(); }
+  [[nodiscard]] std::string module() const { return from_string_ != nullptr ? "" : builder_->module(); }
   // Once it is whole, of a value to keep that is not empty.
   [[nodiscard]] OwnedEntry finish() {
     return from_string_ != nullptr ? std::move(made_.entry) : builder_->finish(target_);
@@ -154,6 +208,7 @@ class ValueReader {
   Made made_;  // by it
   Shape shape_;
   ValueBuilder* builder_ = nullptr;
+  bool reads_strings_ = true;  // the builder
   ValueTarget target_;
   std::size_t next_ = 0;  // part of the shape
   std::array<Rounds, kDeepest> rounds_{};

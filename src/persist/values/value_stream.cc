@@ -38,6 +38,8 @@ class StreamBuilder final : public ValueBuilder {
     stream_ = std::make_unique<Stream>();
     group_ = nullptr;
     consumer_ = nullptr;
+    unowned_ = {};
+    losses_ = {};
   }
 
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
@@ -87,6 +89,10 @@ class StreamBuilder final : public ValueBuilder {
       case StreamField::kConsumerSeen: consumer_->seen = read_time(part.bytes); return nullptr;
       case StreamField::kConsumerActive: return nullptr;
       case StreamField::kOwnId: return take_own(read_id(part.bytes));
+      case StreamField::kGivenBackId: return take_given_back(read_id(part.bytes));
+      case StreamField::kIdempotence:
+      case StreamField::kProducer: return nullptr;
+      case StreamField::kProducersId: losses_.add(Loss::kIdempotentIds); return nullptr;
     }
     return nullptr;
   }
@@ -99,6 +105,7 @@ class StreamBuilder final : public ValueBuilder {
   OwnedEntry finish(const ValueTarget& target) override {
     return OwnedEntry(Entry::create_object(target.key, Encoding::kStream, std::move(stream_), target.expiry));
   }
+  [[nodiscard]] Losses losses() const override { return losses_; }
 
  private:
   const char* take_node(const ValueTarget& target, std::string_view bytes) {
@@ -125,6 +132,14 @@ class StreamBuilder final : public ValueBuilder {
     unowned_.erase(id);
     return nullptr;
   }
+  // Redis 8.8 keeps it pending for no consumer, and shows an empty name. Here, and in the files that are
+  // written, each pending entry has a consumer.
+  const char* take_given_back(StreamId id) {
+    consumer_ = group_->find_consumer("");
+    if (consumer_ == nullptr) consumer_ = group_->add_consumer("", {});
+    losses_.add(Loss::kNacks);
+    return take_own(id);
+  }
 
   std::span<const StreamFieldRow> fields_;
   std::unique_ptr<Stream> stream_;
@@ -135,6 +150,7 @@ class StreamBuilder final : public ValueBuilder {
   StreamConsumer* consumer_ = nullptr;
   PendingEntry pending_;
   SortedRuns<PendingEntry> unowned_;  // of the group under way, until their consumers come
+  Losses losses_;
 };
 
 void write_group(Encoder& encoder, std::string_view name, const StreamGroup& group) {
@@ -170,6 +186,8 @@ std::unique_ptr<ValueBuilder> make_stream_builder() {
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteBefore7>();
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByte>();
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince72>();
+template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince86>();
+template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince88>();
 
 void write_stream(Encoder& encoder, const Entry& entry) {
   const Stream& stream = stream_of(entry);

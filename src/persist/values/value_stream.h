@@ -32,11 +32,17 @@ enum class StreamField : std::uint8_t {
   kConsumerSeen,
   kConsumerActive,
   kOwnId,
+  kGivenBackId,
+  kIdempotence,  // a setting or a count
+  kProducer,
+  kProducersId,
 };
 
 inline constexpr std::uint8_t kStreamByteBefore7 = 15;
 inline constexpr std::uint8_t kStreamByte = 19;
 inline constexpr std::uint8_t kStreamByteSince72 = 21;
+inline constexpr std::uint8_t kStreamByteSince86 = 26;
+inline constexpr std::uint8_t kStreamByteSince88 = 27;
 
 struct StreamFieldRow {
   StreamField field;
@@ -73,6 +79,19 @@ inline constexpr std::array kStreamFields{
     StreamFieldRow{StreamField::kConsumerActive, Part::Kind::kBytes, 2, 8, kStreamByteSince72},
     StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 2},
     StreamFieldRow{StreamField::kOwnId, Part::Kind::kBytes, 3, 16},
+    StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 1, 0, kStreamByteSince88},
+    StreamFieldRow{StreamField::kGivenBackId, Part::Kind::kBytes, 2, 16, kStreamByteSince88},
+    // How long and how many ids are remembered; each producer's, with their entries; ids and duplicates seen.
+    StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 0, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kProducer, Part::Kind::kString, 1, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 1, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kProducersId, Part::Kind::kString, 2, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 2, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 2, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},
+    StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},
 };
 
 // The fields that a version has.

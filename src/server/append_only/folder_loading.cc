@@ -34,6 +34,7 @@ void FolderLoading::begin(const AppendFolder& folder, const append_only::Manifes
   edits_ = {};
   edited_.clear();
   breaks_history_ = false;
+  is_whole_ = true;
   is_changed_ = is_changed_ || manifest.is_by_others();
   manifest_ = fmt::format("{}{}.manifest", folder.path(), parts_.settings.appendfilename);
   const auto add = [&](const append_only::ListedFile& file) {
@@ -109,7 +110,8 @@ void FolderLoading::load_base(const std::string& path, bool may_go_on) {
   const RdbLoadOptions options{.now = read_wall_clock(),
                                .drop_expired = false,
                                .verify_checksum = parts_.settings.rdbchecksum,
-                               .may_go_on = may_go_on};
+                               .may_go_on = may_go_on,
+                               .skips_unsupported = parts_.settings.rdb_skip_unsupported && !at_once_};
   if (at_once_) return on_base(parts_.loading.load_file_now(path, options));
   parts_.loading.load_file(path, options, [this](const Loading::Loaded& loaded) { on_base(loaded); });
 }
@@ -117,6 +119,7 @@ void FolderLoading::load_base(const std::string& path, bool may_go_on) {
 void FolderLoading::on_base(const Loading::Loaded& loaded) {
   if (!loaded.outcome) return end(loaded.outcome.error());
   facts_ = loaded.facts;
+  is_whole_ = loaded.skipped.empty();
   files_[0].at = loaded.end;
   if (loaded.end == files_[0].size) ++next_;  // nothing but the snapshot
   replay_next();
@@ -258,11 +261,14 @@ void FolderLoading::end(Result<void> outcome) {
         "!!! Warning: {} was edited. The data are loaded as they are there, and replicas copy all of them",
         fmt::join(edited_, ", ")));
   }
+  // A part of a data set stands nowhere in its history.
+  if (!is_whole_) facts_.replication.reset();
   const auto done = std::exchange(done_, {});
   done({.outcome = std::move(outcome),
         .facts = std::move(facts_),
         .secret = secret_,
-        .edit_line = begins_history ? edits_.line() : ""});
+        .edit_line = begins_history ? edits_.line() : "",
+        .is_whole = is_whole_});
 }
 
 }  // namespace skein

@@ -40,6 +40,7 @@ class FolderLoading {
     // To be written at the end of the last file, which somebody has edited: the history that stood there has
     // ended.
     std::string edit_line{};
+    bool is_whole = true;  // false: rdb-skip-unsupported has left something of the base out
   };
   explicit FolderLoading(Parts parts) : parts_(parts) {}
 
@@ -88,6 +89,7 @@ class FolderLoading {
   std::string manifest_;
   std::uint64_t done_bytes_ = 0;
   bool replays_ = false;
+  bool is_whole_ = true;
   bool at_once_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

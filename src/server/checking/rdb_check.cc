@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/disk/file_reader.h>
 #include <skein/keyspace/access_clock.h>
@@ -17,15 +18,54 @@ namespace {
 
 void tell(std::uint64_t offset, std::string_view what) { fmt::print("[offset {}] {}\n", offset, what); }
 
-Result<void> read_all(const FileReader& file, RdbLoader& loader) {
+struct Reading {
+  Result<void> outcome;
+  std::uint64_t size = 0;        // of what was read
+  bool is_summed_right = false;  // after an error: the file ends with the checksum of all before it
+};
+
+// Behind an error the rest is only summed up.
+Reading read_all(const FileReader& file, RdbLoader& loader) {
   std::array<char, 256UL * 1024> piece;
-  for (std::uint64_t at = 0;;) {
+  Reading reading;
+  std::uint64_t sum = 0;
+  for (;;) {
     const auto got = file.read_next(piece);
-    if (!got) return got.error();
-    if (*got == 0) return loader.finish();
-    if (auto fed = loader.feed({piece.data(), *got}); !fed) return fed;
-    at += *got;
-    if (loader.is_complete() && loader.offset() < at) return {};
+    if (!got) return {got.error()};
+    if (*got == 0) break;
+    sum = crc64(sum, {piece.data(), *got});
+    reading.size += *got;
+    if (reading.outcome) reading.outcome = loader.feed({piece.data(), *got});
+    if (loader.is_complete() && loader.offset() < reading.size) return reading;
+    if (!reading.outcome && !loader.cannot_hold() && loader.is_tried()) return reading;
+  }
+  if (reading.outcome) reading.outcome = loader.finish();
+  // Bytes with their own checksum behind them sum up to 0.
+  reading.is_summed_right = sum == 0 && (loader.cannot_hold() || !loader.is_tried());
+  return reading;
+}
+
+void tell_sound(const RdbLoader& loader) {
+  if (loader.scraps() > 0)
+    tell(loader.offset() - loader.scraps(),
+         fmt::format("{} bytes behind the end are passed over", loader.scraps()));
+  tell(loader.offset(), "\\o/ RDB looks OK! \\o/");
+  for (const std::string& remark : loader.remarks()) fmt::print("[info] {}\n", remark);
+  if (const std::string skipped = loader.skipped(); !skipped.empty()) {
+    fmt::print("[info] Skein cannot hold, and loads the rest only with 'rdb-skip-unsupported yes': {}\n",
+               skipped);
+  }
+}
+
+void tell_unread(const RdbLoader& loader, const Reading& reading) {
+  if (!reading.is_summed_right && !loader.cannot_hold()) fmt::print("--- RDB ERROR DETECTED ---\n");
+  tell(loader.offset(), reading.outcome.error().message());
+  if (reading.is_summed_right) {
+    fmt::print(
+        "That is no damage: the checksum is right. Load the file with a server of the kind that has written it\n");
+  } else if (loader.cannot_hold()) {
+    fmt::print(
+        "That need not be damage, but no checksum shows it: check the file with a server of the kind that has written it\n");
   }
 }
 
@@ -39,25 +79,18 @@ std::optional<std::uint64_t> check_rdb_file(const std::string& path, const std::
     fmt::print("{}\n", file.error().message());
     return std::nullopt;
   }
-  RdbLoader loader(nullptr,
-                   {.now = read_wall_clock(), .may_go_on = may_go_on, .allows_scraps = true, .tell = tell});
-  const auto outcome = read_all(*file, loader);
-  if (outcome) {
-    if (loader.scraps() > 0)
-      tell(loader.offset() - loader.scraps(),
-           fmt::format("{} bytes behind the end are passed over", loader.scraps()));
-    tell(loader.offset(), "\\o/ RDB looks OK! \\o/");
-  } else {
-    fmt::print("--- RDB ERROR DETECTED ---\n");
-    tell(loader.offset(), outcome.error().message());
-    if (loader.cannot_hold())
-      fmt::print(
-          "That is no damage: check and load the file with a server of the kind that has written it\n");
-  }
+  RdbLoader loader(nullptr, {.now = read_wall_clock(),
+                             .may_go_on = may_go_on,
+                             .allows_scraps = true,
+                             .skips_unsupported = true,
+                             .tell = tell});
+  const Reading reading = read_all(*file, loader);
+  reading.outcome ? tell_sound(loader) : tell_unread(loader, reading);
   fmt::print("[info] {} keys read\n[info] {} expires\n[info] {} already expired\n",
              loader.loaded() + loader.expired(), loader.expiring(), loader.expired());
   std::fflush(stdout);
-  return outcome ? std::optional(loader.offset()) : std::nullopt;
+  if (reading.outcome) return loader.offset();
+  return reading.is_summed_right ? std::optional(reading.size) : std::nullopt;
 }
 
 }  // namespace skein

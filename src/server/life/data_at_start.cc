@@ -125,7 +125,8 @@ void DataAtStart::load_dump() {
                             .drop_expired = drops_expired,
                             .owed_removals = drops_expired ? parts_.config->repl_backlog_size : 0,
                             .verify_checksum = parts_.config->rdbchecksum,
-                            .allows_scraps = true},
+                            .allows_scraps = true,
+                            .skips_unsupported = parts_.config->rdb_skip_unsupported},
                            [this, path, begun](const Loading::Loaded& loaded) {
                              on_loaded(path, loaded, begun);
                            });
@@ -136,6 +137,12 @@ void DataAtStart::on_loaded(const std::string& dump, const Loading::Loaded& load
   if (!loaded.outcome) {
     // The file stays as it is: whoever runs us decides what becomes of it.
     done_(Error(fmt::format("Fatal error loading the DB: {}. Exiting.", loaded.outcome.error().message())));
+    return;
+  }
+  const bool is_whole = loaded.skipped.empty();
+  if (const auto kept = is_whole ? Result<void>() : parts_.snapshots.keep_original(dump); !kept) {
+    done_(Error(fmt::format("Fatal error keeping {}, of which keys were left out: {}. Exiting.", dump,
+                            kept.error().message())));
     return;
   }
   if (!loaded.facts.writer.empty())
@@ -160,13 +167,14 @@ void DataAtStart::on_loaded(const std::string& dump, const Loading::Loaded& load
   auto& owed = parts_.keyspace.context().owed.removals;
   const bool as_replica = starts_as_replica();
   // Replicas that go on where they were have to hear what has expired since. Where the backlog could not tell
-  // them all of it they take everything anew.
-  if (as_replica || owed.size() == loaded.expired) parts_.replication.on_loaded(loaded.facts, as_replica);
+  // them all of it they take everything anew. A part of a data set stands nowhere in its history.
+  if (is_whole && (as_replica || owed.size() == loaded.expired))
+    parts_.replication.on_loaded(loaded.facts, as_replica);
   as_replica ? owed.clear() : parts_.replication.tell_owed_removals();
   parts_.log.notice(fmt::format("DB loaded from disk: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));
   // Bytes behind the end of a base would be read as commands.
-  finish(dump, loaded.scraps == 0);
+  finish(dump, loaded.scraps == 0 && is_whole);
 }
 
 }  // namespace skein

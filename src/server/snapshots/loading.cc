@@ -154,6 +154,10 @@ class Loading::State {
     changed_();
   }
 
+  void tell_remarks(std::string_view source, const RdbLoader& loader) {
+    for (const std::string& remark : loader.remarks()) log_.warning(fmt::format("{}: {}", source, remark));
+  }
+
   [[nodiscard]] bool is_loading() const { return loading_; }
   [[nodiscard]] bool shuts_gate() const { return loading_ && !beside_; }
 
@@ -232,6 +236,18 @@ class Loading::State {
     loaded.expired = last_expired_ = job_->loader.expired();
     loaded.scraps = job_->loader.scraps();
     loaded.end = job_->loader.offset() - loaded.scraps;
+    if (job_->loader.could_skip()) {
+      loaded.outcome = Error(fmt::format(
+          "{}. A start with 'rdb-skip-unsupported yes' loads the rest, and keeps the original under another name",
+          loaded.outcome.error().message()));
+    }
+    if (loaded.outcome) {
+      loaded.skipped = job_->loader.skipped();
+      if (!loaded.skipped.empty())
+        log_.warning(
+            fmt::format("{}: left out, as 'rdb-skip-unsupported' allows: {}", job_->path, loaded.skipped));
+      tell_remarks(job_->path, job_->loader);
+    }
     job_.reset();
     loading_ = false;
     changed_();
@@ -330,6 +346,9 @@ void Loading::begin_foreign(bool beside, std::uint64_t total_bytes) {
 }
 void Loading::note_foreign(std::uint64_t loaded_bytes) { state_->note_foreign(loaded_bytes); }
 void Loading::end_foreign(std::uint64_t keys, std::uint64_t expired) { state_->end_foreign(keys, expired); }
+void Loading::tell_remarks(std::string_view source, const RdbLoader& loader) {
+  state_->tell_remarks(source, loader);
+}
 bool Loading::is_loading() const { return state_->is_loading(); }
 bool Loading::shuts_gate() const { return state_->shuts_gate(); }
 void Loading::fill(PersistenceFacts& facts) const { state_->fill(facts); }

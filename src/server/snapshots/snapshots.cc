@@ -93,6 +93,16 @@ class Snapshots::State {
     return {};
   }
 
+  Result<void> keep_original(const std::string& path) {
+    // No save touches what a link of somebody else's leads to.
+    const std::string file = DumpPlace(path).file();
+    const auto kept = keep_copy(file, read_wall_clock());
+    if (!kept) return kept.error();
+    tell_copies(file, "which has been loaded in part, holds what this server cannot");
+    // Where a file has no second names it was renamed, and the next start would find no dump.
+    return ::access(path.c_str(), F_OK) == 0 ? Result<void>() : save_now();
+  }
+
   [[nodiscard]] bool is_saving() const { return job_ && job_->to_disk && !job_->is_base; }
   [[nodiscard]] bool has_child() const { return job_.has_value(); }
   [[nodiscard]] bool may_fork() const { return !job_ && !keyspace_.context().rules.is_held_by_call; }
@@ -599,6 +609,7 @@ DumpKeeper& Snapshots::dumps() { return state_->dumps(); }
 Result<void> Snapshots::make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
   return state_->make_room(path, keys, by);
 }
+Result<void> Snapshots::keep_original(const std::string& path) { return state_->keep_original(path); }
 void Snapshots::reset_statistics() { state_->reset_statistics(); }
 
 }  // namespace skein

@@ -71,7 +71,7 @@ TEST_F(Dump, RefusesInRedissWordsAndOrder) {
   EXPECT_EQ(run("RESTORE", "k", "0", "junk"), wrong);
   EXPECT_EQ(run("RESTORE", "k", "0", ""), wrong);
   EXPECT_EQ(run("RESTORE", "k", "0", broken), wrong);
-  EXPECT_EQ(run("RESTORE", "k", "0", payload("\0\1v"s, 12)), wrong);
+  EXPECT_EQ(run("RESTORE", "k", "0", payload("\0\1v"s, 18)), wrong);
   EXPECT_EQ(run("RESTORE", "k", "0", payload("")), format);
   EXPECT_EQ(run("RESTORE", "k", "0", payload("\0\2v"s)), format);
   EXPECT_EQ(run("RESTORE", "k", "0", payload("\0\1vv"s)), format) << "bytes behind the value";

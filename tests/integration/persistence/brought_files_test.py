@@ -133,15 +133,15 @@ class OfOtherServers(FilesTest):
         written = b"".join(path.read_bytes() for path in replica.folder.glob("appendonlydir/*.incr.aof"))
         self.assertEqual((150, 0), (written.count(b"INCR"), written.count(b"SETSLOT")))
 
-    def test_a_folder_of_valkey_is_named_and_not_cut(self):
+    def test_a_folder_of_a_later_valkey_is_named_and_not_cut(self):
         server = self.saved("a", appendonly="yes")
         base, = server.folder.glob("appendonlydir/*.base.rdb")
-        base.write_bytes(b"VALKEY080" + base.read_bytes()[9:])
+        base.write_bytes(b"VALKEY099" + base.read_bytes()[9:])
         before = base.read_bytes()
-        self.assertRegex(self.refusal(server), "version of Valkey 80 is not supported(?!.*--fix)")
+        self.assertRegex(self.refusal(server), "version of Valkey 99 is not supported(?!.*--fix)")
         code, said = self.check("aof", "--fix", base.parent / "appendonly.aof.manifest", given=b"y\n")
         self.assertEqual((1, before), (code, base.read_bytes()))
-        self.assertIn("That is no damage", said)
+        self.assertIn("That need not be damage", said)
 
     def test_the_locks_of_a_dead_machine(self):
         server = self.saved("a", appendonly="yes")

@@ -63,10 +63,9 @@ TEST(DumpPayload, NoChangeOfABitIsAccepted) {
 }
 
 TEST(DumpPayload, VersionsUpToThatOfFilesAreTaken) {
-  EXPECT_TRUE(is_dump_payload(with_footer("\0\1v"s, 0)));
-  EXPECT_TRUE(is_dump_payload(with_footer("\0\1v"s, 11)));
-  EXPECT_FALSE(is_dump_payload(with_footer("\0\1v"s, 12)));
-  EXPECT_FALSE(is_dump_payload(with_footer("\0\1v"s, 80)));
+  for (const int version : {0, 11, 12, 17, 80, 81})
+    EXPECT_TRUE(is_dump_payload(with_footer("\0\1v"s, version)));
+  for (const int version : {18, 79, 82}) EXPECT_FALSE(is_dump_payload(with_footer("\0\1v"s, version)));
 }
 
 TEST(DumpPayload, ASumSaysNothingOfTheValueWhichIsCheckedByItself) {

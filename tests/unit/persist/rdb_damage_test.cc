@@ -138,7 +138,7 @@ TEST(RdbDamage, WhatCameBeforeItIsKeptAndNothingMoreIsTaken) {
   ASSERT_TRUE(loader.feed("REDIS0010"));
   ASSERT_TRUE(loader.feed(key_record("a", "1") + key_record("b", "2")));
   EXPECT_EQ(loader.offset(), 19U);
-  const auto refused = loader.feed("\x07\1x");
+  const auto refused = loader.feed("\x06\1x");
   ASSERT_FALSE(refused);
   EXPECT_EQ(keyspace.db(0).size(), 2U);
   EXPECT_EQ(loader.feed(key_record("c", "3")).error().message(), refused.error().message());

@@ -8,8 +8,8 @@ using namespace std::string_literals;
 
 std::string error_of(std::string_view records) { return load_rdb(rdb_file(records)).error; }
 
-TEST(RdbHeader, VersionsOneToElevenAreRead) {
-  for (int version = 1; version <= 11; ++version) {
+TEST(RdbHeader, RedisVersionsOneToSeventeenAreRead) {
+  for (int version = 1; version <= 17; ++version) {
     char header[10];
     std::snprintf(header, sizeof header, "REDIS%04d", version);
     std::string file = rdb_file(key_record("k", "v"), header);
@@ -23,14 +23,22 @@ TEST(RdbHeader, VersionsOneToElevenAreRead) {
 
 TEST(RdbHeader, OthersAreRefusedByVersion) {
   const auto refused = [](std::string_view header) { return load_rdb(rdb_file("", header)).error; };
-  EXPECT_EQ(refused("REDIS0012"),
-            "RDB file, at offset 5: version 12 is not supported, those from 1 to 11 are");
+  EXPECT_EQ(refused("VALKEY080"), "");
+  EXPECT_EQ(refused("VALKEY081"), "");
+  EXPECT_EQ(refused("REDIS0018"),
+            "RDB file, at offset 5: version 18 is not supported, those from 1 to 17 are");
+  EXPECT_EQ(refused("REDIS0080"),
+            "RDB file, at offset 5: version 80 is not supported, those from 1 to 17 are");
   EXPECT_EQ(refused("REDIS0000"),
-            "RDB file, at offset 5: version 0 is not supported, those from 1 to 11 are");
-  EXPECT_EQ(refused("VALKEY080"),
-            "RDB file, at offset 6: version of Valkey 80 is not supported, those from 1 to 11 are");
+            "RDB file, at offset 5: version 0 is not supported, those from 1 to 17 are");
+  EXPECT_EQ(refused("VALKEY082"),
+            "RDB file, at offset 6: version of Valkey 82 is not supported, those from 80 to 81 are");
+  EXPECT_EQ(refused("VALKEY011"),
+            "RDB file, at offset 6: version of Valkey 11 is not supported, those from 80 to 81 are");
+  EXPECT_TRUE(refused("VCS\1\2\3\4\5\6").starts_with("RDB file, at offset 0: it is compressed as a whole"));
   EXPECT_EQ(refused("REDIS001x"), "RDB file, at offset 5: there is no version where one belongs");
-  EXPECT_EQ(refused("RODIS0010"), "RDB file, at offset 0: it does not begin with REDIS and a version");
+  EXPECT_EQ(refused("RODIS0010"),
+            "RDB file, at offset 0: it does not begin with REDIS or VALKEY and a version");
 }
 
 TEST(RdbOpcodes, ExpiryInBothUnits) {
@@ -130,16 +138,6 @@ TEST(RdbOpcodes, FunctionsAreKeptAndThoseFromBeforeTheReleaseRefused) {
       "RDB file, at offset 9: a function library of a form from before Redis 7.0's release is not supported");
 }
 
-TEST(RdbOpcodes, ModulesDataIsRefusedByTheModulesName) {
-  // "ReJSON-RL", version 3, as nine times six bits and ten.
-  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  std::uint64_t id = 0;
-  for (const char c : std::string_view("ReJSON-RL")) id = (id << 6) | kAlphabet.find(c);
-  id = __builtin_bswap64((id << 10) | 3);
-  EXPECT_EQ(error_of("\xf7\x81" + little_endian(id, 8) + "\2\2"),
-            "RDB file, at offset 9: data of the module type \"ReJSON-RL\", and modules are not supported");
-}
-
 TEST(RdbOpcodes, SlotInfoIsPassedOver) {
   EXPECT_EQ(load_rdb(rdb_file("\xf4\x7f\xff\x01\x01" + key_record("k", "v"))).content.size(), 1U);
 }
@@ -152,18 +150,12 @@ TEST(RdbOpcodes, UnknownOnesAreRefusedByNumber) {
   }
 }
 
-TEST(RdbTypes, WhatIsNotBuiltIsRefusedByTypeKeyAndOffset) {
-  EXPECT_EQ(error_of(key_record("a", "b") + "\x07" + plain("my module") + "\1\2"),
-            "RDB file, at offset 14: key \"my module\" is of type 7 (module value), which is not supported");
-  for (const int type : {6, 7}) {
-    const std::string error =
-        error_of(std::string(1, static_cast<char>(type)) + "\xc0\x11" + plain("anything"));
-    EXPECT_TRUE(
-        error.starts_with("RDB file, at offset 9: key \"17\" is of type " + std::to_string(type) + " ("))
-        << error;
-  }
+TEST(RdbTypes, OneOfUnknownShapeIsRefusedByTypeKeyAndOffset) {
+  EXPECT_EQ(
+      error_of(key_record("a", "b") + "\x06\xc0\x11" + plain("anything")),
+      "RDB file, at offset 14: key \"17\" is of type 6 (module value, before Redis 4.0), which is not supported");
   // A long key is cut.
-  EXPECT_LT(error_of("\x07\x43\xe8" + std::string(1000, 'k')).size(), 300U);
+  EXPECT_LT(error_of("\x06\x43\xe8" + std::string(1000, 'k')).size(), 300U);
 }
 
 TEST(RdbStrings, EveryCodingIsUnderstood) {

@@ -80,7 +80,7 @@ TEST(RdbSamples, OtherServersFilesAreReadAsFarAsTheyGo) {
       {"keydb-2024-head.rdb", "it ends too early"},
       {"redis-7.0.15-head.rdb", "it ends too early"},
       {"valkey-2024-head.rdb", "it ends too early"},
-      {"redis-2024-head.rdb", "version 12 is not supported, those from 1 to 11 are"},
+      {"redis-2024-head.rdb", "it ends too early"},
   }};
   for (const auto& [name, end] : ends) {
     const std::string file = read_sample(name);

@@ -14,6 +14,7 @@ namespace skein {
 
 class Keyspace;
 class Log;
+class RdbLoader;
 struct PersistenceFacts;
 struct RdbLoadOptions;
 struct Settings;
@@ -32,6 +33,7 @@ class Loading {
     std::uint64_t expired = 0;
     std::uint64_t end = 0;     // of the data set in the file
     std::uint64_t scraps = 0;  // bytes behind it that were passed over
+    std::string skipped;       // RdbLoader::skipped
   };
   // Begins; `done` comes once, from the event loop, with the gates open again. A file that
   // is not there is an error. The keyspace is the caller's to empty before.
@@ -51,6 +53,8 @@ class Loading {
   void begin_foreign(bool beside, std::uint64_t total_bytes);
   void note_foreign(std::uint64_t loaded_bytes);
   void end_foreign(std::uint64_t keys, std::uint64_t expired);
+  // Logs what a complete data set was loaded without.
+  void tell_remarks(std::string_view source, const RdbLoader& loader);
 
   // Something loads, from wherever.
   [[nodiscard]] bool is_loading() const;

@@ -100,6 +100,8 @@ class Snapshots final : public SnapshotActions {
   // Before another data set takes the place of this node's `keys` keys: a dump at `path` that belongs to more
   // than comes, or is somebody else's, stays under another name.
   [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by);
+  // The dump at `path` has been loaded in part: it stays under another name.
+  [[nodiscard]] Result<void> keep_original(const std::string& path);
   void reset_statistics();
 
  private:

@@ -63,8 +63,18 @@ void Opening::load(std::function<void(AppendOnly::Loaded)> done) {
         edit_line_ = loaded.edit_line;
         // The statistics have counted commands that no client called.
         parts_.stats.reset();
+        if (loaded.outcome && !loaded.is_whole) loaded.outcome = keep_originals();
         done({.outcome = std::move(loaded.outcome), .found = true, .facts = std::move(loaded.facts)});
       });
+}
+
+// The files hold more than was loaded. They stay as they are under other names, and new ones are begun.
+Result<void> Opening::keep_originals() {
+  replaced_ = *rewriting_.machine().manifest();
+  files_.keeper().keep_once(*replaced_);
+  if (files_.keeper().owes_copy())
+    return Error("keys were left out, and the files cannot be kept under other names");
+  return {};
 }
 
 // The files hold what a primary's data set had replaced.
@@ -82,7 +92,7 @@ AppendOnly::Loaded Opening::begin_without(Manifest manifest) {
 
 Result<void> Opening::begin(const std::string& dump) {
   append_only::RewriteMachine& machine = rewriting_.machine();
-  auto begun = machine.manifest() ? go_on(*machine.manifest()) : begin_first(dump);
+  auto begun = machine.manifest() && !replaced_ ? go_on(*machine.manifest()) : begin_first(dump);
   if (!begun) return begun;
   machine.on_started();
   files_.measure(*machine.manifest(), true);

@@ -28,6 +28,7 @@ class Opening {
 
  private:
   [[nodiscard]] AppendOnly::Loaded begin_without(append_only::Manifest manifest);
+  [[nodiscard]] Result<void> keep_originals();
   [[nodiscard]] Result<void> go_on(append_only::Manifest next);
   [[nodiscard]] Result<void> begin_first(const std::string& dump);
 

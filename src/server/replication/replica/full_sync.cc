@@ -150,6 +150,7 @@ void FullSync::complete(std::function<void(Installed)> done) {
   if (way_ == Way::kBeside) swap_in();
   // Nothing on disk knows of these keys yet.
   parts_.keyspace.context().unsaved.on_received(loader_->loaded());
+  parts_.loading.tell_remarks("The primary's data set", *loader_);
   Installed installed{.outcome = {}, .facts = loader_->facts()};
   stage_ = Stage::kOver;
   parts_.loading.end_foreign(loader_->loaded(), loader_->expired());

@@ -1,0 +1,52 @@
+#include "long_operands.h"
+
+#include <skein/base/assert.h>
+#include <skein/base/checksums.h>
+
+namespace skein::rdb {
+
+namespace {
+
+constexpr std::array kNameList{Part{Part::Kind::kRepeated, 1}, Part{Part::Kind::kString}};
+// The job's name, and ranges of slots.
+constexpr std::array kImportJob{Part{Part::Kind::kString}, Part{Part::Kind::kRepeated, 2},
+                                Part{Part::Kind::kLength}, Part{Part::Kind::kLength}};
+
+}  // namespace
+
+ValueReader& LongOperands::begin(LongRecord record) {
+  SKEIN_ASSERT(record != LongRecord::kNone);
+  record_ = record;
+  switch (record) {
+    case LongRecord::kModuleAux: reader_.begin(kModuleData, module_aux_, {}); break;
+    case LongRecord::kKeyMetadata: reader_.begin(kMetadataOfKey, key_metadata_, {}); break;
+    case LongRecord::kFieldNames: reader_.begin(kNameList, names_, {}); break;
+    case LongRecord::kSlotImport: reader_.begin(kImportJob, imports_, {}); break;
+    case LongRecord::kNone: break;
+  }
+  return reader_;
+}
+
+const char* LongOperands::NamesReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
+  std::array<char, 20> scratch{};
+  if (index == 0) {
+    lists.emplace_back();
+  } else {
+    lists.back().add(part.text(scratch));
+  }
+  return nullptr;
+}
+
+const char* LongOperands::ImportReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
+  if (index == 2) first = part.number;
+  if (index != 3) return nullptr;
+  if (first > part.number || part.number >= slots.size()) return "a range is none of slots";
+  // By whole words: a range of three bytes must not cost 16,384 steps.
+  slots |= ~decltype(slots){} >> (slots.size() - 1 - (part.number - first)) << first;
+  has_any = true;
+  return nullptr;
+}
+
+bool LongOperands::ImportReading::has(std::string_view key) const { return slots[slot_of_key(key).value]; }
+
+}  // namespace skein::rdb

@@ -1,0 +1,36 @@
+// What newer servers keep with a value, and this one does not: the value loads without it, and the log says
+// so.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+namespace skein::rdb {
+
+enum class Loss : std::uint8_t { kIdempotentIds, kNacks, kKeyMetadata, kBlessing };
+
+// In the order of Loss.
+inline constexpr std::array<std::string_view, 4> kLossWords{
+    "the idempotent ids of a stream (XADD IDMP) are dropped",
+    "entries that were given back (XNACK) are pending with the consumer \"\", from whom any may claim them",
+    "what modules have attached to a key is dropped",
+    "the protection from eviction (BLESS) is dropped",
+};
+
+class Losses {
+ public:
+  void add(Loss loss) { bits_ |= bit_of(loss); }
+  void add(Losses others) { bits_ |= others.bits_; }
+  [[nodiscard]] bool any() const { return bits_ != 0; }
+  [[nodiscard]] bool has(Loss loss) const { return (bits_ & bit_of(loss)) != 0; }
+
+ private:
+  static std::uint8_t bit_of(Loss loss) {
+    return static_cast<std::uint8_t>(1U << static_cast<unsigned>(loss));
+  }
+
+  std::uint8_t bits_ = 0;
+};
+
+}  // namespace skein::rdb

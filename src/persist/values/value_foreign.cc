@@ -1,0 +1,79 @@
+#include "value_foreign.h"
+
+#include <utility>
+
+namespace skein::rdb {
+
+namespace {
+
+// By an item's kind, the place of its operand in kModuleItems: none, signed, unsigned, float, double, string.
+constexpr std::array<std::size_t, 6> kOperandOfKind{0, 3, 3, 5, 7, 9};
+
+class ArrayReading final : public PassingBuilder {
+ public:
+  const char* take(const ValueTarget&, std::size_t index, const PartValue& part) override {
+    if (index == kCount) left_ = part.number;
+    if (index == kInsertMark && part.number > 1) return "it does not say where the next element goes";
+    if (index != kTag) return nullptr;
+    if (part.number > 3) return "an element is of no known kind";
+    awaited_ = part.number == 1 || part.number == 2 ? kNumber : kText;
+    --left_;
+    return nullptr;
+  }
+  bool goes_on(std::size_t index) override {
+    if (index == kElements) return left_ > 0;
+    return index == awaited_ && std::exchange(awaited_, kCount) != kCount;
+  }
+
+ private:
+  // Places in kArrayParts.
+  static constexpr std::size_t kCount = 0;
+  static constexpr std::size_t kInsertMark = 1;
+  static constexpr std::size_t kElements = 3;
+  static constexpr std::size_t kTag = 5;
+  static constexpr std::size_t kNumber = 6;
+  static constexpr std::size_t kText = 8;
+
+  std::uint64_t left_ = 0;
+  std::size_t awaited_ = kCount;
+};
+
+}  // namespace
+
+void ModuleReading::begin() {
+  awaited_ = 0;
+  has_ended_ = has_strings_ = false;
+}
+
+const char* ModuleReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
+  if (index < items_at_) {
+    id_ = part.number;
+    has_ended_ = false;
+  } else if (index == items_at_ + 1) {
+    if (part.number >= kOperandOfKind.size()) return "an item of a module is of no known kind";
+    awaited_ = kOperandOfKind[part.number];
+    has_ended_ = part.number == 0;
+    has_strings_ = has_strings_ || awaited_ == kOperandOfKind.back();
+  } else {
+    awaited_ = 0;
+  }
+  return nullptr;
+}
+
+bool ModuleReading::goes_on(std::size_t index) {
+  return index == items_at_ ? !has_ended_ : index + 1 == items_at_ + awaited_;
+}
+
+std::string ModuleReading::module() const {
+  // Nine characters of six bits each above ten bits of version.
+  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  std::string name;
+  for (int shift = 58; shift >= 10; shift -= 6) name.push_back(kAlphabet[(id_ >> shift) & 63]);
+  return name;
+}
+
+std::unique_ptr<ValueBuilder> make_module_reading() { return std::make_unique<ModuleReading>(kModuleData); }
+std::unique_ptr<ValueBuilder> make_array_reading() { return std::make_unique<ArrayReading>(); }
+std::unique_ptr<ValueBuilder> make_plain_reading() { return std::make_unique<PassingBuilder>(); }
+
+}  // namespace skein::rdb
