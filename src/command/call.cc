@@ -10,9 +10,11 @@ void tell_owed_removals(KeyspaceContext& context, EffectSink& effects) {
   auto& owed = context.owed.removals;
   if (owed.empty()) [[likely]]
     return;
-  for (const auto& [db, key] : owed) {
-    const std::string_view removal[] = {"DEL", key};
-    effects.add_removal(db, removal);
+  std::vector<std::string_view> words;
+  for (const auto& [db, key, fields] : owed) {
+    words.assign({fields.empty() ? "DEL" : "HDEL", key});
+    words.insert(words.end(), fields.begin(), fields.end());
+    effects.add_removal(db, words);
   }
   owed.clear();
 }

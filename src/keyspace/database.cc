@@ -55,6 +55,8 @@ Entry* Database::live(const KeyRef& key, Table::Place& at) {
     at = {};
     return nullptr;
   }
+  if (entry->has_expiring_fields()) [[unlikely]]
+    return live_hash(key, at);
   return entry;
 }
 
@@ -82,12 +84,15 @@ void Database::insert(const KeyRef& key, Entry* entry) {
   tables_.insert(key.slot.value, key.hash, entry, rehash());
   counts_.add(key.slot, 1, entry->has_expiry() ? 1 : 0);
   note_expiry(key, *entry);
+  enlist(*entry);
 }
 
 Database::Altered Database::find_to_alter(const KeyRef& key) {
   Altered altered;
   altered.before = live(key, altered.at);
   altered.had_expiry = altered.before != nullptr && altered.before->has_expiry();
+  if (altered.before != nullptr && altered.before->has_expiring_fields()) [[unlikely]]
+    altered.due = due_item(*altered.before);
   return altered;
 }
 
@@ -101,6 +106,14 @@ void Database::take_alteration(const KeyRef& key, KeyEvent event, const Altered&
   } else {
     if (done.entry != altered.before || altered.had_expiry != done.entry->has_expiry())
       put(key, altered.at, done.entry);
+    if (altered.due.thing != nullptr || done.entry->has_expiring_fields()) [[unlikely]] {
+      // Most changes leave the earliest expiry, and the entry where it lies.
+      const auto due = done.entry->has_expiring_fields() ? due_item(*done.entry) : ExpiryQueue::Item{};
+      if (due.thing != altered.due.thing || due.time != altered.due.time) {
+        if (altered.due.thing != nullptr) due_hashes_.erase(altered.due);
+        if (due.thing != nullptr) due_hashes_.insert(due);
+      }
+    }
     freshen(*done.entry);
   }
   if (done.changes > 0) touched(key, event, done.changes);
@@ -141,6 +154,7 @@ Entry* Database::take(const KeyRef& key) {
   Entry* entry = at.get();
   tables_.erase(key.slot.value, key.hash, entry);
   counts_.add(key.slot, -1, entry->has_expiry() ? -1 : 0);
+  unlist(*entry);
   return entry;
 }
 
@@ -192,7 +206,9 @@ bool Database::set_expiry(const KeyRef& key, std::optional<UnixMillis> expiry) {
   Table::Place at;
   Entry* entry = live(key, at);
   if (entry == nullptr) return false;
+  unlist(*entry);
   entry = Entry::set_expiry(entry, expiry);
+  enlist(*entry);
   put(key, at, entry);
   freshen(*entry);
   touched(key, expiry ? KeyEvent::kExpire : KeyEvent::kPersist);
@@ -349,13 +365,14 @@ DetachedTables Database::detach_all() {
   fresh.swap(tables_);
   counts_ = SlotCounts(context_.rules.cluster_mode);
   sweep_ = {};
-  return DetachedTables{std::move(fresh)};
+  return DetachedTables{std::move(fresh), std::exchange(due_hashes_, {})};
 }
 
 void Database::swap_content(Database& other) {
   tables_.swap(other.tables_);
   std::swap(counts_, other.counts_);
   std::swap(sweep_, other.sweep_);
+  std::swap(due_hashes_, other.due_hashes_);
   sweep_.start_over();
   other.sweep_.start_over();
 }

@@ -8,20 +8,67 @@ namespace skein {
 using packed::Listpack;
 using packed::Wanted;
 
-std::optional<std::string_view> HashView::find(std::string_view field, Scratch& scratch) const {
-  if (table_ != nullptr) {
-    const auto found = table_->find(field);
-    return found ? std::optional(found->value) : std::nullopt;
-  }
-  const std::size_t at = list_.find(list_.begin(), Wanted(field), 2);
-  if (at == list_.end()) return std::nullopt;
-  return list_.at(list_.next(at)).bytes(scratch);
-}
-
 void HashEditor::unpack() {
   auto table = std::make_unique<FieldTable>(rules_.hash_seed);
-  HashView(*entry_).each([&](std::string_view field, std::string_view value) { table->put(field, value); });
+  HashView(*entry_).each_with_expiry(
+      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
+        table->put(field, value, expiry);
+      });
   entry_ = Entry::assign_object(entry_, Encoding::kHashTable, std::move(table), true);
+  relabel_table();
+}
+
+void HashEditor::relabel_table() {
+  entry_->relabel(table()->expiries() != nullptr ? Encoding::kExpiringHashTable : Encoding::kHashTable);
+}
+
+void HashEditor::store_times(std::size_t listpack, std::span<const packed::FieldTime> times) {
+  const Encoding encoding = times.empty() ? Encoding::kPackedHash : Encoding::kExpiringPackedHash;
+  const std::size_t size = listpack + packed::FieldTimes::bytes_for(times.size());
+  entry_ = Entry::resize(entry_, encoding, size, Entry::Room::kTight);
+  packed::FieldTimes::write(entry_->mutable_bytes(), listpack, times);
+}
+
+void HashEditor::set_time(std::size_t place, std::optional<UnixMillis> expiry) {
+  if (!expiry && !entry_->has_expiring_fields()) return;
+  const HashView hash(*entry_);
+  auto times = hash.times_.all();
+  auto at = std::find_if(times.begin(), times.end(), [&](const auto& time) { return time.place >= place; });
+  if (at != times.end() && at->place == place) at = times.erase(at);
+  if (expiry) times.insert(at, {place, *expiry});
+  store_times(hash.list_.bytes().size(), times);
+}
+
+void HashEditor::splice_list(const packed::Splice& change) {
+  if (!entry_->has_expiring_fields()) [[likely]] {
+    entry_ = splice(entry_, change);
+    return;
+  }
+  const HashView hash(*entry_);
+  const std::size_t listpack = change.size_after(hash.list_.bytes().size());
+  auto times = hash.times_.all();
+  std::erase_if(times, [&](const auto& time) { return time.place == change.at; });
+  for (auto& time : times) {
+    if (time.place > change.at) time.place = change.size_after(time.place);
+  }
+  entry_ = splice(entry_, change);
+  store_times(listpack, times);
+}
+
+bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> expiry) {
+  if (entry_ == nullptr) return false;
+  if (expiry) expiry = std::clamp(*expiry, UnixMillis{1}, kLatestFieldExpiry);
+  if (table() != nullptr) {
+    const auto found = table()->find(field);
+    if (found && found->expiry() != expiry) table()->put(field, found->value, expiry);
+    relabel_table();
+    return found.has_value();
+  }
+  const Listpack list = HashView(*entry_).list_;
+  const std::size_t at = list.find(list.begin(), Wanted(field), 2);
+  if (at == list.end()) return false;
+  set_time(at, expiry);
+  return true;
 }
 
 bool HashEditor::put(std::string_view field, std::string_view value) {
@@ -30,15 +77,20 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
   }
   const bool is_short = std::max(field.size(), value.size()) <= rules_.hash_value;
   if (table() == nullptr && !(is_short && has_room_for(*entry_, field.size() + value.size()))) unpack();
-  if (table() != nullptr) return table()->put(field, value);
+  if (table() != nullptr) {
+    const bool is_new = table()->put(field, value);
+    if (entry_->has_expiring_fields()) relabel_table();
+    return is_new;
+  }
 
-  const Listpack list(packed_bytes(*entry_));
+  const Listpack list = HashView(*entry_).list_;
   packed_.clear();
   const std::size_t at = list.find(list.begin(), Wanted(field), 2);
   if (at != list.end()) {
     const std::size_t old = list.next(at);
     packed::append_element(packed_, value);
-    entry_ = splice(entry_, {.at = old, .removed = list.next(old) - old, .inserted = packed_});
+    splice_list({.at = old, .removed = list.next(old) - old, .inserted = packed_});
+    set_time(at, std::nullopt);
     return false;
   }
   if (list.count() / 2 >= rules_.hash_entries) {
@@ -47,13 +99,13 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
   }
   packed::append_element(packed_, field);
   packed::append_element(packed_, value);
-  entry_ = splice(entry_, {.at = list.end(), .inserted = packed_, .elements = 2});
+  splice_list({.at = list.end(), .inserted = packed_, .elements = 2});
   return true;
 }
 
 std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
   constexpr std::size_t kMost = 32;  // each is compared with those before it
-  if (entry_ != nullptr && table() != nullptr) return 0;
+  if (entry_ != nullptr && entry_->encoding() != Encoding::kPackedHash) return 0;
   const std::string none = packed::empty_listpack();
   const Listpack list(entry_ != nullptr ? packed_bytes(*entry_) : none);
   const std::size_t room =
@@ -85,11 +137,15 @@ std::size_t HashEditor::put_all(std::span<const std::string_view> pairs) {
 
 bool HashEditor::erase(std::string_view field) {
   if (entry_ == nullptr) return false;
-  if (table() != nullptr) return table()->erase(field);
-  const Listpack list(packed_bytes(*entry_));
+  if (table() != nullptr) {
+    const bool was_there = table()->erase(field);
+    if (entry_->has_expiring_fields()) relabel_table();
+    return was_there;
+  }
+  const Listpack list = HashView(*entry_).list_;
   const std::size_t at = list.find(list.begin(), Wanted(field), 2);
   if (at == list.end()) return false;
-  entry_ = splice(entry_, {.at = at, .removed = list.next(list.next(at)) - at, .elements = -2});
+  splice_list({.at = at, .removed = list.next(list.next(at)) - at, .elements = -2});
   return true;
 }
 
@@ -108,9 +164,10 @@ Entry* create_hash(std::string_view key, std::string_view listpack, std::optiona
 }
 
 void digest_hash(const Entry& entry, ValueDigest& digest) {
-  HashView(entry).each([&](std::string_view field, std::string_view value) {
-    digest.add_element({field, value});
-  });
+  HashView(entry).each_with_expiry(
+      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
+        expiry ? digest.add_expiring_field(field, value) : digest.add_element({field, value});
+      });
 }
 
 }  // namespace skein

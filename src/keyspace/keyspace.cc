@@ -19,6 +19,12 @@ std::size_t Keyspace::total_keys() const {
   return sum;
 }
 
+std::size_t Keyspace::expiring_hashes() const {
+  std::size_t sum = 0;
+  for (const auto& database : databases_) sum += database->expiring_hashes();
+  return sum;
+}
+
 std::vector<DetachedTables> Keyspace::flush(int db) {
   context_.flying.before_flush(db);
   context_.events.tell_flushed(db);

@@ -132,7 +132,7 @@ void Tracking::on_changed(const KeyChange& change) {
   const std::uint64_t by = keyspace_.context().caller;
   // To those who are told of prefixes, what has gone by time is nobody's doing, whoever came upon it. As with
   // redis that does not hold for a key's readers.
-  const std::uint64_t by_to_prefixes = change.event == KeyEvent::kExpired ? 0 : by;
+  const std::uint64_t by_to_prefixes = (KeyEvents::only(change.event) & kEventsByTime) != 0 ? 0 : by;
   if (!prefixes_.empty()) note_prefixes(change.key.bytes, by_to_prefixes);
   const auto at = readers_.find(NameView{change.key.bytes, change.key.hash});
   if (at == readers_.end()) return;

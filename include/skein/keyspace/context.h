@@ -36,15 +36,27 @@ struct KeyspaceRules {
 // Counted by the databases, for INFO.
 struct KeyspaceCounters {
   std::uint64_t expired_keys = 0;
+  std::uint64_t expired_fields = 0;
   std::uint64_t evicted_keys = 0;
   std::uint64_t hits = 0;
   std::uint64_t misses = 0;
 };
 
+// A key that has expired or was evicted; or, where there are `fields`, only those of a hash.
+struct OwedRemoval {
+  OwedRemoval(int in_db, std::string_view of_key, std::vector<std::string> of_fields = {})
+      : db(in_db), key(of_key), fields(std::move(of_fields)) {}
+  friend bool operator==(const OwedRemoval&, const OwedRemoval&) = default;
+
+  int db;
+  std::string key;
+  std::vector<std::string> fields;
+};
+
 // Work that the databases leave to their owner. Each list stays empty unless the owner collects it.
 struct KeyspaceDebts {
-  // Keys that have expired or were evicted, by database: replicas have to hear of their removal.
-  std::vector<std::pair<int, std::string>> removals;
+  // Replicas have to hear of these.
+  std::vector<OwedRemoval> removals;
   bool collects_removals = false;
   // Values that are gone and take long to free, to be freed where no client waits.
   std::vector<std::unique_ptr<ValueObject>> discarded;

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -24,13 +25,15 @@
 #include <skein/keyspace/key_ref.h>
 #include <skein/keyspace/slot_counts.h>
 #include <skein/keyspace/table_set.h>
+#include <skein/keyspace/values/expiry_queue.h>
 
 namespace skein {
 
 // Everything a flushed database held. Frees it when destroyed, on whatever thread that is.
 class DetachedTables {
  public:
-  explicit DetachedTables(TableSet tables) : tables_(std::move(tables)) {}
+  explicit DetachedTables(TableSet tables, ExpiryQueue due_hashes = {})
+      : tables_(std::move(tables)), due_hashes_(std::move(due_hashes)) {}
   DetachedTables(DetachedTables&&) = default;
   DetachedTables& operator=(DetachedTables&&) = delete;
   ~DetachedTables();
@@ -38,6 +41,7 @@ class DetachedTables {
 
  private:
   TableSet tables_;
+  ExpiryQueue due_hashes_;
 };
 
 // The outcome of changing a part of a value.
@@ -67,7 +71,13 @@ class Database {
   [[nodiscard]] int index() const { return index_; }
   [[nodiscard]] std::size_t size() const { return counts_.keys(); }
   [[nodiscard]] std::size_t expiring() const { return counts_.expiring(); }
+  // Hashes of which a field has an expiry.
+  [[nodiscard]] std::size_t expiring_hashes() const { return due_hashes_.size(); }
   [[nodiscard]] UnixMillis now() const { return context_.now; }
+  // Fields whose expiry lies before this are not there for the call under way.
+  [[nodiscard]] UnixMillis expired_before() const {
+    return context_.rules.expired_live_on && !context_.rules.delete_expired ? UnixMillis{} : context_.now;
+  }
   [[nodiscard]] const ValueRules& value_rules() const { return context_.rules.values; }
 
   [[nodiscard]] KeyRef ref(std::string_view key) const {
@@ -138,6 +148,7 @@ class Database {
     // On a replica an expired one is only hidden.
     if (before == nullptr && at) [[unlikely]]
       remove(key, at.get());
+    if (before != nullptr) unlist(*before);
     return change_at(key, at, before, event, change);
   }
   // As `edit`, where it shows only during the change whether anything changes, and how much, or whether
@@ -222,6 +233,11 @@ class Database {
 
   // Removes expired keys in about `buckets` more buckets, going round. How many were removed.
   std::size_t expire_some(std::size_t buckets);
+  // Removes some expired fields, the earliest first. False when none was due.
+  bool expire_some_fields();
+  // Removes those fields of a hash that have expired and are named by every `step`th word. A write to fields
+  // begins with it: replicas have to lose them before they get the write.
+  void expire_fields(const KeyRef& key, std::span<const std::string_view> words, std::size_t step);
   // Buckets in use, to scale the sweep.
   [[nodiscard]] std::size_t bucket_count() const;
   // The mean time to live of keys seen by the last sweep, in milliseconds; 0 if unknown.
@@ -242,11 +258,25 @@ class Database {
   }
   [[nodiscard]] Entry* find_live(const KeyRef& key);
   [[nodiscard]] Entry* live(const KeyRef& key, Table::Place& place);
+  // The rest of `live` for a hash whose fields expire; one of which all have expired is like an expired key.
+  [[nodiscard]] Entry* live_hash(const KeyRef& key, Table::Place& at);
+  Entry* remove_fields(const KeyRef& given, const Table::Place& at, std::vector<std::string> fields);
+  // An entry leaves `due_hashes_` before it changes, moves or goes, and comes back afterwards.
+  [[nodiscard]] static ExpiryQueue::Item due_item(const Entry& hash);
+  void enlist(const Entry& entry) {
+    if (entry.has_expiring_fields()) [[unlikely]]
+      due_hashes_.insert(due_item(entry));
+  }
+  void unlist(const Entry& entry) {
+    if (entry.has_expiring_fields()) [[unlikely]]
+      due_hashes_.erase(due_item(entry));
+  }
   // The two halves of `alter`: in one piece they would be compiled into each of its many callers.
   struct Altered {
     Entry* before = nullptr;
     bool had_expiry = false;
     Table::Place at{};
+    ExpiryQueue::Item due{};  // no thing: `before` is not in `due_hashes_`
   };
   [[nodiscard]] Altered find_to_alter(const KeyRef& key);
   void take_alteration(const KeyRef& key, KeyEvent event, const Altered& altered, const Alteration& done);
@@ -263,6 +293,7 @@ class Database {
   void remove(const KeyRef& key, Entry* entry);
   // The entry is about to lose its value, which an object of many parts takes long to free.
   void discard(Entry& entry) {
+    unlist(entry);
     if (entry.object() != nullptr) [[unlikely]]
       discard_object(entry.take_object());
   }
@@ -275,6 +306,7 @@ class Database {
       const bool had_expiry = before->has_expiry();
       entry = change(before);
       if (entry != before || had_expiry != entry->has_expiry()) put(key, at, entry);
+      enlist(*entry);
       freshen(*entry);
     } else {
       entry = change(nullptr);
@@ -301,6 +333,7 @@ class Database {
   TableSet tables_;
   SlotCounts counts_;
   ExpirySweep sweep_;
+  ExpiryQueue due_hashes_;  // entries whose fields expire, by the earliest
 };
 
 }  // namespace skein

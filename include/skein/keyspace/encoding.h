@@ -44,6 +44,9 @@ enum class Encoding : std::uint8_t {
   kPackedList,
   kListBuffers,
   kStream,
+  // A hash while a field of it has an expiry. These come last: Entry tells them by one comparison.
+  kExpiringPackedHash,
+  kExpiringHashTable,
   kCount  // no encoding
 };
 
@@ -55,6 +58,10 @@ class ValueDigest {
   virtual void mix(std::string_view part) = 0;
   // Where it does not: an element, of one part or several.
   virtual void add_element(std::initializer_list<std::string_view> parts) = 0;
+  // A field with its value that has an expiry; when it expires does not count.
+  virtual void add_expiring_field(std::string_view field, std::string_view value) {
+    add_element({field, value, "expires"});
+  }
 };
 
 struct EncodingRow {
@@ -85,6 +92,8 @@ inline constexpr std::array kEncodings{
     EncodingRow{Encoding::kPackedList, ValueType::kList, "quicklist", digest_list},
     EncodingRow{Encoding::kListBuffers, ValueType::kList, "quicklist", digest_list},
     EncodingRow{Encoding::kStream, ValueType::kStream, "stream", digest_stream},
+    EncodingRow{Encoding::kExpiringPackedHash, ValueType::kHash, "listpackex", digest_hash},
+    EncodingRow{Encoding::kExpiringHashTable, ValueType::kHash, "hashtable", digest_hash},
 };
 
 [[nodiscard]] constexpr const EncodingRow& row_of(Encoding encoding) {

@@ -72,6 +72,9 @@ class Entry {
 
   [[nodiscard]] ValueType type() const { return static_cast<ValueType>(kind_ & 15); }
   [[nodiscard]] Encoding encoding() const { return static_cast<Encoding>(kind_ >> 4); }
+  [[nodiscard]] bool has_expiring_fields() const { return encoding() >= Encoding::kExpiringPackedHash; }
+  // The same bytes or object go by another encoding of their type.
+  void relabel(Encoding encoding) { set_kind(encoding); }
   [[nodiscard]] bool has_expiry() const { return (flags_ & kExpiryFlag) != 0; }
   [[nodiscard]] UnixMillis expiry() const {
     return has_expiry() ? UnixMillis{load<std::int64_t>(body())} : UnixMillis{INT64_MAX};

@@ -9,13 +9,18 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/keyspace/entry.h>
+#include <skein/keyspace/packed/field_times.h>
 #include <skein/keyspace/packed_entry.h>
 #include <skein/keyspace/value_rules.h>
 #include <skein/keyspace/values/field_table.h>
 
 namespace skein {
+
+// The latest expiry that redis can hold for a field, in the year 4199.
+inline constexpr UnixMillis kLatestFieldExpiry{(std::int64_t{1} << 46) - 1};
 
 // A hash to be read. What it gives out is good until the hash changes, and as long as the scratch that was
 // given for it.
@@ -23,21 +28,51 @@ class HashView {
  public:
   using Scratch = packed::Element::Scratch;
 
-  explicit HashView(const Entry& entry)
-      : table_(static_cast<const FieldTable*>(entry.object())), list_(packed_bytes(entry)) {}
+  // Fields whose expiry lies before `expired_before` are hidden, as if they were not there.
+  explicit HashView(const Entry& entry, UnixMillis expired_before = {})
+      : table_(static_cast<const FieldTable*>(entry.object())), list_(packed_bytes(entry)) {
+    if (entry.has_expiring_fields()) [[unlikely]]
+      see_expiries(expired_before);
+  }
 
   [[nodiscard]] bool is_packed() const { return table_ == nullptr; }
-  [[nodiscard]] std::size_t size() const { return table_ != nullptr ? table_->size() : list_.count() / 2; }
+  [[nodiscard]] std::size_t size() const { return stored() - (hides_fields() ? count_hidden() : 0); }
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field, Scratch& scratch) const;
+
+  [[nodiscard]] bool has_expiries() const { return earliest_ != kNever; }
+  // Of a hash that has some.
+  [[nodiscard]] UnixMillis earliest_expiry() const { return earliest_; }
+  // Nothing where the field has none, or is not there. A hidden field's is told, too.
+  [[nodiscard]] std::optional<UnixMillis> expiry_of(std::string_view field) const;
+  [[nodiscard]] bool hides_fields() const { return earliest_ < expired_before_; }
+  [[nodiscard]] bool is_all_hidden() const;
+  // The names of up to `most` hidden fields.
+  [[nodiscard]] std::vector<std::string> hidden(std::size_t most) const;
 
   // Hands out each field with its value, for as long as that call takes.
   template <typename Visit>
   void each(Visit&& visit) const {
     if (table_ != nullptr) {
-      table_->each([&](const FieldTable::Field& field) { visit(field.name, field.value); });
+      table_->each([&](const FieldTable::Field& field) {
+        if (shows(field)) visit(field.name, field.value);
+      });
       return;
     }
-    for (std::size_t at = list_.begin(); at != list_.end();) at = visit_at(at, visit);
+    for (std::size_t at = list_.begin(); at != list_.end();)
+      at = shows(at) ? visit_at(at, visit) : list_.next(list_.next(at));
+  }
+  // As `each`, with an optional expiry behind the value; hidden fields too.
+  template <typename Visit>
+  void each_with_expiry(Visit&& visit) const {
+    if (table_ != nullptr) {
+      table_->each([&](const FieldTable::Field& field) { visit(field.name, field.value, field.expiry()); });
+      return;
+    }
+    std::size_t at = list_.begin();
+    const auto with_expiry = [&](std::string_view field, std::string_view value) {
+      visit(field, value, times_.find(at));
+    };
+    while (at != list_.end()) at = visit_at(at, with_expiry);
   }
   // One step of a scan with SCAN's guarantee; returns the next cursor, 0 at the end. A packed one is handed
   // out whole.
@@ -47,20 +82,36 @@ class HashView {
       each(visit);
       return 0;
     }
-    return table_->scan_some(cursor, count, [&](const FieldTable::Field& f) { visit(f.name, f.value); });
+    return table_->scan_some(cursor, count, [&](const FieldTable::Field& field) {
+      if (shows(field)) visit(field.name, field.value);
+    });
   }
-  // One of the fields by chance, each with the same odds.
+  // One of the fields by chance, each with the same odds. Not where all are hidden.
   template <typename Visit>
   void pick(Random& random, Visit&& visit) const {
     if (table_ != nullptr) {
-      const FieldTable::Field field = table_->pick(random);
+      const FieldTable::Field field = pick_in_table(random);
       visit(field.name, field.value);
       return;
     }
-    visit_at(list_.seek(static_cast<std::int64_t>(2 * random.below(size()))), visit);
+    visit_at(pick_in_list(random), visit);
   }
 
  private:
+  friend class HashEditor;
+  static constexpr UnixMillis kNever{INT64_MAX};
+
+  void see_expiries(UnixMillis expired_before);
+  [[nodiscard]] std::size_t stored() const { return table_ != nullptr ? table_->size() : list_.count() / 2; }
+  [[nodiscard]] std::size_t count_hidden() const;
+  [[nodiscard]] bool shows(const FieldTable::Field& field) const {
+    return !hides_fields() || field.expiry().value_or(kNever) >= expired_before_;
+  }
+  [[nodiscard]] bool shows(std::size_t place) const {
+    return !hides_fields() || times_.find(place).value_or(kNever) >= expired_before_;
+  }
+  [[nodiscard]] FieldTable::Field pick_in_table(Random& random) const;
+  [[nodiscard]] std::size_t pick_in_list(Random& random) const;
   template <typename Visit>
   std::size_t visit_at(std::size_t at, Visit& visit) const {
     Scratch names;
@@ -72,9 +123,14 @@ class HashView {
 
   const FieldTable* table_;  // null of a packed one
   packed::Listpack list_;
+  packed::FieldTimes times_;
+  UnixMillis earliest_ = kNever;
+  UnixMillis expired_before_;
+  mutable std::vector<FieldTable::Field> shown_;  // gathered once where chance finds only hidden ones
 };
 
-// A hash while it is changed. `entry` may be null: it is made with the first field.
+// A hash while it is changed. `entry` may be null: it is made with the first field. No field is hidden here:
+// `Database::expire_fields` comes first.
 class HashEditor {
  public:
   HashEditor(std::string_view key, Entry* entry, const ValueRules& rules)
@@ -88,16 +144,29 @@ class HashEditor {
     return entry_ != nullptr ? HashView(*entry_).find(field, scratch) : std::nullopt;
   }
 
-  // False when the field was there already, which has the new value then. Neither points into the hash.
+  // False when the field was there already, which has the new value and no expiry then. Neither points into
+  // the hash.
   bool put(std::string_view field, std::string_view value);
   // Fields and values in turn; how many fields were not there.
   std::size_t put_all(std::span<const std::string_view> pairs);
   // False when it was not there.
   bool erase(std::string_view field);
 
+  [[nodiscard]] std::optional<UnixMillis> expiry_of(std::string_view field) const {
+    return entry_ != nullptr && entry_->has_expiring_fields() ? HashView(*entry_).expiry_of(field)
+                                                              : std::nullopt;
+  }
+  // False when the field is not there. A time before 1 or after kLatestFieldExpiry becomes that.
+  bool set_expiry(std::string_view field, std::optional<UnixMillis> expiry);
+
  private:
   [[nodiscard]] FieldTable* table() const { return static_cast<FieldTable*>(entry_->object()); }
   void unpack();
+  // Follows a change of the table: the encoding says whether a field of it expires.
+  void relabel_table();
+  void splice_list(const packed::Splice& change);
+  void set_time(std::size_t place, std::optional<UnixMillis> expiry);
+  void store_times(std::size_t listpack, std::span<const packed::FieldTime> times);
   // Puts what is new at the front of `pairs` at once, as far as it stays packed; how many fields that were.
   std::size_t put_new(std::span<const std::string_view> pairs);
 

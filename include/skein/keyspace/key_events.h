@@ -33,6 +33,10 @@ enum class KeyEvent : std::uint8_t {
   kHincrby,
   kHincrbyfloat,
   kHdel,
+  kHexpire,
+  kHpersist,
+  kHexpired,
+  kLastFieldExpired,  // the key goes with it, which clients are told as `del`
   kSadd,
   kSrem,
   kSpop,
@@ -97,7 +101,7 @@ class KeyListener {
 class KeyEvents {
  public:
   // A bit for each KeyEvent.
-  using Mask = std::uint64_t;
+  using Mask = __uint128_t;
   static constexpr Mask only(KeyEvent event) { return Mask{1} << static_cast<unsigned>(event); }
   // All changes.
   static constexpr Mask kAll = (Mask{1} << static_cast<unsigned>(KeyEvent::kNew)) - 1;
@@ -108,7 +112,7 @@ class KeyEvents {
   [[nodiscard]] bool has_listeners() const { return wanted_ != 0; }
 
   void tell(const KeyChange& change) const {
-    if ((wanted_ & only(change.event)) != 0) [[unlikely]]
+    if (wanted_ != 0 && (wanted_ & only(change.event)) != 0) [[unlikely]]
       tell_listeners(change);
   }
   void tell_flushed(int db) const {
@@ -127,6 +131,11 @@ class KeyEvents {
   std::vector<Interest> listeners_;
   Mask wanted_ = 0;  // by any of them
 };
+
+// Those that no client has caused.
+inline constexpr KeyEvents::Mask kEventsByTime = KeyEvents::only(KeyEvent::kExpired) |
+                                                 KeyEvents::only(KeyEvent::kHexpired) |
+                                                 KeyEvents::only(KeyEvent::kLastFieldExpired);
 
 // Those that leave the value as clients see it.
 inline constexpr KeyEvents::Mask kEventsAside =

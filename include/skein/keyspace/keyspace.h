@@ -20,6 +20,8 @@ class Keyspace {
   [[nodiscard]] Database& db(int index) { return *databases_[static_cast<std::size_t>(index)]; }
   [[nodiscard]] const Database& db(int index) const { return *databases_[static_cast<std::size_t>(index)]; }
   [[nodiscard]] std::size_t total_keys() const;
+  // Hashes of which a field has an expiry.
+  [[nodiscard]] std::size_t expiring_hashes() const;
   [[nodiscard]] LibraryCodes& libraries() { return libraries_; }
   [[nodiscard]] const LibraryCodes& libraries() const { return libraries_; }
   // A command has changed the libraries: that is to be saved.

@@ -44,6 +44,14 @@ void Digest::add_element(std::initializer_list<std::string_view> parts) {
   add(element);
 }
 
+void Digest::add_expiring_field(std::string_view field, std::string_view value) {
+  Digest element;
+  element.mix(field);
+  element.mix(value);
+  element.add("!!hexpire!!");
+  add(element);
+}
+
 std::string Digest::hex() const { return fmt::format("{:02x}", fmt::join(bytes_, "")); }
 
 void mix_value(Digest& digest, const Entry& entry) {

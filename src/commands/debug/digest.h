@@ -17,6 +17,7 @@ class Digest final : public ValueDigest {
   void add(std::string_view bytes);
   void mix(std::string_view bytes) override;
   void add_element(std::initializer_list<std::string_view> parts) override;
+  void add_expiring_field(std::string_view field, std::string_view value) override;
   void add(const Digest& other) { add(other.view()); }
   [[nodiscard]] std::string hex() const;
 

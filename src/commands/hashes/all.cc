@@ -14,7 +14,7 @@ namespace {
 void hgetall(Call& call) {
   const Entry* entry = read_hash(call, [&] { call.reply.map(0); });
   if (entry == nullptr) return;
-  const HashView hash(*entry);
+  const auto hash = view_of<HashView>(call, *entry);
   call.reply.map(hash.size());
   hash.each([&](std::string_view field, std::string_view value) {
     call.reply.bulk(field);
@@ -41,7 +41,7 @@ constexpr CommandSpec kHgetall{
 void hkeys(Call& call) {
   const Entry* entry = read_hash(call, [&] { call.reply.array(0); });
   if (entry == nullptr) return;
-  const HashView hash(*entry);
+  const auto hash = view_of<HashView>(call, *entry);
   call.reply.array(hash.size());
   hash.each([&](std::string_view field, std::string_view) { call.reply.bulk(field); });
 }
@@ -64,7 +64,7 @@ constexpr CommandSpec kHkeys{
 void hvals(Call& call) {
   const Entry* entry = read_hash(call, [&] { call.reply.array(0); });
   if (entry == nullptr) return;
-  const HashView hash(*entry);
+  const auto hash = view_of<HashView>(call, *entry);
   call.reply.array(hash.size());
   hash.each([&](std::string_view, std::string_view value) { call.reply.bulk(value); });
 }

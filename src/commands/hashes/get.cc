@@ -11,7 +11,7 @@ void hget(Call& call) {
   const Entry* entry = read_hash(call, [&] { call.reply.null(); });
   if (entry == nullptr) return;
   HashView::Scratch scratch;
-  if (const auto value = HashView(*entry).find(call.arg(2), scratch)) {
+  if (const auto value = view_of<HashView>(call, *entry).find(call.arg(2), scratch)) {
     call.reply.stored_bulk(*value);
   } else {
     call.reply.null();
@@ -40,7 +40,7 @@ void hmget(Call& call) {
     for (std::size_t i = 0; i < count; ++i) call.reply.null();
   });
   if (entry == nullptr) return;
-  const HashView hash(*entry);
+  const auto hash = view_of<HashView>(call, *entry);
   call.reply.array(count);
   for (std::size_t i = 2; i < call.size(); ++i) {
     HashView::Scratch scratch;
@@ -71,7 +71,7 @@ constexpr CommandSpec kHmget{
 template <typename Count>
 void reply_count(Call& call, Count&& count) {
   const Entry* entry = read_hash(call, [&] { call.reply.integer(0); });
-  if (entry != nullptr) call.reply.integer(static_cast<std::int64_t>(count(HashView(*entry))));
+  if (entry != nullptr) call.reply.integer(static_cast<std::int64_t>(count(view_of<HashView>(call, *entry))));
 }
 
 void hexists(Call& call) {

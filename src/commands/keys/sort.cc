@@ -151,7 +151,7 @@ std::optional<std::string> look_up(Call& call, std::string_view pattern, std::st
     return std::string(entry->bytes(scratch));
   }
   HashView::Scratch scratch;
-  const auto value = HashView(*entry).find(pattern.substr(arrow + 2), scratch);
+  const auto value = HashView(*entry, call.db().expired_before()).find(pattern.substr(arrow + 2), scratch);
   return value ? std::optional<std::string>(*value) : std::nullopt;
 }
 

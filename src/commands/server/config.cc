@@ -147,8 +147,7 @@ constexpr CommandSpec kConfigRewrite{
 
 void config_resetstat(Call& call) {
   KeyspaceContext& context = call.keyspace.context();
-  context.counters.hits = context.counters.misses = context.counters.expired_keys =
-      context.counters.evicted_keys = 0;
+  context.counters = {};
   services_of(call).stats.reset();
   call.node.access.refusals().reset_totals();
   services_of(call).process.reset_statistics();

@@ -6,15 +6,16 @@
 
 namespace skein {
 
-// A byte says how wide the two sizes behind it are; the other bits are for what a field may have later, an
-// expiry first.
+// A byte says how wide the two sizes behind it are, and whether the field expires.
 class FieldTable::Record {
  public:
-  static Record* create(std::string_view name, std::string_view value) {
+  static Record* create(std::string_view name, std::string_view value, std::optional<UnixMillis> expiry) {
     const bool wide = name.size() > 0xff || value.size() > 0xff;
-    auto* record = static_cast<Record*>(allocate(size_for(wide, name.size(), value.size())));
+    auto* record =
+        static_cast<Record*>(allocate(size_for(wide, expiry.has_value(), name.size(), value.size())));
     char* at = record->body();
     record->wide_ = wide ? 1 : 0;
+    record->expires_ = expiry ? 1 : 0;
     if (wide) {
       const std::uint64_t sizes[2] = {name.size(), value.size()};
       std::memcpy(at, sizes, sizeof sizes);
@@ -25,6 +26,7 @@ class FieldTable::Record {
     }
     if (!name.empty()) std::memcpy(at, name.data(), name.size());
     if (!value.empty()) std::memcpy(at + name.size(), value.data(), value.size());
+    if (expiry) std::memcpy(at + name.size() + value.size(), &expiry->value, sizeof expiry->value);
     return record;
   }
   static void destroy(Record* record) { release(record, record->allocated()); }
@@ -32,18 +34,18 @@ class FieldTable::Record {
   [[nodiscard]] Field field() const {
     const Sizes sizes = read_sizes();
     const char* at = body() + (wide_ != 0 ? 16 : 2);
-    return {{at, sizes.name}, {at + sizes.name, sizes.value}};
+    return {{at, sizes.name}, {at + sizes.name, sizes.value}, expires_ != 0};
   }
   [[nodiscard]] std::size_t allocated() const {
     const Sizes sizes = read_sizes();
-    return allocation_size(size_for(wide_ != 0, sizes.name, sizes.value));
+    return allocation_size(size_for(wide_ != 0, expires_ != 0, sizes.name, sizes.value));
   }
   // False when it does not fit where the old one was, or leaves too much unused.
   bool set_value(std::string_view value) {
     const Field old = field();
-    if (wide_ != 0 || value.size() > 0xff) return false;
-    if (allocation_size(size_for(false, old.name.size(), value.size())) != allocated()) return false;
-    if (!value.empty()) std::memcpy(const_cast<char*>(old.value.data()), value.data(), value.size());
+    if (wide_ != 0 || expires_ != 0 || value.size() > 0xff) return false;
+    if (allocation_size(size_for(false, false, old.name.size(), value.size())) != allocated()) return false;
+    if (!value.empty()) std::memmove(const_cast<char*>(old.value.data()), value.data(), value.size());
     body()[1] = static_cast<char>(value.size());
     return true;
   }
@@ -53,8 +55,8 @@ class FieldTable::Record {
     std::size_t name;
     std::size_t value;
   };
-  static std::size_t size_for(bool wide, std::size_t name, std::size_t value) {
-    return 1U + (wide ? 16 : 2) + name + value;
+  static std::size_t size_for(bool wide, bool expires, std::size_t name, std::size_t value) {
+    return 1U + (wide ? 16 : 2) + name + value + (expires ? sizeof(UnixMillis) : 0);
   }
   [[nodiscard]] Sizes read_sizes() const {
     if (wide_ == 0) return {static_cast<std::uint8_t>(body()[0]), static_cast<std::uint8_t>(body()[1])};
@@ -65,8 +67,34 @@ class FieldTable::Record {
   [[nodiscard]] char* body() { return reinterpret_cast<char*>(this) + 1; }
   [[nodiscard]] const char* body() const { return reinterpret_cast<const char*>(this) + 1; }
 
-  std::uint8_t wide_;
+  std::uint8_t wide_ : 1;
+  std::uint8_t expires_ : 1;
 };
+
+std::optional<UnixMillis> FieldTable::Field::expiry() const {
+  if (!expires) return std::nullopt;
+  std::int64_t time = 0;
+  std::memcpy(&time, value.data() + value.size(), sizeof time);
+  return UnixMillis{time};
+}
+
+FieldTable::Field FieldTable::field_of(const ExpiryQueue::Item& item) {
+  return static_cast<const Record*>(item.thing)->field();
+}
+
+void FieldTable::enlist(const Record& record) {
+  const auto expiry = record.field().expiry();
+  if (!expiry) return;
+  if (expiries_ == nullptr) expiries_ = std::make_unique<ExpiryQueue>();
+  expiries_->insert({*expiry, &record});
+}
+
+void FieldTable::unlist(const Record& record) {
+  const auto expiry = record.field().expiry();
+  if (!expiry) return;
+  expiries_->erase({*expiry, &record});
+  if (expiries_->empty()) expiries_.reset();
+}
 
 FieldTable::~FieldTable() {
   table_.for_each([](Record& record) { Record::destroy(&record); });
@@ -89,16 +117,18 @@ bool FieldTable::fetch_part(std::span<const std::string_view> words, int step) c
   return step == 0;
 }
 
-bool FieldTable::put(std::string_view name, std::string_view value) {
+bool FieldTable::put(std::string_view name, std::string_view value, std::optional<UnixMillis> expiry) {
   const std::uint64_t hash = hash_key(name, seed_);
   const auto place = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
-  if (place && place.get()->set_value(value)) return false;
-  Record* record = Record::create(name, value);
+  if (place && !expiry && place.get()->set_value(value)) return false;
+  Record* record = Record::create(name, value, expiry);
+  enlist(*record);
   bytes_ += record->allocated();
   if (place) {
     Record* old = place.get();
     table_.replace(place, record, false);
     bytes_ -= old->allocated();
+    unlist(*old);
     Record::destroy(old);
     return false;
   }
@@ -114,6 +144,7 @@ bool FieldTable::erase(std::string_view name) {
   Record* record = place.get();
   table_.erase(hash, record);
   bytes_ -= record->allocated();
+  unlist(*record);
   Record::destroy(record);
   return true;
 }
@@ -163,12 +194,13 @@ std::uint64_t FieldTable::scan_some(std::uint64_t cursor, std::size_t count,
 
 std::unique_ptr<ValueObject> FieldTable::copy() const {
   auto other = std::make_unique<FieldTable>(seed_);
-  each([&](const Field& field) { other->put(field.name, field.value); });
+  each([&](const Field& field) { other->put(field.name, field.value, field.expiry()); });
   return other;
 }
 
 std::size_t FieldTable::memory() const {
-  return allocation_size(sizeof(FieldTable)) + bytes_ + table_.bucket_count() * sizeof(Bucket);
+  return allocation_size(sizeof(FieldTable)) + bytes_ + table_.bucket_count() * sizeof(Bucket) +
+         (expiries_ != nullptr ? expiries_->memory() : 0);
 }
 
 }  // namespace skein

@@ -124,6 +124,8 @@ constexpr std::array kWritten{
     WrittenRow{Encoding::kPackedList, kListByte, write_list},
     WrittenRow{Encoding::kListBuffers, kListByte, write_list},
     WrittenRow{Encoding::kStream, kStreamByte, write_stream},
+    WrittenRow{Encoding::kExpiringPackedHash, kHashByte, write_hash},
+    WrittenRow{Encoding::kExpiringHashTable, kHashByte, write_hash},
 };
 static_assert([] {
   for (std::size_t i = 0; i < kWritten.size(); ++i) {

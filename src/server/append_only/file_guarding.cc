@@ -85,7 +85,7 @@ void FileAppender::judge_guard() {
   KeyEvents& events = parts_.keyspace.context().events;
   if (always) {
     // A key that has expired is gone after a restart, too, whether or not the file has its removal.
-    events.listen(unsafe_, KeyEvents::kAll & ~KeyEvents::only(KeyEvent::kExpired));
+    events.listen(unsafe_, KeyEvents::kAll & ~kEventsByTime);
   } else {
     events.stop(unsafe_);
   }

@@ -27,6 +27,13 @@ std::optional<microseconds> ActiveExpiry::sweep(int hz) {
   const std::chrono::duration<double, std::micro> period(1e6 / hz);
   for (int i = 0; i < parts_.keyspace.count(); ++i) {
     Database& db = parts_.keyspace.db(i);
+    // Fields leave half of the time to keys, where any of those expire.
+    const auto for_fields = period * effort.share * (db.expiring() > 0 ? 0.5 : 1.0);
+    while (db.expire_some_fields()) {
+      if (read_boot_clock() - start <= for_fields) continue;
+      ++cut_short_;
+      break;
+    }
     if (db.expiring() == 0) continue;
     // However many there are, in ten seconds each has been looked at.
     const std::size_t least = db.bucket_count() / static_cast<std::size_t>(10 * hz) + kExpireStep;

@@ -71,7 +71,9 @@ void reply_random(Call& call, ValueType type, std::string_view option, const Rep
   if (call.size() == 2) {
     const Entry* entry = read_typed(call, call.key(1), type, [&] { call.reply.null(); });
     if (entry != nullptr)
-      View(*entry).pick(random, [&](std::string_view name, const auto&...) { call.reply.bulk(name); });
+      view_of<View>(call, *entry).pick(random, [&](std::string_view name, const auto&...) {
+        call.reply.bulk(name);
+      });
     return;
   }
   if (option.empty() && call.size() > 3) return call.reply.error(errors::kSyntax);
@@ -83,7 +85,7 @@ void reply_random(Call& call, ValueType type, std::string_view option, const Rep
     return call.reply.error(errors::kValueOutOfRange);
   const Entry* entry = read_typed(call, call.key(1), type, [&] { call.reply.array(0); });
   if (entry == nullptr) return;
-  const View view(*entry);
+  const View view = view_of<View>(call, *entry);
   const bool may_repeat = *count < 0;
   const auto asked = static_cast<std::size_t>(may_repeat ? -*count : *count);
   const std::size_t told = may_repeat ? asked : std::min(asked, view.size());

@@ -71,7 +71,7 @@ void scan_collection(Call& call, ValueType type, const ReplyValue&... reply_valu
   if (!options) return;
   // How many there are is told before them. A step may come upon many, so what it hands out is not copied: it
   // goes twice over the same.
-  const View view(*entry);
+  const View view = view_of<View>(call, *entry);
   std::size_t count = 0;
   const auto wants = [&](std::string_view name) { return options->wants(name); };
   const std::uint64_t next = view.scan(*cursor, options->count, [&](std::string_view name, const auto&...) {

@@ -1,6 +1,7 @@
 // The key of a command that works on values of one type.
 #pragma once
 
+#include <type_traits>
 #include <utility>
 
 #include <skein/base/text.h>
@@ -26,6 +27,16 @@ template <typename Missing>
     return nullptr;
   }
   return is_of_type(call, *entry, type) ? entry : nullptr;
+}
+
+// A value as the call sees it: a hash without the fields that have expired.
+template <typename View>
+[[nodiscard]] View view_of(const Call& call, const Entry& entry) {
+  if constexpr (std::is_constructible_v<View, const Entry&, UnixMillis>) {
+    return View(entry, call.db().expired_before());
+  } else {
+    return View(entry);
+  }
 }
 
 // Has the value changed by `change(Editor&)`, which returns how often it did, as redis counts. False when the

@@ -11,6 +11,7 @@
 
 #include <skein/base/random.h>
 #include <skein/keyspace/table/bucket_table.h>
+#include <skein/keyspace/values/expiry_queue.h>
 #include <skein/keyspace/values/value_object.h>
 
 namespace skein {
@@ -20,6 +21,9 @@ class FieldTable final : public ValueObject {
   struct Field {
     std::string_view name;
     std::string_view value;  // none of a set's member; both good until the table changes
+    bool expires = false;
+
+    [[nodiscard]] std::optional<UnixMillis> expiry() const;
   };
 
   explicit FieldTable(std::uint64_t hash_seed) : seed_(hash_seed) {}
@@ -29,10 +33,16 @@ class FieldTable final : public ValueObject {
   [[nodiscard]] std::size_t buckets() const { return table_.bucket_count(); }
   [[nodiscard]] std::optional<Field> find(std::string_view name) const;
   [[nodiscard]] bool has(std::string_view name) const { return find(name).has_value(); }
-  // False when the field was there already, which has the new value then.
-  bool put(std::string_view name, std::string_view value = {});
+  // False when the field was there already, which has the new value and expiry then. `value` may be its old
+  // one.
+  bool put(std::string_view name, std::string_view value = {},
+           std::optional<UnixMillis> expiry = std::nullopt);
   // False when it was not there.
   bool erase(std::string_view name);
+
+  // The fields that have an expiry, or null where none has.
+  [[nodiscard]] const ExpiryQueue* expiries() const { return expiries_.get(); }
+  [[nodiscard]] static Field field_of(const ExpiryQueue::Item& item);
 
   // Each with the same odds. Not of an empty table.
   [[nodiscard]] Field pick(Random& random) const;
@@ -53,12 +63,16 @@ class FieldTable final : public ValueObject {
   bool fetch_part(std::span<const std::string_view> words, int step) const override;
 
  private:
-  // Sizes, then the bytes of both.
+  // Sizes, then the bytes of both, then the expiry.
   class Record;
+
+  void enlist(const Record& record);
+  void unlist(const Record& record);
 
   std::uint64_t seed_;
   std::size_t bytes_ = 0;  // of records, in size classes
   BucketTable<Record> table_;
+  std::unique_ptr<ExpiryQueue> expiries_;
 };
 
 }  // namespace skein

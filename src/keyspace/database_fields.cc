@@ -1,0 +1,79 @@
+// Database's care for hashes whose fields expire: their order by time, and the removal of what is due.
+#include <skein/keyspace/database.h>
+#include <skein/keyspace/hash_entry.h>
+
+namespace skein {
+
+namespace {
+// So many fields are removed in about 0.2 ms. Views hide the rest until the sweep has come to them.
+constexpr std::size_t kFieldsAtOnce = 1000;
+}  // namespace
+
+ExpiryQueue::Item Database::due_item(const Entry& hash) { return {HashView(hash).earliest_expiry(), &hash}; }
+
+Entry* Database::live_hash(const KeyRef& key, Table::Place& at) {
+  Entry* const entry = at.get();
+  const HashView hash(*entry, expired_before());
+  if (!hash.hides_fields()) return entry;
+  const bool may_remove = context_.rules.delete_expired && !context_.flying.has(key);
+  if (!hash.is_all_hidden()) return may_remove ? remove_fields(key, at, hash.hidden(kFieldsAtOnce)) : entry;
+  if (may_remove) {
+    context_.counters.expired_fields += HashView(*entry).size();
+    owe_removal(*entry);
+    tell(key, KeyEvent::kHexpired);
+    tell(key, KeyEvent::kLastFieldExpired);
+    remove(key, entry);
+    at = {};
+  }
+  return nullptr;
+}
+
+Entry* Database::remove_fields(const KeyRef& given, const Table::Place& at, std::vector<std::string> fields) {
+  // The key's bytes may be the entry's own, which moves.
+  const std::string name(given.bytes);
+  const KeyRef key{name, given.hash, given.slot};
+  unlist(*at.get());
+  HashEditor hash(key.bytes, at.get(), value_rules());
+  for (const std::string& field : fields) hash.erase(field);
+  put(key, at, hash.entry());
+  enlist(*hash.entry());
+  context_.counters.expired_fields += fields.size();
+  if (context_.owed.collects_removals)
+    context_.owed.removals.emplace_back(index_, key.bytes, std::move(fields));
+  tell(key, KeyEvent::kHexpired);
+  return hash.entry();
+}
+
+void Database::expire_fields(const KeyRef& key, std::span<const std::string_view> words, std::size_t step) {
+  Table::Place at;
+  const Entry* entry = live(key, at);
+  if (entry == nullptr || !entry->has_expiring_fields()) return;
+  const HashView hash(*entry);
+  if (hash.earliest_expiry() >= expired_before()) return;
+  std::vector<std::string> fields;
+  for (std::size_t i = 0; i < words.size(); i += step) {
+    const auto expiry = hash.expiry_of(words[i]);
+    if (expiry && *expiry < expired_before()) fields.emplace_back(words[i]);
+  }
+  // A hash that lives has a field that has not expired: the key stays.
+  if (!fields.empty()) remove_fields(key, at, std::move(fields));
+}
+
+bool Database::expire_some_fields() {
+  constexpr std::uint64_t kHashesAtOnce = 100;
+  if (!context_.rules.delete_expired) return false;
+  const std::uint64_t enough = context_.counters.expired_fields + kFieldsAtOnce;
+  std::vector<std::string> keys;
+  due_hashes_.walk_before(context_.now, [&](const ExpiryQueue::Item& item) {
+    const std::string_view key = static_cast<const Entry*>(item.thing)->key();
+    if (context_.flying.empty() || !context_.flying.has(ref(key))) keys.emplace_back(key);
+    return keys.size() < kHashesAtOnce;
+  });
+  for (const std::string& key : keys) {
+    if (context_.counters.expired_fields >= enough) break;
+    (void)find_live(ref(key));
+  }
+  return !keys.empty();
+}
+
+}  // namespace skein

@@ -1,0 +1,88 @@
+// A hash as it is read, without the fields that have expired and are still stored.
+#include <skein/keyspace/hash_entry.h>
+
+namespace skein {
+
+void HashView::see_expiries(UnixMillis expired_before) {
+  expired_before_ = expired_before;
+  if (table_ != nullptr) {
+    earliest_ = table_->expiries()->front().time;
+    return;
+  }
+  const std::string_view bytes = list_.bytes();
+  times_ = packed::FieldTimes(bytes);
+  list_ = packed::Listpack(bytes.substr(0, bytes.size() - times_.bytes()));
+  earliest_ = times_.earliest();
+}
+
+std::optional<std::string_view> HashView::find(std::string_view field, Scratch& scratch) const {
+  if (table_ != nullptr) {
+    const auto found = table_->find(field);
+    return found && shows(*found) ? std::optional(found->value) : std::nullopt;
+  }
+  const std::size_t at = list_.find(list_.begin(), packed::Wanted(field), 2);
+  if (at == list_.end() || !shows(at)) return std::nullopt;
+  return list_.at(list_.next(at)).bytes(scratch);
+}
+
+std::optional<UnixMillis> HashView::expiry_of(std::string_view field) const {
+  if (!has_expiries()) return std::nullopt;
+  if (table_ == nullptr) return times_.find(list_.find(list_.begin(), packed::Wanted(field), 2));
+  const auto found = table_->find(field);
+  return found ? found->expiry() : std::nullopt;
+}
+
+std::size_t HashView::count_hidden() const {
+  if (table_ != nullptr) return table_->expiries()->count_before(expired_before_);
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < times_.size(); ++i) count += times_.at(i).expiry < expired_before_ ? 1 : 0;
+  return count;
+}
+
+bool HashView::is_all_hidden() const {
+  if (!hides_fields()) return false;
+  if (table_ == nullptr) return count_hidden() == stored();
+  const ExpiryQueue& expiries = *table_->expiries();
+  return expiries.size() == stored() && expiries.back().time < expired_before_;
+}
+
+std::vector<std::string> HashView::hidden(std::size_t most) const {
+  std::vector<std::string> names;
+  if (!hides_fields()) return names;
+  if (table_ != nullptr) {
+    table_->expiries()->walk_before(expired_before_, [&](const ExpiryQueue::Item& item) {
+      names.emplace_back(FieldTable::field_of(item).name);
+      return names.size() < most;
+    });
+  }
+  Scratch scratch;
+  for (std::size_t i = 0; i < times_.size() && names.size() < most; ++i) {
+    const packed::FieldTime time = times_.at(i);
+    if (time.expiry < expired_before_) names.emplace_back(list_.at(time.place).bytes(scratch));
+  }
+  return names;
+}
+
+FieldTable::Field HashView::pick_in_table(Random& random) const {
+  constexpr int kTries = 32;
+  for (int i = 0; i < kTries && shown_.empty(); ++i) {
+    const FieldTable::Field field = table_->pick(random);
+    if (shows(field)) return field;
+  }
+  if (shown_.empty()) {
+    table_->each([&](const FieldTable::Field& field) {
+      if (shows(field)) shown_.push_back(field);
+    });
+  }
+  return shown_[random.below(shown_.size())];
+}
+
+std::size_t HashView::pick_in_list(Random& random) const {
+  std::uint64_t rank = random.below(size());
+  if (!hides_fields()) return list_.seek(static_cast<std::int64_t>(2 * rank));
+  std::size_t at = list_.begin();
+  while (!shows(at) || rank-- > 0) at = list_.next(list_.next(at));
+  return at;
+}
+
+}  // namespace skein

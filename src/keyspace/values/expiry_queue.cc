@@ -1,0 +1,70 @@
+#include <skein/keyspace/values/expiry_queue.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include <skein/base/assert.h>
+
+namespace skein {
+
+namespace {
+constexpr std::ptrdiff_t kItemsInRun = 64;
+}  // namespace
+
+void ExpiryQueue::insert(Item item) {
+  ++size_;
+  auto run = runs_.lower_bound(item);
+  if (run == runs_.end()) {
+    // Things lie at lower addresses than this one.
+    const Item last{UnixMillis{INT64_MAX},
+                    reinterpret_cast<const void*>(UINTPTR_MAX)};  // NOLINT(performance-no-int-to-ptr)
+    run = runs_.emplace_hint(run, last, std::vector<Item>());
+  }
+  if (auto& full = run->second; std::ssize(full) == kItemsInRun) {
+    // Most items come at the end, and then the run that is left behind gets no more.
+    const bool is_last = std::next(run) == runs_.end();
+    const auto split = full.begin() + (is_last ? kItemsInRun * 7 / 8 : kItemsInRun / 2);
+    const auto lower = runs_.emplace_hint(run, *(split - 1), std::vector<Item>(full.begin(), split));
+    full.erase(full.begin(), split);
+    if (!Earlier{}(lower->first, item)) run = lower;
+  }
+  auto& items = run->second;
+  // Doubling would pass what a run may hold.
+  if (items.size() == items.capacity() && std::ssize(items) > kItemsInRun / 2) items.reserve(kItemsInRun);
+  items.insert(std::upper_bound(items.begin(), items.end(), item, Earlier{}), item);
+}
+
+void ExpiryQueue::erase(Item item) {
+  const auto run = runs_.lower_bound(item);
+  SKEIN_ASSERT(run != runs_.end());
+  auto& items = run->second;
+  const auto at = std::lower_bound(items.begin(), items.end(), item, Earlier{});
+  SKEIN_ASSERT(at != items.end() && at->thing == item.thing);
+  items.erase(at);
+  --size_;
+  if (items.empty()) {
+    runs_.erase(run);
+  } else if (items.size() * 4 < items.capacity()) {
+    items = std::vector<Item>(items);
+  }
+}
+
+std::size_t ExpiryQueue::count_before(UnixMillis time) const {
+  std::size_t count = 0;
+  for (const auto& run : runs_) {
+    const auto& items = run.second;
+    if (items.back().time >= time) {
+      const auto end = std::lower_bound(items.begin(), items.end(), Item{time, nullptr}, Earlier{});
+      return count + static_cast<std::size_t>(end - items.begin());
+    }
+    count += items.size();
+  }
+  return count;
+}
+
+std::size_t ExpiryQueue::memory() const {
+  constexpr std::size_t kNode = 80;  // of the map
+  return sizeof *this + runs_.size() * kNode + size_ * sizeof(Item) * 5 / 4;
+}
+
+}  // namespace skein
