@@ -45,6 +45,7 @@ Entry* Database::remove_fields(const KeyRef& given, const Table::Place& at, std:
 }
 
 void Database::expire_fields(const KeyRef& key, std::span<const std::string_view> words, std::size_t step) {
+  if (due_hashes_.empty() || due_hashes_.front().time >= expired_before()) return;
   Table::Place at;
   const Entry* entry = live(key, at);
   if (entry == nullptr || !entry->has_expiring_fields()) return;

@@ -140,7 +140,8 @@ SpecList hash_all_commands() {
 
 SpecList hash_commands() {
   static const auto all =
-      joined({hash_set_commands(), hash_get_commands(), hash_all_commands(), hash_number_commands()});
+      joined({hash_set_commands(), hash_get_commands(), hash_all_commands(), hash_number_commands(),
+              hash_expiry_commands(), hash_with_expiry_commands()});
   return all;
 }
 

@@ -1,7 +1,7 @@
 // Fields as numbers: HINCRBY, HINCRBYFLOAT.
 #include <cmath>
 
-#include "family.h"
+#include "field_calls.h"
 
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
@@ -14,22 +14,25 @@ namespace {
 void hincrby(Call& call) {
   const auto amount = call.integer(3);
   if (!amount) return;
-  edit_hash(call, KeyEvent::kHincrby, [&](HashEditor& hash) -> std::size_t {
+  std::int64_t sum = 0;
+  std::optional<UnixMillis> expiry;
+  edit_fields(call, KeyEvent::kHincrby, call.arguments.subspan(2), 2, [&](HashEditor& hash) -> std::size_t {
     HashView::Scratch scratch;
     const auto before = parse_int64(hash.find(call.arg(2), scratch).value_or("0"));
     if (!before) {
       call.reply.error("ERR hash value is not an integer");
       return 0;
     }
-    std::int64_t sum = 0;
     if (__builtin_add_overflow(*before, *amount, &sum)) {
       call.reply.error(errors::kOverflow);
       return 0;
     }
-    hash.put(call.arg(2), Digits{sum});
+    expiry = update_field(hash, call.arg(2), Digits{sum});
     call.reply.integer(sum);
     return 1;
   });
+  // A replica of another make might take the field for expired by its own clock, and count from zero.
+  if (expiry) propagate_value(call, call.arg(2), Digits{sum}, expiry);
 }
 
 constexpr ArgSpec kHincrbyArgs[] = {key_arg(), text_arg("field"), int_arg("increment")};
@@ -53,24 +56,26 @@ void hincrbyfloat(Call& call) {
   if (!amount) return call.reply.error(errors::kNotFloat);
   if (std::isnan(*amount) || std::isinf(*amount)) return call.reply.error("ERR value is NaN or Infinity");
   std::string text;
-  edit_hash(call, KeyEvent::kHincrbyfloat, [&](HashEditor& hash) -> std::size_t {
-    HashView::Scratch scratch;
-    const auto before = parse_long_double(hash.find(call.arg(2), scratch).value_or("0"));
-    if (!before) {
-      call.reply.error("ERR hash value is not a float");
-      return 0;
-    }
-    const long double sum = *before + *amount;
-    if (std::isnan(sum) || std::isinf(sum)) {
-      call.reply.error(errors::kNotFinite);
-      return 0;
-    }
-    text = format_human_long_double(sum);
-    hash.put(call.arg(2), text);
-    return 1;
-  });
+  std::optional<UnixMillis> expiry;
+  edit_fields(call, KeyEvent::kHincrbyfloat, call.arguments.subspan(2), 2,
+              [&](HashEditor& hash) -> std::size_t {
+                HashView::Scratch scratch;
+                const auto before = parse_long_double(hash.find(call.arg(2), scratch).value_or("0"));
+                if (!before) {
+                  call.reply.error("ERR hash value is not a float");
+                  return 0;
+                }
+                const long double sum = *before + *amount;
+                if (std::isnan(sum) || std::isinf(sum)) {
+                  call.reply.error(errors::kNotFinite);
+                  return 0;
+                }
+                text = format_human_long_double(sum);
+                expiry = update_field(hash, call.arg(2), text);
+                return 1;
+              });
   if (text.empty()) return;
-  call.propagate({"HSET", call.arg(1), call.arg(2), text});
+  propagate_value(call, call.arg(2), text, expiry);
   call.reply.bulk(text);
 }
 

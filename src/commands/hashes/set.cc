@@ -14,7 +14,7 @@ std::optional<std::int64_t> set_fields(Call& call) {
     return std::nullopt;
   }
   std::int64_t added = 0;
-  const bool done = edit_hash(call, KeyEvent::kHset, [&](HashEditor& hash) {
+  const bool done = edit_fields(call, KeyEvent::kHset, call.arguments.subspan(2), 2, [&](HashEditor& hash) {
     added = static_cast<std::int64_t>(hash.put_all(call.arguments.subspan(2)));
     return (call.size() - 2) / 2;
   });
@@ -66,12 +66,13 @@ constexpr CommandSpec kHmset{
 
 void hsetnx(Call& call) {
   bool is_new = false;
-  const bool done = edit_hash(call, KeyEvent::kHset, [&](HashEditor& hash) -> std::size_t {
-    HashView::Scratch scratch;
-    is_new = !hash.find(call.arg(2), scratch);
-    if (is_new) hash.put(call.arg(2), call.arg(3));
-    return is_new ? 1 : 0;
-  });
+  const bool done =
+      edit_fields(call, KeyEvent::kHset, call.arguments.subspan(2), 2, [&](HashEditor& hash) -> std::size_t {
+        HashView::Scratch scratch;
+        is_new = !hash.find(call.arg(2), scratch);
+        if (is_new) hash.put(call.arg(2), call.arg(3));
+        return is_new ? 1 : 0;
+      });
   if (done) call.reply.integer(is_new ? 1 : 0);
 }
 
@@ -92,7 +93,7 @@ constexpr CommandSpec kHsetnx{
 
 void hdel(Call& call) {
   std::size_t removed = 0;
-  const bool done = edit_hash(call, KeyEvent::kHdel, [&](HashEditor& hash) {
+  const bool done = edit_fields(call, KeyEvent::kHdel, call.arguments.subspan(2), 1, [&](HashEditor& hash) {
     for (std::size_t i = 2; i < call.size() && !hash.empty(); ++i) removed += hash.erase(call.arg(i)) ? 1 : 0;
     return removed;
   });

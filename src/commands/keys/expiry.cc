@@ -11,29 +11,14 @@ namespace skein {
 
 namespace {
 
-// Under which condition an expiry is set; all off: always.
-struct Condition {
-  bool if_none = false;    // NX
-  bool if_some = false;    // XX
-  bool if_later = false;   // GT: a key without expiry lives for ever, and nothing is later
-  bool if_sooner = false;  // LT
-
-  [[nodiscard]] bool allows(const Entry& entry, UnixMillis expiry) const {
-    if (if_none && entry.has_expiry()) return false;
-    if (if_some && !entry.has_expiry()) return false;
-    if (if_later && (!entry.has_expiry() || expiry <= entry.expiry())) return false;
-    return !(if_sooner && entry.has_expiry() && expiry >= entry.expiry());
-  }
-};
-
 constexpr ArgSpec kConditions[] = {word_arg("nx", "NX"), word_arg("xx", "XX"), word_arg("gt", "GT"),
                                    word_arg("lt", "LT")};
 // By themselves, outside of the choice that the grammar calls them: some go together.
 constexpr OptionTable kConditionOptions(kConditions);
 
 // Nothing after a refusal was written.
-std::optional<Condition> parse_condition(Call& call) {
-  Condition condition;
+std::optional<ExpiryCondition> parse_condition(Call& call) {
+  ExpiryCondition condition;
   Options given(call, kConditionOptions, 3);
   while (given.next()) {
     switch (given.option()) {
@@ -47,7 +32,7 @@ std::optional<Condition> parse_condition(Call& call) {
     call.reply.error(errors::unsupported_option(given.word()));
     return std::nullopt;
   }
-  if (condition.if_none && (condition.if_some || condition.if_later || condition.if_sooner)) {
+  if (condition.has_nx_and_other()) {
     call.reply.error(errors::kNxExcludesOthers);
     return std::nullopt;
   }
@@ -65,7 +50,8 @@ void set_expiry(Call& call, TimeForm form) {
   if (!expiry) return;
   const KeyRef key = call.key(1);
   const Entry* entry = call.db().find(key, Use::kChange);
-  if (entry == nullptr || !condition->allows(*entry, *expiry)) {
+  if (entry == nullptr ||
+      !condition->allows(entry->has_expiry() ? std::optional(entry->expiry()) : std::nullopt, *expiry)) {
     call.reply.integer(0);
     return;
   }

@@ -47,8 +47,10 @@ void write_keyspace_section(const InfoSource& from, InfoText& to) {
   for (int i = 0; i < keyspace.count(); ++i) {
     const Database& db = keyspace.db(i);
     if (db.size() == 0) continue;
-    to.field(fmt::format("db{}", i),
-             fmt::format("keys={},expires={},avg_ttl={}", db.size(), db.expiring(), db.average_ttl()));
+    auto line = fmt::format("keys={},expires={},avg_ttl={}", db.size(), db.expiring(), db.average_ttl());
+    // Tools that are made for 7.0 see its line for as long as no field expires.
+    if (db.expiring_hashes() > 0) line += fmt::format(",subexpiry={}", db.expiring_hashes());
+    to.field(fmt::format("db{}", i), line);
   }
 }
 

@@ -113,6 +113,7 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.field("sync_partial_ok", replication.partial_syncs);
   to.field("sync_partial_err", replication.partial_refusals);
   to.field("expired_keys", keyspace.counters.expired_keys);
+  to.field("expired_subkeys", keyspace.counters.expired_fields);
   to.decimals("expired_stale_perc", facts.expired_stale_percent);
   to.field("expired_time_cap_reached_count", facts.expire_time_cap_reached);
   to.field("expire_cycle_cpu_milliseconds", facts.expire_cycle_cpu_ms);

@@ -142,6 +142,8 @@ def scan_reply(ours, theirs):
 
 # What redis-server does not have.
 OWN_COMMANDS = {b"cluster|doctor", b"waitaof"}
+OWN_COMMANDS |= {b"hexpire", b"hpexpire", b"hexpireat", b"hpexpireat", b"hpersist", b"httl", b"hpttl", b"hexpiretime",
+                 b"hpexpiretime", b"hgetex", b"hgetdel", b"hsetex"}
 
 
 def subset_of_reference(ours, theirs):

@@ -53,6 +53,20 @@ inline std::optional<UnixMillis> positive_moment(Call& call, const TimeArgument&
   return moment(call, time);
 }
 
+// Under which condition an expiry is set; all off: always.
+struct ExpiryCondition {
+  bool if_none = false;    // NX
+  bool if_some = false;    // XX
+  bool if_later = false;   // GT: what has no expiry lives for ever, and nothing is later
+  bool if_sooner = false;  // LT
+
+  [[nodiscard]] bool has_nx_and_other() const { return if_none && (if_some || if_later || if_sooner); }
+  [[nodiscard]] bool allows(std::optional<UnixMillis> present, UnixMillis expiry) const {
+    if (!present) return !if_some && !if_later;
+    return !if_none && (!if_later || expiry > *present) && (!if_sooner || expiry < *present);
+  }
+};
+
 // Where a past expiry deletes at once. A replica leaves that to its primary.
 inline bool is_over(const Call& call, UnixMillis expiry) {
   return expiry <= call.now.wall && call.keyspace.context().rules.delete_expired;

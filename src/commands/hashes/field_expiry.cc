@@ -1,0 +1,246 @@
+// When fields expire: HEXPIRE and HTTL with their relatives, HPERSIST.
+#include "field_calls.h"
+
+#include <skein/base/text.h>
+
+namespace skein {
+
+namespace {
+
+// What is answered for each field.
+constexpr std::int64_t kNoSuchField = -2;
+constexpr std::int64_t kHasNoExpiry = -1;
+constexpr std::int64_t kConditionUnmet = 0;
+constexpr std::int64_t kExpiryChanged = 1;
+constexpr std::int64_t kFieldRemoved = 2;
+
+struct ExpiryWish {
+  UnixMillis time;
+  ExpiryCondition condition;
+  FieldNames fields;
+};
+
+// Conditions may stand behind the fields, too. Nothing once the call was refused.
+std::optional<ExpiryWish> read_expiry_wish(Call& call, TimeForm form) {
+  const FieldMoment moment = field_moment(call, {.position = 2, .form = form});
+  if (!moment.refusal.empty()) return refuse_field_call(call, moment.refusal);
+  ExpiryWish wish{.time = moment.time};
+  ExpiryCondition& condition = wish.condition;
+  for (std::size_t i = 3; i < call.size(); ++i) {
+    if (call.is_word(i, "fields")) {
+      if (!wish.fields.empty()) return refuse_field_call(call, kFieldsTwice);
+      if (i + 2 >= call.size())
+        return refuse_field_call(call, "ERR FIELDS requires at least numfields and one field argument");
+      const std::int64_t count = parse_int64(call.arg(i + 1)).value_or(0);
+      if (count < 1 || count > INT32_MAX)
+        return refuse_field_call(call, "ERR Parameter `numFields` should be greater than 0");
+      if (static_cast<std::size_t>(count) > call.size() - i - 2)
+        return refuse_field_call(call, kTooFewFields);
+      wish.fields = call.arguments.subspan(i + 2, static_cast<std::size_t>(count));
+      i += 1 + wish.fields.size();
+    } else if (call.is_word(i, "nx")) {
+      condition.if_none = true;
+    } else if (call.is_word(i, "xx")) {
+      condition.if_some = true;
+    } else if (call.is_word(i, "gt")) {
+      condition.if_later = true;
+    } else if (call.is_word(i, "lt")) {
+      condition.if_sooner = true;
+    } else {
+      return refuse_field_call(call, unknown_argument(call.arg(i)));
+    }
+  }
+  if (wish.fields.empty()) return refuse_field_call(call, kFieldsMissing);
+  if (condition.has_nx_and_other() || (condition.if_later && condition.if_sooner))
+    return refuse_field_call(call, "ERR Multiple condition flags specified");
+  return wish;
+}
+
+// `change_field(HashEditor&, field)` gives the answer for a field that is there.
+template <typename ChangeField>
+void change_expiries(Call& call, FieldNames fields, ExpiryChange& change, ChangeField&& change_field) {
+  const bool done = edit_fields(call, change.event(), fields, 1, [&](HashEditor& hash) {
+    call.reply.array(fields.size());
+    for (const std::string_view field : fields) {
+      HashView::Scratch scratch;
+      call.reply.integer(hash.find(field, scratch) ? change_field(hash, field) : kNoSuchField);
+    }
+    return change.changes();
+  });
+  if (done && change.changes() > 0) change.propagate();
+}
+
+void expire_fields_in(Call& call, TimeForm form) {
+  const auto wish = read_expiry_wish(call, form);
+  if (!wish) return;
+  ExpiryChange change(call, wish->time);
+  if (!change.is_allowed()) return;
+  change_expiries(call, wish->fields, change, [&](HashEditor& hash, std::string_view field) {
+    if (!wish->condition.allows(hash.expiry_of(field), wish->time)) return kConditionUnmet;
+    change.apply(hash, field);
+    return change.removes() ? kFieldRemoved : kExpiryChanged;
+  });
+}
+
+void hexpire(Call& call) { expire_fields_in(call, {.in_seconds = true, .from_now = true}); }
+void hpexpire(Call& call) { expire_fields_in(call, {.in_seconds = false, .from_now = true}); }
+void hexpireat(Call& call) { expire_fields_in(call, {.in_seconds = true, .from_now = false}); }
+void hpexpireat(Call& call) { expire_fields_in(call, {.in_seconds = false, .from_now = false}); }
+
+constexpr ArgSpec kFieldConditions[] = {word_arg("nx", "NX"), word_arg("xx", "XX"), word_arg("gt", "GT"),
+                                        word_arg("lt", "LT")};
+constexpr ArgSpec kFieldCondition = optional(one_of("condition", kFieldConditions));
+constexpr ArgSpec kHexpireArgs[] = {key_arg(), int_arg("seconds"), kFieldCondition, kFieldsArg};
+constexpr ArgSpec kHpexpireArgs[] = {key_arg(), int_arg("milliseconds"), kFieldCondition, kFieldsArg};
+constexpr ArgSpec kHexpireatArgs[] = {key_arg(), time_arg("unix-time-seconds"), kFieldCondition, kFieldsArg};
+constexpr ArgSpec kHpexpireatArgs[] = {key_arg(), time_arg("unix-time-milliseconds"), kFieldCondition,
+                                       kFieldsArg};
+
+constexpr CommandSpec expire_spec(std::string_view name, std::string_view summary,
+                                  std::span<const ArgSpec> args, void (*handler)(Call&)) {
+  return {
+      .name = name,
+      .summary = summary,
+      .complexity = "O(N), N being the number of fields given",
+      .since = "7.4.0",
+      .group = Group::kHash,
+      .arity = at_least(6),
+      .flags = flag::kWrite | flag::kFast,
+      .acl_also = category::kHash,
+      .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
+      .args = args,
+      .handler = handler,
+  };
+}
+constexpr CommandSpec kHexpire =
+    expire_spec("HEXPIRE", "Has fields of a hash expire after some seconds.", kHexpireArgs, hexpire);
+constexpr CommandSpec kHpexpire =
+    expire_spec("HPEXPIRE", "Has fields of a hash expire after some milliseconds.", kHpexpireArgs, hpexpire);
+constexpr CommandSpec kHexpireat =
+    expire_spec("HEXPIREAT", "Has fields of a hash expire at a Unix time in seconds.", kHexpireatArgs,
+                hexpireat);
+constexpr CommandSpec kHpexpireat =
+    expire_spec("HPEXPIREAT", "Has fields of a hash expire at a Unix time in milliseconds.", kHpexpireatArgs,
+                hpexpireat);
+
+void hpersist(Call& call) {
+  const auto fields = read_fields_alone(call);
+  if (!fields) return;
+  ExpiryChange change(call, std::nullopt);
+  change_expiries(call, *fields, change, [&](HashEditor& hash, std::string_view field) {
+    return change.apply(hash, field) ? kExpiryChanged : kHasNoExpiry;
+  });
+}
+
+constexpr CommandSpec kHpersist{
+    .name = "HPERSIST",
+    .summary = "Takes the expiry away from fields of a hash.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "7.4.0",
+    .group = Group::kHash,
+    .arity = at_least(5),
+    .flags = flag::kWrite | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
+    .args = kKeyAndFieldsArgs,
+    .handler = hpersist,
+};
+
+// Seconds are rounded up: a field is there for as long as it has any.
+void tell_field_expiries(Call& call, TimeForm form) {
+  const auto fields = read_fields_alone(call);
+  if (!fields) return;
+  const Entry* entry = read_hash(call, [&] {
+    call.reply.array(fields->size());
+    for (std::size_t i = 0; i < fields->size(); ++i) call.reply.integer(kNoSuchField);
+  });
+  if (entry == nullptr) return;
+  const auto hash = view_of<HashView>(call, *entry);
+  call.reply.array(fields->size());
+  for (const std::string_view field : *fields) {
+    HashView::Scratch scratch;
+    const auto expiry = hash.expiry_of(field);
+    if (!expiry) {
+      call.reply.integer(hash.find(field, scratch) ? kHasNoExpiry : kNoSuchField);
+    } else if (*expiry < call.db().expired_before()) {
+      call.reply.integer(kNoSuchField);
+    } else {
+      const std::int64_t time = expiry->value - (form.from_now ? call.db().now().value : 0);
+      call.reply.integer(form.in_seconds ? (time + 999) / 1000 : time);
+    }
+  }
+}
+
+void httl(Call& call) { tell_field_expiries(call, {.in_seconds = true, .from_now = true}); }
+void hpttl(Call& call) { tell_field_expiries(call, {.in_seconds = false, .from_now = true}); }
+void hexpiretime(Call& call) { tell_field_expiries(call, {.in_seconds = true, .from_now = false}); }
+void hpexpiretime(Call& call) { tell_field_expiries(call, {.in_seconds = false, .from_now = false}); }
+
+constexpr CommandSpec kHttl{
+    .name = "HTTL",
+    .summary = "Returns how many seconds fields of a hash have left.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "7.4.0",
+    .group = Group::kHash,
+    .arity = at_least(5),
+    .flags = flag::kReadOnly | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kKeyAndFieldsArgs,
+    .tips = {"nondeterministic_output"},
+    .handler = httl,
+};
+
+constexpr CommandSpec kHpttl{
+    .name = "HPTTL",
+    .summary = "Returns how many milliseconds fields of a hash have left.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "7.4.0",
+    .group = Group::kHash,
+    .arity = at_least(5),
+    .flags = flag::kReadOnly | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kKeyAndFieldsArgs,
+    .tips = {"nondeterministic_output"},
+    .handler = hpttl,
+};
+
+constexpr CommandSpec kHexpiretime{
+    .name = "HEXPIRETIME",
+    .summary = "Returns the Unix time in seconds at which fields of a hash expire.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "7.4.0",
+    .group = Group::kHash,
+    .arity = at_least(5),
+    .flags = flag::kReadOnly | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kKeyAndFieldsArgs,
+    .handler = hexpiretime,
+};
+
+constexpr CommandSpec kHpexpiretime{
+    .name = "HPEXPIRETIME",
+    .summary = "Returns the Unix time in milliseconds at which fields of a hash expire.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "7.4.0",
+    .group = Group::kHash,
+    .arity = at_least(5),
+    .flags = flag::kReadOnly | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kKeyAndFieldsArgs,
+    .handler = hpexpiretime,
+};
+
+}  // namespace
+
+SpecList hash_expiry_commands() {
+  static constexpr const CommandSpec* kSpecs[] = {&kHexpire,    &kHpexpire,    &kHexpireat,
+                                                  &kHpexpireat, &kHpersist,    &kHttl,
+                                                  &kHpttl,      &kHexpiretime, &kHpexpiretime};
+  return kSpecs;
+}
+
+}  // namespace skein

@@ -1,0 +1,259 @@
+// Fields read or set, and their life changed, in one call: HGETEX, HSETEX, HGETDEL.
+#include <algorithm>
+
+#include "field_calls.h"
+
+#include <skein/base/text.h>
+
+namespace skein {
+
+namespace {
+
+// The words of HGETEX or HSETEX, which may stand in any order.
+struct FieldWish {
+  enum class If : std::uint8_t { kAlways, kMissing, kPresent };
+
+  FieldNames words;  // fields; for HSETEX each with its value
+  std::optional<UnixMillis> expiry;
+  bool has_life_word = false;  // PERSIST or KEEPTTL
+  If fields_are = If::kAlways;
+  If key_is = If::kAlways;
+};
+
+class FieldWishReader {
+ public:
+  FieldWishReader(const Call& call, bool sets) : call_(call), sets_(sets) {}
+
+  // The words to refuse the call with; none where `wish` is whole.
+  std::string read(FieldWish& wish) {
+    std::string refusal;
+    for (at_ = 2; at_ < call_.size() && refusal.empty(); ++at_) refusal = read_option(wish);
+    return refusal.empty() && wish.words.empty() ? std::string(kFieldsMissing) : refusal;
+  }
+
+ private:
+  [[nodiscard]] bool is(std::string_view word) const { return call_.is_word(at_, word); }
+
+  std::string read_option(FieldWish& wish) {
+    if (is("fields")) return read_fields(wish);
+    const bool is_time = is("ex") || is("px") || is("exat") || is("pxat");
+    if (is_time || is(sets_ ? "keepttl" : "persist")) {
+      if (wish.expiry || wish.has_life_word) {
+        return fmt::format("ERR Only one of EX, PX, EXAT, PXAT or {} arguments can be specified",
+                           sets_ ? "KEEPTTL" : "PERSIST");
+      }
+      wish.has_life_word = !is_time;
+      return is_time ? read_time(wish) : "";
+    }
+    if (sets_ && (is("fnx") || is("fxx"))) {
+      if (wish.fields_are != FieldWish::If::kAlways)
+        return "ERR Only one of FXX or FNX arguments can be specified";
+      wish.fields_are = is("fnx") ? FieldWish::If::kMissing : FieldWish::If::kPresent;
+      return {};
+    }
+    if (sets_ && (is("nx") || is("xx"))) {
+      if (wish.key_is != FieldWish::If::kAlways) return std::string(errors::kSyntax);
+      wish.key_is = is("nx") ? FieldWish::If::kMissing : FieldWish::If::kPresent;
+      return {};
+    }
+    return unknown_argument(call_.arg(at_));
+  }
+
+  std::string read_time(FieldWish& wish) {
+    const TimeForm form = expiry_form(call_.arg(at_));
+    if (++at_ == call_.size()) return "ERR missing expire time";
+    FieldMoment moment = field_moment(call_, {.position = at_, .form = form});
+    wish.expiry = moment.time;
+    return std::move(moment.refusal);
+  }
+
+  std::string read_fields(FieldWish& wish) {
+    if (!wish.words.empty()) return std::string(kFieldsTwice);
+    if (at_ + 1 >= call_.size()) return errors::wrong_arity(call_.command.name);
+    const std::int64_t count = parse_int64(call_.arg(at_ + 1)).value_or(0);
+    if (count < 1 || count > INT32_MAX) return "ERR invalid number of fields";
+    const std::size_t words = static_cast<std::size_t>(count) * (sets_ ? 2 : 1);
+    if (words > call_.size() - at_ - 2) return std::string(kTooFewFields);
+    wish.words = call_.arguments.subspan(at_ + 2, words);
+    at_ += 1 + words;
+    return {};
+  }
+
+  const Call& call_;
+  bool sets_;
+  std::size_t at_ = 0;
+};
+
+// Answers with the values of `fields`; `then(HashEditor&, field)` follows for each that is there, and says
+// whether it has changed something.
+template <typename Then>
+bool get_fields_and(Call& call, KeyEvent event, FieldNames fields, Then&& then) {
+  return edit_fields(call, event, fields, 1, [&](HashEditor& hash) {
+    std::size_t changes = 0;
+    call.reply.array(fields.size());
+    for (const std::string_view field : fields) {
+      HashView::Scratch scratch;
+      const auto value = hash.find(field, scratch);
+      value ? call.reply.bulk(*value) : call.reply.null();
+      if (value && then(hash, field)) ++changes;
+    }
+    return changes;
+  });
+}
+
+void hgetex(Call& call) {
+  FieldWish wish;
+  if (const std::string refusal = FieldWishReader(call, false).read(wish); !refusal.empty()) {
+    refuse_field_call(call, refusal);
+    return;
+  }
+  ExpiryChange change(call, wish.expiry);
+  if (!change.is_allowed()) return;
+  const bool changes = wish.expiry || wish.has_life_word;
+  get_fields_and(call, change.event(), wish.words, [&](HashEditor& hash, std::string_view field) {
+    return changes && change.apply(hash, field);
+  });
+  if (change.changes() > 0) change.propagate();
+}
+
+constexpr ArgSpec kHgetexLives[] = {int_arg("seconds", "EX"), int_arg("milliseconds", "PX"),
+                                    time_arg("unix-time-seconds", "EXAT"),
+                                    time_arg("unix-time-milliseconds", "PXAT"),
+                                    word_arg("persist", "PERSIST")};
+constexpr ArgSpec kHgetexArgs[] = {key_arg(), optional(one_of("expiration", kHgetexLives)), kFieldsArg};
+constexpr CommandSpec kHgetex{
+    .name = "HGETEX",
+    .summary = "Returns the values of fields of a hash, and sets or takes away their expiry.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "8.0.0",
+    .group = Group::kHash,
+    .arity = at_least(5),
+    .flags = flag::kWrite | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
+    .args = kHgetexArgs,
+    .handler = hgetex,
+};
+
+void hgetdel(Call& call) {
+  const auto fields = read_fields_alone(call);
+  if (!fields) return;
+  std::vector<std::string_view> removed;
+  get_fields_and(call, KeyEvent::kHdel, *fields, [&](HashEditor& hash, std::string_view field) {
+    removed.push_back(field);
+    return hash.erase(field);
+  });
+  if (!removed.empty()) propagate_removal(call, removed);
+}
+
+constexpr CommandSpec kHgetdel{
+    .name = "HGETDEL",
+    .summary = "Returns the values of fields of a hash, and removes the fields.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "8.0.0",
+    .group = Group::kHash,
+    .arity = at_least(5),
+    .flags = flag::kWrite | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
+    .args = kKeyAndFieldsArgs,
+    .handler = hgetdel,
+};
+
+bool meets_conditions(const HashEditor& hash, const FieldWish& wish) {
+  const auto is_met = [](FieldWish::If condition, bool is_present) {
+    return condition == FieldWish::If::kAlways || is_present == (condition == FieldWish::If::kPresent);
+  };
+  if (!is_met(wish.key_is, !hash.empty())) return false;
+  for (std::size_t i = 0; i < wish.words.size() && wish.fields_are != FieldWish::If::kAlways; i += 2) {
+    HashView::Scratch scratch;
+    if (!is_met(wish.fields_are, hash.find(wish.words[i], scratch).has_value())) return false;
+  }
+  return true;
+}
+
+void propagate_pairs(Call& call, FieldNames pairs) {
+  if (call.effects == nullptr) return;
+  std::vector<std::string_view> words{"HSET", call.arg(1)};
+  words.insert(words.end(), pairs.begin(), pairs.end());
+  call.propagate(words);
+}
+
+// Fields with the expiry that they keep.
+using KeptExpiries = std::vector<std::pair<std::string_view, UnixMillis>>;
+
+KeptExpiries put_keeping_expiries(HashEditor& hash, FieldNames pairs) {
+  KeptExpiries kept;
+  for (std::size_t i = 0; i < pairs.size(); i += 2) {
+    if (const auto expiry = update_field(hash, pairs[i], pairs[i + 1])) kept.emplace_back(pairs[i], *expiry);
+  }
+  return kept;
+}
+
+void hsetex(Call& call) {
+  FieldWish wish;
+  if (const std::string refusal = FieldWishReader(call, true).read(wish); !refusal.empty())
+    return call.reply.error(refusal);
+  ExpiryChange change(call, wish.expiry);
+  if (!change.is_allowed()) return;
+  bool is_met = false;
+  KeptExpiries kept;
+  const bool done = edit_fields(call, KeyEvent::kHset, wish.words, 2, [&](HashEditor& hash) -> std::size_t {
+    // A primary has judged them already, and has not seen the expired fields that its replica still has.
+    is_met = call.origin == CallOrigin::kPrimary || meets_conditions(hash, wish);
+    if (!is_met) return 0;
+    if (wish.has_life_word) {
+      kept = put_keeping_expiries(hash, wish.words);
+    } else {
+      hash.put_all(wish.words);
+    }
+    return wish.words.size() / 2;
+  });
+  if (!done) return;
+  call.reply.integer(is_met ? 1 : 0);
+  if (!is_met) return;
+  if (!wish.expiry && kept.empty()) return propagate_pairs(call, wish.words);
+  if (wish.expiry) {
+    edit_hash(call, change.event(), [&](HashEditor& hash) {
+      for (std::size_t i = 0; i < wish.words.size(); i += 2) change.apply(hash, wish.words[i]);
+      return change.changes();
+    });
+  }
+  if (change.removes()) return change.propagate();
+  const EffectUnit unit(call);
+  propagate_pairs(call, wish.words);
+  change.propagate();
+  for (const auto& [field, expiry] : kept) propagate_expiry(call, {&field, 1}, expiry);
+}
+
+constexpr ArgSpec kHsetexKeyConditions[] = {word_arg("nx", "NX"), word_arg("xx", "XX")};
+constexpr ArgSpec kHsetexConditions[] = {word_arg("fnx", "FNX"), word_arg("fxx", "FXX")};
+constexpr ArgSpec kHsetexLives[] = {kHgetexLives[0], kHgetexLives[1], kHgetexLives[2], kHgetexLives[3],
+                                    word_arg("keepttl", "KEEPTTL")};
+constexpr ArgSpec kHsetexPair[] = {text_arg("field"), text_arg("value")};
+constexpr ArgSpec kHsetexPairs[] = {int_arg("numfields"), multiple(block_arg("data", kHsetexPair))};
+constexpr ArgSpec kHsetexArgs[] = {key_arg(), optional(one_of("key-condition", kHsetexKeyConditions)),
+                                   optional(one_of("condition", kHsetexConditions)),
+                                   optional(one_of("expiration", kHsetexLives)), fields_arg(kHsetexPairs)};
+constexpr CommandSpec kHsetex{
+    .name = "HSETEX",
+    .summary = "Sets fields of a hash together with their expiry.",
+    .complexity = "O(N), N being the number of fields given",
+    .since = "8.0.0",
+    .group = Group::kHash,
+    .arity = at_least(6),
+    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
+    .acl_also = category::kHash,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
+    .args = kHsetexArgs,
+    .handler = hsetex,
+};
+
+}  // namespace
+
+SpecList hash_with_expiry_commands() {
+  static constexpr const CommandSpec* kSpecs[] = {&kHgetex, &kHgetdel, &kHsetex};
+  return kSpecs;
+}
+
+}  // namespace skein
