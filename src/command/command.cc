@@ -121,7 +121,8 @@ const Command& Command::form_of(NodeView& node, std::span<const std::string_view
 }
 
 CommandTable::CommandTable(std::span<const CommandSpec* const> specs) {
-  for (const CommandSpec* spec : specs) top_level_.push_back(add(*spec, nullptr));
+  for (const CommandSpec* spec : specs)
+    (spec->traits.said_by_primaries ? words_of_primaries_ : top_level_).push_back(add(*spec, nullptr));
   SKEIN_ASSERT(all_.size() <= kMostCommands);
   rebuild_index();
 }
@@ -154,7 +155,11 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
   if (spec.traits.runs_script) command->first_key = static_cast<std::uint16_t>(spec.keys.begin()->index + 1);
   command->declared_flags = spec.declared_flags;
   if (spec.declared_flags != nullptr) command->forms = forms_of(*command);
-  for (const CommandSpec* sub : spec.subcommands) command->subcommands.push_back(add(*sub, command));
+  for (const CommandSpec* sub : spec.subcommands) {
+    Command* const added = add(*sub, command);
+    sub->traits.said_by_primaries ? words_of_primaries_.push_back(added)
+                                  : command->subcommands.push_back(added);
+  }
   return command;
 }
 
@@ -202,9 +207,18 @@ const Command* CommandTable::resolve_original(std::span<const std::string_view> 
     const auto known = std::find_if(renamed_.begin(), renamed_.end(), [&](const Command* c) {
       return equals_ignore_case(c->name, arguments[0]);
     });
-    if (known != renamed_.end()) command = *known;
+    if (known == renamed_.end()) return find_word_of_primaries(nullptr, arguments[0]);
+    command = *known;
   }
-  return within(command, arguments);
+  const Command* const meant = within(command, arguments);
+  return meant != nullptr ? meant : find_word_of_primaries(command, arguments[1]);
+}
+
+const Command* CommandTable::find_word_of_primaries(const Command* container, std::string_view name) const {
+  for (const Command* word : words_of_primaries_) {
+    if (word->container == container && equals_ignore_case(word->called, name)) return word;
+  }
+  return nullptr;
 }
 
 const Command* CommandTable::find_full(std::string_view full_name) const {

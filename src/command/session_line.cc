@@ -35,7 +35,14 @@ std::string flags_of(const Session& session) {
   if (session.unix_socket) flags += 'U';
   if (session.readonly) flags += 'r';
   if (session.no_evict) flags += 'e';
+  if (session.no_touch) flags += 'T';
   return flags.empty() ? "N" : flags;
+}
+
+// Behind the fields of 7.0, and only of a client that has named one: other lines stay as tools know them.
+std::string library_fields(const Session& session) {
+  if (session.library == nullptr) return {};
+  return fmt::format(" lib-name={} lib-ver={}", session.library->name, session.library->version);
 }
 
 std::size_t count_of(const Session& session, ChannelKind kind) {
@@ -71,6 +78,8 @@ std::size_t memory_of(const Session& session) {
   std::size_t bytes = session.output().memory() + session.name.capacity() + queue_memory(session);
   if (session.peer() != nullptr) bytes += session.peer()->input_figures().memory;
   bytes += session.watched_memory;
+  if (const auto& library = session.library)
+    bytes += sizeof *library + library->name.capacity() + library->version.capacity();
   if (session.subscriptions != nullptr) bytes += session.subscriptions->memory();
   if (session.tracking != nullptr) bytes += sizeof *session.tracking + session.tracking->prefixes_memory;
   if (session.suspended != nullptr) bytes += session.suspended->call.memory();
@@ -86,7 +95,7 @@ std::string describe_session(const Session& session, MonoTime now, std::size_t a
   return fmt::format(
       "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
       "qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} omem={} tot-mem={} "
-      "events={} cmd={} user={} redir={} resp={}\n",
+      "events={} cmd={} user={} redir={} resp={}{}\n",
       session.id(), session.address, session.local_address, session.descriptor, session.name,
       seconds_since(session.created, now), seconds_since(session.last_active, now), flags_of(session),
       session.db, count_of(session, ChannelKind::kPlain), count_of(session, ChannelKind::kPattern),
@@ -99,7 +108,7 @@ std::string describe_session(const Session& session, MonoTime now, std::size_t a
       session.last_command != nullptr ? std::string_view(session.last_command->name) : "NULL",
       session.user != nullptr ? std::string_view(session.user->name) : "(superuser)",
       session.tracking != nullptr ? static_cast<std::int64_t>(session.tracking->redirect) : -1,
-      session.protocol());
+      session.protocol(), library_fields(session));
 }
 
 }  // namespace skein

@@ -34,6 +34,14 @@ std::string wrong_arity(const Command& command) {
   return command.traits.executes ? error.substr(error.find(' ') + 1) : error;
 }
 
+// Of the last line that is an error, without the minus.
+std::string_view last_error_in(std::string_view replies) {
+  const std::size_t behind = replies.rfind("\n-");
+  if (behind == std::string_view::npos && !replies.starts_with('-')) return {};
+  replies.remove_prefix(behind == std::string_view::npos ? 1 : behind + 2);
+  return replies.substr(0, replies.find('\r'));
+}
+
 // CLIENT CACHING was said of it all the same.
 void note_refused(Session& session, const Command* command) {
   if (session.tracking == nullptr || session.transaction != nullptr) [[likely]]
@@ -132,6 +140,7 @@ Dispatched Dispatcher::resume(Session& session, const std::string_view* ready_ke
 void Dispatcher::apply(Session& primary, const Prepared& request) {
   const Command* command = request.command;
   SKEIN_ASSERT(command != nullptr && command->takes(request.arguments.size()));
+  failures_.clear();
   parts_.keyspace.context().rules.expired_live_on = true;
   // Of the gates only its own MULTI counts.
   if ((command->gates & primary.gates() & gate::kMulti) != 0) {
@@ -163,6 +172,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
   const std::uint64_t errors_before = reply.errors();
   const std::uint64_t dirty_before = parts_.keyspace.context().unsaved.count();
   parts_.keyspace.context().caller = session.id();
+  parts_.keyspace.context().caller_touches = !session.no_touch;
   command.handler(call);
   const Ticks now = read_ticks();
   const Ticks took = now - ticks_;
@@ -203,6 +213,14 @@ void Dispatcher::end_long_call(const Call& call, Ticks began, std::uint64_t erro
 void Dispatcher::after_errors(const Call& call) {
   parts_.stats.fail(call.command.index);
   parts_.stats.count_error(call.reply.last_error_code());
+  if (call.origin == CallOrigin::kPrimary && !call.is_of_script()) note_failure(call);
+}
+
+// Nobody reads the replies of a stream: dropping them here keeps the search for the next error short.
+void Dispatcher::note_failure(const Call& call) {
+  Output& output = call.session.output();
+  failures_.push_back({&call.command, std::string(last_error_in(output.str()))});
+  output.clear();
 }
 
 void Dispatcher::note_long(const Call& call, Ticks took) {

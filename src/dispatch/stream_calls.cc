@@ -1,9 +1,12 @@
 #include <skein/dispatch/stream_calls.h>
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
 #include <skein/dispatch/dispatcher.h>
+#include <skein/resp/reply_errors.h>
 
 namespace skein {
 
@@ -24,6 +27,28 @@ std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
       command->is(flag::kAdmin) && !command->is(flag::kWrite) && !command->traits.said_by_replicas;
   if (command->is(flag::kNoMulti) || is_administrators) return fmt::format("'{}', {}", command->name, nobody);
   return {};
+}
+
+FailureVerdict judge_failure(const FailedCall& failed) {
+  // How handlers refuse words. XADD takes an option that it does not know for the id.
+  static constexpr std::string_view kNotUnderstood[] = {
+      errors::kSyntax,         errors::kBadPayload,    errors::kBadValue,  "ERR wrong number of arguments",
+      "ERR unknown",           "ERR Unknown",          "ERR Unrecognized", "ERR Unsupported option",
+      "ERR Invalid stream ID", "ERR Invalid condition"};
+  const Command& command = *failed.command;
+  const auto begins_with = [&](std::string_view text) { return failed.error.starts_with(text); };
+  if (command.traits.runs_script)
+    return begins_with("NOSCRIPT") ? FailureVerdict::kDataDiffer : FailureVerdict::kHarmless;
+  if (command.traits.is_for_replicas) return FailureVerdict::kHarmless;
+  if (std::any_of(std::begin(kNotUnderstood), std::end(kNotUnderstood), begins_with))
+    return FailureVerdict::kNotUnderstood;
+  // Behind a SELECT that has failed, writes would go to another database.
+  if (command.changes_connection && !command.is(flag::kWrite)) return FailureVerdict::kNotUnderstood;
+  return command.is(flag::kWrite) ? FailureVerdict::kDataDiffer : FailureVerdict::kHarmless;
+}
+
+std::string describe_failure(const FailedCall& failed) {
+  return fmt::format("'{}' fails here: {}", failed.command->name, errors::shown(failed.error, 256));
 }
 
 }  // namespace skein

@@ -21,6 +21,10 @@ using namespace link_effect;
 constexpr std::size_t kMaxLine = 4096;
 // No stream has been that long, and sums with it do not overflow.
 constexpr std::int64_t kMaxOffset = std::int64_t{1} << 62;
+// Valkey chooses by it what it sends: snapshots of format 80, which can hold the expiries of hash fields, and
+// CLUSTER SETSLOT and SYNCSLOTS in the stream. A later version would bring formats with types that are not
+// here.
+constexpr std::string_view kVersionForValkey = "9.0.0";
 
 bool starts_with_any(std::string_view line, std::initializer_list<std::string_view> beginnings) {
   return std::any_of(beginnings.begin(), beginnings.end(),
@@ -75,6 +79,7 @@ void PrimaryLinkMachine::on_answer(std::string line, const std::optional<Place>&
     case Question::kPort: not_critical("listening-port"); break;
     case Question::kIp: not_critical("ip-address"); break;
     case Question::kCapabilities: not_critical("capa"); break;
+    case Question::kVersion: break;  // Redis does not know the word, and loses nothing by that
     case Question::kPsync: on_psync_answer(line, place, now, effects); return;
   }
   const auto* still = std::get_if<Introducing>(&phase_);
@@ -111,6 +116,9 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
   }
   request_text::append(bytes, {"REPLCONF", "capa", "eof", "capa", "psync2"});
   open.push_back(Question::kCapabilities);
+  // A command of its own: Redis refuses all of one in which it stands.
+  request_text::append(bytes, {"REPLCONF", "version", kVersionForValkey});
+  open.push_back(Question::kVersion);
   phase_ = Introducing{.open = std::move(open)};
   effects.emplace_back(Send{std::move(bytes)});
 }

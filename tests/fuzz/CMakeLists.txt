@@ -3,6 +3,7 @@
 set(fuzz_targets resp keys calls bus nodes_conf config text rdb restore psync append_only sentinel script)
 list(TRANSFORM fuzz_targets REPLACE "(.+)" "fuzz_\\1.cc" OUTPUT_VARIABLE fuzz_sources)
 list(APPEND fuzz_targets script_codecs libraries)  # in fuzz_script.cc
+list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc
 
 # `fixture.cc` is the node without sockets that the command tests run on.
 add_library(fuzz_targets STATIC ${fuzz_sources} member.cc ${CMAKE_SOURCE_DIR}/tests/command/fixture.cc)

@@ -46,6 +46,7 @@ constexpr std::array kTargets{
     Target{"resp", fuzz_resp},
     Target{"keys", fuzz_keys},
     Target{"calls", fuzz_calls},
+    Target{"primary_words", fuzz_primary_words},
     Target{"bus", fuzz_bus},
     Target{"nodes_conf", fuzz_nodes_conf},
     Target{"config", fuzz_config},

@@ -1,7 +1,9 @@
 // Calls on data, a line each, with small thresholds so that few elements see every encoding. A second node is
 // sent what replicas are, and in the end both hold the same; each value can be dumped and taken back as well.
+// And calls as a primary says them, with the words that clients do not have.
 #include <skein/base/text.h>
 #include <skein/command/spec.h>
+#include <skein/dispatch/stream_calls.h>
 
 #include <string>
 #include <vector>
@@ -138,27 +140,63 @@ void dump_and_restore(CommandBed& bed) {
   expect(digest(bed) == before, "and is what it was");
 }
 
+// A primary's offsets into strings are not held against proto-max-bulk-len, and may take gigabytes.
+bool is_bounded(std::span<const std::string_view> words) {
+  return !equals_ignore_case(words[0], "setbit") && !equals_ignore_case(words[0], "bitfield") &&
+         !equals_ignore_case(words[0], "setrange");
+}
+
+// Calls `take(words)` for each line that has some.
+template <typename Take>
+void each_call(std::string_view rest, Take&& take) {
+  for (int lines = 0; lines < kMaxLines && !rest.empty(); ++lines) {
+    const std::size_t end = std::min(rest.find('\n'), rest.size());
+    const auto parsed = split_words(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    if (parsed && !parsed->empty()) take(std::vector<std::string_view>(parsed->begin(), parsed->end()));
+  }
+}
+
 }  // namespace
 
 void fuzz_calls(Input input) {
-  std::string_view rest = text_of(input);
+  const std::string_view rest = text_of(input);
   const bool small = !rest.starts_with("#");
   Follower follower;
   CommandBed bed;
   for (CommandBed* each : {&bed, &follower.bed}) set_up(*each, small);
   bed.dispatcher.set_effects(&follower);
   Crowd crowd(bed);
-  for (int lines = 0; lines < kMaxLines && !rest.empty(); ++lines) {
-    const std::size_t end = std::min(rest.find('\n'), rest.size());
-    const auto parsed = split_words(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-    if (!parsed || parsed->empty()) continue;
-    const std::vector<std::string_view> words(parsed->begin(), parsed->end());
+  each_call(rest, [&](std::span<const std::string_view> words) {
     if (is_on_data(bed.commands.resolve(words))) crowd.say(words);
-  }
+  });
   bed.dispatcher.set_effects(nullptr);
   expect(digest(bed) == digest(follower.bed), "a replica holds the same");
   dump_and_restore(follower.bed);
+}
+
+void fuzz_primary_words(Input input) {
+  CommandBed bed;
+  set_up(bed, !text_of(input).starts_with("#"));
+  bed.keyspace.context().rules.delete_expired = false;
+  BedClient& link = bed.connect();
+  link.session.output().set_bound(kMaxReply);
+  each_call(text_of(input), [&](std::span<const std::string_view> words) {
+    Prepared request{.arguments = words};
+    bed.dispatcher.prepare_original(request, link.session.db);
+    if (!is_on_data(request.command) || !refuse_in_stream(request, "").empty() || !is_bounded(words)) return;
+    const std::uint64_t errors = link.session.writer().errors();
+    const std::uint64_t changes = bed.keyspace.context().unsaved.ever();
+    bed.dispatcher.apply(link.session, request);
+    const auto failures = bed.dispatcher.failures();
+    expect(failures.empty() == (link.session.writer().errors() == errors), "no error goes unnoticed");
+    if (!failures.empty() && request.command->traits.said_by_primaries)
+      expect(bed.keyspace.context().unsaved.ever() == changes, "a word that is refused changes nothing");
+    link.session.suspended.reset();
+    link.session.output().clear();
+  });
+  bed.keyspace.context().rules.delete_expired = true;
+  dump_and_restore(bed);
 }
 
 }  // namespace skein::fuzz

@@ -141,6 +141,8 @@ def keys():
 # --- Calls on data: each family's commands, in an order in which they find something.
 
 CALLS = {
+    "conditions": "SET a 3 IFNE 1 EX 100\nDIGEST a\nSET a 4 IFDEQ 7324dc1e7e9474f0 GET KEEPTTL\nMSETEX 2 a 1 b 2 PX 5000\n"
+                  "MSETEX 1 b 3 XX KEEPTTL\nDELEX a IFEQ 1\nDELIFEQ b 3\n",
     "strings": """SET a 1
 INCR a
 INCRBYFLOAT a 0.5
@@ -305,6 +307,30 @@ def calls():
     for name, lines in CALLS.items():
         write("calls", name, lines)
         write("calls", name + "_usual", "#\n" + lines)
+
+
+def primary_words():
+    read = ("".join(f"XADD s {number} f v\n" for number in range(1, 9)) + "XGROUP CREATE s g 0\nXGROUP CREATE s h 3\n" +
+            "XCLAIM s g c 0 1 2 4 5 TIME 5 RETRYCOUNT 1 FORCE JUSTID LASTID 5\nXCLAIM s h d 0 2 FORCE\n")
+    for name, lines in {
+        "set": "SET a 1 IFEQ 0\nSET a 2 IFDNE 7324dc1e7e9474f0 XX KEEPTTL\nDELEX a\nSET b 1\nDELIFEQ b 1\n",
+        "msetex": "MSETEX 2 a 1 b 2 NX PXAT 9000000000000\nMSETEX 1 a 1 EX 10 PXAT 1\nMSETEX 1 b 3 KEEPTTL\n",
+        "producers": "XADD s IDMP p 1 1-0 f v\nXADD s IDMP p 1 * f v\nXADD s IDMPAUTO p DELREF MAXLEN = 1 2-0 f v\n"
+                     "XCFGSET s IDMP-DURATION 10 IDMP-MAXSIZE 5\nXIDMPRECORD s p 1 2-0\n",
+        "xdelex": read + "XDELEX s IDS 1 1\nXDELEX s DELREF IDS 2 1 2\nXDELEX s IDS 3 3 4 9 ACKED\n",
+        "xackdel": read + "XACKDEL s g ACKED IDS 3 1 2 5\nXACKDEL s h DELREF IDS 1 2\nXACKDEL s g IDS 1 4\n",
+        "xnack": read + 'XNACK s g SILENT IDS 2 1 9\nXNACK s h FATAL IDS 1 7 FORCE\nXNACK s g FAIL IDS 1 2 RETRYCOUNT 7\n'
+                        'XCLAIM s h c 0 7\nXGROUP DELCONSUMER s g ""\n',
+        "trims": read + "XTRIM s ACKED MAXLEN = 2\nXADD s ACKED MINID = 5 LIMIT 10 9 f v\nXTRIM s MINID = 6 DELREF\n",
+        "bitop": "MSET a abcdefghijk b 12 c xyz\nBITOP DIFF d a b c\nBITOP DIFF1 d b a\nBITOP ANDOR d d a none\nBITOP ONE a a b c\n",
+        "count": "ZADD y 5 a\nSADD z a b\nZUNIONSTORE d 2 z y WEIGHTS 2 inf AGGREGATE COUNT\nZINTERSTORE d 2 d y AGGREGATE COUNT\n",
+        "polygon": "GEOADD g 1 1 a 2 2 b 179 85 c\nGEOSEARCHSTORE d g BYPOLYGON 3 0 0 0 5 5 0 STOREDIST\n"
+                   "GEOSEARCHSTORE d g BYPOLYGON 4 -180 85 -60 85 60 85 180 80 DESC COUNT 1\n",
+        "fields": "HSETEX h KEEPTTL FIELDS 1 f 1.5\nHSETEX h FIELDS 2 g 1 i 2 PXAT 9000000000000\n"
+                  "HPEXPIREAT h 9000000000001 GT FIELDS 1 g\nHPERSIST h FIELDS 1 i\nHDEL h f\n",
+        "transaction": read + "MULTI\nXNACK s g FAIL IDS 1 1\nSET a 1 IFSOON 1\nXDELEX s IDS 1 1\nEXEC\n",
+    }.items():
+        write("primary_words", name, lines)
 
 
 def crc32c(data):
@@ -773,8 +799,8 @@ def restore():
 # A replica's view of its primary: with a password set here, so that AUTH is answered first.
 
 def psync():
-    greeting = b"+PONG\r\n+OK\r\n+OK\r\n+OK\r\n"
-    no_password = b"+PONG\r\n-ERR AUTH <password> called without any password configured\r\n+OK\r\n+OK\r\n"
+    greeting = b"+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n"
+    no_password = b"+PONG\r\n-ERR AUTH <password> called without any password configured\r\n+OK\r\n+OK\r\n-ERR Unrecognized\r\n"
     full = b"+FULLRESYNC " + b"b" * 40 + b" 1234\r\n"
     mark = b"0123456789abcdef0123456789abcdef01234567"
     data = with_sum(b"REDIS0010" + rdb_key("key", "value") + b"\xff")
@@ -862,5 +888,6 @@ def sentinel():
 
 
 if __name__ == "__main__":
-    for corpus in (resp, keys, calls, bus, nodes_conf, config, text, rdb, restore, psync, append_only, sentinel, scripts):
+    for corpus in (resp, keys, calls, primary_words, bus, nodes_conf, config, text, rdb, restore, psync, append_only, sentinel,
+                   scripts):
         corpus()

@@ -19,6 +19,7 @@ using Input = std::span<const std::uint8_t>;
 void fuzz_resp(Input input);           // requests on a client's connection
 void fuzz_keys(Input input);           // calls, a line each, whose keys are looked for
 void fuzz_calls(Input input);          // calls on data, a line each
+void fuzz_primary_words(Input input);  // the same as a primary says them
 void fuzz_bus(Input input);            // one packet of the cluster bus
 void fuzz_nodes_conf(Input input);     // a nodes.conf
 void fuzz_config(Input input);         // a configuration file

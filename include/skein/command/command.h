@@ -42,7 +42,7 @@ struct Command {
   [[nodiscard]] const Command& form_of(NodeView& node, std::span<const std::string_view> arguments) const;
   [[nodiscard]] bool is(std::uint32_t any_of) const { return (flags & any_of) != 0; }
   // Whether clients are told that it is there.
-  [[nodiscard]] bool is_listed() const { return !traits.hidden; }
+  [[nodiscard]] bool is_listed() const { return !traits.hidden && !traits.said_by_primaries; }
   // Whether a call may have so many arguments, the name included.
   [[nodiscard]] bool takes(std::size_t count) const {
     return arity >= 0 ? count == static_cast<std::size_t>(arity) : count >= static_cast<std::size_t>(-arity);
@@ -65,7 +65,8 @@ class CommandTable {
     return command == nullptr || command->subcommands.empty() ? command : within(command, arguments);
   }
   // The same, but that a command which was renamed or removed is also known by its original name, where no
-  // other has taken that. For servers that speak to us; clients are not to find it.
+  // other has taken that, and so are the words of primaries. For servers that speak to us; clients are not to
+  // find these.
   [[nodiscard]] const Command* resolve_original(std::span<const std::string_view> arguments) const;
   // By the name redis shows, "config|get".
   [[nodiscard]] const Command* find_full(std::string_view full_name) const;
@@ -91,11 +92,13 @@ class CommandTable {
   Command* add(const CommandSpec& spec, Command* container);
   [[nodiscard]] static const Command* within(const Command* command,
                                              std::span<const std::string_view> arguments);
+  [[nodiscard]] const Command* find_word_of_primaries(const Command* container, std::string_view name) const;
   void rebuild_index();
 
   std::vector<std::unique_ptr<Command>> all_;
   std::vector<const Command*> top_level_;
   std::vector<const Command*> renamed_;
+  std::vector<const Command*> words_of_primaries_;  // in no other list but `all_`
   std::vector<Cell> cells_;
   std::uint64_t cell_mask_ = 0;
 };

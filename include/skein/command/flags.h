@@ -54,6 +54,9 @@ struct CommandTraits {
   // A connection that has become a replica says it by its original name, whatever clients have to call it
   // (REPLCONF).
   bool said_by_replicas = false;
+  // A word of newer servers that only a primary's stream or an append-only file may say (XDELEX). For clients
+  // there is no such command, or subcommand.
+  bool said_by_primaries = false;
   // In a primary's stream it changes no data: whoever keeps the stream leaves it out (PING, PUBLISH).
   bool is_for_replicas = false;
   // The command's first argument may be the channel on which Sentinels greet each other (PUBLISH).

@@ -125,6 +125,12 @@ enum class DebugMode : std::uint8_t { kOff, kForked, kInPlace };
 
 enum class ReplyMode : std::uint8_t { kOn, kOff, kSkipNext, kSkipping };
 
+// CLIENT SETINFO: the library that a client says it uses.
+struct ClientLibrary {
+  std::string name;
+  std::string version;
+};
+
 class Session {
  public:
   Session(std::uint64_t id, Peer* peer) : id_(id), peer_(peer), writer_(output_) {}
@@ -189,7 +195,8 @@ class Session {
   // In whose name its calls run. Null for the primary's stream and the append-only file, which nobody judges.
   std::shared_ptr<const User> user;
   std::string name;
-  std::string address;  // "ip:port", or "path:0" of a unix socket
+  std::unique_ptr<ClientLibrary> library;  // null: it has named none
+  std::string address;                     // "ip:port", or "path:0" of a unix socket
   std::string local_address;
   int descriptor = -1;  // as CLIENT LIST shows it
   bool local = false;   // over loopback or a unix socket
@@ -199,6 +206,7 @@ class Session {
   bool asked_again = false;    // by the command under way
   bool has_logged_in = false;  // or came while the default user was open to all
   bool no_evict = false;
+  bool no_touch = false;     // its calls leave the access clocks of keys as they are
   bool closing = false;      // nothing more is executed
   bool dirty_watch = false;  // a watched key has changed
   MonoTime created{};

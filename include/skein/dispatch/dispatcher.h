@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -40,6 +41,12 @@ struct ConcludedCall {
   Ticks began = 0;
   const Session* session = nullptr;  // null: it has gone
   std::string_view error_code;       // empty: none
+};
+
+// A call of a primary's stream, or of an append-only file, that was answered with an error.
+struct FailedCall {
+  const Command* command = nullptr;
+  std::string error;  // with its code
 };
 
 enum class Dispatched : std::uint8_t { kDone, kSuspended };
@@ -81,6 +88,8 @@ class Dispatcher {
   // effects are not handed on, as the stream itself is. The replies are the caller's to drop. There is
   // such a command, and it takes so many arguments.
   void apply(Session& primary, const Prepared& request);
+  // Of the command that was applied last: itself, or calls of its transaction.
+  [[nodiscard]] std::span<const FailedCall> failures() const { return failures_; }
   // Runs a suspended call once more, through all gates; `ready_key` is the one it waited for, if it did.
   Dispatched resume(Session& session, const std::string_view* ready_key = nullptr);
   // Whether the call under way is run by another (nested_calls.h).
@@ -166,12 +175,14 @@ class Dispatcher {
   [[nodiscard]] bool finds_flight(const Command& command, std::span<const std::string_view> arguments,
                                   int db);
   void after_errors(const Call& call);
+  void note_failure(const Call& call);
 
   Parts parts_;
   NodeView* node_ = nullptr;
   EffectSink* effects_ = nullptr;
   std::vector<FoundKey> found_;  // for their memory
-  int depth_ = 0;                // of NestedCalls
+  std::vector<FailedCall> failures_;
+  int depth_ = 0;  // of NestedCalls
   bool has_stopped_nesting_ = false;
   Ticks ticks_ = 0;
 };

@@ -1,6 +1,7 @@
 // Calls that another server has written down: in a primary's stream, or in an append-only file.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 
 namespace skein {
 
+struct FailedCall;
 struct Prepared;
 
 // Calls of other servers that change no data and cannot be carried out here: Valkey tells its replicas
@@ -19,5 +21,15 @@ struct Prepared;
 // Why this is none of them, or nothing. What is no command, or cannot be called like this, shows that bytes
 // were changed on the way. `nobody` ends the sentence: "which no primary sends".
 [[nodiscard]] std::string refuse_in_stream(const Prepared& request, std::string_view nobody);
+
+// What an error says of a call that another server has carried out.
+enum class FailureVerdict : std::uint8_t {
+  kHarmless,       // it changes no data, or is a script, which has met the same error there
+  kDataDiffer,     // the keys here are not what they were there, and the change is missing
+  kNotUnderstood,  // an option or a payload that is not known here
+};
+[[nodiscard]] FailureVerdict judge_failure(const FailedCall& failed);
+// "'set' fails here: ERR syntax error"
+[[nodiscard]] std::string describe_failure(const FailedCall& failed);
 
 }  // namespace skein

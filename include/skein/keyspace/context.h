@@ -105,7 +105,8 @@ class UnsavedChanges {
 struct KeyspaceContext {
   KeyspaceRules rules;
   UnixMillis now{};
-  std::uint64_t caller = 0;  // the session whose call is under way; 0: none
+  std::uint64_t caller = 0;    // the session whose call is under way; 0: none
+  bool caller_touches = true;  // its lookups count as uses of their keys (CLIENT NO-TOUCH)
   KeyEvents events;
   UnsavedChanges unsaved;
   KeyspaceCounters counters;

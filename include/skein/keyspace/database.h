@@ -318,7 +318,7 @@ class Database {
   void freshen(Entry& entry) const {
     const AccessClock before = entry.access_clock();
     const AccessClock after = context_.rules.access.used(before, context_.now, context_.random);
-    if (after != before) entry.set_access_clock(after);
+    if (after != before && context_.caller_touches) entry.set_access_clock(after);
   }
   // An expired key was doomed before, and what is evicted is not to come back: neither is a change that a
   // snapshot waits for.

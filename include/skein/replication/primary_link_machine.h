@@ -128,7 +128,7 @@ class PrimaryLinkMachine {
  private:
   static void say(Effects& effects, link_effect::Say::Level level, std::string text);
 
-  enum class Question : std::uint8_t { kPing, kAuth, kPort, kIp, kCapabilities, kPsync };
+  enum class Question : std::uint8_t { kPing, kAuth, kPort, kIp, kCapabilities, kVersion, kPsync };
 
   struct Idle {};
   struct Waiting {

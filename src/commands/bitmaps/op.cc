@@ -1,4 +1,5 @@
 // Bits of several strings combined: BITOP.
+#include <array>
 #include <cstring>
 
 #include "family.h"
@@ -7,15 +8,25 @@ namespace skein {
 
 namespace {
 
-enum class BitOp : std::uint8_t { kAnd, kOr, kXor, kNot };
+// Those from kDiff on are words of Redis 8.2, which only a primary may say.
+enum class BitOp : std::uint8_t {
+  kAnd,
+  kOr,
+  kXor,
+  kNot,
+  kDiff,   // in the first, and in none of the others
+  kDiff1,  // in one of the others, and not in the first
+  kAndOr,  // in the first, and in one of the others
+  kOne,    // in exactly one
+};
 
 std::optional<BitOp> read_op(Call& call) {
-  constexpr std::pair<std::string_view, BitOp> kWords[] = {{"and", BitOp::kAnd},
-                                                           {"or", BitOp::kOr},
-                                                           {"xor", BitOp::kXor},
-                                                           {"not", BitOp::kNot}};
+  constexpr std::pair<std::string_view, BitOp> kWords[] = {{"and", BitOp::kAnd},     {"or", BitOp::kOr},
+                                                           {"xor", BitOp::kXor},     {"not", BitOp::kNot},
+                                                           {"diff", BitOp::kDiff},   {"diff1", BitOp::kDiff1},
+                                                           {"andor", BitOp::kAndOr}, {"one", BitOp::kOne}};
   for (const auto& [word, op] : kWords) {
-    if (call.is_word(1, word)) return op;
+    if (call.is_word(1, word) && (op < BitOp::kDiff || call.origin == CallOrigin::kPrimary)) return op;
   }
   call.reply.error(errors::kSyntax);
   return std::nullopt;
@@ -37,10 +48,12 @@ void combine_words(char* into, std::string_view with, Combine combine) {
         static_cast<char>(combine(static_cast<std::uint8_t>(into[at]), static_cast<std::uint8_t>(with[at])));
 }
 
-// A shorter string counts as padded with zeros.
+// A shorter string counts as padded with zeros. kDiff, kDiff1 and kAndOr take `with` for the first source,
+// and `into` for the union of the others.
 void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
   switch (op) {
     case BitOp::kAnd:
+    case BitOp::kAndOr:
       combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a & b; });
       std::memset(into + with.size(), 0, size - with.size());
       break;
@@ -49,7 +62,40 @@ void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
       combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a ^ b; });
       break;
     case BitOp::kNot: combine_words(into, with, [](std::uint64_t, std::uint64_t b) { return ~b; }); break;
+    case BitOp::kDiff:
+      combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return ~a & b; });
+      std::memset(into + with.size(), 0, size - with.size());
+      break;
+    case BitOp::kDiff1:
+      combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a & ~b; });
+      break;
+    case BitOp::kOne: SKEIN_ASSERT(false);  // takes more than two at a time
   }
+}
+
+void keep_single_bits(char* into, std::size_t size, std::span<const std::string_view> sources) {
+  // In pieces, so that the bits which were seen twice need no memory of the result's size.
+  constexpr std::size_t kPiece = 4096;
+  for (std::size_t from = 0; from < size; from += kPiece) {
+    std::array<char, kPiece> twice{};
+    for (const std::string_view source : sources) {
+      for (std::size_t at = from; at < std::min(source.size(), from + kPiece); ++at) {
+        twice[at - from] = static_cast<char>(twice[at - from] | (into[at] & source[at]));
+        into[at] = static_cast<char>((into[at] | source[at]) & ~twice[at - from]);
+      }
+    }
+  }
+}
+
+// `into` has `size` zeros.
+void combine_all(char* into, std::size_t size, std::span<const std::string_view> sources, BitOp op) {
+  if (op == BitOp::kOne) return keep_single_bits(into, size, sources);
+  if (op == BitOp::kNot) return combine(into, size, sources[0], op);
+  const bool first_comes_last = op >= BitOp::kDiff;
+  if (!first_comes_last) sources[0].copy(into, sources[0].size());
+  for (const std::string_view source : sources.subspan(1))
+    combine(into, size, source, first_comes_last ? BitOp::kOr : op);
+  if (first_comes_last) combine(into, size, sources[0], op);
 }
 
 void bitop(Call& call) {
@@ -72,10 +118,7 @@ void bitop(Call& call) {
     const KeyRef key = call.key(2);
     Entry* entry = Entry::create(key.bytes, Encoding::kRaw, {}, std::nullopt);
     made.reset(Entry::resize(entry, Encoding::kRaw, size, Entry::Room::kTight));
-    char* bytes = made->mutable_bytes();
-    if (*op != BitOp::kNot) sources[0].copy(bytes, sources[0].size());
-    for (std::size_t i = *op == BitOp::kNot ? 0 : 1; i < sources.size(); ++i)
-      combine(bytes, size, sources[i], *op);
+    combine_all(made->mutable_bytes(), size, sources, *op);
   }
   store_value(call, call.key(2), std::move(made), KeyEvent::kSet);
   call.reply.integer(static_cast<std::int64_t>(size));

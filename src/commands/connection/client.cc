@@ -76,6 +76,45 @@ constexpr CommandSpec kClientSetname{
     .handler = client_setname,
 };
 
+// Names with all their wrappers have some dozens of bytes.
+constexpr std::size_t kLongestLibraryText = 256;
+
+void client_setinfo(Call& call) {
+  const std::string_view attribute = errors::shown(call.arg(2));
+  const std::string_view text = call.arg(3);
+  const bool is_name = call.is_word(2, "lib-name");
+  if (!is_name && !call.is_word(2, "lib-ver"))
+    return call.reply.error(fmt::format("ERR Unrecognized option '{}'", attribute));
+  if (!is_client_name(text))
+    return call.reply.error(
+        fmt::format("ERR {} cannot contain spaces, newlines or special characters.", attribute));
+  if (text.size() > kLongestLibraryText)
+    return call.reply.error(
+        fmt::format("ERR {} cannot be longer than {} bytes.", attribute, kLongestLibraryText));
+  auto& library = call.session.library;
+  if (library == nullptr) library = std::make_unique<ClientLibrary>();
+  (is_name ? library->name : library->version) = text;
+  call.reply.ok();
+}
+
+constexpr ArgSpec kClientSetinfoAttributes[] = {{.name = "libname", .token = "LIB-NAME"},
+                                                {.name = "libver", .token = "LIB-VER"}};
+constexpr ArgSpec kClientSetinfoArgs[] = {
+    {.name = "attr", .type = ArgType::kOneOf, .arguments = kClientSetinfoAttributes}};
+constexpr CommandSpec kClientSetinfo{
+    .name = "SETINFO",
+    .summary = "Says which library this connection uses, or which version of it.",
+    .complexity = "O(1)",
+    .since = "7.2.0",
+    .group = Group::kConnection,
+    .arity = exactly(4),
+    .flags = flag::kNoScript | flag::kLoading | flag::kStale,
+    .acl_also = category::kConnection,
+    .args = kClientSetinfoArgs,
+    .tips = {"request_policy:all_nodes", "response_policy:all_succeeded"},
+    .handler = client_setinfo,
+};
+
 std::string line_of(const Call& call, const Session& session) {
   std::size_t bytes = 0;
   if (&session == &call.session) {
@@ -180,21 +219,25 @@ constexpr CommandSpec kClientList{
     .handler = client_list,
 };
 
-void client_no_evict(Call& call) {
+// ON or OFF.
+void switch_client(Call& call, bool Session::*setting) {
   if (!call.is_word(2, "on") && !call.is_word(2, "off")) {
     call.reply.error(errors::kSyntax);
     return;
   }
-  call.session.no_evict = call.is_word(2, "on");
+  call.session.*setting = call.is_word(2, "on");
   call.reply.ok();
 }
 
-constexpr ArgSpec kClientNoEvictArgsEnabled[] = {
+void client_no_evict(Call& call) { switch_client(call, &Session::no_evict); }
+void client_no_touch(Call& call) { switch_client(call, &Session::no_touch); }
+
+constexpr ArgSpec kClientSwitchArgsEnabled[] = {
     {.name = "on", .type = ArgType::kPureToken, .token = "ON"},
     {.name = "off", .type = ArgType::kPureToken, .token = "OFF"},
 };
-constexpr ArgSpec kClientNoEvictArgs[] = {
-    {.name = "enabled", .type = ArgType::kOneOf, .arguments = kClientNoEvictArgsEnabled},
+constexpr ArgSpec kClientSwitchArgs[] = {
+    {.name = "enabled", .type = ArgType::kOneOf, .arguments = kClientSwitchArgsEnabled},
 };
 constexpr CommandSpec kClientNoEvict{
     .name = "NO-EVICT",
@@ -205,8 +248,21 @@ constexpr CommandSpec kClientNoEvict{
     .arity = exactly(3),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
     .acl_also = category::kConnection,
-    .args = kClientNoEvictArgs,
+    .args = kClientSwitchArgs,
     .handler = client_no_evict,
+};
+
+constexpr CommandSpec kClientNoTouch{
+    .name = "NO-TOUCH",
+    .summary = "Lets the calls of this connection not count as uses of their keys.",
+    .complexity = "O(1)",
+    .since = "7.2.0",
+    .group = Group::kConnection,
+    .arity = exactly(3),
+    .flags = flag::kNoScript | flag::kLoading | flag::kStale,
+    .acl_also = category::kConnection,
+    .args = kClientSwitchArgs,
+    .handler = client_no_touch,
 };
 
 void client_pause(Call& call) {
@@ -381,9 +437,10 @@ constexpr CommandSpec kClientHelp{
 };
 
 constexpr const CommandSpec* kSubcommands[] = {
-    &kClientCaching,  &kClientGetname,      &kClientGetredir, &kClientHelp,    &kClientId,    &kClientInfo,
-    &kClientKill,     &kClientList,         &kClientNoEvict,  &kClientPause,   &kClientReply, &kClientSetname,
-    &kClientTracking, &kClientTrackinginfo, &kClientUnblock,  &kClientUnpause,
+    &kClientCaching,      &kClientGetname, &kClientGetredir, &kClientHelp,    &kClientId,
+    &kClientInfo,         &kClientKill,    &kClientList,     &kClientNoEvict, &kClientNoTouch,
+    &kClientPause,        &kClientReply,   &kClientSetinfo,  &kClientSetname, &kClientTracking,
+    &kClientTrackinginfo, &kClientUnblock, &kClientUnpause,
 };
 
 }  // namespace

@@ -132,6 +132,7 @@ void reset(Call& call) {
   session.writer().set_protocol(2);
   call.node.access.admit(session);
   session.name.clear();
+  session.no_touch = false;
   session.asking = false;
   session.shut(gate::kOneShot, false);
   session.readonly = false;

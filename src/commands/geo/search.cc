@@ -116,6 +116,21 @@ class SearchReader {
     return true;
   }
 
+  // A word of Valkey 9, for its replicas alone. `at` goes on to the last corner.
+  bool read_polygon(std::size_t& at) {
+    const auto count = parse_int64(call_.arg(++at));
+    if (!count || *count < 3 || static_cast<std::size_t>(*count) > (call_.size() - at - 1) / 2)
+      return refuse(errors::kSyntax);
+    std::vector<geo::Point> corners;
+    for (std::int64_t i = 0; i < *count; ++i, at += 2) {
+      const auto corner = read_point(call_, at + 1);
+      if (!corner) return false;
+      corners.push_back(*corner);
+    }
+    wish_.area = geo::polygon_of(std::move(corners));
+    return wish_.has_centre = wish_.has_shape = true;
+  }
+
   // `at` goes on to the last argument that belongs to it.
   bool read_option(std::size_t& at) {
     const auto is = [&](std::string_view word) { return call_.is_word(at, word); };
@@ -165,6 +180,7 @@ class SearchReader {
       wish_.has_shape = true;
       return read_box(value);
     }
+    if (call_.origin == CallOrigin::kPrimary && is("bypolygon") && has_more(at, 1)) return read_polygon(at);
     if (kind_.stores && is("storedist")) return wish_.stores_distance = true;
     return refuse(errors::kSyntax);
   }

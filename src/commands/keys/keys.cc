@@ -80,6 +80,7 @@ constexpr CommandSpec kExists{
 };
 
 void touch(Call& call) {
+  call.keyspace.context().caller_touches = true;  // also after CLIENT NO-TOUCH
   count_keys(call, [](Database& db, const KeyRef& key) { return db.find(key, Use::kRead) != nullptr; });
 }
 

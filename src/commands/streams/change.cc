@@ -7,6 +7,7 @@
 #include <skein/commands/streams/specs.h>
 
 #include "ids.h"
+#include "references.h"
 
 namespace skein {
 
@@ -18,12 +19,14 @@ struct TrimWish {
   bool by_id = false;
   std::size_t threshold_at = 0;  // position
   Stream::Trim trim;
+  References references = References::kKeep;
 };
 
 struct AddWish {
-  std::optional<StreamId> id;  // not given: the next there is
-  bool has_seq = true;         // else the next there is of these milliseconds
-  bool may_make = true;        // NOMKSTREAM
+  std::optional<StreamId> id;   // not given: the next there is
+  bool has_seq = true;          // else the next there is of these milliseconds
+  bool may_make = true;         // NOMKSTREAM
+  bool names_producer = false;  // IDMP or IDMPAUTO, which only a primary may say
 };
 
 constexpr std::int64_t kMostTrimmed = 1'000'000;
@@ -53,6 +56,11 @@ class OptionReader {
         if (!read_limit(++at)) return std::nullopt;
       } else if (add_ != nullptr && call_.is_word(at, "nomkstream")) {
         add_->may_make = false;
+      } else if (const auto references = references_at(call_, at)) {
+        trim_.references = *references;
+      } else if (const std::size_t values = producer_values(at); values != 0) {
+        add_->names_producer = true;
+        at += values;
       } else if (add_ != nullptr) {
         if (!read_id(at)) return std::nullopt;
         is_id = true;
@@ -67,6 +75,12 @@ class OptionReader {
   std::nullopt_t refuse(std::string_view error) {
     call_.reply.error(error);
     return std::nullopt;
+  }
+
+  // How many arguments belong to the word at `at` if it names a producer, else 0.
+  [[nodiscard]] std::size_t producer_values(std::size_t at) const {
+    if (add_ == nullptr || call_.origin != CallOrigin::kPrimary) return 0;
+    return call_.is_word(at, "idmp") ? 2 : call_.is_word(at, "idmpauto") ? 1 : 0;
   }
 
   // `at` goes on to the last argument that belongs to it.
@@ -183,6 +197,9 @@ void xadd(Call& call) {
     return call.reply.error(errors::wrong_arity(call.command.name));
   if (wish.has_seq && wish.id == StreamId{})
     return call.reply.error("ERR The ID specified in XADD must be greater than 0-0");
+  // An entry that the primary has added comes with its id. Without one it was a duplicate, and changed
+  // nothing.
+  if (wish.names_producer && !wish.id) return call.reply.null();
   std::size_t bytes = 0;
   for (const std::string_view part : pairs) bytes += part.size();
 
@@ -207,7 +224,7 @@ void xadd(Call& call) {
     Stream& stream = editor.make();
     stream.append(*id, pairs, editor.limits());
     call.reply.bulk(StreamIdText(*id));
-    if (trim.is_wanted) trimmed = stream.trim(trim.trim);
+    if (trim.is_wanted) trimmed = trim_entries(stream, trim.trim, trim.references);
     if (!wish.id || !wish.has_seq || trim.trim.whole_nodes) tell_exactly(call, stream, trim, *id_at);
     return 1U;
   });
@@ -251,14 +268,15 @@ void xtrim(Call& call) {
   TrimWish trim;
   if (!OptionReader(call, trim, nullptr).read()) return;
   std::size_t gone = 0;
-  const bool done = edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXtrim,
-                                             [&](StreamEditor& editor) {
-                                               if (editor.stream() != nullptr)
-                                                 gone = editor.stream()->trim(trim.trim);
-                                               if (gone != 0 && trim.trim.whole_nodes)
-                                                 tell_exactly(call, *editor.stream(), trim, call.size());
-                                               return gone;
-                                             });
+  const bool done =
+      edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXtrim,
+                               [&](StreamEditor& editor) {
+                                 if (editor.stream() != nullptr)
+                                   gone = trim_entries(*editor.stream(), trim.trim, trim.references);
+                                 if (gone != 0 && trim.trim.whole_nodes)
+                                   tell_exactly(call, *editor.stream(), trim, call.size());
+                                 return gone;
+                               });
   if (done) call.reply.integer(static_cast<std::int64_t>(gone));
 }
 
@@ -378,7 +396,8 @@ SpecList stream_change_commands() {
 
 SpecList stream_commands() {
   static const auto all = joined({stream_change_commands(), stream_range_commands(), stream_read_commands(),
-                                  stream_claim_commands(), stream_group_commands(), stream_info_commands()});
+                                  stream_claim_commands(), stream_group_commands(), stream_info_commands(),
+                                  stream_words_of_primaries()});
   return all;
 }
 

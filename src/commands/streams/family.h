@@ -7,12 +7,13 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList stream_change_commands();  // change.cc
-[[nodiscard]] SpecList stream_range_commands();   // range.cc
-[[nodiscard]] SpecList stream_read_commands();    // read.cc
-[[nodiscard]] SpecList stream_claim_commands();   // claim.cc
-[[nodiscard]] SpecList stream_group_commands();   // groups.cc
-[[nodiscard]] SpecList stream_info_commands();    // info.cc
+[[nodiscard]] SpecList stream_change_commands();     // change.cc
+[[nodiscard]] SpecList stream_range_commands();      // range.cc
+[[nodiscard]] SpecList stream_read_commands();       // read.cc
+[[nodiscard]] SpecList stream_claim_commands();      // claim.cc
+[[nodiscard]] SpecList stream_group_commands();      // groups.cc
+[[nodiscard]] SpecList stream_info_commands();       // info.cc
+[[nodiscard]] SpecList stream_words_of_primaries();  // primary_words.cc
 
 // An id with the fields and values of its entry.
 void reply_entry(ReplyWriter& reply, const Stream::Entry& entry);  // range.cc

@@ -1,8 +1,10 @@
-// MGET, MSET and MSETNX: many keys in one call.
+// MGET, MSET, MSETNX and MSETEX: many keys in one call.
 #include "family.h"
 
 #include <skein/command/grammar.h>
+#include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/key_batch.h>
+#include <skein/command/handling/options.h>
 #include <skein/keyspace/strings.h>
 
 namespace skein {
@@ -100,10 +102,107 @@ constexpr CommandSpec kMsetnx{
     .handler = msetnx,
 };
 
+constexpr ArgSpec kMsetexWords[] = {word_arg("nx", "NX"),
+                                    word_arg("xx", "XX"),
+                                    int_arg("seconds", "EX"),
+                                    int_arg("milliseconds", "PX"),
+                                    time_arg("unix-time-seconds", "EXAT"),
+                                    time_arg("unix-time-milliseconds", "PXAT"),
+                                    word_arg("keepttl", "KEEPTTL")};
+constexpr ArgSpec kMsetexArgs[] = {int_arg("numkeys"), multiple(block_arg("data", kKeyAndValue)),
+                                   optional(one_of("condition", std::span(kMsetexWords).first(2))),
+                                   optional(one_of("expiration", std::span(kMsetexWords).subspan(2)))};
+constexpr OptionTable kMsetexOptions(kMsetexArgs);
+// The same rows, of which none excludes another: of `EX 1 EX 2` Redis hands on `EX 1 PXAT <moment>`.
+constexpr OptionTable kMsetexOptionsOfPrimaries(kMsetexWords);
+
+struct MsetexWish {
+  std::size_t end = 0;  // the position behind the last value
+  std::optional<bool> wants_present;
+  OldExpiry old_expiry = OldExpiry::kDrop;
+  std::optional<UnixMillis> expiry;
+};
+
+// Nothing once it was refused.
+std::optional<MsetexWish> read_msetex(Call& call) {
+  const auto count = parse_int64(call.arg(1));
+  if (!count || *count < 1 || *count > INT32_MAX) {
+    call.reply.error("ERR invalid numkeys value");
+    return std::nullopt;
+  }
+  MsetexWish wish{.end = 2 + 2 * static_cast<std::size_t>(*count)};
+  if (wish.end > call.size()) {
+    call.reply.error("ERR wrong number of key-value pairs");
+    return std::nullopt;
+  }
+  std::optional<TimeArgument> time;
+  Options given(call, call.origin == CallOrigin::kPrimary ? kMsetexOptionsOfPrimaries : kMsetexOptions,
+                wish.end);
+  while (given.next()) {
+    switch (given.option()) {
+      case kMsetexOptions["NX"]: wish.wants_present = false; break;
+      case kMsetexOptions["XX"]: wish.wants_present = true; break;
+      case kMsetexOptions["KEEPTTL"]: wish.old_expiry = OldExpiry::kKeep; break;
+      default: time = TimeArgument{given.value(), expiry_form(given.word())};
+    }
+  }
+  if (given.is_refused()) return std::nullopt;
+  if (!time) return wish;
+  wish.expiry = positive_moment(call, *time);
+  return wish.expiry ? std::optional(wish) : std::nullopt;
+}
+
+void set_as_wished(Call& call, const MsetexWish& wish, std::size_t position) {
+  const KeyRef key = call.key(position);
+  const std::string_view value = call.arg(position + 1);
+  if (wish.expiry) {
+    set_string_until(call.db(), key, value, *wish.expiry);
+    return call.propagate({"SET", key.bytes, value, "PXAT", Digits{wish.expiry->value}});
+  }
+  set_string(call.db(), key, value, wish.old_expiry);
+  if (wish.old_expiry == OldExpiry::kKeep) return call.propagate({"SET", key.bytes, value, "KEEPTTL"});
+  call.propagate({"SET", key.bytes, value});
+}
+
+void msetex(Call& call) {
+  const auto wish = read_msetex(call);
+  if (!wish) return;
+  if (wish->wants_present && call.origin != CallOrigin::kPrimary) {
+    for (std::size_t i = 2; i < wish->end; i += 2) {
+      const bool is_present = call.db().find(call.key(i), Use::kChange) != nullptr;
+      if (is_present != *wish->wants_present) return call.reply.integer(0);
+    }
+  }
+  if (call.effects != nullptr) call.effects->begin_unit();
+  for (std::size_t i = 2; i < wish->end; i += 2) set_as_wished(call, *wish, i);
+  if (call.effects != nullptr) call.effects->end_unit();
+  call.reply.integer(1);
+}
+
+constexpr CommandSpec kMsetex{
+    .name = "MSETEX",
+    .summary = "Stores strings at several keys with one expiry: all of them, or none.",
+    .complexity = "O(N), N being the number of keys",
+    .since = "8.4.0",
+    .group = Group::kString,
+    .arity = at_least(4),
+    .flags = flag::kWrite | flag::kDenyOom,
+    .acl_also = category::kString,
+    .keys = {KeySpec{.use = key_use::kOverwrite | key_use::kUpdate,
+                     .index = 1,
+                     .find = KeySpec::Find::kKeyNum,
+                     .step = 2,
+                     .first_after_count = 1}},
+    .args = kMsetexArgs,
+    .tips = {"request_policy:multi_shard", "response_policy:all_succeeded"},
+    .handler = msetex,
+    .unroutable = {},
+};
+
 }  // namespace
 
 SpecList string_many_commands() {
-  static constexpr const CommandSpec* kSpecs[] = {&kMget, &kMset, &kMsetnx};
+  static constexpr const CommandSpec* kSpecs[] = {&kMget, &kMset, &kMsetex, &kMsetnx};
   return kSpecs;
 }
 

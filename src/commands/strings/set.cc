@@ -1,7 +1,6 @@
 // SET with all its options, and the older commands that are SET with one of them: SETNX,
 // SETEX, PSETEX.
-#include <algorithm>
-
+#include "comparison.h"
 #include "family.h"
 
 #include <skein/command/grammar.h>
@@ -19,8 +18,10 @@ constexpr ArgSpec kExpirations[] = {since("2.6.12", int_arg("seconds", "EX")),
                                     since("6.2.0", time_arg("unix-time-seconds", "EXAT")),
                                     since("6.2.0", time_arg("unix-time-milliseconds", "PXAT")),
                                     since("6.0.0", word_arg("keepttl", "KEEPTTL"))};
-constexpr ArgSpec kSetArgs[] = {key_arg(), text_arg("value"),
+constexpr ArgSpec kSetArgs[] = {key_arg(),
+                                text_arg("value"),
                                 optional(since("2.6.12", one_of("condition", kConditions))),
+                                optional(since("8.4.0", one_of("comparison", kComparisons))),
                                 optional(since("6.2.0", word_arg("get", "GET"))),
                                 optional(one_of("expiration", kExpirations))};
 constexpr OptionTable kSetOptions(kSetArgs);
@@ -31,6 +32,7 @@ struct SetOptions {
   bool get = false;
   bool keep_expiry = false;
   std::optional<TimeArgument> expiry;
+  std::optional<Comparison> comparison;
 };
 
 // Nothing after a refusal was written.
@@ -43,6 +45,17 @@ std::optional<SetOptions> parse_set_options(Call& call) {
       case kSetOptions["XX"]: options.if_present = true; break;
       case kSetOptions["GET"]: options.get = true; break;
       case kSetOptions["KEEPTTL"]: options.keep_expiry = true; break;
+      case kSetOptions["IFEQ"]:
+      case kSetOptions["IFNE"]:
+      case kSetOptions["IFDEQ"]:
+      case kSetOptions["IFDNE"]:
+        // Redis takes NX and XX behind a comparison, and hands them on so, but not in front of one.
+        if (options.if_missing || options.if_present) {
+          call.reply.error(errors::kSyntax);
+          return std::nullopt;
+        }
+        options.comparison = parse_comparison(given.word(), call.arg(given.value()));
+        break;
       default: options.expiry = TimeArgument{given.value(), expiry_form(given.word())};
     }
   }
@@ -56,6 +69,16 @@ void set_until(Call& call, const KeyRef& key, std::size_t position, UnixMillis e
   call.propagate({"SET", key.bytes, value, "PXAT", Digits{expiry.value}});
 }
 
+// Nothing after a refusal was written. A primary has compared already.
+std::optional<bool> passes_comparison(Call& call, const KeyRef& key, const SetOptions& options) {
+  if (call.origin == CallOrigin::kPrimary) return true;
+  const Entry* entry = call.db().find(key, Use::kChange);
+  if (entry == nullptr) return !options.comparison->wants_equal;
+  if (options.if_missing) return false;
+  if (!is_string(call, *entry)) return std::nullopt;
+  return is_met(call, *options.comparison, *entry);
+}
+
 void set_with_options(Call& call) {
   const auto options = parse_set_options(call);
   if (!options) return;
@@ -66,22 +89,25 @@ void set_with_options(Call& call) {
   }
   const KeyRef key = call.key(1);
   const std::string_view value = call.arg(2);
+  // Before GET answers: a call has one reply.
+  const auto compared = options->comparison ? passes_comparison(call, key, *options) : true;
+  if (!compared) return;
   if (options->get && !reply_value(call, key)) return;
-  if (options->if_missing || options->if_present) {
-    const bool present = call.db().find(key, Use::kChange) != nullptr;
-    if (present == options->if_missing) {
-      if (!options->get) call.reply.null();
-      return;
-    }
+  const bool asks_presence = options->if_missing || options->if_present;
+  if (!*compared ||
+      (asks_presence && (call.db().find(key, Use::kChange) != nullptr) == options->if_missing)) {
+    if (!options->get) call.reply.null();
+    return;
   }
+  const bool is_told_plainly = options->get || options->comparison;
   if (expiry) {
     set_until(call, key, 2, *expiry);
   } else if (options->keep_expiry) {
     set_string(call.db(), key, value, OldExpiry::kKeep, KeyEvent::kSet, call.take(2));
-    if (options->get) call.propagate({"SET", key.bytes, value, "KEEPTTL"});
+    if (is_told_plainly) call.propagate({"SET", key.bytes, value, "KEEPTTL"});
   } else {
     set_string(call.db(), key, value, OldExpiry::kDrop, KeyEvent::kSet, call.take(2));
-    if (options->get) call.propagate({"SET", key.bytes, value});
+    if (is_told_plainly) call.propagate({"SET", key.bytes, value});
   }
   if (!options->get) call.reply.ok();
 }
@@ -103,12 +129,14 @@ constexpr KeySpec kSetKey{.use =
                               key_use::kReadWrite | key_use::kAccess | key_use::kUpdate | key_use::kVariable,
                           .index = 1,
                           .notes = "With `GET` the old value is returned"};
-// Only with GET is the old value looked at.
+// Only with GET is the old value shown, and only with a comparison is it looked at besides.
 std::uint32_t set_use(std::span<const std::string_view> arguments) {
-  const bool get = std::any_of(arguments.begin() + 3, arguments.end(),
-                               [](std::string_view word) { return equals_ignore_case(word, "get"); });
-  return get ? key_use::kReadWrite | key_use::kAccess | key_use::kUpdate
-             : key_use::kOverwrite | key_use::kUpdate;
+  std::uint32_t use = key_use::kOverwrite;
+  for (const std::string_view word : arguments.subspan(3)) {
+    if (equals_ignore_case(word, "get")) return key_use::kReadWrite | key_use::kAccess | key_use::kUpdate;
+    if (parse_comparison(word, {})) use = key_use::kReadWrite;
+  }
+  return use | key_use::kUpdate;
 }
 
 constexpr CommandSpec kSet{

@@ -25,6 +25,7 @@ class Source {
   explicit Source(const Entry* entry) : entry_(entry) {}
 
   double weight = 1;
+  bool counts_members = false;  // AGGREGATE COUNT: every score is taken for 1
 
   [[nodiscard]] std::size_t size() const {
     if (entry_ == nullptr) return 0;
@@ -80,7 +81,7 @@ class Source {
     const ZsetView zset(*entry_);
     return zset.is_packed() ? std::optional(zset.listpack()) : std::nullopt;
   }
-  [[nodiscard]] double weighted(double score) const { return weight * score; }
+  [[nodiscard]] double weighted(double score) const { return counts_members ? weight : weight * score; }
   static double or_zero(double score) { return std::isnan(score) ? 0 : score; }
 
   const Entry* entry_;
@@ -129,7 +130,10 @@ bool read_options(Call& call, std::size_t at, const Taste& taste, Task& task) {
       if (!read_weights(call, at + 1, task)) return false;
       at += 1 + task.sources.size();
     } else if (has_scores && left > 1 && call.is_word(at, "aggregate")) {
-      if (call.is_word(at + 1, "sum")) {
+      // A word of Redis 8.8, for its replicas alone.
+      const bool counts = call.origin == CallOrigin::kPrimary && call.is_word(at + 1, "count");
+      for (Source& source : task.sources) source.counts_members = counts;
+      if (counts || call.is_word(at + 1, "sum")) {
         task.aggregate = Aggregate::kSum;
       } else if (call.is_word(at + 1, "min")) {
         task.aggregate = Aggregate::kMin;

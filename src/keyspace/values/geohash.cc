@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <numbers>
+#include <utility>
 
 namespace skein::geo {
 
@@ -89,7 +90,13 @@ struct Bounds {
   Span longitudes;
   Span latitudes;
 };
+Bounds bounds_of_corners(const std::vector<Point>& corners) {
+  const auto [west, east] = std::ranges::minmax(corners, {}, &Point::longitude);
+  const auto [south, north] = std::ranges::minmax(corners, {}, &Point::latitude);
+  return {{west.longitude, east.longitude}, {south.latitude, north.latitude}};
+}
 Bounds bounds_of(const Area& area) {
+  if (!area.corners.empty()) return bounds_of_corners(area.corners);
   const double up = degrees((area.is_box ? area.height / 2 : area.radius) / kEarthRadius);
   const double side = (area.is_box ? area.width / 2 : area.radius) / kEarthRadius;
   const auto [longitude, latitude] = area.centre;
@@ -107,6 +114,22 @@ double distance(double longitude, double latitude, double cosine, Point to) {
   if (across == 0) return kEarthRadius * std::abs(upper - latitude);
   const double up = std::sin((upper - latitude) / 2);
   return 2 * kEarthRadius * std::asin(std::sqrt(up * up + cosine * std::cos(upper) * across * across));
+}
+
+// Whether the way from the point to the east crosses an odd number of sides.
+bool is_within(const std::vector<Point>& corners, Point point) {
+  bool is_odd = false;
+  Point before = corners.back();
+  for (const Point corner : corners) {
+    if ((before.latitude > point.latitude) != (corner.latitude > point.latitude)) {
+      const double crossing = (corner.longitude - before.longitude) * (point.latitude - before.latitude) /
+                                  (corner.latitude - before.latitude) +
+                              before.longitude;
+      if (point.longitude < crossing) is_odd = !is_odd;
+    }
+    before = corner;
+  }
+  return is_odd;
 }
 
 // Nobody is farther than by latitude alone, but for what rounding does to two ways of working it out.
@@ -143,19 +166,44 @@ double distance(Point from, Point to) {
   return distance(from.longitude, lower, std::cos(lower), to);
 }
 
+Area polygon_of(std::vector<Point> corners) {
+  double x = 0;
+  double y = 0;
+  double z = 0;
+  for (const Point corner : corners) {
+    x += std::cos(radians(corner.latitude)) * std::cos(radians(corner.longitude));
+    y += std::cos(radians(corner.latitude)) * std::sin(radians(corner.longitude));
+    z += std::sin(radians(corner.latitude));
+  }
+  for (double* sum : {&x, &y, &z}) *sum /= static_cast<double>(corners.size());
+  Area area{.centre = {degrees(std::atan2(y, x)), degrees(std::atan2(z, std::sqrt(x * x + y * y)))}};
+  const auto [across, up] = bounds_of_corners(corners);
+  for (const double longitude : {across.least, across.most}) {
+    for (const double latitude : {up.least, up.most})
+      area.radius = std::max(area.radius, distance(area.centre, {longitude, latitude}));
+  }
+  // The mean of corners around a pole lies beyond the map, where there is no cell.
+  area.centre.latitude = std::clamp(area.centre.latitude, kLatitudes.least, kLatitudes.most);
+  area.corners = std::move(corners);
+  return area;
+}
+
 AreaTest::AreaTest(const Area& area)
     : area_(area), latitude_(radians(area.centre.latitude)), cosine_(std::cos(latitude_)) {}
 
 bool AreaTest::has(Point point, double& from_centre) const {
   const double up = kEarthRadius * std::abs(radians(point.latitude) - latitude_);
-  if (area_.is_box) {
+  const bool is_polygon = !area_.corners.empty();
+  if (is_polygon) {
+    if (!is_within(area_.corners, point)) return false;
+  } else if (area_.is_box) {
     if (up > area_.height / 2) return false;
     if (distance(point, {area_.centre.longitude, point.latitude}) > area_.width / 2) return false;
   } else if (up > area_.radius * kRoundedUp) {
     return false;
   }
   from_centre = distance(area_.centre.longitude, latitude_, cosine_, point);
-  return area_.is_box || from_centre <= area_.radius;
+  return is_polygon || area_.is_box || from_centre <= area_.radius;
 }
 
 Cover cover(const Area& area) {

@@ -181,8 +181,8 @@ Result<void> FolderLoading::end_file() {
   const append_only::LogReader& reader = replay_->file().reader();
   const std::uint64_t whole = replay_->file().whole_until();
   if (replay_->errors() > 0) {
-    parts_.logger.warning(
-        fmt::format("{}: {} commands in it were answered with an error", file.path, replay_->errors()));
+    parts_.logger.warning(fmt::format("{}: {} commands in it were answered with an error, the first {}",
+                                      file.path, replay_->errors(), replay_->first_error()));
   }
   if (whole < file.size && (is_last() || !replay_->file().ends_blank())) {
     if (replay_->file().is_damaged())

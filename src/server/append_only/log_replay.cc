@@ -40,7 +40,7 @@ void LogReplay::take(const Arguments& command) {
   Arguments& arguments = batch_.arguments();
   const std::size_t first = arguments.size();
   arguments.insert(arguments.end(), command.begin(), command.end());
-  Prepared& request = batch_.add(session_, first, 0).request;
+  Prepared& request = batch_.add(session_, first, file_.offset()).request;
   parts_.dispatcher.prepare_original(request, session_.db);
   const std::string why =
       request.command == nullptr
@@ -54,16 +54,22 @@ void LogReplay::take(const Arguments& command) {
   if (batch_.is_full()) run_batch();
 }
 
+void LogReplay::note_failure(const FailedCall& failed, std::uint64_t offset) {
+  const auto text = [&] { return fmt::format("at offset {}: {}", offset, describe_failure(failed)); };
+  if (errors_++ == 0) first_error_ = text();
+  if (refusal_.empty() && judge_failure(failed) == FailureVerdict::kNotUnderstood)
+    refusal_ = text() + ". Let the server that wrote the file save a snapshot, and start from that";
+}
+
 void LogReplay::run_batch() {
   if (batch_.empty()) return;
   batch_.start();
   parts_.dispatcher.begin_batch();
-  const std::uint64_t errors = session_.writer().errors();
   for (std::size_t i = 0; i < batch_.size(); ++i) {
     batch_.fetch_ahead(i);
     parts_.dispatcher.apply(session_, batch_[i].request);
+    for (const FailedCall& failed : parts_.dispatcher.failures()) note_failure(failed, batch_[i].end);
   }
-  errors_ += session_.writer().errors() - errors;
   session_.suspended.reset();
   session_.output().clear();
   batch_.finish();

@@ -29,6 +29,7 @@ class LogReplay final : public Peer {
   [[nodiscard]] int selected_db() const { return session_.db; }
   // Commands that were answered with an error: they would not have been written.
   [[nodiscard]] std::uint64_t errors() const { return errors_; }
+  [[nodiscard]] const std::string& first_error() const { return first_error_; }
 
   void close(bool) override { session_.closing = true; }
   [[nodiscard]] InputFigures input_figures() const override { return {}; }
@@ -38,6 +39,8 @@ class LogReplay final : public Peer {
   LogReplay(Parts parts, CommandFile file);
   void take(const Arguments& command);
   void run_batch();
+  // A call that is not understood ends the loading, as an unknown command does.
+  void note_failure(const FailedCall& failed, std::uint64_t offset);
   [[nodiscard]] Error at_offset(std::string_view what) const;
 
   Parts parts_;
@@ -45,6 +48,7 @@ class LogReplay final : public Peer {
   Session session_;
   RequestBatch batch_;
   std::uint64_t errors_ = 0;
+  std::string first_error_;
   std::string refusal_;
 };
 

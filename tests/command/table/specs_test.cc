@@ -19,7 +19,7 @@ class Specs : public CommandTest {
   template <typename Visit>
   void for_each_shown(Visit&& visit) {
     for (const auto& command : commands.all()) {
-      if (!command->traits.hidden) visit(*command);
+      if (command->is_listed()) visit(*command);
     }
   }
 };
@@ -85,6 +85,10 @@ const std::multimap<std::string, std::string> kSamples = {
     {"decr", "DECR k1"},
     {"decrby", "DECRBY k1 3"},
     {"del", "DEL k1 k2 k3"},
+    {"delex", "DELEX k1 IFEQ v"},
+    {"delifeq", "DELIFEQ k1 v"},
+    {"digest", "DIGEST k1"},
+    {"msetex", "MSETEX 2 k1 v k2 v EX 10"},
     {"dump", "DUMP k1"},
     {"exists", "EXISTS k1 k2"},
     {"expire", "EXPIRE k1 10 NX"},

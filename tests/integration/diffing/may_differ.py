@@ -141,9 +141,12 @@ def scan_reply(ours, theirs):
 
 
 # What redis-server does not have.
-OWN_COMMANDS = {b"cluster|doctor", b"waitaof"}
-OWN_COMMANDS |= {b"hexpire", b"hpexpire", b"hexpireat", b"hpexpireat", b"hpersist", b"httl", b"hpttl", b"hexpiretime",
-                 b"hpexpiretime", b"hgetex", b"hgetdel", b"hsetex"}
+OWN_COMMANDS = {
+    b"cluster|doctor", b"waitaof",
+    b"client|no-touch", b"client|setinfo", b"delex", b"delifeq", b"digest", b"msetex",
+    b"hexpire", b"hpexpire", b"hexpireat", b"hpexpireat", b"hpersist", b"httl", b"hpttl", b"hexpiretime", b"hpexpiretime",
+    b"hgetex", b"hgetdel", b"hsetex",
+}
 
 
 def subset_of_reference(ours, theirs):
@@ -270,6 +273,8 @@ def command_docs(ours, theirs):
                   if field[1] not in (b"summary", b"complexity", b"replaced_by")}
         if b"history" in fields:
             fields[b"history"] = [change[1][0] for change in fields[b"history"][1]]
+        if b"arguments" in fields:  # SET has options of a later version
+            fields[b"arguments"] = [each for each in fields[b"arguments"][1] if ("$", b"8.4.0") not in each[1]]
         if b"subcommands" in fields:
             fields[b"subcommands"] = docs_by_name(fields[b"subcommands"])
         return fields

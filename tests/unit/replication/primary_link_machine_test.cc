@@ -80,7 +80,7 @@ class Linked : public testing::Test {
   }
   void introduce() {
     connect();
-    feed("+PONG\r\n+OK\r\n+OK\r\n");
+    feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   }
   std::vector<std::string> take_told() { return std::exchange(told, {}); }
   using Told = std::vector<std::string>;
@@ -97,12 +97,20 @@ TEST_F(Linked, SaysWhatRedisSays) {
             "*3\r\n$4\r\nAUTH\r\n$1\r\nu\r\n$1\r\np\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n$4\r\n7001\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$10\r\nip-address\r\n$8\r\n10.0.0.1\r\n"
-            "*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n");
+            "*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
+            "*3\r\n$8\r\nREPLCONF\r\n$7\r\nversion\r\n$5\r\n9.0.0\r\n");
   sent.clear();
-  feed("+OK\r\n+OK\r\n+OK\r\n");
+  feed("+OK\r\n+OK\r\n+OK\r\n+OK\r\n");
   EXPECT_EQ(sent, "") << "all are answered first";
   feed("+OK\r\n");
   EXPECT_EQ(sent, "*3\r\n$5\r\nPSYNC\r\n$40\r\n" + kId + "\r\n$3\r\n101\r\n");
+}
+
+TEST_F(Linked, APrimaryThatKnowsNoVersionIsNotWorthALine) {
+  connect();
+  feed("+PONG\r\n+OK\r\n+OK\r\n-ERR Unrecognized REPLCONF option: version\r\n+CONTINUE\r\n");
+  EXPECT_EQ(link.stage(), PrimaryLinkMachine::Stage::kConnected);
+  EXPECT_EQ(said.find("version"), std::string::npos) << said;
 }
 
 TEST_F(Linked, APrimaryWithoutPingIsOneAllTheSame) {
@@ -128,7 +136,7 @@ struct Conversation {
 
 // Whole conversations from the connection on, the last one's bytes cut anywhere.
 std::vector<Conversation> conversations() {
-  const std::string greeting = "+PONG\r\n+OK\r\n+OK\r\n";
+  const std::string greeting = "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n";
   const std::string resync = fmt::format("+FULLRESYNC {} 1234\r\n", kOtherId);
   return {
       {"counted",
@@ -152,7 +160,7 @@ std::vector<Conversation> conversations() {
        kMark.substr(0, 39),
        kMark},
       {"keep-alives everywhere",
-       "\n+PONG\r\n\n\n+OK\r\n\n+OK\r\n\n\n" + resync + "\n\n\n$3\r\nabc",
+       "\n+PONG\r\n\n\n+OK\r\n\n+OK\r\n+OK\r\n\n\n" + resync + "\n\n\n$3\r\nabc",
        {"begin bb 1234 3", "complete", "acknowledge"},
        "abc",
        ""},
@@ -164,18 +172,22 @@ std::vector<Conversation> conversations() {
        "",
        "x"},
       {"options not known",
-       "+PONG\r\n-ERR no\r\n-ERR no\r\n+CONTINUE\r\n",
+       "+PONG\r\n-ERR no\r\n-ERR no\r\n-ERR no\r\n+CONTINUE\r\n",
        {"continue", "acknowledge"},
        "",
        ""},
       {"password wanted for PING",
-       "-NOAUTH Authentication required.\r\n+OK\r\n+OK\r\n+CONTINUE\r\n",
+       "-NOAUTH Authentication required.\r\n+OK\r\n+OK\r\n+OK\r\n+CONTINUE\r\n",
        {"continue", "acknowledge"},
        "",
        ""},
-      {"PING not allowed", "-NOPERM no\r\n+OK\r\n+OK\r\n+CONTINUE\r\n", {"continue", "acknowledge"}, "", ""},
+      {"PING not allowed",
+       "-NOPERM no\r\n+OK\r\n+OK\r\n+OK\r\n+CONTINUE\r\n",
+       {"continue", "acknowledge"},
+       "",
+       ""},
       {"PING refused of old",
-       "-ERR operation not permitted\r\n+OK\r\n+OK\r\n+CONTINUE\r\n",
+       "-ERR operation not permitted\r\n+OK\r\n+OK\r\n+OK\r\n+CONTINUE\r\n",
        {"continue", "acknowledge"},
        "",
        ""},
@@ -213,7 +225,7 @@ TEST_F(Linked, UnderstandsEveryAnswerCutAnywhere) {
 TEST_F(Linked, DataIsAwaitedWhileThePrimaryShowsThatItIsThere) {
   connect();
   EXPECT_FALSE(link.is_awaiting_data(now));
-  feed("+PONG\r\n+OK\r\n+OK\r\n");
+  feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   for (int i = 0; i < 5; ++i) {
     EXPECT_TRUE(link.is_awaiting_data(now));
     now += 10s;
@@ -234,7 +246,7 @@ TEST_F(Linked, GoesOnWhereNoPasswordIsNeeded) {
     feed("+PONG\r\n");
     feed(answer);
     EXPECT_NE(said.find("needs no password"), std::string::npos);
-    feed("+OK\r\n+OK\r\n+CONTINUE\r\n");
+    feed("+OK\r\n+OK\r\n+OK\r\n+CONTINUE\r\n");
     EXPECT_EQ(link.stage(), PrimaryLinkMachine::Stage::kConnected);
   }
 }
@@ -249,7 +261,7 @@ TEST_F(Linked, IsToldNoByAWrongPassword) {
 
 // Each of these ends the connection; it is made again a second later.
 TEST_F(Linked, TriesAgainAfterRefusals) {
-  const std::string greeting = "+PONG\r\n+OK\r\n+OK\r\n";
+  const std::string greeting = "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n";
   const std::string resync = fmt::format("+FULLRESYNC {} 1\r\n", kOtherId);
   const std::pair<std::string, std::string> kRefusals[] = {
       {"-LOADING Redis is loading the dataset in memory\r\n", "Error reply to PING from master: '-LOADING"},
@@ -336,7 +348,7 @@ TEST_F(Linked, NeverTriesMoreThanOnceASecond) {
       take(link.on_lost("Connection refused", now));
     } else {
       take(link.on_connected(now));
-      feed("+PONG\r\n+OK\r\n+OK\r\n+CONTINUE\r\n");
+      feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+CONTINUE\r\n");
       take(link.on_lost("connection lost", now));
     }
   }
@@ -359,7 +371,7 @@ TEST_F(Linked, DamagedFullSyncsAreAskedForEverLessOften) {
     }
     gaps.push_back(std::chrono::duration_cast<milliseconds>(now - failed).count());
     take(link.on_connected(now));
-    feed("+PONG\r\n+OK\r\n+OK\r\n");
+    feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   }
   EXPECT_EQ(gaps, (std::vector<std::int64_t>{1000, 2000, 4000, 8000, 16000, 32000, 64000}));
   // One that arrives makes good for them.
@@ -387,7 +399,7 @@ TEST_F(Linked, AStreamThatBreaksAfterEachFullSyncIsAskedForEverLessOften) {
     }
     gaps.push_back(std::chrono::duration_cast<seconds>(now - failed).count());
     take(link.on_connected(now));
-    feed("+PONG\r\n+OK\r\n+OK\r\n");
+    feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   }
   EXPECT_EQ(gaps, (std::vector<std::int64_t>{1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300}));
   EXPECT_EQ(link.patience().failures(), 11);
@@ -467,10 +479,10 @@ TEST_F(Linked, EveryStepHasItsTimeout) {
   const std::pair<std::string, std::string> kSteps[] = {
       {"", "Timeout connecting to the MASTER..."},
       {"+PONG\r\n+OK\r\n", "Timeout connecting to the MASTER..."},
-      {"+PONG\r\n+OK\r\n+OK\r\n", "Timeout connecting to the MASTER..."},
-      {"+PONG\r\n+OK\r\n+OK\r\n" + resync, "Timeout receiving bulk data from MASTER"},
-      {"+PONG\r\n+OK\r\n+OK\r\n" + resync + "$10\r\nabc", "Timeout receiving bulk data from MASTER"},
-      {"+PONG\r\n+OK\r\n+OK\r\n+CONTINUE\r\n", "MASTER timeout: no data nor PING received..."},
+      {"+PONG\r\n+OK\r\n+OK\r\n+OK\r\n", "Timeout connecting to the MASTER..."},
+      {"+PONG\r\n+OK\r\n+OK\r\n+OK\r\n" + resync, "Timeout receiving bulk data from MASTER"},
+      {"+PONG\r\n+OK\r\n+OK\r\n+OK\r\n" + resync + "$10\r\nabc", "Timeout receiving bulk data from MASTER"},
+      {"+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+CONTINUE\r\n", "MASTER timeout: no data nor PING received..."},
   };
   for (const auto& [bytes, text] : kSteps) {
     SCOPED_TRACE(bytes);
@@ -549,7 +561,7 @@ TEST_F(Linked, OldPrimariesTakeNoAcknowledgements) {
 TEST_F(Linked, TakingOverIsAskedForOnce) {
   connect();
   link.ask_to_take_over();
-  feed("+PONG\r\n+OK\r\n+OK\r\n");
+  feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   EXPECT_TRUE(sent.ends_with("*4\r\n$5\r\nPSYNC\r\n$40\r\n" + kId + "\r\n$3\r\n101\r\n$8\r\nFAILOVER\r\n"));
   take_told();
   feed("+CONTINUE " + kOtherId + "\r\n");
@@ -557,7 +569,7 @@ TEST_F(Linked, TakingOverIsAskedForOnce) {
   take(link.on_lost("x", now + 5s));
   take(link.on_connected(now));
   sent.clear();
-  feed("+PONG\r\n+OK\r\n+OK\r\n");
+  feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   EXPECT_EQ(sent.find("FAILOVER"), std::string::npos);
 }
 
@@ -565,7 +577,7 @@ TEST_F(Linked, TakingOverIsAskedForOnce) {
 TEST_F(Linked, TakingOverMayEndInAFullSync) {
   connect();
   link.ask_to_take_over();
-  feed("+PONG\r\n+OK\r\n+OK\r\n");
+  feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   take_told();
   feed(fmt::format("+FULLRESYNC {} 1\r\n$3\r\nabc", kOtherId));
   EXPECT_EQ(take_told(), (Told{"taken", "begin bb 1 3", "complete", "acknowledge"}));
@@ -574,7 +586,7 @@ TEST_F(Linked, TakingOverMayEndInAFullSync) {
 TEST_F(Linked, ARefusalToTakeOverIsNoReasonForSync) {
   connect();
   link.ask_to_take_over();
-  feed("+PONG\r\n+OK\r\n+OK\r\n");
+  feed("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n");
   sent.clear();
   take_told();
   feed("-ERR PSYNC FAILOVER replid must match my replid.\r\n");

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace skein::geo {
 
@@ -33,14 +34,17 @@ struct Point {
 // In metres.
 [[nodiscard]] double distance(Point from, Point to);
 
-// A circle or a box around a point; all in metres.
+// A circle, a box or a polygon around a point; all in metres.
 struct Area {
   Point centre;
   bool is_box = false;
   double radius = 0;
   double width = 0;
   double height = 0;
+  std::vector<Point> corners{};  // of a polygon, whose sides are straight on a map of degrees
 };
+// Its centre is the mean of the corners on the globe, as Valkey has it. There is at least one corner.
+[[nodiscard]] Area polygon_of(std::vector<Point> corners);
 
 // Tells of many points whether they lie in one area.
 class AreaTest {

@@ -131,31 +131,30 @@ bool PrimaryCalls::gather() {
   return true;
 }
 
-void PrimaryCalls::run_batch() {
+bool PrimaryCalls::run_batch() {
   if ((parts_.facts.gates & gate::kDisk) != 0) [[unlikely]]
     judge_unkept();
   batch_.start();
   parts_.dispatcher.begin_batch();
-  Output& output = session_->output();
+  bool follows = true;
   for (std::size_t i = 0; i < batch_.size(); ++i) {
     batch_.fetch_ahead(i);
     const RequestBatch::Item& item = batch_[i];
-    const std::uint64_t errors = session_->writer().errors();
-    const std::size_t reply_at = output.size();
     session_->last_command = item.request.command;
     if (item.request.command->traits.is_for_replicas && parts_.log.asides() != nullptr) [[unlikely]]
       note_aside(i == 0 ? batch_begins_at_ : batch_[i - 1].end, item.end);
     parts_.dispatcher.apply(*session_, item.request);
-    if (session_->writer().errors() != errors) [[unlikely]]
-      log_error(item.request, reply_at);
-    if (abandoned_) break;
+    if (!parts_.dispatcher.failures().empty()) [[unlikely]]
+      follows = goes_on_after_failures();
+    if (abandoned_ || !follows) break;
     if (session_->transaction == nullptr) executed_ = item.end;
     if (session_->closing) break;
   }
   session_->suspended.reset();
-  output.clear();
+  session_->output().clear();
   batch_.finish();
   batch_.clear();
+  return follows;
 }
 
 PrimaryCalls::Outcome PrimaryCalls::run(microseconds budget) {
@@ -167,7 +166,12 @@ PrimaryCalls::Outcome PrimaryCalls::run(microseconds budget) {
   for (;;) {
     // Closed by somebody's CLIENT KILL, and the link has not been told yet: what is left comes again.
     const bool sound = session_->closing || gather();
-    if (!batch_.empty()) run_batch();
+    if (!batch_.empty() && !run_batch() && !abandoned_) {
+      // The call that has failed stays out of the log: our replicas and our file would fail at it, too.
+      note_executed();
+      outcome = Outcome::kFailed;
+      break;
+    }
     if (abandoned_ || session_->closing) {
       // Commands that have been executed must not come again.
       if (!abandoned_) note_executed();
@@ -211,19 +215,29 @@ void PrimaryCalls::note_executed() {
   logged_ = executed_;
 }
 
-void PrimaryCalls::log_error(const Prepared& request, std::size_t reply_at) {
+bool PrimaryCalls::goes_on_after_failures() {
+  for (const FailedCall& failed : parts_.dispatcher.failures()) {
+    log_error(failed);
+    const FailureVerdict verdict = judge_failure(failed);
+    // A replica that takes writes of its own differs because it was told to, and a full sync would drop them.
+    const bool may_differ = verdict == FailureVerdict::kDataDiffer && !parts_.settings.replica_read_only;
+    if (verdict == FailureVerdict::kHarmless || may_differ) continue;
+    damage_ = describe_failure(failed);
+    return false;
+  }
+  return true;
+}
+
+void PrimaryCalls::log_error(const FailedCall& failed) {
   const MonoTime now = parts_.facts.now.mono;
   if (now - errors_since_ > seconds{1}) {
     errors_since_ = now;
     errors_logged_ = 0;
   }
   if (++errors_logged_ > kErrorsPerSecond) return;
-  std::string text = session_->output().str().substr(reply_at);
-  text = text.substr(text.starts_with('-') ? 1 : 0, text.find('\r'));
-  while (text.ends_with('\r')) text.pop_back();
   parts_.logger.warning(fmt::format(
       "== CRITICAL == This replica is sending an error to its master: '{}' after processing the command '{}'",
-      text, request.command->name));
+      failed.error, failed.command->name));
   if (parts_.settings.replica_read_only &&
       parts_.settings.propagation_error_behavior != PropagationErrors::kIgnore)
     std::abort();

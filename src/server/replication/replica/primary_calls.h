@@ -55,6 +55,7 @@ class PrimaryCalls final : public Peer {
     kHungry,     // everything complete has been executed
     kMore,       // time is up
     kDamaged,    // what follows is no command: `damage` says why
+    kFailed,     // a command has failed here, so that the copy would differ: `damage` says how
     kAbandoned,  // reset, or closed by a command, meanwhile
   };
   // Executes for about that long.
@@ -81,9 +82,11 @@ class PrimaryCalls final : public Peer {
  private:
   // False when the stream cannot be followed beyond what is in the batch.
   bool gather();
-  void run_batch();
+  // False when it has ended at a call whose failure ends the link.
+  bool run_batch();
   void note_aside(std::size_t from, std::size_t to);
-  void log_error(const Prepared& request, std::size_t reply_at);
+  [[nodiscard]] bool goes_on_after_failures();
+  void log_error(const FailedCall& failed);
   // The disk does not take what the batch writes: ends the process, or says so, as the settings want it.
   void judge_unkept();
   void make_room(std::size_t bytes);

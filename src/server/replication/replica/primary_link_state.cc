@@ -369,10 +369,16 @@ void PrimaryLink::State::execute() {
       parts_.logger.warning(fmt::format(
           "Protocol error in the stream of the primary ({}). Forgetting the history and taking a full sync.",
           stream_.damage()));
-      forget_history();
-      handle(link_.on_stream_broken(stream_.damage(), read_boot_clock()));
-      return;
+      break;
+    case PrimaryCalls::Outcome::kFailed:
+      parts_.logger.warning(fmt::format(
+          "A command of the primary cannot be followed ({}). Forgetting the history and taking a full sync. "
+          "If this comes again, keep the primary's clients from using it.",
+          stream_.damage()));
+      break;
   }
+  forget_history();
+  handle(link_.on_stream_broken(stream_.damage(), read_boot_clock()));
 }
 
 void PrimaryLink::State::tell_changes() {

@@ -92,7 +92,20 @@ TEST_F(LoadingAFolder, CommandsThatFailAreCountedInTheLogAndTheRestIsLoaded) {
   put_increments({as_arrays("SET a x\nINCR a\nLPUSH a 1\nSET b 2")});
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("a b"), "x 2");
-  EXPECT_TRUE(has_logged("1.incr.aof: 2 commands in it were answered with an error"));
+  EXPECT_TRUE(has_logged("1.incr.aof: 2 commands in it were answered with an error, the first at offset"));
+  EXPECT_TRUE(has_logged("'incr' fails here: ERR value is not an integer"));
+}
+
+TEST_F(LoadingAFolder, WordsOfNewerServersAreCarriedOut) {
+  put_increments({as_arrays("SET a 1 IFEQ 0\nMSETEX 1 b 2 XX\nXADD s 1 f v\nXDELEX s DELREF IDS 1 1")});
+  ASSERT_TRUE(start_appending());
+  EXPECT_EQ(values("a b"), "1 2");
+  EXPECT_EQ(say("XLEN s"), ":0\r\n");
+}
+
+TEST_F(LoadingAFolder, AnUnknownOptionEndsTheStart) {
+  put_increments({first_ + as_arrays("MULTI\nSET b 2 IFSOON 1\nEXEC")});
+  EXPECT_TRUE(holds(refusal(), "'set' fails here: ERR syntax error"));
 }
 
 TEST_F(LoadingAFolder, AnUnknownCommandEndsTheStartAndNoRepairIsOffered) {

@@ -21,8 +21,9 @@ TEST_F(CallingAPrimary, EachStepWaitsForTheAnswerAndPsyncOffersTheOwnHistory) {
   Wire& link = be_called();
   EXPECT_TRUE(link.is_quiet());
   link.write("+PONG\r\n");
-  EXPECT_EQ(link.next(2), "REPLCONF listening-port 7010; REPLCONF capa eof capa psync2");
-  link.write("+OK\r\n");
+  EXPECT_EQ(link.next(3),
+            "REPLCONF listening-port 7010; REPLCONF capa eof capa psync2; REPLCONF version 9.0.0");
+  link.write("+OK\r\n+OK\r\n");
   EXPECT_TRUE(link.is_quiet());
   link.write("+OK\r\n");
   EXPECT_EQ(link.next(), "PSYNC " + place(replid(), 1));
@@ -43,7 +44,7 @@ TEST_F(CallingAPrimary, APasswordThatWasCorrectedIsUsedByTheNextCall) {
   boot({{"masterauth", "mistaken"}});
   Wire& link = be_called();
   link.write("+PONG\r\n");
-  link.next(3);
+  link.next(4);
   link.write("-WRONGPASS invalid username-password pair\r\n");
   EXPECT_TRUE(link.ends());
   EXPECT_TRUE(has_logged("Unable to AUTH to MASTER: -WRONGPASS"));

@@ -120,11 +120,55 @@ TEST_F(FollowingAStream, APasswordOfTheReplicaDoesNotStopIt) {
   EXPECT_EQ(client().call("AUTH secret; GET a"), "+OK; 1");
 }
 
-TEST_F(FollowingAStream, ACommandThatFailsIsLoggedAndCounted) {
-  feed(*link_, "LPUSH theirs x; SET a 1");
-  EXPECT_EQ(run("GET a"), "1");
+TEST_F(FollowingAStream, AWriteThatFailsAsksForAFullSyncAndSaysWhy) {
+  link_->send("SET before 1; LPUSH theirs x; SET behind 1");
+  EXPECT_TRUE(link_->ends());
+  EXPECT_EQ(run("MGET before behind"), "1 (nil)");
+  EXPECT_EQ(offset(), kTheirOffset + size_of("SET before 1")) << "replicas and the file do not get it";
+  EXPECT_TRUE(has_logged("This replica is sending an error to its master: 'WRONGTYPE"));
+  const std::string why = "'lpush' fails here: WRONGTYPE";
+  EXPECT_TRUE(has_logged("A command of the primary cannot be followed (" + why));
+  EXPECT_NE(info("master_sync_last_failure").find(why), std::string::npos);
+  EXPECT_NE(run("CLUSTER DOCTOR").find(why), std::string::npos);
+  EXPECT_EQ(greet_again().next(), "PSYNC ? -1");
+}
+
+TEST_F(FollowingAStream, AnUnknownOptionInATransactionAsksForAFullSync) {
+  link_->send("MULTI; SET a 1; SET b 2 IFSOON 1; SET c 3; EXEC; SET behind 1");
+  EXPECT_TRUE(link_->ends());
+  EXPECT_EQ(run("GET behind"), "(nil)");
+  EXPECT_TRUE(has_logged("'set' fails here: ERR syntax error"));
+  EXPECT_EQ(greet_again().next(), "PSYNC ? -1");
+}
+
+TEST_F(FollowingAStream, WritesForADatabaseThatIsNotHereGoToNoOther) {
+  link_->send("SELECT 99; SET a 1");
+  EXPECT_TRUE(link_->ends());
+  EXPECT_EQ(run("GET a"), "(nil)");
+}
+
+TEST_F(FollowingAStream, AWritableReplicaMayDifferButHasToUnderstand) {
+  ASSERT_EQ(run("CONFIG SET replica-read-only no; SET local 1"), "+OK; +OK");
+  feed(*link_, "LPUSH local x; SET a 1");
+  EXPECT_EQ(run("MGET a local"), "1 1");
   EXPECT_TRUE(has_logged("This replica is sending an error to its master: 'WRONGTYPE"));
   EXPECT_TRUE(link_->is_quiet());
+  link_->send("XADD s SOON 1-1 f v");
+  EXPECT_TRUE(link_->ends());
+}
+
+TEST_F(FollowingAStream, AScriptThatEndsWithAnErrorHasDoneSoAtThePrimary) {
+  feed(*link_, "EVAL redis.call('set','a',1)redis.call('set','a',2,'x') 0; SET b 2");
+  EXPECT_EQ(run("MGET a b"), "1 2");
+  EXPECT_TRUE(link_->is_quiet());
+}
+
+TEST_F(FollowingAStream, WordsOfNewerPrimariesAreFollowedAndNoCommandsForClients) {
+  feed(*link_,
+       "XADD s IDMP p 1 1-1 f v; XADD s IDMP p 1 * f v; XADD s 2-1 f v; MULTI; XDELEX s IDS 1 2-1; EXEC");
+  EXPECT_EQ(run("XRANGE s - +"), "1-1 f v");
+  EXPECT_TRUE(link_->is_quiet());
+  EXPECT_TRUE(run("XDELEX s IDS 1 1-1").starts_with("-ERR unknown command"));
 }
 
 TEST_F(FollowingAStream, BytesThatAreNoCommandEndTheLinkAndTheHistory) {

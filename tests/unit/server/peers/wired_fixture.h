@@ -177,8 +177,8 @@ class WiredTest : public RoomsTest {
     Wire& link = accept(port);
     EXPECT_EQ(link.next(), "PING");
     link.write("+PONG\r\n");
-    link.next(2);
-    link.write("+OK\r\n+OK\r\n");
+    link.next(3);
+    link.write("+OK\r\n+OK\r\n+OK\r\n");
     return link;
   }
   // The link of a node that has been told to follow the test, and waits for the answer to its PSYNC.

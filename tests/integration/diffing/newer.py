@@ -1,0 +1,73 @@
+"""Commands that came after 7.0, for a comparison with the servers that have them (families/new_commands_test.py).
+
+Rows are those of commands.py. `ROWS` has them by family; `is_comparable` leaves out calls at which a real server is
+at fault or the families disagree, and `may_differ_from` says which different replies mean the same.
+"""
+
+from .grammar import key, lifetime, many, maybe, moment, one, some, value, words
+from .may_differ import may_differ
+
+# Few values, so that conditions are met; with their digests.
+DIGESTS = {b"": b"2d06800538d394c2", b"3": b"7324dc1e7e9474f0", b"abc": b"78af5f94892f3950"}
+TEXT = one(*DIGESTS, *DIGESTS, b"03", value)
+DIGEST = one(*DIGESTS.values(), *DIGESTS.values(), DIGESTS[b"abc"].upper(), b"z" * 16, b"0" * 15, b"0" * 17, b"")
+EXPIRY = one("KEEPTTL", words("EX", lifetime), words("PX", lifetime), words("EXAT", moment), words("PXAT", moment))
+COMPARISON = one(words("IFEQ", TEXT), words("IFNE", TEXT), words("IFDEQ", DIGEST), words("IFDNE", DIGEST))
+
+
+def counted_pairs(random):
+    count = random.randint(1, 4)
+    told = b"%d" % count if random.random() < 0.9 else random.choice([b"0", b"-1", b"5", b"abc", b"2147483648"])
+    return [told, *many(count, count, key, TEXT)(random)]
+
+
+# What makes keys for the new commands to meet, and shows what they have done.
+COMPANY = [
+    (6, "SET", key, TEXT),
+    (1, "RPUSH", key, b"x"),
+    (1, "APPEND", key, b""),
+    (2, "GET", key),
+    (2, "PTTL", key),
+    (2, "DEL", key),
+]
+BOTH = [
+    *COMPANY,
+    (6, "MSETEX", counted_pairs, some("NX", "XX", EXPIRY, EXPIRY, "GET")),
+    (1, "CLIENT", "SETINFO", one("LIB-NAME", "LIB-VER", b"nosuch"), one(b"lib(x_v1.2)", b"", b"a b", b"\n", b"\xff")),
+    (1, "CLIENT", "NO-TOUCH", one("ON", "OFF", b"maybe")),
+]
+ROWS = {
+    "redis": [
+        *BOTH,
+        (10, "SET", key, TEXT, maybe(0.2, one("GET", EXPIRY)), COMPARISON, some("GET", EXPIRY)),
+        (3, "SET", key, TEXT, some("NX", "XX", "GET", COMPARISON, COMPARISON, EXPIRY)),
+        (5, "DELEX", key, maybe(0.9, one(COMPARISON, COMPARISON, COMPARISON, words(b"IFNOT", TEXT)))),
+        (3, "DIGEST", key),
+        (1, "COMMAND", "GETKEYSANDFLAGS", one(words("SET", key, TEXT, some("GET", COMPARISON)),
+                                              words("DELEX", key, maybe(0.5, COMPARISON)))),
+    ],
+    "valkey": [
+        *BOTH,
+        (10, "SET", key, TEXT, maybe(0.2, one("GET", EXPIRY)), "IFEQ", TEXT, some("GET", EXPIRY)),
+        (5, "DELIFEQ", key, TEXT),
+    ],
+}
+# Of these Valkey's errors have texts of their own, and ours are Redis's.
+WORDED_BY_REDIS = {b"MSETEX"}
+
+
+def is_comparable(family, command):
+    upper = [word.upper() for word in command]
+    if upper[0] == b"COMMAND":
+        return len(command) > 3  # 7.0 wants an argument behind the name
+    if family == "redis" and upper[0] == b"SET" and b"GET" in upper[3:]:
+        # With GET it answers a digest of another length twice: with the value, and with the error.
+        return all(len(digest) == 16 for word, digest in zip(upper[3:], upper[4:]) if word in (b"IFDEQ", b"IFDNE"))
+    return True
+
+
+def may_differ_from(family, command, ours, theirs):
+    """Whether two different parsed replies mean the same."""
+    if family == "valkey" and command[0].upper() in WORDED_BY_REDIS and ours[0] == theirs[0] == "-":
+        return True
+    return may_differ(command, ours, theirs)

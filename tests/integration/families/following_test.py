@@ -1,0 +1,191 @@
+#!/usr/bin/python3
+"""Skein follows a primary of each version through random writes of all kinds, without a second full sync.
+
+It is compared after every few writes, as later ones cover up what went wrong. Some writes reach the primary's own
+kind of replica otherwise than they were carried out (DELREF of an entry that is gone is not sent at all), so one of
+those follows, too: each key has to be as on the primary, or as there.
+SKEIN_WRITES says how many commands a type gets (3000), SKEIN_SEED which.
+"""
+
+import os
+import random
+import shutil
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from diffing.commands import GROUPS, random_command  # noqa: E402
+from diffing.newer import is_comparable  # noqa: E402
+from diffing.newer_writes import NEWER_WRITES  # noqa: E402
+from testbed import parse_reply, request_bytes, wait_until  # noqa: E402
+from testbed.families import for_each, newer_than_reference  # noqa: E402
+from testbed.replication import follow, makes_minus_zero, server_of, syncs, wait_caught_up  # noqa: E402
+
+COUNT = int(os.environ.get("SKEIN_WRITES", 3000))
+SEED = int(os.environ.get("SKEIN_SEED", 1))
+TYPES = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "sort", "keys")
+BATCH = 10
+FLUSH_EVERY = 300
+
+
+def bare(reply):
+    return [bare(each) for each in reply[1]] if isinstance(reply[1], list) else reply[1]
+
+
+def ask_all(client, commands):
+    client.send(b"".join(request_bytes(*command) for command in commands))
+    return [bare(parse_reply(client.read_reply())) for _ in commands]
+
+
+def pairs(flat):
+    return dict(zip(flat[::2], flat[1::2]))
+
+
+def stream_of(reply, release):
+    stream = pairs(reply)
+    there = {entry[0] for entry in stream[b"entries"]}
+    groups = []
+    for group in map(pairs, stream[b"groups"]):
+        # Id, consumer and deliveries. 6.2 claims an entry that is gone with the words by which later ones drop it.
+        pending = [(entry[0], entry[1], entry[3]) for entry in group[b"pending"] if entry[0] in there or release.version > (7,)]
+        groups.append((group[b"name"], group[b"last-delivered-id"], pending))
+    return stream[b"entries"], stream[b"last-generated-id"], groups
+
+
+def value_of(client, name, kind, release):
+    """In a form that does not depend on how a server keeps it, or prints numbers."""
+    if kind == b"hash":
+        fields = pairs(ask_all(client, [["HGETALL", name]])[0])
+        if release.version < ((9, 0) if release.is_valkey else (7, 4)) or not fields:
+            return fields
+        expiries = ask_all(client, [["HPEXPIRETIME", name, "FIELDS", len(fields), *fields]])[0]
+        return dict(zip(fields, zip(fields.values(), expiries)))
+    if kind == b"zset":
+        # The last digits of a distance depend on the library that knows the sine.
+        scores = pairs(ask_all(client, [["ZRANGE", name, 0, -1, "WITHSCORES"]])[0])
+        return {member: score if score.is_integer() else float(f"{score:.11g}")
+                for member, score in ((member, float(text)) for member, text in scores.items())}
+    if kind == b"stream":
+        return stream_of(ask_all(client, [["XINFO", "STREAM", name, "FULL", "COUNT", 0]])[0], release)
+    if kind == b"set":
+        return sorted(ask_all(client, [["SMEMBERS", name]])[0])
+    return ask_all(client, [["LRANGE", name, 0, -1] if kind == b"list" else ["GET", name]])[0]
+
+
+def data_of(client, release):
+    """By database and key: the type, the value and the expiry. 6.2 tells replicas spans, so only whether there is one."""
+    found = {}
+    for line in client.ask("INFO", "keyspace").splitlines()[1:]:
+        number = int(line[2:line.index(b":")])
+        names = ask_all(client, [["SELECT", number], ["KEYS", "*"]])[1]
+        kinds = ask_all(client, [["TYPE", name] for name in names])
+        expiries = ask_all(client, [["PEXPIRETIME" if release.version > (7,) else "PTTL", name] for name in names])
+        for name, kind, expiry in zip(names, kinds, expiries):
+            found[number, name] = kind, value_of(client, name, kind, release), expiry if release.version > (7,) else expiry > 0
+    if release.version > (7,):
+        found["functions"] = sorted(pairs(each)[b"library_code"] for each in ask_all(client, [["FUNCTION", "LIST", "WITHCODE"]])[0])
+    return found
+
+
+class Writes:
+    def batches(self, server, name, count):
+        reads = {row[0] for row in bare(("*", server.ask("COMMAND"))) if b"readonly" in row[2]}
+        rows = GROUPS[name] + NEWER_WRITES.get(name, [])
+        chance = random.Random(f"{name} {SEED}")
+        for _ in range(0, count, BATCH):
+            commands = (random_command(rows, chance) for _ in range(BATCH))
+            commands = [each for each in commands
+                        if each[0].lower() not in reads and not makes_minus_zero(each) and is_comparable(self.release.family, each)]
+            # In a transaction nothing waits.
+            may_wait = any(each[0].upper().startswith((b"BL", b"BR", b"BZ")) for each in commands)
+            yield [[b"MULTI"], *commands, [b"EXEC"]] if may_wait or chance.random() < 0.1 else commands
+
+    def assert_same(self, skein, originals, after):
+        """Keys and fields may expire between two questions, so they are asked until the answers agree."""
+        seen = []
+
+        def agree():
+            ours = data_of(skein, self.release)
+            theirs = [data_of(originals[0], self.release)]
+            if ours != theirs[0]:
+                theirs += [data_of(each, self.release) for each in originals[1:]]
+            seen[:] = [(name, [each.get(name) for each in (ours, *theirs)]) for name in {*ours, *theirs[0]}
+                       if all(ours.get(name) != each.get(name) for each in theirs)]
+            return not seen
+        try:
+            wait_until(agree, 3, "equal data")
+        except AssertionError:
+            if not seen:
+                raise
+            name, values = seen[0]
+            self.fail(f"seed {SEED}, {name} on Skein and on {self.release}:" + "".join(f"\n  {each!r:.1500}" for each in values) +
+                      "\nafter" + "".join(f"\n  {each!r:.300}" for each in after))
+
+
+@for_each()
+class Following(Writes):
+    def setUp(self):
+        self.primary, self.twin = (self.enterContext(self.release.server(repl_diskless_sync_delay=0)) for _ in range(2))
+        self.skein = self.enterContext(server_of("skein", appendonly="yes", auto_aof_rewrite_percentage=0))
+        self.chained = self.enterContext(server_of("skein"))
+        follow(self.twin, self.primary)
+        follow(self.skein, self.primary)
+        follow(self.chained, self.skein)
+        self.skein.wait_rewritten()
+        self.writer = self.enterContext(self.primary.connect())
+        self.readers = [self.enterContext(server.connect()) for server in (self.skein, self.primary, self.twin)]
+
+    def write_and_compare(self, commands):
+        ask_all(self.writer, commands)
+        self.assertEqual(self.writer.ask("WAIT", 2, 10000), 2, f"{commands!r:.2000}\n{self.skein.log()[-1500:]}")
+        self.assert_same(self.readers[0], self.readers[1:], commands)
+
+    def test_each_type(self):
+        for name in TYPES:
+            with self.subTest(name):
+                for number, commands in enumerate(self.batches(self.primary, name, COUNT)):
+                    self.write_and_compare([[b"FLUSHALL"], *commands] if number * BATCH % FLUSH_EVERY == 0 else commands)
+        self.assertNotIn("CRITICAL", self.skein.log())
+        self.assertEqual(syncs(self.primary), (2, 0))
+
+    def test_its_own_replica_and_its_file_have_the_same(self):
+        for name in TYPES:
+            for commands in self.batches(self.primary, name, COUNT // 5):
+                ask_all(self.writer, commands)
+        for name in [name for _, name in self.writer.ask("KEYS", "*")]:
+            self.writer.request("RESTORE", b"restored " + name, 0, self.writer.ask("DUMP", name) or b"")
+        self.write_and_compare([["SET", "last", 1]])
+        wait_caught_up(self.primary, self.skein, self.chained)
+        with self.chained.connect() as chained:
+            self.assert_same(chained, self.readers[:1], [])
+            self.assertEqual((syncs(self.primary)[0], syncs(self.skein)[0]), (2, 1))
+            self.skein.terminate()
+            with self.skein.start().connect() as restarted:
+                self.assert_same(restarted, [chained], [])
+        self.assertNotIn("answered with an error", self.skein.log())
+
+
+@for_each(newer_than_reference())
+class LoadingItsCommands(Writes):
+    def test_a_base_of_commands_and_an_increment(self):
+        real = self.enterContext(self.release.server(appendonly="yes", aof_use_rdb_preamble="no", auto_aof_rewrite_percentage=0))
+        writer = self.enterContext(real.connect())
+        for is_base in (True, False):
+            for name in TYPES:
+                for commands in self.batches(real, name, COUNT // 5):
+                    ask_all(writer, commands)
+            if is_base:
+                real.ask("BGREWRITEAOF")
+                real.wait_rewritten()
+        real.terminate()
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        shutil.copytree(real.folder / "appendonlydir", f"{folder}/appendonlydir")
+        skein = self.enterContext(server_of("skein", appendonly="yes", folder=folder))
+        with real.start().connect() as theirs, skein.connect() as ours:
+            self.assert_same(ours, [theirs], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
