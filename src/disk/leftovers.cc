@@ -73,12 +73,14 @@ bool is_beyond_doubt(std::string_view name) {
 // checksum.
 bool is_half_a_snapshot(int descriptor, off_t size) {
   constexpr std::string_view kBeginning = "REDIS";
+  constexpr std::string_view kValkeysBeginning = "VALKEY";
   constexpr off_t kEnd = 9;
   constexpr unsigned char kEndMark = 0xff;
   char beginning[kBeginning.size()];
   const std::size_t wanted = std::min<std::size_t>(static_cast<std::size_t>(size), kBeginning.size());
   if (::pread(descriptor, beginning, wanted, 0) != static_cast<ssize_t>(wanted)) return false;
-  if (std::string_view(beginning, wanted) != kBeginning.substr(0, wanted)) return false;
+  const std::string_view found(beginning, wanted);
+  if (!kBeginning.starts_with(found) && !kValkeysBeginning.starts_with(found)) return false;
   unsigned char mark = 0;
   if (size < kEnd) return true;
   return ::pread(descriptor, &mark, 1, size - kEnd) == 1 && mark != kEndMark;

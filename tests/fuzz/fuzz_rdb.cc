@@ -52,8 +52,10 @@ class StringSink : public ByteSink {
 };
 
 template <typename NextPiece>
-LoadOutcome load(std::string_view input, Keyspace* keyspace, bool verify, NextPiece&& next_piece) {
-  RdbLoader loader(keyspace, {.now = kNow, .verify_checksum = verify, .databases = 4});
+LoadOutcome load(std::string_view input, Keyspace* keyspace, bool verify, NextPiece&& next_piece,
+                 bool skips = true) {
+  RdbLoader loader(keyspace,
+                   {.now = kNow, .verify_checksum = verify, .skips_unsupported = skips, .databases = 4});
   Result<void> fed;
   std::uint64_t taken = 0;
   while (!input.empty() && fed) {
@@ -114,6 +116,12 @@ void fuzz_rdb(Input input) {
   if (dry.error.empty()) {
     expect(dry.loaded == unverified.loaded && dry.expired == unverified.expired, "and counts the same");
   }
+  const LoadOutcome strict = load(
+      bytes, nullptr, false, [] { return SIZE_MAX; }, false);
+  expect(strict.error.empty()
+             ? strict == dry
+             : !dry.error.empty() || strict.error.find("cannot be held") != std::string::npos,
+         "only what cannot be held is skipped");
   if (unverified.error.empty()) check_written_again(bytes, unverified);
 }
 

@@ -11,6 +11,7 @@ import struct
 HERE = pathlib.Path(__file__).resolve().parent
 CORPUS = HERE / "corpus"
 RECORDED_PACKETS = HERE.parent / "unit" / "cluster" / "bus" / "redis_7_0_15_packets.txt"
+FAMILIES = HERE.parent / "data" / "families"
 CONFIGURATIONS = HERE.parent.parent / "conf"
 
 OWN, KNOWN, REPLICA, UNKNOWN = (letter * 40 for letter in "abcd")
@@ -728,6 +729,42 @@ COLLECTIONS = {
 }
 
 
+def listpack(*elements):
+    """Of small numbers and short texts, as a string."""
+    body = b"".join(bytes([each, 1]) if isinstance(each, int) else bytes([0x80 | len(each)]) + each + bytes([1 + len(each)])
+                    for each in elements)
+    return rdb_string(struct.pack("<IH", 7 + len(body), len(elements)) + body + b"\xff")
+
+
+def newer_versions():
+    """Files and payloads of the real servers, and by hand what none of them writes."""
+    for name in ("redis-8.6", "redis-8.8", "valkey-9.1"):
+        write("rdb", name, (FAMILIES / name / "all.rdb").read_bytes())
+        for key, payload in (line.split() for line in (FAMILIES / name / "payloads.txt").read_text().splitlines()):
+            if key.startswith(("expiring", "stream", "idempotent")):
+                write("restore", f"{name}_{key.replace(':', '_')}", bytes.fromhex(payload))
+    write("rdb", "unsupported", (FAMILIES / "redis-8.8" / "unsupported.rdb").read_bytes())
+    items = b"\1\5\2\7\3four\4eight...\5\4text\0"
+    time = struct.pack("<q", 4102444800000)
+    values = {
+        "times": b"\x16\2\x32\1x\1v\0\1y\1w",
+        "triples": b"\x17" + listpack(b"x", 1, 50, b"y", b"v", 0),
+        "own_names_packed": b"\x1d\0" + listpack(b"x", 7) + listpack(0, b"v", 12),
+        "own_names_single": b"\x1f\1\2\1x\1y\1v\xc0\5",
+    }
+    for name, body in (values | {"metadata": b"\xf3\2name" + items + b"next\0\0\1v"}).items():
+        write("restore", name, with_sum(body + struct.pack("<H", 15)))
+    for name, (header, records) in {
+        "hashes_by_hand": (b"REDIS0015", b"".join(body[:1] + rdb_string(name) + body[1:] for name, body in values.items())),
+        "shared_names": (b"REDIS0015", b"\xf2\1\1o\xf2\2\1x\1y\x1e\1a" + listpack(1, b"v", 2) + b"\x20\1b\0\1v"),
+        "marked_keys": (b"REDIS0017", b"\xf3\1name" + items + rdb_key("a", "1") + b"\xf1" + rdb_key("b", "2")),
+        "unsupported_by_hand": (b"REDIS0017", b"\x21\1a\x09\4bits\x22\1b" + time + listpack(b"x", 0) + b"\x23\1c" + time
+                                + b"\1\1\1x\x24\1d\5\xf7\x81" + b"\x12" * 8 + items + rdb_key("e", "1")),
+        "valkey_import": (b"VALKEY081", b"\xf3\3job\1\0\x50\0\x17\1p\1\1q\1\1f\1v" + rdb_key("a", "1") + rdb_key("b", "2")),
+    }.items():
+        write("rdb", name, with_sum(header + records + b"\xff"))
+
+
 def scripts():
     for name, source in {
         "calls": "redis.setresp(3) return {redis.call('echo', 1.5), redis.pcall('x'), {map = {a = true}}, {double = 1}}",
@@ -888,6 +925,6 @@ def sentinel():
 
 
 if __name__ == "__main__":
-    for corpus in (resp, keys, calls, primary_words, bus, nodes_conf, config, text, rdb, restore, psync, append_only, sentinel,
-                   scripts):
+    for corpus in (resp, keys, calls, primary_words, bus, nodes_conf, config, text, rdb, restore, newer_versions, psync,
+                   append_only, sentinel, scripts):
         corpus()

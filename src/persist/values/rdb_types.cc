@@ -3,6 +3,7 @@
 #include <array>
 
 #include "value_foreign.h"
+#include "value_hash_expiring.h"
 #include "value_hash_shared.h"
 #include "value_stream.h"
 
@@ -70,10 +71,13 @@ constexpr std::array kSharedRows{
 };
 
 constexpr std::array kRedisRows{
-    not_held(22, "hash with expiries, of a pre-release of Redis 7.4"),
-    not_held(23, "hash with expiries as a listpack, of a pre-release of Redis 7.4"),
-    not_held(24, "hash with expiries"),
-    not_held(25, "hash with expiries as a listpack"),
+    TypeRow{22, "hash with expiries, before Redis 7.4", nullptr, kFieldsBehindTimes,
+            make_fields_behind_times_builder},
+    TypeRow{23, "hash with expiries as a listpack, before Redis 7.4", nullptr, kTriples,
+            make_triples_builder},
+    TypeRow{24, "hash with expiries", nullptr, kFieldsBehindDistances, make_fields_behind_distances_builder},
+    TypeRow{25, "hash with expiries as a listpack", nullptr, kTriplesBehindTime,
+            make_triples_behind_time_builder},
     stream_row<kStreamByteSince86>("stream, since Redis 8.6"),
     stream_row<kStreamByteSince88>("stream, since Redis 8.8"),
     not_held(28, "array", kArrayParts, make_array_reading),
@@ -89,7 +93,7 @@ constexpr std::array kRedisRows{
 };
 
 constexpr std::array kValkeyRows{
-    not_held(22, "hash with expiries"),
+    TypeRow{22, "hash with expiries", nullptr, kFieldsBeforeTimes, make_fields_before_times_builder},
     not_held(23, "path hash", kPathsWithPairs),
 };
 

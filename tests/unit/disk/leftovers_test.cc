@@ -141,7 +141,7 @@ TEST_F(Leftovers, AWholeSnapshotOrWhatIsNoneStays) {
   put(name("temp-{}.rdb"));
   EXPECT_TRUE(remove_leftovers(folder_, name("temp-{}.rdb")).empty());
   EXPECT_EQ(remove_leftovers(folder_, "dump.rdb").size(), 1U);
-  for (const char* beginning : {"", "RED", "REDIS"}) {
+  for (const char* beginning : {"", "RED", "REDIS", "VALKEY080"}) {
     put(name("temp-{}.rdb"), beginning);
     EXPECT_EQ(remove_leftovers(folder_, "dump.rdb").size(), 1U) << beginning;
   }

@@ -54,8 +54,10 @@ std::string show_value(const Entry& entry) {
   } else if (entry.encoding() == Encoding::kEmbstr) {
     return "string";
   } else {
-    HashView(entry).each(
-        [&](std::string_view field, std::string_view value) { parts[std::string(field)] = value; });
+    HashView(entry).each_with_expiry([&](std::string_view field, std::string_view value,
+                                         std::optional<UnixMillis> expiry) {
+      parts[std::string(field)] = std::string(value) + (expiry ? "@" + std::to_string(expiry->value) : "");
+    });
   }
   std::string shown;
   for (const auto& [name, value] : parts) shown += name + "=" + value + " ";
@@ -284,6 +286,50 @@ TEST(NewerPayloads, TheNumberTellsTheLineage) {
   EXPECT_EQ(restored("\x17\0"s, 81), "type 23 (path hash) is not supported");
   EXPECT_THAT(restored("\x20\0\1v"s, 15), EndsWith("have not come before it"));
   EXPECT_THAT(restored("\x1f\1\2\1x\1x\1v\1w", 15), EndsWith("a field is there twice"));
+}
+
+std::string time_of(std::int64_t millis) { return little_endian(static_cast<std::uint64_t>(millis), 8); }
+
+TEST(RdbExpiringHashes, EachFormGivesTheSameFieldsAlsoThoseThatHaveExpired) {
+  const std::string triples = listpack_string({"x", "1", "50", "7", "v", "60", "z", "w", "0"});
+  const std::tuple<const char*, int, std::string> forms[] = {
+      {"REDIS0012", 12, "\x16\3\x32\1x\xc0\1\x3c\xc0\7\1v\0\1z\1w"s},
+      {"REDIS0012", 12, "\x17" + triples},
+      {"REDIS0012", 12, "\x18" + time_of(50) + "\3\1\1x\xc0\1\x0b\xc0\7\1v\0\1z\1w"s},
+      {"REDIS0012", 12, "\x19" + time_of(50) + triples},
+      {"VALKEY080", 80, "\x16\3\1x\xc0\1" + time_of(50) + "\xc0\7\1v" + time_of(60) + "\1z\1w" + time_of(-1)},
+  };
+  const std::string fields = "7=v@60 x=1@50 z=w ";
+  for (const auto& [header, version, body] : forms) {
+    const auto record = [&, &value = body](std::string_view key) {
+      return value[0] + plain(key) + value.substr(1);
+    };
+    EXPECT_EQ(read_records(header, record("h") + record("i")).keys, (Content{{"h", fields}, {"i", fields}}));
+    EXPECT_EQ(restored(body, version), fields);
+    EXPECT_NE(restored(body, version == 12 ? 80 : 12), fields);
+  }
+}
+
+TEST(RdbExpiringHashes, WhatIsNoTimeIsDamage) {
+  const std::string largest = "\x81" + std::string(8, '\xff');
+  const std::pair<int, std::string> bodies[] = {
+      {12, "\x16\1" + largest + "\1x\1v"},
+      {12, "\x17" + listpack_string({"x", "v", "-5"})},
+      {12, "\x17" + listpack_string({"x", "v", "soon"})},
+      {12, "\x18" + time_of(INT64_MAX) + "\1\2\1x\1v"},
+      {12, "\x18" + time_of(5) + "\1" + largest + "\1x\1v"},
+      {80, "\x16\1\1x\1v" + time_of(-2)},
+  };
+  for (const auto& [version, body] : bodies) EXPECT_THAT(restored(body, version), EndsWith("is no time"));
+  EXPECT_THAT(restored("\x17" + listpack_string({"x", "v"}), 12), EndsWith("no value or no expiry"));
+  EXPECT_THAT(restored("\x17" + listpack_string({"x", "v", "5", "x", "w", "0"}), 12),
+              EndsWith("there twice"));
+  EXPECT_THAT(restored("\x16\0"s, 80), EndsWith("it has no elements"));
+}
+
+TEST(RdbExpiringHashes, ValkeysTimesBeyondThoseOfRedisBecomeTheLatest) {
+  EXPECT_EQ(restored("\x16\1\1x\1v" + time_of(INT64_MAX), 80),
+            "x=v@" + std::to_string(kLatestFieldExpiry.value) + " ");
 }
 
 TEST(NewerPayloads, MetadataMayStandInFront) {

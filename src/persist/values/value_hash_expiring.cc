@@ -1,0 +1,131 @@
+#include "value_hash_expiring.h"
+
+#include <utility>
+
+#include <skein/keyspace/hash_entry.h>
+
+namespace skein::rdb {
+
+namespace {
+
+constexpr const char* kNoTime = "the expiry of a field is no time";
+
+class ExpiringHashBuilder : public ValueBuilder {
+ public:
+  void begin() override {
+    hash_.reset();
+    is_empty_ = true;
+  }
+  [[nodiscard]] bool is_empty() const override { return is_empty_; }
+  OwnedEntry finish(const ValueTarget& target) override { return expiring(std::move(hash_), target); }
+
+ protected:
+  const char* put(const ValueTarget& target, std::string_view field, std::string_view value,
+                  std::optional<UnixMillis> expiry) {
+    is_empty_ = false;
+    if (expiry && expiry->value < 0) return kNoTime;
+    if (!target.keep) return nullptr;
+    HashEditor hash(target.key, hash_.release(), *target.rules);
+    const bool is_new = hash.put(field, value);
+    if (expiry) hash.set_expiry(field, expiry);
+    hash_.reset(hash.entry());
+    return is_new || !target.refuses_twice ? nullptr : kFieldTwice;
+  }
+
+ private:
+  OwnedEntry hash_;
+  bool is_empty_ = true;
+};
+
+// Of kFieldsBehindTimes, whose times are distances from 1, and of kFieldsBehindDistances.
+class FieldsBehindTimesBuilder final : public ExpiringHashBuilder {
+ public:
+  explicit FieldsBehindTimesBuilder(Shape shape) : value_at_(shape.size() - 1) {}
+
+  const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
+    packed::Element::Scratch scratch;
+    switch (value_at_ - index) {
+      case 0: return put(target, field_, part.text(scratch), expiry_);
+      case 1: field_ = part.text(scratch); return nullptr;
+      case 2: return take_distance(part.number);
+      case 3: return nullptr;
+      default: earliest_ = load_le<std::uint64_t>(part.bytes.data()); return nullptr;
+    }
+  }
+
+ private:
+  const char* take_distance(std::uint64_t distance) {
+    expiry_.reset();
+    if (distance == 0) return nullptr;
+    std::int64_t time = 0;
+    if (__builtin_add_overflow(earliest_, distance - 1, &time)) return kNoTime;
+    expiry_ = UnixMillis{time};
+    return nullptr;
+  }
+
+  std::size_t value_at_;  // in the shape
+  std::uint64_t earliest_ = 1;
+  std::optional<UnixMillis> expiry_;
+  std::string field_;
+};
+
+class TriplesBuilder final : public ExpiringHashBuilder {
+ public:
+  explicit TriplesBuilder(Shape shape) : listpack_at_(shape.size() - 1) {}
+
+  const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
+    if (index != listpack_at_) return nullptr;
+    if (const char* problem = packed::check_listpack(part.bytes)) return problem;
+    const packed::Listpack list(part.bytes);
+    if (list.count() % 3 != 0) return "a field has no value or no expiry";
+    packed::Element::Scratch names;
+    packed::Element::Scratch values;
+    for (std::size_t at = list.begin(); at != list.end();) {
+      const auto next = [&] { return list.at(std::exchange(at, list.next(at))); };
+      const std::string_view field = next().bytes(names);
+      const std::string_view value = next().bytes(values);
+      const packed::Element time = next();
+      if (!time.is_number) return kNoTime;
+      const auto expiry = time.number != 0 ? std::optional(UnixMillis{time.number}) : std::nullopt;
+      if (const char* problem = put(target, field, value, expiry)) return problem;
+    }
+    return nullptr;
+  }
+
+ private:
+  std::size_t listpack_at_;  // in the shape
+};
+
+class FieldsBeforeTimesBuilder final : public ExpiringHashBuilder {
+ public:
+  const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
+    packed::Element::Scratch scratch;
+    if (index == 1) field_ = part.text(scratch);
+    if (index == 2 && target.keep) value_ = part.text(scratch);
+    if (index != 3) return nullptr;
+    const auto time = load_le<std::int64_t>(part.bytes.data());
+    return put(target, field_, value_, time != -1 ? std::optional(UnixMillis{time}) : std::nullopt);
+  }
+
+ private:
+  std::string field_;
+  std::string value_;
+};
+
+}  // namespace
+
+std::unique_ptr<ValueBuilder> make_fields_behind_times_builder() {
+  return std::make_unique<FieldsBehindTimesBuilder>(kFieldsBehindTimes);
+}
+std::unique_ptr<ValueBuilder> make_fields_behind_distances_builder() {
+  return std::make_unique<FieldsBehindTimesBuilder>(kFieldsBehindDistances);
+}
+std::unique_ptr<ValueBuilder> make_triples_builder() { return std::make_unique<TriplesBuilder>(kTriples); }
+std::unique_ptr<ValueBuilder> make_triples_behind_time_builder() {
+  return std::make_unique<TriplesBuilder>(kTriplesBehindTime);
+}
+std::unique_ptr<ValueBuilder> make_fields_before_times_builder() {
+  return std::make_unique<FieldsBeforeTimesBuilder>();
+}
+
+}  // namespace skein::rdb
