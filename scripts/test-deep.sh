@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # What is too long for every change: all tests under ASan and TSan, libFuzzer, long runs of
-# the simulator and of the comparison with redis-server, redis's own tests, and the README's two commands on a
-# fresh Debian 12. Takes hours on two cores; each part can be asked for alone.
+# the simulator and of the comparison with redis-server, redis's own tests, other versions of Redis and Valkey,
+# and the README's two commands on a fresh Debian 12. Takes hours on two cores; each part can be asked for alone.
 #
-#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [fresh]
+#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [families] [fresh]
 #
 # Servers and their clients mostly wait: their parts go one after the other, and beside them, with the processor time that they
 # leave, what only computes. Each part writes to build/deep/. What has passed on the committed sources as they are, documents
@@ -138,6 +138,19 @@ deep_scripts() {
   /usr/bin/python3 tests/integration/scripts/applications_test.py
 }
 
+# Skein beside other versions of Redis and Valkey. The tests of one that cannot be had are skipped, and it is named last.
+deep_families() {
+  local got test status=0
+  build release --target skein-server
+  got=$(scripts/get-families.sh)
+  for test in tests/integration/families/*_test.py; do
+    echo "== $test"
+    /usr/bin/python3 "$test" || { status=1; got+=$'\n'"FAILED: $test"; }
+  done
+  echo "$got"
+  return $status
+}
+
 # The README's commands in a Debian 12 that has nothing but what they install. It gets this
 # machine's apt configuration, so whatever mirror or proxy serves here serves there, and its compiler cache,
 # which has the quickstart build without one and what test.sh installs find what the same compiler made of the same files.
@@ -178,7 +191,7 @@ deep_fresh() {
 }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan trials conformance differential hostile scripts)
+serving=(fresh asan tsan trials conformance differential hostile scripts families)
 
 # What a part tests and how much, as one word; empty where something is not committed.
 sources() {
@@ -190,11 +203,11 @@ sources() {
   [ "$1" = conformance ] || others+=(-e $'\ttests/conformance/')
   # Nor does one of these build the simulator.
   case $1 in
-    tsan | fuzz | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/sim/') ;;
+    tsan | fuzz | trials | conformance | differential | hostile | scripts | families) others+=(-e $'\ttests/sim/') ;;
   esac
   # Or the fuzz targets and the tests without a process.
   case $1 in
-    sim | trials | conformance | differential | hostile | scripts) others+=(-e $'\ttests/fuzz/[^/]*$' -e $'\ttests/\\(unit\\|command\\)/.*_test[.]cc$') ;;
+    sim | trials | conformance | differential | hostile | scripts | families) others+=(-e $'\ttests/fuzz/[^/]*$' -e $'\ttests/\\(unit\\|command\\)/.*_test[.]cc$') ;;
   esac
   [ -z "$(git status --porcelain)" ] || return 0
   { echo "${SKEIN_FUZZ_SECONDS:-60} ${SKEIN_DEEP_SEEDS:-1000}"; git ls-tree -r HEAD; } |

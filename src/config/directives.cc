@@ -1,6 +1,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/text.h>
 #include <skein/config/directives.h>
+#include <skein/config/later_directives.h>
 
 #include <algorithm>
 #include <array>
@@ -50,7 +51,8 @@ const Directive* find_directive(std::string_view name) {
     if (equals_ignore_case(row.name, name)) return &row;
     if (!row.alias.empty() && equals_ignore_case(row.alias, name)) return &row;
   }
-  return nullptr;
+  const LaterDirective* later = find_later_directive(name);
+  return later != nullptr && !later->same_as.empty() ? &directive(later->same_as) : nullptr;
 }
 
 const Directive& directive(std::string_view name) {

@@ -1,7 +1,6 @@
 #include <skein/config/later_directives.h>
 
-#include <array>
-#include <utility>
+#include <algorithm>
 
 #include <skein/base/text.h>
 
@@ -9,59 +8,104 @@ namespace skein {
 
 namespace {
 
-using Later = std::pair<std::string_view, std::string_view>;
+constexpr LaterDirective tuning(std::string_view name, std::string_view since, std::string_view usual) {
+  return {.name = name, .since = since, .usual = usual};
+}
+constexpr LaterDirective new_name(std::string_view name, std::string_view since, std::string_view same_as) {
+  return {.name = name, .since = since, .same_as = same_as};
+}
+constexpr LaterDirective feature(std::string_view name, std::string_view since, std::string_view usual,
+                                 std::string_view lacking) {
+  return {.name = name, .since = since, .lacking = lacking, .usual = usual};
+}
 
-constexpr std::array kLater{
-    Later{"cluster-announce-human-nodename", "Redis 7.2"},
-    Later{"locale-collate", "Redis 7.2"},
-    Later{"set-max-listpack-entries", "Redis 7.2"},
-    Later{"set-max-listpack-value", "Redis 7.2"},
-    Later{"hide-user-data-from-log", "Redis 7.4"},
-    Later{"max-new-connections-per-cycle", "Redis 7.4"},
-    Later{"max-new-tls-connections-per-cycle", "Redis 7.4"},
-    Later{"cluster-compatibility-sample-ratio", "Redis 8.0"},
-    Later{"lazyexpire-nested-arbitrary-keys", "Redis 8.0"},
-    Later{"replica-full-sync-buffer-limit", "Redis 8.0"},
-    Later{"repl-rdb-channel", "Redis 8.0"},
-    Later{"vset-force-single-threaded-execution", "Redis 8.0"},
-    Later{"cluster-slot-stats-enabled", "Redis 8.2 and Valkey 8.0"},
-    Later{"availability-zone", "Valkey 8.0"},
-    Later{"cluster-announce-client-ipv4", "Valkey 8.0"},
-    Later{"cluster-announce-client-ipv6", "Valkey 8.0"},
-    Later{"cluster-blacklist-ttl", "Valkey 8.0"},
-    Later{"dual-channel-replication-enabled", "Valkey 8.0"},
-    Later{"events-per-io-thread", "Valkey 8.0"},
-    Later{"extended-redis-compatibility", "Valkey 8.0"},
-    Later{"prefetch-batch-max-size", "Valkey 8.0"},
-    Later{"primaryauth", "Valkey 8.0, which calls masterauth so"},
-    Later{"primaryuser", "Valkey 8.0, which calls masteruser so"},
-    Later{"unixsocketgroup", "Valkey 8.0"},
-    Later{"cluster-manual-failover-timeout", "Valkey 8.1"},
-    Later{"commandlog-execution-slower-than", "Valkey 8.1"},
-    Later{"commandlog-large-reply-max-len", "Valkey 8.1"},
-    Later{"commandlog-large-request-max-len", "Valkey 8.1"},
-    Later{"commandlog-reply-larger-than", "Valkey 8.1"},
-    Later{"commandlog-request-larger-than", "Valkey 8.1"},
-    Later{"commandlog-slow-execution-max-len", "Valkey 8.1"},
-    Later{"import-mode", "Valkey 8.1"},
-    Later{"log-format", "Valkey 8.1"},
-    Later{"log-timestamp-format", "Valkey 8.1"},
-    Later{"rdb-version-check", "Valkey 8.1"},
-    Later{"rdma-bind", "Valkey 8.1"},
-    Later{"rdma-completion-vector", "Valkey 8.1"},
-    Later{"rdma-port", "Valkey 8.1"},
-    Later{"rdma-rx-size", "Valkey 8.1"},
-    Later{"auto-failover-on-shutdown", "Valkey 9.0"},
-    Later{"cluster-databases", "Valkey 9.0"},
+constexpr std::string_view kOneAddress =
+    "clients are told the address that other nodes are told (cluster-announce-ip, -port and -hostname)";
+
+constexpr LaterDirective kLater[] = {
+    tuning("cluster-announce-human-nodename", "Redis 7.2", ""),
+    tuning("locale-collate", "Redis 7.2", ""),
+    tuning("set-max-listpack-entries", "Redis 7.2", "128"),
+    tuning("set-max-listpack-value", "Redis 7.2", "64"),
+    new_name("aof-rewrite-cpulist", "Redis 7.4", "aof_rewrite_cpulist"),
+    new_name("bgsave-cpulist", "Redis 7.4", "bgsave_cpulist"),
+    new_name("bio-cpulist", "Redis 7.4", "bio_cpulist"),
+    new_name("server-cpulist", "Redis 7.4", "server_cpulist"),
+    tuning("hide-user-data-from-log", "Redis 7.4", "no"),
+    tuning("max-new-connections-per-cycle", "Redis 7.4", "10"),
+    tuning("max-new-tls-connections-per-cycle", "Redis 7.4", "1"),
+    tuning("cluster-compatibility-sample-ratio", "Redis 8.0", "0"),
+    tuning("lazyexpire-nested-arbitrary-keys", "Redis 8.0", "yes"),
+    tuning("replica-full-sync-buffer-limit", "Redis 8.0", "0"),
+    tuning("repl-rdb-channel", "Redis 8.0", "yes"),
+    tuning("vset-force-single-threaded-execution", "Redis 8.0", "no"),
+    tuning("cluster-slot-stats-enabled", "Redis 8.2 and Valkey 8.0", "no"),
+    tuning("aof-load-corrupt-tail-max-size", "Redis 8.4", "0"),
+    tuning("cluster-slot-migration-handoff-max-lag-bytes", "Redis 8.4", "1048576"),
+    tuning("cluster-slot-migration-write-pause-timeout", "Redis 8.4", "10000"),
+    tuning("lookahead", "Redis 8.4", "16"),
+    tuning("key-memory-histograms", "Redis 8.6", "no"),
+    tuning("stream-idmp-duration", "Redis 8.6", "100"),
+    tuning("stream-idmp-maxsize", "Redis 8.6", "100"),
+    feature("tls-auth-clients-user", "Redis 8.6 and Valkey 9.0", "off", "TLS does not act yet"),
+    tuning("array-slice-size", "Redis 8.8", "4096"),
+    tuning("array-sparse-kmax", "Redis 8.8", "10"),
+    tuning("array-sparse-kmin", "Redis 8.8", "5"),
+    tuning("slowlog-entry-max-argc", "Redis 8.8", "32"),
+    tuning("slowlog-entry-max-string-len", "Redis 8.8", "128"),
+    tuning("availability-zone", "Valkey 8.0", ""),
+    feature("cluster-announce-client-ipv4", "Valkey 8.0", "", kOneAddress),
+    feature("cluster-announce-client-ipv6", "Valkey 8.0", "", kOneAddress),
+    tuning("cluster-blacklist-ttl", "Valkey 8.0", "60"),
+    tuning("dual-channel-replication-enabled", "Valkey 8.0", "no"),
+    tuning("events-per-io-thread", "Valkey 8.0", "2"),
+    tuning("extended-redis-compatibility", "Valkey 8.0", "no"),
+    tuning("prefetch-batch-max-size", "Valkey 8.0", "16"),
+    new_name("primaryauth", "Valkey 8.0", "masterauth"),
+    new_name("primaryuser", "Valkey 8.0", "masteruser"),
+    feature("unixsocketgroup", "Valkey 8.0", "", "the socket has the group of the process"),
+    tuning("active-defrag-cycle-us", "Valkey 8.1", "500"),
+    tuning("cluster-manual-failover-timeout", "Valkey 8.1", "5000"),
+    new_name("commandlog-execution-slower-than", "Valkey 8.1", "slowlog-log-slower-than"),
+    new_name("commandlog-slow-execution-max-len", "Valkey 8.1", "slowlog-max-len"),
+    tuning("commandlog-large-reply-max-len", "Valkey 8.1", "128"),
+    tuning("commandlog-large-request-max-len", "Valkey 8.1", "128"),
+    tuning("commandlog-reply-larger-than", "Valkey 8.1", "1048576"),
+    tuning("commandlog-request-larger-than", "Valkey 8.1", "1048576"),
+    feature("import-mode", "Valkey 8.1", "no", "a primary always expires and evicts keys"),
+    tuning("log-format", "Valkey 8.1", "legacy"),
+    tuning("log-timestamp-format", "Valkey 8.1", "legacy"),
+    tuning("rdb-version-check", "Valkey 8.1", "strict"),
+    tuning("rdma-bind", "Valkey 8.1", ""),
+    tuning("rdma-completion-vector", "Valkey 8.1", "-1"),
+    feature("rdma-port", "Valkey 8.1", "0", "nothing listens by RDMA"),
+    tuning("rdma-rx-size", "Valkey 8.1", "1048576"),
+    tuning("auto-failover-on-shutdown", "Valkey 9.0", "no"),
+    feature("cluster-announce-client-port", "Valkey 9.0", "0", kOneAddress),
+    feature("cluster-announce-client-tls-port", "Valkey 9.0", "0", kOneAddress),
+    tuning("cluster-slot-migration-log-max-len", "Valkey 9.0", "1000"),
+    tuning("mptcp", "Valkey 9.0", "no"),
+    tuning("repl-mptcp", "Valkey 9.0", "no"),
+    tuning("slot-migration-max-failover-repl-bytes", "Valkey 9.0", "0"),
+    tuning("cluster-config-save-behavior", "Valkey 9.1", "sync"),
+    tuning("hash-seed", "Valkey 9.1", ""),
+    tuning("tls-auto-reload-interval", "Valkey 9.1", "0"),
 };
 
 }  // namespace
 
-std::string_view came_later_in(std::string_view name) {
-  for (const auto& [known, since] : kLater) {
-    if (equals_ignore_case(known, name)) return since;
-  }
-  return {};
+std::span<const LaterDirective> later_directives() { return kLater; }
+
+const LaterDirective* find_later_directive(std::string_view name) {
+  const auto* const found = std::ranges::find_if(kLater, [&](const LaterDirective& later) {
+    return equals_ignore_case(later.name, name);
+  });
+  return found == std::end(kLater) ? nullptr : found;
+}
+
+LaterVerdict judge_later_line(const LaterDirective& directive, std::span<const std::string> values) {
+  if (values.size() == 1 && equals_ignore_case(values[0], directive.usual)) return LaterVerdict::kUsual;
+  return directive.lacking.empty() ? LaterVerdict::kPassedOver : LaterVerdict::kRefused;
 }
 
 }  // namespace skein

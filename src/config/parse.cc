@@ -86,7 +86,11 @@ class Loader {
       return config_error(origin, trim(line.substr(0, line.find_first_of(" \t"))),
                           "Unbalanced quotes in configuration line");
     const std::string name = to_lower(parts->words[0]);
-    if (parts->row == nullptr) return unknown(name, origin);
+    const std::span<const std::string> values(parts->words.begin() + 1, parts->words.end());
+    if (parts->row == nullptr) {
+      const LaterDirective* later = find_later_directive(name);
+      return later != nullptr ? read_later(*later, values, origin) : unknown(name, origin);
+    }
     const Directive& row = *parts->row;
     if (depth_ == 0 && overruled_.contains(&row)) {
       loaded_.notices.push_back(
@@ -97,7 +101,6 @@ class Loader {
       loaded_.notices.push_back(
           {origin, name + ": '" + std::string(parts->comment) + "' is taken as a comment"});
     }
-    const std::span<const std::string> values(parts->words.begin() + 1, parts->words.end());
     auto result = row.has_value() ? set_value(row, values, origin) : read_file_directive(row, values, origin);
     if (!result)
       return stopped_inside_ ? result.error() : config_error(origin, name, result.error().message());
@@ -204,10 +207,24 @@ class Loader {
     return {};
   }
 
-  static Error unknown(const std::string& name, const Origin& origin) {
-    if (const std::string_view since = came_later_in(name); !since.empty()) {
-      return config_error(origin, name, "since " + std::string(since) + "; not known to 7.0");
+  Result<void> read_later(const LaterDirective& later, std::span<const std::string> values,
+                          const Origin& origin) {
+    if (values.empty()) return config_error(origin, later.name, "wrong number of arguments");
+    const std::string since = "a directive of " + std::string(later.since);
+    switch (judge_later_line(later, values)) {
+      case LaterVerdict::kUsual: break;
+      case LaterVerdict::kPassedOver:
+        loaded_.warnings.push_back({origin, std::string(later.name) + " has no effect here: " + since});
+        break;
+      case LaterVerdict::kRefused:
+        return config_error(origin, later.name,
+                            since + "; here " + std::string(later.lacking) +
+                                ". Take the line out if that will do");
     }
+    return {};
+  }
+
+  static Error unknown(const std::string& name, const Origin& origin) {
     const std::string_view near = nearest_directive(name);
     std::string reason = "unknown directive";
     if (!near.empty()) reason += "; did you mean '" + std::string(near) + "'?";

@@ -1,4 +1,5 @@
 #include <skein/base/text.h>
+#include <skein/config/later_directives.h>
 #include <skein/config/rewrite.h>
 
 #include <deque>
@@ -105,6 +106,11 @@ class Rewriter {
       return;
     }
     const auto parts = split_config_line(line);
+    // The file may go back to the server that it came from.
+    if (parts && parts->row == nullptr && find_later_directive(parts->words[0]) != nullptr) {
+      lines_.emplace_back(line);
+      return;
+    }
     if (!parts || parts->row == nullptr || parts->row->standing == Standing::kIgnored) {
       lines_.push_back("# ??? " + std::string(line));
       return;

@@ -268,4 +268,15 @@ std::vector<FileLine> percentile_lines(const Settings& settings) {
   return {{or_quotes(print_percentiles(settings))}};
 }
 
+std::string print_cluster_databases(const Settings& /*settings*/) { return "1"; }
+
+Result<void> read_cluster_databases(Settings& /*settings*/, std::span<const std::string> words,
+                                    bool /*adding*/) {
+  if (words.size() == 1 && words[0] == "1") return {};
+  return Error("a cluster has only database 0 here, so it must be 1");
+}
+
+// Redis would refuse a file with this line.
+std::vector<FileLine> cluster_databases_lines(const Settings& /*settings*/) { return {}; }
+
 }  // namespace skein

@@ -44,4 +44,11 @@ Result<void> read_percentiles(Settings& settings, std::span<const std::string> w
 std::vector<FileLine> percentile_lines(const Settings& settings);
 inline constexpr SpecialField kPercentilesField{print_percentiles, read_percentiles, percentile_lines};
 
+// Valkey's cluster-databases, which can only be 1.
+std::string print_cluster_databases(const Settings& settings);
+Result<void> read_cluster_databases(Settings& settings, std::span<const std::string> words, bool adding);
+std::vector<FileLine> cluster_databases_lines(const Settings& settings);
+inline constexpr SpecialField kClusterDatabasesField{print_cluster_databases, read_cluster_databases,
+                                                     cluster_databases_lines};
+
 }  // namespace skein

@@ -30,7 +30,8 @@ bool has_digest(std::span<const std::string> rules) {
 bool adds_nothing_to_requirepass(std::string_view name, std::span<const std::string> rules,
                                  std::string_view requirepass) {
   if (name != "default") return false;
-  constexpr std::array<std::string_view, 6> kAnyway{"on", "nopass", "sanitize-payload", "~*", "&*", "+@all"};
+  constexpr std::array<std::string_view, 7> kAnyway{"on",     "nopass", "sanitize-payload", "~*", "&*",
+                                                    "alldbs", "+@all"};
   const auto holds_anyway = [&](const std::string& rule) {
     return std::ranges::find(kAnyway, rule) != kAnyway.end() ||
            (!requirepass.empty() && rule == "#" + sha256_hex(requirepass));

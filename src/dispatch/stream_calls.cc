@@ -11,8 +11,14 @@
 namespace skein {
 
 bool is_passed_over(std::span<const std::string_view> words) {
-  return words.size() >= 2 && equals_ignore_case(words[0], "cluster") &&
-         equals_ignore_case(words[1], "setslot");
+  const auto is_at = [&](std::size_t at, std::initializer_list<std::string_view> known) {
+    return at < words.size() && std::ranges::any_of(known, [&](std::string_view word) {
+             return equals_ignore_case(words[at], word);
+           });
+  };
+  if (!is_at(0, {"cluster"}) || !is_at(1, {"syncslots"})) return false;
+  if (is_at(2, {"conf"})) return is_at(3, {"asm-task", "slot-info"});  // Redis
+  return is_at(2, {"establish", "ack", "snapshot-eof", "paused", "failover-granted", "finish"});
 }
 
 std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
@@ -24,7 +30,7 @@ std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
   // An administrator's command (DEBUG, CONFIG, REPLICAOF) is never handed on, and the gates that guard it are
   // not asked here.
   const bool is_administrators =
-      command->is(flag::kAdmin) && !command->is(flag::kWrite) && !command->traits.said_by_replicas;
+      command->is(flag::kAdmin) && !command->is(flag::kWrite) && !command->traits.is_for_replicas;
   if (command->is(flag::kNoMulti) || is_administrators) return fmt::format("'{}', {}", command->name, nobody);
   return {};
 }

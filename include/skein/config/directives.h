@@ -126,7 +126,7 @@ struct Directive {
 // In the order of docs/configuration.md.
 [[nodiscard]] std::span<const Directive> all_directives();
 
-// By name or alias, in any case; null when there is none.
+// By name, alias or the name that later versions have for it, in any case; null when there is none.
 [[nodiscard]] const Directive* find_directive(std::string_view name);
 // The row of the setting with this exact name; asserts that there is one.
 [[nodiscard]] const Directive& directive(std::string_view name);

@@ -14,8 +14,9 @@ namespace skein {
 struct FailedCall;
 struct Prepared;
 
-// Calls of other servers that change no data and cannot be carried out here: Valkey tells its replicas
-// CLUSTER SETSLOT. Asked of those that would be refused.
+// Calls of other servers that change no data and cannot be carried out here: the steps of CLUSTER
+// SYNCSLOTS, by which slots move in one piece. Their keys come and go by other calls. Asked of those that
+// would be refused.
 [[nodiscard]] bool is_passed_over(std::span<const std::string_view> words);
 
 // Why this is none of them, or nothing. What is no command, or cannot be called like this, shows that bytes

@@ -73,6 +73,7 @@ std::optional<PacketFault> check_header(const wire::Header& wire_header, Packet&
   packet.offset = {static_cast<std::int64_t>(offset)};
 
   packet.flags = NodeFlags::from_wire(static_cast<std::uint16_t>(wire::number(wire_header.flags)));
+  packet.is_of_valkey = (wire::number(wire_header.flags) & wire::kReadsLightHeaders) != 0;
   if (packet.flags.has(NodeFlag::kPrimary) == packet.flags.has(NodeFlag::kReplica)) return PacketFault::kRole;
   const auto replica_of = wire::text(wire_header.replica_of);
   if (!is_zeros(replica_of)) {
@@ -137,6 +138,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kForgotten)) {
     if (value.size() != sizeof(wire::Forgotten)) return false;
     return NodeId::parse(wire::text(wire::view<wire::Forgotten>(value).id)).has_value();
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kShardId)) {
+    packet.shard = NodeId::parse(value).value_or(NodeId{});
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kOpenSlots)) {
     if (!are_open_slots_sound(value)) return false;
     open_slots += wire::number(wire::view<wire::OpenSlots>(value).count);

@@ -160,6 +160,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     append_extension_of(bytes, wire::Extension::kForgotten, value);
     ++count;
   }
+  if (!extensions.shard.is_none()) {
+    append_extension(bytes, wire::Extension::kShardId, extensions.shard.view());
+    ++count;
+  }
   if (extensions.heir_question) {
     append_question(bytes, *extensions.heir_question);
     ++count;

@@ -169,6 +169,7 @@ inline constexpr std::uint16_t kVersion = 1;
 enum class Extension : std::uint16_t {
   kHostname = 0,
   kForgotten = 2,
+  kShardId = 3,
   kOpenSlots = 0x5301,
   kHeldData = 0x5304,
   kDataPlace = 0x5305,
@@ -181,6 +182,10 @@ enum class Extension : std::uint16_t {
 inline constexpr std::uint8_t kPaused = 1;
 inline constexpr std::uint8_t kForceAck = 2;
 inline constexpr std::uint8_t kExtensionData = 4;
+
+// Among the node flags of a header: Valkey, since 8.0, says that it reads messages with a short header.
+// Nobody sends such to a node that does not say so.
+inline constexpr std::uint16_t kReadsLightHeaders = 1u << 11;
 
 // Bits of Skein's own flags.
 inline constexpr std::uint8_t kHearsKeyEvents = 1;

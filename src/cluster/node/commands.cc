@@ -22,6 +22,7 @@
 #include "slots/following.h"
 #include "slots/owners.h"
 #include "slots/roles.h"
+#include "slots/slot_moves.h"
 
 namespace skein::member {
 
@@ -42,6 +43,19 @@ bool is_port(std::int64_t number) { return number > 0 && number <= 65535; }
 
 Error bad_set_slot() {
   return refusal("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
+}
+
+// Valkey's TIMEOUT bounds a wait for replicas, which SETSLOT does not have here.
+Result<void> drop_timeout(Args& args) {
+  const std::size_t at = equals_ignore_case(args[1], "stable") ? 2 : 3;
+  if (args.size() <= at || !equals_ignore_case(args[at], "timeout")) return {};
+  if (args.size() == at + 1) return refusal("Missing timeout value");
+  const auto timeout = parse_int64(args[at + 1]);
+  if (!timeout) return refusal("timeout is not an integer or out of range");
+  if (*timeout < 0) return refusal("timeout is negative");
+  if (args.size() > at + 2) return bad_set_slot();
+  args = args.first(at);
+  return {};
 }
 
 }  // namespace
@@ -142,6 +156,7 @@ Result<void> Commands::set_slot(Args args, Now now) {
   if (self().is_replica()) return refusal("Please use SETSLOT only with masters.");
   const auto slot = parse_slot(args[0]);
   if (!slot) return slot.error();
+  if (auto timeout = drop_timeout(args); !timeout) return timeout;
   const auto action = args[1];
   if (equals_ignore_case(action, "migrating") && args.size() == 3) return set_slot_migrating(*slot, args[2]);
   if (equals_ignore_case(action, "importing") && args.size() == 3) return set_slot_importing(*slot, args[2]);
@@ -151,6 +166,25 @@ Result<void> Commands::set_slot(Args args, Now now) {
   uses_.owners.set_importing(*slot, kNoNode);
   save_lazily();
   return {};
+}
+
+void Commands::follow_set_slot(Args args) {
+  const auto slot = parse_slot(args[0]);
+  if (!slot) return;
+  const bool arrives = equals_ignore_case(args[1], "importing");
+  const bool is_open = arrives || equals_ignore_case(args[1], "migrating");
+  const auto other = is_open && args.size() > 2 ? NodeId::parse(args[2]) : std::nullopt;
+  uses_.moves.note_told_slot(*slot, other ? std::optional(ShownSlot{*slot, arrives, *other}) : std::nullopt);
+}
+
+bool Commands::replicas_want_set_slot() const {
+  bool has_valkey = false;
+  for (const NodeIndex replica : topology_.replicas_of(kSelf)) {
+    const NodeHealth& heard = health_.at(replica);
+    if (!heard.is_valkey && !heard.marks_packets) return false;
+    has_valkey = has_valkey || heard.is_valkey;
+  }
+  return has_valkey;
 }
 
 Result<void> Commands::set_slot_migrating(Slot slot, std::string_view id) {

@@ -17,6 +17,7 @@ class Owners;
 class Removal;
 class Roles;
 class Rows;
+class SlotMoves;
 class Views;
 
 class Commands final : public Part {
@@ -29,6 +30,7 @@ class Commands final : public Part {
     Following& following;
     Hearsay& hearsay;
     Heartbeats& heartbeats;
+    SlotMoves& moves;
     const Newcomers& newcomers;
     Owners& owners;
     Removal& removal;
@@ -44,6 +46,8 @@ class Commands final : public Part {
   Result<void> edit_slot_ranges(SlotEdit edit, Args pairs);
   Result<void> flush_slots();
   Result<void> set_slot(Args args, Now now);
+  void follow_set_slot(Args args);
+  [[nodiscard]] bool replicas_want_set_slot() const;
   Result<void> replicate(std::string_view id, Now now);
   Result<void> forget(std::string_view text, Now now);
   Result<void> reset(Args args, Now now);

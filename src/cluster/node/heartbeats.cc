@@ -34,8 +34,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now
   gossip.reserve(chosen.size());
   for (const NodeIndex index : chosen) gossip.push_back(gossip_about(index, now));
 
-  // Only members that mark their packets are known to understand what is forgotten.
-  const bool understands = !to.is_none() && health(to).marks_packets;
+  // Redis 7.0 would log each packet that tells what is forgotten.
+  const bool understands = !to.is_none() && (health(to).marks_packets || !health(to).shard.is_none());
   send_heartbeat(type, link, to, gossip,
                  understands ? uses_.bans.to_tell(now.mono) : std::vector<ForgottenNode>{}, now, heirs);
 }
@@ -74,11 +74,22 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                  .data_place = uses_.caution_state.data_place_for(to),
                                  .heir_question = heirs.question,
                                  .heir_answer = heirs.answer,
-                                 .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{}},
+                                 .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
+                                 .shard = shard_id_for(to)},
                                 settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
           : send(link, type, std::move(shared), worth_until(now.mono));
+}
+
+// A member that goes by shard ids, and has started from a nodes.conf without them, leaves a primary out of
+// CLUSTER SHARDS until that one names its shard. A replica that names none it counts to its primary's.
+NodeId Heartbeats::shard_id_for(NodeIndex to) const {
+  if (to.is_none() || health_.at(to).shard.is_none() || health_.at(to).marks_packets || !self().is_primary())
+    return {};
+  const auto& replaced = shared_.replaced;
+  const bool inherits = replaced && !replaced->shard.is_none() && !topology_.find(replaced->id).is_none();
+  return inherits ? replaced->shard : self().id;
 }
 
 // Takes the place of every packet while the node is silent. Only what goes by its own links is a question.

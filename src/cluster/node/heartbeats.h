@@ -51,6 +51,7 @@ class Heartbeats final : public Part {
   [[nodiscard]] bool hears_key_events() const { return hears_key_events_; }
 
  private:
+  [[nodiscard]] NodeId shard_id_for(NodeIndex to) const;
   void ask_as_nobody(MessageType type, LinkId link, NodeIndex to, Now now);
   void note_ping(NodeIndex to, MonoTime now);  // for the lease: a PING or MEET leaves by our link
   [[nodiscard]] GossipEntry gossip_about(NodeIndex index, Now now) const;

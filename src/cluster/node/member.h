@@ -123,8 +123,8 @@ class Member final : private KnowledgeOwner, public Part {
                       {caution, caution_state, decisions, elections, epochs, heartbeats, promotion, roles,
                        takeover, write_lease}};
   Commands commands{owned,
-                    {bans, bus_links, decisions, epochs, following, hearsay, heartbeats, newcomers, owners,
-                     removal, roles, rows, views}};
+                    {bans, bus_links, decisions, epochs, following, hearsay, heartbeats, moves, newcomers,
+                     owners, removal, roles, rows, views}};
   Forgetting forgetting{owned, {bans, newcomers, removal}};
   Watch watch{owned, {bus_links, heartbeats, newcomers, news, rows, write_lease}};
   Packets packets{owned, {addresses,  bus_links,   caution,   caution_state, claims,    confirmations,

@@ -114,6 +114,7 @@ struct Knowledge {
   struct Replaced {
     NodeId id;
     Epoch epoch;
+    NodeId shard;  // as that one named it
   };
   std::optional<Replaced> replaced;  // the primary whose place it has taken, as it was then
   MonoTime minority_at{};            // when too few voters were last in reach

@@ -66,6 +66,8 @@ Result<void> ClusterNode::flush_slots(Now now) {
 Result<void> ClusterNode::set_slot(Args args, Now now) {
   return settled(*member_, now, member_->commands.set_slot(args, now));
 }
+void ClusterNode::follow_set_slot(Args args) { member_->commands.follow_set_slot(args); }
+bool ClusterNode::replicas_want_set_slot() const { return member_->commands.replicas_want_set_slot(); }
 Result<void> ClusterNode::replicate(std::string_view id, Now now) {
   return settled(*member_, now, member_->commands.replicate(id, now));
 }

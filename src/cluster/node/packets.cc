@@ -204,6 +204,8 @@ void Packets::on_heartbeat(Arrival& arrival) {
     uses_.watch.on_pong(arrival);
   }
   if (!arrival.sender_is_settled) return;
+  health(arrival.sender).shard = packet.shard;
+  health(arrival.sender).is_valkey = packet.is_of_valkey;
   uses_.caution.learn_held_data(arrival);
   packet.paused ? uses_.takeovers.on_paused_primary(arrival) : uses_.takeovers.on_unpaused_primary(arrival);
 

@@ -122,6 +122,8 @@ Result<void> parse_open_mark(std::string_view text, NodeLine& line) {
   const auto other = NodeId::parse(inner.substr(dash + 3));
   if (!slot || !other || (arrow != "->-" && arrow != "-<-")) return malformed();
   if (!line.node.flags.has(NodeFlag::kMyself)) return Error("open slots of another node");
+  // Valkey's replicas save the marks of their primary, which has gone on since.
+  if (line.node.is_replica()) return {};
   line.open.push_back({*slot, arrow == "->-", *other});
   return {};
 }

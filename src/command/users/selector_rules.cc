@@ -156,7 +156,7 @@ RuleFault apply_selector_rule(Selector& selector, std::string_view rule, const C
     return add_channel_pattern(selector, rule.substr(1));
   } else if (rule.starts_with('+') || rule.starts_with('-')) {
     return set_commands(selector, rule.substr(1), rule[0] == '+', commands);
-  } else {
+  } else if (!is("alldbs")) {  // Valkey 9.1 writes it for each user who is not confined to some databases
     return RuleFault::kSyntax;
   }
   return RuleFault::kNone;

@@ -31,33 +31,13 @@ constexpr CommandSpec kClusterHelp{
 };
 
 constexpr const CommandSpec* kSubcommands[] = {
-    &kClusterAddslots,
-    &kClusterAddslotsrange,
-    &kClusterBumpepoch,
-    &kClusterCountFailureReports,
-    &kClusterCountkeysinslot,
-    &kClusterDelslots,
-    &kClusterDelslotsrange,
-    &kClusterDoctor,
-    &kClusterFailover,
-    &kClusterFlushslots,
-    &kClusterForget,
-    &kClusterGetkeysinslot,
-    &kClusterHelp,
-    &kClusterInfo,
-    &kClusterKeyslot,
-    &kClusterLinks,
-    &kClusterMeet,
-    &kClusterMyid,
-    &kClusterNodes,
-    &kClusterReplicas,
-    &kClusterReplicate,
-    &kClusterReset,
-    &kClusterSaveconfig,
-    &kClusterSetConfigEpoch,
-    &kClusterSetslot,
-    &kClusterShards,
-    &kClusterSlaves,
+    &kClusterAddslots,        &kClusterAddslotsrange, &kClusterBumpepoch,     &kClusterCountFailureReports,
+    &kClusterCountkeysinslot, &kClusterDelslots,      &kClusterDelslotsrange, &kClusterDoctor,
+    &kClusterFailover,        &kClusterFlushslot,     &kClusterFlushslots,    &kClusterForget,
+    &kClusterGetkeysinslot,   &kClusterHelp,          &kClusterInfo,          &kClusterKeyslot,
+    &kClusterLinks,           &kClusterMeet,          &kClusterMyid,          &kClusterNodes,
+    &kClusterReplicas,        &kClusterReplicate,     &kClusterReset,         &kClusterSaveconfig,
+    &kClusterSetConfigEpoch,  &kClusterSetslot,       &kClusterShards,        &kClusterSlaves,
     &kClusterSlots,
 };
 constexpr CommandSpec kCluster{
@@ -129,7 +109,7 @@ constexpr CommandSpec kAsking{
 }  // namespace
 
 SpecList cluster_commands() {
-  static constexpr const CommandSpec* kSpecs[] = {&kCluster, &kReadonly, &kReadwrite, &kAsking};
+  static constexpr const CommandSpec* kSpecs[] = {&kCluster, &kReadonly, &kReadwrite, &kAsking, &kTrimslots};
   return kSpecs;
 }
 

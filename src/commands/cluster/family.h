@@ -78,6 +78,9 @@ extern const CommandSpec kClusterReplicate;
 extern const CommandSpec kClusterReset;
 extern const CommandSpec kClusterSaveconfig;
 extern const CommandSpec kClusterSetConfigEpoch;
+// primary_words.cc
+extern const CommandSpec kClusterFlushslot;
+extern const CommandSpec kTrimslots;
 // cluster_doctor.cc
 extern const CommandSpec kClusterDoctor;
 // cluster_views.cc

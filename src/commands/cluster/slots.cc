@@ -58,7 +58,17 @@ void setslot(Call& call, ClusterNode& member) {
   // Keys on their way were sent by what the slot's state was.
   const auto slot = parse_int64(call.arg(2));
   if (done && slot) services_of(call).migrations.end_flights(Slot{static_cast<std::uint16_t>(*slot)});
+  if (done && member.replicas_want_set_slot()) call.tell_replicas();
   conclude_slots(call, done);
+}
+
+// In a primary's stream the word is news, and no order. In an append-only file it is stale news.
+void setslot_by_origin(Call& call) {
+  if (call.origin != CallOrigin::kPrimary) return on_member<setslot>(call);
+  ClusterNode* const member = services_of(call).cluster;
+  const bool is_loading = (call.node.facts.gates & gate::kLoading) != 0;
+  if (member != nullptr && !is_loading) member->follow_set_slot(own_arguments(call));
+  call.reply.ok();
 }
 
 bool is_slot(std::int64_t number) { return number >= 0 && number < kSlotCount; }
@@ -212,8 +222,9 @@ constexpr CommandSpec kClusterSetslot{
     .group = Group::kCluster,
     .arity = at_least(4),
     .flags = kEditFlags,
+    .traits = {.is_for_replicas = true},
     .args = kSetslotArgs,
-    .handler = on_member<setslot>,
+    .handler = setslot_by_origin,
 };
 
 }  // namespace skein

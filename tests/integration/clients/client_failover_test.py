@@ -6,11 +6,8 @@ themselves. What was acknowledged must be there after CLUSTER FAILOVER, a gracef
 reshard; after a kill -9 what is missing is counted and reported.
 """
 
-import json
 import logging
 import os
-import pathlib
-import subprocess
 import sys
 import threading
 import unittest
@@ -22,7 +19,7 @@ from redis.cluster import ClusterNode, RedisCluster  # noqa: E402
 
 from testbed import Cluster, beyond_redis, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
-from testbed.packages import node_packages  # noqa: E402
+from testbed.node_writer import NodeWriter  # noqa: E402
 from testbed.replication import link_is_up  # noqa: E402
 from testbed.writers import slot_of  # noqa: E402
 
@@ -68,51 +65,6 @@ class PythonWriter:
         self._stop.set()
         self._thread.join()
         self._client.close()
-
-
-class NodeWriter:
-    """ioredis in a process of its own."""
-
-    name = "ioredis"
-
-    def __init__(self, server, prefix):
-        self.prefix = prefix
-        self.numbers = []
-        self.errors = {}
-        self._count = 0
-        self._last = ""
-        script = pathlib.Path(__file__).resolve().parent / "ioredis_writer.js"
-        self._process = subprocess.Popen(["node", str(script), server.address, prefix], text=True, stdin=subprocess.PIPE,
-                                         stdout=subprocess.PIPE,
-                                         env=os.environ | {"NODE_PATH": str(node_packages())})
-        self._reader = threading.Thread(target=self._read, daemon=True)
-        self._reader.start()
-
-    def _read(self):
-        for line in self._process.stdout:
-            self._last = line
-            if line.strip().isdigit():
-                self._count = int(line)
-
-    def key(self, number):
-        return f"io:{self.prefix}:{number}"
-
-    def acknowledged(self):
-        return self._count
-
-    def stop(self):
-        self._process.stdin.close()
-        try:
-            self._process.wait(30)
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            self._process.wait()
-        self._reader.join()
-        self._process.stdout.close()
-        found = json.loads(self._last)
-        failed = set(found["failed"])
-        self.numbers = [number for number in range(found["written"]) if number not in failed]
-        self.errors = found["errors"]
 
 
 class ThroughFailovers:

@@ -1,6 +1,6 @@
 // Writes io:<prefix>:0, :1, ... into a cluster until its input ends: node ioredis_writer.js <host:port> <prefix>.
 // Prints how many are acknowledged, ten times a second, and at its end as JSON which failed, with the
-// errors that were seen. client_failover_test.py runs it.
+// errors that were seen. testbed/node_writer.py runs it.
 const Redis = require('ioredis');
 
 const [address, prefix] = process.argv.slice(2);

@@ -17,10 +17,16 @@ inline std::string fixture(const std::string& name) {
 }
 
 // What redis does not have.
-inline constexpr std::string_view kOwnDirectives[] = {
-    "acl-filter-keys",  "cluster-handover-on-shutdown", "lua-eval-cache-limit",
-    "lua-memory-limit", "notify-cluster-wide",          "oldest-peer",
-    "rdb-format",       "rdb-skip-unsupported",         "sentinel-handover-on-shutdown"};
+inline constexpr std::string_view kOwnDirectives[] = {"acl-filter-keys",
+                                                      "cluster-databases",
+                                                      "cluster-handover-on-shutdown",
+                                                      "lua-eval-cache-limit",
+                                                      "lua-memory-limit",
+                                                      "notify-cluster-wide",
+                                                      "oldest-peer",
+                                                      "rdb-format",
+                                                      "rdb-skip-unsupported",
+                                                      "sentinel-handover-on-shutdown"};
 
 // Without the lines that begin with '#'.
 inline std::vector<std::string> fixture_lines(const std::string& name) {

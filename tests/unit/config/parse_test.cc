@@ -1,6 +1,7 @@
 #include <skein/config/command_line.h>
 #include <skein/config/later_directives.h>
 #include <skein/config/parse.h>
+#include <skein/config/rewrite.h>
 
 #include <chrono>
 
@@ -104,18 +105,35 @@ TEST(Parse, ManyHashesStayCheap) {
   EXPECT_EQ(parsed(text + "\"\n").config->requirepass.size(), 400000U);
 }
 
-TEST(Parse, DirectivesOfLaterVersionsAreKnownByName) {
-  EXPECT_EQ(refusal("hide-user-data-from-log yes\n"),
-            "a.conf:1: hide-user-data-from-log: since Redis 7.4; not known to 7.0");
-  EXPECT_EQ(refusal("Set-Max-Listpack-Entries 1\n"),
-            "a.conf:1: set-max-listpack-entries: since Redis 7.2; not known to 7.0");
-  EXPECT_EQ(refusal("availability-zone a\n"),
-            "a.conf:1: availability-zone: since Valkey 8.0; not known to 7.0");
-  // None of them is one that is known here.
-  for (const auto& row : all_directives()) {
-    EXPECT_EQ(came_later_in(row.name), "") << row.name;
-    EXPECT_EQ(came_later_in(row.alias), "") << row.alias;
+TEST(Parse, LaterDirectivesThatTuneArePassedOver) {
+  EXPECT_TRUE(parsed("locale-collate \"\"\nSet-Max-Listpack-Entries 128\n").warnings.empty());
+  const auto loaded = parsed("port 1\nset-max-listpack-entries 1\n");
+  ASSERT_EQ(loaded.warnings.size(), 1U);
+  EXPECT_EQ(loaded.warnings[0].text, "set-max-listpack-entries has no effect here: a directive of Redis 7.2");
+  EXPECT_EQ(refusal("lookahead\n"), "a.conf:1: lookahead: wrong number of arguments");
+}
+
+TEST(Parse, LaterDirectivesThatSomebodyDependsOnStopTheStart) {
+  EXPECT_TRUE(parsed("import-mode no\ncluster-databases 1\n").warnings.empty());
+  EXPECT_THAT(refusal("import-mode yes\n"), HasSubstr("a directive of Valkey 8.1; here a primary always"));
+  EXPECT_THAT(refusal("cluster-announce-client-ipv4 10.0.0.1\n"), HasSubstr("cluster-announce-ip"));
+  EXPECT_THAT(refusal("cluster-databases 16\n"), HasSubstr("only database 0"));
+}
+
+TEST(Parse, LaterNamesMeanTheOldDirective) {
+  const auto loaded = parsed("primaryauth secret\ncommandlog-slow-execution-max-len 7\n");
+  EXPECT_EQ(loaded.config->masterauth, "secret");
+  EXPECT_EQ(loaded.config.text("slowlog-max-len"), "7");
+  for (const auto& later : later_directives()) {
+    const Directive* row = find_directive(later.name);
+    EXPECT_EQ(row != nullptr ? row->name : "", later.same_as) << later.name;
   }
+}
+
+TEST(Parse, ARewrittenFileCanGoBackToALaterVersion) {
+  const std::string text = "availability-zone a\nprimaryauth secret\n";
+  EXPECT_THAT(rewrite_config(text, parsed(text).config),
+              testing::StartsWith("availability-zone a\nmasterauth \"secret\"\n"));
 }
 
 TEST(Parse, WrongValuesAreShown) {

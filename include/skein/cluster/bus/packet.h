@@ -174,13 +174,15 @@ struct PacketHeader {
 
 // A view: it lives as long as the bytes it was decoded from.
 struct Packet : PacketHeader {
-  bool marked = false;  // carried Skein's checksum, and it was right
+  bool marked = false;        // carried Skein's checksum, and it was right
+  bool is_of_valkey = false;  // 8.0 or later
   std::size_t gossip_count = 0;
   std::variant<std::monostate, FailBody, UpdateBody, PublishBody, ModuleBody> body;
 
   [[nodiscard]] GossipEntry gossip(std::size_t index) const;
   // Of heartbeats. A heartbeat without one says that the sender has none.
   std::string_view hostname;
+  NodeId shard;  // none but from Valkey, and from Redis since 7.2
   std::optional<HeldData> held_data;
   std::optional<DataPlace> data_place;
   std::optional<HeirQuestion> heir_question;
@@ -227,6 +229,7 @@ struct Extensions {
   std::optional<HeirQuestion> heir_question{};
   std::optional<HeirAnswer> heir_answer{};
   Doubts doubts{};
+  NodeId shard{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

@@ -38,6 +38,8 @@ struct NodeHealth {
   bool marks_packets = false;
   std::uint8_t unmarked_in_a_row = 0;
   bool hears_key_events = false;  // as its newest heartbeat says
+  NodeId shard;                   // as well; whoever names one also passes FORGET on
+  bool is_valkey = false;         // as well
   bool disk_fails = false;        // as its newest packet says
   // Others have named it, and it has not answered by this node's link yet: such a node is neither
   // believed, nor saved, nor told on.

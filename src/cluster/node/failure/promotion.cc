@@ -30,7 +30,8 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   uses_.takeover.end_takeovers();
   uses_.elections.end_election();
   shared_.replaced =
-      Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch};
+      Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch,
+                          health(self().primary).shard};
   uses_.roles.set_primary(kSelf);
   shared_.promoted = now.mono;
   if (epoch) {

@@ -12,7 +12,7 @@
 namespace skein::member {
 
 void Forgetting::on_forgotten(const Arrival& arrival) {
-  if (!arrival.packet.marked) return;
+  if (!arrival.packet.marked && arrival.packet.shard.is_none()) return;
   const MonoTime now = arrival.now.mono;
   arrival.packet.for_each_forgotten([&](const ForgottenNode& forgotten) {
     constexpr auto kMost = static_cast<std::uint64_t>(Bans::kTime.count());

@@ -21,13 +21,23 @@ namespace skein::member {
 void SlotMoves::learn_open_slots(const Arrival& arrival) {
   const LinkId link = arrival.origin.link;
   if (!self().is_replica() || self().primary != arrival.sender) return;
-  // Another implementation shows none, whatever the one before it did.
-  if (!arrival.packet.marked) return forget_shown_slots();
+  if (!arrival.packet.marked) {
+    // Another implementation shows none, whatever the one before it did. What its stream has told stays.
+    if (!shown_by_.is_none()) forget_shown_slots();
+    return;
+  }
   if (!link.is_inbound() || link < shown_by_) return;
   shown_by_ = link;
   const std::vector<ShownSlot> before = std::exchange(shown_slots_, {});
   arrival.packet.for_each_open_slot([&](const ShownSlot& shown) { shown_slots_.push_back(shown); });
   pass_on_given_slots(arrival, before);
+}
+
+void SlotMoves::note_told_slot(Slot slot, const std::optional<ShownSlot>& open) {
+  // A Skein's heartbeats say all of it, and are not behind.
+  if (!self().is_replica() || !shown_by_.is_none()) return;
+  std::erase_if(shown_slots_, [&](const ShownSlot& shown) { return shown.slot == slot; });
+  if (open) shown_slots_.push_back(*open);
 }
 
 // A slot that our primary has given away it does not claim any more, although its epoch is the same: the new

@@ -22,6 +22,8 @@ class SlotMoves final : public Part {
 
   // As a replica: what its primary shows.
   void learn_open_slots(const Arrival& arrival);
+  // Or says in its stream, as Valkey does: `open` is the slot's state from now on, none for a stable one.
+  void note_told_slot(Slot slot, const std::optional<ShownSlot>& open);
   void forget_shown_slots() { shown_slots_.clear(), given_slots_ = {}, shown_by_ = {}; }
   [[nodiscard]] bool has_arriving_slots_shown() const;
   [[nodiscard]] std::vector<ShownSlot> take_shown_slots() { return std::exchange(shown_slots_, {}); }

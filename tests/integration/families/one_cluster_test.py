@@ -1,0 +1,316 @@
+#!/usr/bin/python3
+"""Skein in one cluster with each version of Redis and Valkey, and under their command-line tools."""
+
+import contextlib
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, parse_reply, server_binary, wait_until  # noqa: E402
+from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.common_data import fill_common, holds_field_expiries, read_key  # noqa: E402
+from testbed.families import RELEASES, for_each, newer_than_reference  # noqa: E402
+from testbed.mixed import MixedCluster, Redirected, is_primary  # noqa: E402
+from testbed.replication import syncs  # noqa: E402
+from testbed.slots import tag_of_slot  # noqa: E402
+
+SKEIN = server_binary()
+VALKEYS = [each for each in RELEASES if each.is_valkey]
+
+
+class InOneCluster:
+    """Primaries: theirs, Skein, theirs. Each has a replica of the other kind."""
+
+    def form(self, binaries=None, **options):
+        theirs = self.release.binary
+        self.cluster = MixedCluster(binaries or [theirs, SKEIN, theirs, SKEIN, theirs, SKEIN], **options)
+        self.addCleanup(self.cluster.stop)
+        self.cluster.start()
+        for server in self.cluster.servers:
+            if server.binary == SKEIN:
+                self.prepare(server)
+        self.cluster.form()
+        self.expiries = holds_field_expiries(self.release)
+        self.wanted = {}
+        return self.cluster.servers
+
+    def prepare(self, skein):
+        skein.ask("CONFIG", "SET", "rdb-format", self.release.family)
+        if self.release.version < (7, 0):
+            skein.ask("CONFIG", "SET", "oldest-peer", "6.2")
+
+    def fill(self, prefix):
+        with Redirected(self.cluster) as client:
+            for name in fill_common(client.ask, prefix, self.expiries):
+                self.wanted[name] = read_key(client.ask, name, self.expiries)
+        self.cluster.settle()
+
+    def assert_whole(self):
+        with Redirected(self.cluster) as client:
+            differing = [name for name, value in self.wanted.items() if read_key(client.ask, name, self.expiries) != value]
+        self.assertEqual([], differing)
+        self.cluster.settle()
+        held = [int(server.ask("DBSIZE")) for server in self.cluster.alive()]
+        self.assertEqual(2 * len(self.wanted), sum(held), held)
+        for server in self.cluster.servers:
+            self.assertNotRegex(server.log(), "was dropped|CRITICAL|nknown extension|nvalid .*packet")
+
+    def cli(self, *words):
+        done = self.release.run_cli(*words)
+        self.assertEqual(0, done.returncode, done.stdout[-2000:])
+        return done.stdout
+
+    def reshard(self, source, target, count):
+        self.cli("--cluster", "reshard", source.address, "--cluster-from", own_id(source), "--cluster-to", own_id(target),
+                 "--cluster-slots", count, "--cluster-yes")
+        self.cluster.settle()
+
+
+@for_each()
+class Members(InOneCluster):
+    def test_failovers_on_request_in_both_directions(self):
+        servers = self.form()
+        for turn, heirs in enumerate((servers[3:], servers[:3])):
+            self.fill(f"turn{turn}")
+            for heir in heirs:
+                self.cluster.fail_over_to(heir)
+            self.assert_whole()
+        self.assert_same_shards()
+
+    def assert_same_shards(self):
+        if self.release.version < (7, 0):
+            return
+        ids = [own_id(server) for server in self.cluster.servers]
+
+        def shards(server):
+            return sorted([number for number, node in enumerate(ids) if node in str(shard)]
+                          for shard in server.ask("CLUSTER", "SHARDS"))
+
+        for server in self.cluster.servers:
+            with contextlib.suppress(AssertionError):
+                wait_until(lambda server=server: shards(server) == [[0, 3], [1, 4], [2, 5]], 15)
+            self.assertEqual([[0, 3], [1, 4], [2, 5]], shards(server), server.binary)
+
+    def test_failovers_by_vote_in_both_directions(self):
+        servers = self.form(**{"cluster-node-timeout": 2000})
+        self.fill("data")
+        for primary, heir in ((servers[0], servers[3]), (servers[1], servers[4])):
+            primary.kill()
+            wait_until(lambda heir=heir: is_primary(heir), 40, "the election")
+            primary.start()
+            if primary.binary == SKEIN:
+                self.prepare(primary)
+            self.cluster.settle()
+            self.assertIs(heir, self.cluster.primary_of(primary))
+            self.assert_whole()
+
+    def test_slots_move_in_both_directions(self):
+        theirs, skein, *_ = self.form()
+        self.fill(f"{{{tag_of_slot(1)}}}")
+        self.fill(f"{{{tag_of_slot(5462)}}}")
+        self.reshard(theirs, skein, 3)
+        self.assertEqual(0, int(theirs.ask("DBSIZE")))
+        self.assert_whole()
+        self.reshard(skein, theirs, 5)
+        self.assertEqual(0, int(skein.ask("DBSIZE")))
+        self.assert_whole()
+        self.assertEqual([1, 1], [syncs(server)[0] for server in (theirs, skein)])
+        self.assertIn("All 16384 slots covered", self.cli("--cluster", "check", skein.address))
+
+    def test_messages_reach_everybody(self):
+        servers = self.form()
+        kinds = [("SUBSCRIBE", "PUBLISH", servers)]
+        if self.release.version >= (7, 0):
+            kinds += [("SSUBSCRIBE", "SPUBLISH", servers[::3])]
+        channel = tag_of_slot(1)
+        for listen, publish, members in kinds:
+            for speaker in members:
+                listeners = [self.enterContext(server.connect()) for server in members]
+                for listener in listeners:
+                    listener.ask(listen, channel)
+                speaker.ask(publish, channel, speaker.address)
+                for listener in listeners:
+                    # A replica may hear a message by the bus and by the stream.
+                    while parse_reply(listener.read_reply())[1][2][1] != speaker.address.encode():
+                        pass
+
+    def test_each_program_starts_in_the_folder_of_the_other(self):
+        servers = self.form()
+        self.fill("data")
+        ids = [own_id(server) for server in servers]
+        for replica, binary in ((servers[3], self.release.binary), (servers[4], SKEIN), (servers[4], self.release.binary)):
+            self.cluster.swap(replica, binary)
+            if binary == SKEIN:
+                self.prepare(replica)
+        self.assertEqual(ids, [own_id(server) for server in servers])
+        self.assert_same_shards()
+        for replica in servers[3:5]:
+            self.cluster.fail_over_to(replica)
+        self.assert_whole()
+        # With what they have saved of a cluster with Skeins.
+        self.cluster.swap(servers[4], self.release.binary)
+
+
+@for_each(newer_than_reference())
+class Forgetting(InOneCluster):
+    def test_one_forget_is_enough(self):
+        theirs, skein, _, *replicas = self.form()
+        for told, gone in ((theirs, replicas[2]), (skein, replicas[0])):
+            node = own_id(gone)
+            gone.kill()
+            told.ask("CLUSTER", "FORGET", node)
+            wait_until(lambda node=node: all(node not in nodes(server) for server in self.cluster.alive()), 20,
+                       f"all to forget what {told.binary} has")
+
+
+@for_each(VALKEYS)
+class OpenSlots(InOneCluster):
+    def test_heirs_of_either_kind_go_on_with_a_move(self):
+        source, target, _, *heirs = self.form(**{"cluster-node-timeout": 3000})
+        self.fill("data")
+        # Valkey answers when its replica has acknowledged, and with an error when the time is over.
+        target.ask("CLUSTER", "SETSLOT", 1, "IMPORTING", own_id(source), "TIMEOUT", 5000)
+        source.ask("CLUSTER", "SETSLOT", 1, "MIGRATING", own_id(target), "TIMEOUT", 5000)
+        self.cluster.settle()
+        for heir, mark in zip(heirs, ("[1->-", "[1-<-")):
+            self.cluster.fail_over_to(heir)
+            self.assertIn(mark, "".join(nodes(heir)[own_id(heir)]["slots"]), heir.binary)
+        self.assert_whole()
+
+
+@for_each(["redis-8.6", "redis-8.8", "valkey-9.0", "valkey-9.1"])
+class SlotWords(InOneCluster):
+    """Their primaries, each with a Skein as replica."""
+
+    def setUp(self):
+        self.servers = self.form([self.release.binary] * 3 + [SKEIN] * 3, enable_debug_command="yes", appendonly="yes")
+        self.fill(f"{{{tag_of_slot(450)}}}")
+        self.fill("others")
+
+    def begin_move(self, source, target):
+        if self.release.is_valkey:
+            source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 400, 500, 600, 601, "NODE", own_id(target))
+        else:
+            target.ask("CLUSTER", "MIGRATION", "IMPORT", 400, 500, 600, 601)
+
+    def keys_of_slot(self):
+        return [int(server.ask("CLUSTER", "COUNTKEYSINSLOT", 450)) for server in self.servers]
+
+    def assert_followed(self):
+        # As their primaries have it now: Valkey moves a stream by commands, which do not say all of it.
+        with Redirected(self.cluster) as client:
+            self.wanted = {name: read_key(client.ask, name, self.expiries) for name in self.wanted}
+        self.assertEqual([1, 1, 1], [syncs(server)[0] for server in self.servers[:3]])
+        for replica in self.servers[3:]:
+            count = replica.ask("DBSIZE")
+            replica.wait_rewritten()
+            replica.ask("DEBUG", "LOADAOF")
+            self.assertEqual(count, replica.ask("DBSIZE"))
+        self.cluster.settle()
+        for replica in self.servers[3:]:
+            self.cluster.fail_over_to(replica)
+        self.assert_whole()
+
+    def test_slots_move_in_one_piece(self):
+        count = self.keys_of_slot()[0]
+        self.begin_move(*self.servers[:2])
+        wait_until(lambda: self.keys_of_slot() == [0, count, 0] * 2, 30, "the keys to be with the target's shard alone")
+        self.cluster.settle()
+        self.assert_followed()
+
+    def test_a_move_that_is_given_up_leaves_nothing(self):
+        source, target = self.servers[:2]
+        before = self.keys_of_slot()
+        if self.release.is_valkey:
+            source.ask("DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", 1)
+        else:
+            source.ask("CONFIG", "SET", "rdb-key-save-delay", 300_000)
+        self.begin_move(source, target)
+        wait_until(lambda: self.keys_of_slot()[4] > 0, 30, "the first keys to arrive")
+        if self.release.is_valkey:
+            source.ask("CLUSTER", "CANCELSLOTMIGRATIONS")
+        else:
+            target.ask("CLUSTER", "MIGRATION", "CANCEL", "ALL")
+        wait_until(lambda: self.keys_of_slot() == before, 30, "the copies to go")
+        source.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+        self.assert_followed()
+
+
+@for_each(["valkey-9.0", "valkey-9.1"])
+class ValkeysWords(InOneCluster):
+    def test_flushslot(self):
+        primary, *_ = self.form()
+        self.fill("others")
+        primary.ask("SET", tag_of_slot(7), "v")
+        primary.ask("CLUSTER", "FLUSHSLOT", 7, "ASYNC")
+        self.assert_whole()
+        self.assertEqual(1, syncs(primary)[0])
+
+    def test_another_database_breaks_the_link_with_a_reason(self):
+        primary, *_, replica, _, _ = self.form()
+        primary.options["cluster-databases"] = 4
+        self.cluster.swap(primary, primary.binary)
+        if not is_primary(primary):
+            self.cluster.fail_over_to(primary)
+        with primary.connect() as client:
+            client.ask("SELECT", 2)
+            client.ask("SET", tag_of_slot(7), "v")
+        wait_until(lambda: "SELECT is not allowed in cluster mode" in replica.log(), 20, "the reason")
+        wait_until(lambda: replica.info("replication")["master_link_status"] == "down", 20, "the link to break")
+        self.assertEqual(0, int(replica.ask("DBSIZE")))
+
+
+@for_each()
+class Tools(InOneCluster):
+    def test_all_of_cluster_on_skein(self):
+        self.cluster = self.enterContext(Cluster(count=6, repl_diskless_sync_delay=0))
+        first, second, *_ = self.cluster.servers
+        self.cli("--cluster", "create", *(server.address for server in self.cluster.servers), "--cluster-replicas", 1,
+                 "--cluster-yes")
+        self.agree()
+        with self.release.server() as outside:
+            outside.ask("MSET", *(word for number in range(300) for word in (f"key:{number}", number)))
+            self.cli("--cluster", "import", first.address, "--cluster-from", outside.address, "--cluster-copy")
+        self.assertEqual("7\n", self.cli("-c", "-p", second.port, "GET", "key:7"))
+
+        added, its_replica = (self.cluster.launch().wait_ready() for _ in range(2))
+        self.cli("--cluster", "add-node", added.address, first.address)
+        self.agree(self.cluster.servers[:-1])
+        self.cli("--cluster", "add-node", its_replica.address, first.address, "--cluster-slave", "--cluster-master-id",
+                 own_id(added))
+        self.agree()
+        self.cli("--cluster", "reshard", first.address, "--cluster-from", "all", "--cluster-to", own_id(added),
+                 "--cluster-slots", 200, "--cluster-yes")
+        self.agree()
+        self.assertGreater(int(added.ask("DBSIZE")), 0)
+
+        second.ask("CLUSTER", "SETSLOT", 3000, "IMPORTING", own_id(first))
+        first.ask("CLUSTER", "SETSLOT", 3000, "MIGRATING", own_id(second))
+        self.assertNotEqual(0, self.release.run_cli("--cluster", "check", first.address).returncode)
+        self.cli("--cluster", "fix", first.address, "--cluster-yes")
+        self.agree()
+        self.cli("--cluster", "rebalance", first.address, "--cluster-weight", f"{own_id(added)}=0")
+        self.agree()
+        for gone in (its_replica, added):
+            self.cli("--cluster", "del-node", first.address, own_id(gone))
+            gone.kill()
+        self.agree()
+
+        self.cli("--cluster", "set-timeout", first.address, 7000)
+        self.assertEqual(6, self.cli("--cluster", "call", first.address, "CONFIG", "GET", "cluster-node-timeout").count("7000"))
+        self.assertIn("300 keys in 3", self.cli("--cluster", "info", first.address))
+        self.assertIn("All 16384 slots covered", self.cli("--cluster", "check", first.address, "--cluster-search-multiple-owners"))
+        self.cli("--cluster", "backup", first.address, first.folder)
+        self.assertEqual(3, len(list(first.folder.glob("*-node-*.rdb"))))
+        for mode in ("--bigkeys", "--memkeys", "--scan"):
+            self.assertIn("key:", self.cli("-p", first.port, mode))
+
+    def agree(self, servers=None):
+        self.cluster.wait_replicated()
+        self.cluster.wait_agreed(servers)
+
+
+if __name__ == "__main__":
+    unittest.main()

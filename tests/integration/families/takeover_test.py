@@ -1,0 +1,87 @@
+#!/usr/bin/python3
+"""A running cluster of three and three is taken over by Skein node by node, and handed back, as docs/taking-over.md says.
+
+ioredis writes all the time. No write that was acknowledged may be lost. The errors that it hands to its caller are
+counted, and printed beside those of the same steps with the cluster's own program in Skein's place.
+"""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import server_binary, wait_until  # noqa: E402
+from testbed.common_data import fill_common, holds_field_expiries, read_key  # noqa: E402
+from testbed.families import for_each  # noqa: E402
+from testbed.mixed import MixedCluster, Redirected, is_primary  # noqa: E402
+from testbed.node_writer import NodeWriter  # noqa: E402
+from testbed.resp import parse_reply, request_bytes  # noqa: E402
+from testbed.slots import slot_of  # noqa: E402
+
+SKEIN = server_binary()
+
+
+@for_each(["redis-8.8", "valkey-9.1"])
+class Takeover:
+    def wait_for_writes(self):
+        goals = [writer.acknowledged() + 200 for writer in self.writers]
+        wait_until(lambda: all(writer.acknowledged() >= goal for writer, goal in zip(self.writers, goals)), 60, "more writes")
+
+    def replace_replicas(self, cluster, binary):
+        for replica in [server for server in cluster.servers if not is_primary(server)]:
+            replica.options["rdb-format"] = self.release.family if binary == SKEIN else None
+            cluster.swap(replica, binary)
+            self.wait_for_writes()
+
+    def replace_all(self, cluster, binary):
+        self.replace_replicas(cluster, binary)
+        for replica in [server for server in cluster.servers if not is_primary(server)]:
+            cluster.fail_over_to(replica)
+            self.wait_for_writes()
+        self.replace_replicas(cluster, binary)
+        self.assertEqual({binary}, {server.binary for server in cluster.servers})
+
+    def lost(self, cluster):
+        """Of the acknowledged writes; each shard has kept the slots that it was formed with."""
+        written = [(writer.key(number), number) for writer in self.writers for number in writer.numbers]
+        lost = []
+        for shard in range(3):
+            own = [(key, number) for key, number in written if slot_of(key) // 5462 == shard]
+            with next(filter(is_primary, cluster.servers[shard::3])).connect() as client:
+                for at in range(0, len(own), 1000):
+                    client.send(b"".join(request_bytes("GET", key) for key, _ in own[at:at + 1000]))
+                    lost += [key for key, number in own[at:at + 1000] if parse_reply(client.read_reply())[1] != b"%d" % number]
+        return lost
+
+    def there_and_back(self, binary):
+        expiries = holds_field_expiries(self.release)
+        with MixedCluster([self.release.binary] * 6) as cluster:
+            cluster.form()
+            with Redirected(cluster) as client:
+                wanted = {name: read_key(client.ask, name, expiries) for name in fill_common(client.ask, field_expiries=expiries)}
+            self.writers = [NodeWriter(server, str(server.port)) for server in cluster.servers[:2]]
+            try:
+                self.wait_for_writes()
+                for successor in (binary, self.release.binary):
+                    self.replace_all(cluster, successor)
+                    with Redirected(cluster) as client:
+                        self.assertEqual([], [name for name in wanted if read_key(client.ask, name, expiries) != wanted[name]])
+            finally:
+                for writer in self.writers:
+                    writer.stop()
+            lost = self.lost(cluster)
+        errors = [writer.errors for writer in self.writers]
+        print(f"\n{self.release} to {'Skein' if binary == SKEIN else 'itself'} and back: "
+              f"{sum(len(writer.numbers) for writer in self.writers)} writes acknowledged, {len(lost)} lost, "
+              f"{sum(sum(each.values()) for each in errors)} client errors {[each for each in errors if each] or ''}", flush=True)
+        return lost
+
+    def test_to_skein_and_back(self):
+        lost = self.there_and_back(SKEIN)
+        self.there_and_back(self.release.binary)
+        self.assertEqual([], lost[:20])
+
+
+if __name__ == "__main__":
+    unittest.main()

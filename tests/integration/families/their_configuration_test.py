@@ -1,0 +1,65 @@
+#!/usr/bin/python3
+"""Skein starts with the configuration of each version of Redis and Valkey, and they with what Skein has made of it."""
+
+import os
+import pathlib
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server  # noqa: E402
+from testbed.families import FOLDER, for_each, newer_than_reference  # noqa: E402
+
+# Of a shipped file, the lines about the machine that it is meant for.
+PLACES = ("daemonize", "pidfile", "logfile", "dir", "bind", "port", "supervised")
+
+
+def settings(server):
+    words = [(word or b"").decode() for _, word in server.ask("CONFIG", "GET", "*")]
+    return dict(zip(words[::2], words[1::2]))
+
+
+@for_each(newer_than_reference())
+class Configuration:
+    def setUp(self):
+        self.file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-test-"))) / "server.conf"
+
+    def server(self, binary=None):
+        return Server(binary, folder=self.file.parent, arguments=[self.file])
+
+    def test_every_directive_is_known(self):
+        with self.release.server() as theirs, Server() as skein:
+            ours = settings(skein)
+            later = {name: value for name, value in settings(theirs).items() if name not in ours}
+        self.file.write_text("".join(f'{name} "{value}"\n' for name, value in later.items()))
+        with self.server() as skein:
+            warned = [line for line in skein.log().splitlines() if "has no effect here" in line]
+        # Valkey's default is not Redis's.
+        self.assertEqual([], [line for line in warned if "hide-user-data-from-log" not in line])
+
+    def test_a_rewritten_file_goes_here_and_back(self):
+        shipped = next((FOLDER / self.release.name).rglob(f"{self.release.family}.conf"), None)
+        lines = shipped.read_text().splitlines() if shipped else []
+        self.file.write_text("".join(f"{line}\n" for line in lines if line.partition(" ")[0] not in PLACES))
+        changes = {"masterauth": "secret", "slowlog-max-len": "77", "set-max-listpack-entries": "9"}
+        with self.server(self.release.binary) as theirs:
+            for name, value in changes.items():
+                theirs.ask("CONFIG", "SET", name, value)
+            theirs.ask("ACL", "SETUSER", "shop", "on", ">word", "~shop:*", "+@read", "(~other +set)")
+            theirs.ask("CONFIG", "REWRITE")
+        with self.server() as skein:
+            self.assertEqual(["secret", "77"], [settings(skein)[name] for name in ("masterauth", "slowlog-max-len")])
+            self.assertIn("set-max-listpack-entries has no effect here", skein.log())
+            self.assertEqual(b"OK", skein.ask("ACL", "DRYRUN", "shop", "SET", "other", "v"))
+            skein.ask("CONFIG", "SET", "maxmemory", 10**9)
+            skein.ask("CONFIG", "REWRITE")
+        with self.server(self.release.binary) as theirs:
+            found = settings(theirs)
+            self.assertEqual(changes | {"maxmemory": str(10**9)}, {name: found[name] for name in (*changes, "maxmemory")})
+            self.assertEqual(b"OK", theirs.ask("ACL", "DRYRUN", "shop", "GET", "shop:1"))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,110 @@
+"""Clusters whose nodes are of several kinds: formed shard by shard, read and written through redirections, and
+with one program put in the place of another."""
+
+from .clusters import Cluster, info, nodes, own_id, unless_loading
+from .replication import link_is_up, offset, replica_offset
+from .resp import parse_reply
+from .waiting import wait_until
+
+
+class MixedCluster(Cluster):
+    """Of six binaries the first three are primaries, and the others their replicas in the same order."""
+
+    def __init__(self, binaries, **options):
+        super().__init__(binaries, repl_diskless_sync_delay=0, **options)
+
+    def form(self):
+        primaries, replicas = self.servers[:3], self.servers[3:]
+        for number, server in enumerate(primaries):
+            server.ask("CLUSTER", "ADDSLOTS", *range(number * 5462, min(16384, (number + 1) * 5462)))
+            server.ask("CLUSTER", "SET-CONFIG-EPOCH", number + 1)
+        for number, server in enumerate(self.servers):
+            for other in self.servers[:number]:
+                server.ask("CLUSTER", "MEET", other.host, other.port)
+        ids = {own_id(server) for server in self.servers}
+        wait_until(lambda: all(set(nodes(server)) == ids for server in self.servers), 30, "all to know each other")
+        for primary, replica in zip(primaries, replicas):
+            replica.ask("CLUSTER", "REPLICATE", own_id(primary))
+        self.settle()
+        return self
+
+    def settle(self, timeout=40):
+        """Until all that run have one view of roles and slots, and each replica has caught up with its primary."""
+        try:
+            wait_until(lambda: unless_loading(self._is_settled), timeout, "the cluster to settle")
+        except AssertionError as vain:
+            raise AssertionError(f"{vain}\n{self.story()}") from None
+
+    def _is_settled(self):
+        def view(server):
+            # Without epochs: the families show different ones for replicas.
+            return {node: (row["flags"], row["master"], [slots for slots in row["slots"] if "[" not in slots])
+                    for node, row in nodes(server).items()}
+
+        def follows(replica):
+            primary = self.primary_of(replica)
+            wanted = offset(primary)
+            return link_is_up(replica) and replica_offset(replica) >= wanted
+
+        views = [view(server) for server in self.alive()]
+        return (all(each == views[0] for each in views) and
+                all(info(server)["cluster_state"] == "ok" for server in self.alive()) and
+                all(follows(server) for server in self.alive() if not is_primary(server)))
+
+    def story(self):
+        return "\n".join(f"== {server.binary} {server.address}\n{server.log()[-1800:]}" for server in self.servers)
+
+    def at_port(self, port):
+        return next(server for server in self.servers if server.port == int(port))
+
+    def primary_of(self, replica):
+        return self.at_port(replica.info("replication")["master_port"])
+
+    def fail_over_to(self, replica):
+        old = self.primary_of(replica)
+        replica.ask("CLUSTER", "FAILOVER")
+        try:
+            wait_until(lambda: is_primary(replica) and not is_primary(old), 20, "CLUSTER FAILOVER to end")
+        except AssertionError as vain:
+            raise AssertionError(f"{vain}\n{self.story()}") from None
+        self.settle()
+
+    def swap(self, server, binary):
+        """Another program in the same folder, at the same address."""
+        server.ask("SAVE")
+        server.terminate()
+        server.binary = binary
+        server.start()
+        self.settle()
+
+
+def is_primary(server):
+    return server.info("replication")["role"] == "master"
+
+
+class Redirected:
+    """A client that follows MOVED."""
+
+    def __init__(self, cluster):
+        self._cluster = cluster
+        self._connections = {}
+
+    def ask(self, *words):
+        server = self._cluster.alive()[0]
+        for _ in range(5):
+            if server.port not in self._connections:
+                self._connections[server.port] = server.connect()
+            kind, payload = parse_reply(self._connections[server.port].request(*words))
+            if kind != "-":
+                return payload
+            if not payload.startswith(b"MOVED"):
+                break
+            server = self._cluster.at_port(payload.rpartition(b":")[2])
+        raise AssertionError(f"{words[:3]}: {payload.decode()}")
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for connection in self._connections.values():
+            connection.close()
