@@ -155,6 +155,10 @@ void write_hash(Commands& out, const Entry& entry) {
   const HashView hash(entry);
   Elements fields(out, "HSET", entry.key(), hash.size(), 2);
   hash.each([&](std::string_view field, std::string_view value) { fields.add({field, value}); });
+  if (!hash.has_expiries()) return;
+  hash.each_with_expiry([&](std::string_view field, std::string_view, std::optional<UnixMillis> expiry) {
+    if (expiry) out.whole({"HPEXPIREAT", entry.key(), Digits(expiry->value), "FIELDS", "1", field});
+  });
 }
 
 // XCLAIM forgets a delivered entry that is no longer in the stream.
@@ -200,10 +204,11 @@ void write_group(Commands& out, std::string_view key, std::string_view name, con
   });
 }
 
-void write_stream(Commands& out, const Entry& entry) {
+// Redis 6.2 does not know the options that set a stream's counters.
+void write_stream(Commands& out, const Entry& entry, RdbAudience audience) {
   const Stream& stream = stream_of(entry);
-  if (waits_for_lost_entries(stream)) {
-    ValueDumper dumper(false);
+  if (audience.age == PeerAge::kRedis62 || waits_for_lost_entries(stream)) {
+    ValueDumper dumper(false, audience);
     return out.whole({"RESTORE", entry.key(), "0", dumper.dump(entry)});
   }
   write_entries(out, entry.key(), stream);
@@ -213,14 +218,14 @@ void write_stream(Commands& out, const Entry& entry) {
   for (const auto& [name, group] : stream.groups()) write_group(out, entry.key(), name, group);
 }
 
-void write_value(Commands& out, const Entry& entry) {
+void write_value(Commands& out, const Entry& entry, RdbAudience audience) {
   switch (entry.type()) {
     case ValueType::kString: return write_string(out, entry);
     case ValueType::kList: return write_list(out, entry);
     case ValueType::kSet: return write_set(out, entry);
     case ValueType::kZset: return write_zset(out, entry);
     case ValueType::kHash: return write_hash(out, entry);
-    case ValueType::kStream: return write_stream(out, entry);
+    case ValueType::kStream: return write_stream(out, entry, audience);
   }
 }
 
@@ -237,7 +242,7 @@ Result<void> write_base(const Keyspace& keyspace, const RdbFacts& facts, const B
     out.whole({"SELECT", Digits(i)});
     db.walk([&](const Entry& entry) {
       if (out.failed()) return;
-      write_value(out, entry);
+      write_value(out, entry, options.audience);
       if (entry.has_expiry()) out.whole({"PEXPIREAT", entry.key(), Digits(entry.expiry().value)});
       if (++written % kProgressKeys == 0 && options.progress) options.progress(written);
     });

@@ -63,12 +63,31 @@ std::optional<Complaint> replicas_not_in_sync(const NodeCondition& node) {
                    "INFO replication has their states, their logs say more"};
 }
 
+std::optional<Complaint> replica_too_old(const NodeCondition& node) {
+  if (!node.refused_replica) return std::nullopt;
+  const auto& refused = *node.refused_replica;
+  return Complaint{fmt::format("replica {} is refused: {}", refused.address, refused.reason), refused.cure};
+}
+
+std::optional<Complaint> oldest_peer_lowered(const NodeCondition& node) {
+  if (!node.lowered_peer) return std::nullopt;
+  const auto& peer = *node.lowered_peer;
+  return Complaint{
+      fmt::format(
+          "oldest-peer was lowered to {0} for {1}: commands are refused whose data Redis {0} cannot hold; {2}",
+          peer.version, peer.by,
+          peer.is_connected ? "such a replica is connected" : "no such replica is connected now"),
+      "once no replica is that old, and none is to come back: CONFIG SET oldest-peer none"};
+}
+
 constexpr Check kReplicationChecks[] = {
     {"kTooFewReplicas", Severity::kCritical, too_few_replicas},
     {"kResigned", Severity::kWarning, resigned},
     {"kStaleReadsRefused", Severity::kCritical, stale_reads_refused},
     {"kPrimaryLinkDown", Severity::kWarning, primary_lost},
     {"kReplicasNotInSync", Severity::kWarning, replicas_not_in_sync},
+    {"kReplicaTooOld", Severity::kWarning, replica_too_old},
+    {"kOldestPeerLowered", Severity::kNotice, oldest_peer_lowered},
 };
 
 }  // namespace

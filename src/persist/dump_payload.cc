@@ -13,6 +13,7 @@
 #include "rdb_reader.h"
 #include "rdb_refusals.h"
 #include "values/rdb_types.h"
+#include "values/value_forms.h"
 
 namespace skein {
 
@@ -21,8 +22,8 @@ namespace {
 using Version = std::uint16_t;
 constexpr std::size_t kFooterSize = sizeof(Version) + rdb::kChecksumSize;
 
-std::string_view with_footer(rdb::Encoder& out) {
-  out.little_endian(Version{rdb::kWrittenVersion});
+std::string_view with_footer(rdb::Encoder& out, rdb::Form form) {
+  out.little_endian(static_cast<Version>(form));
   out.little_endian(crc64(0, out.view()));
   return out.view();
 }
@@ -76,15 +77,21 @@ Result<PayloadValue> find_value(std::string_view payload) {
 
 }  // namespace
 
-ValueDumper::ValueDumper(bool compress)
-    : out_(std::make_unique<rdb::Encoder>(nullptr, rdb::Encoder::Options{.compress = compress})) {}
+ValueDumper::ValueDumper(bool compress, RdbAudience audience)
+    : out_(std::make_unique<rdb::Encoder>(nullptr, rdb::Encoder::Options{.compress = compress})),
+      audience_(audience) {}
 ValueDumper::~ValueDumper() = default;
 
 std::string_view ValueDumper::dump(const Entry& entry) {
   out_->start_over();
-  out_->byte(rdb::type_of(entry));
-  rdb::encode_value(*out_, entry);
-  return with_footer(*out_);
+  const rdb::Form form = rdb::choose_form(audience_, {.field_expiries = rdb::has_field_expiries(entry)});
+  out_->byte(rdb::type_in(form, entry));
+  rdb::encode_in(form, *out_, entry);
+  return with_footer(*out_, form);
+}
+
+bool is_payload_for_all(std::string_view payload, PeerAge oldest) {
+  return version_of(payload) <= static_cast<Version>(rdb::choose_form({.age = oldest}, {}));
 }
 
 std::string dump_libraries(const std::vector<std::string>& codes, bool compress) {
@@ -93,7 +100,7 @@ std::string dump_libraries(const std::vector<std::string>& codes, bool compress)
     out.byte(rdb::opcode::kFunction);
     out.string(code);
   }
-  return std::string(with_footer(out));
+  return std::string(with_footer(out, rdb::Form::kRedis70));
 }
 
 Result<std::vector<std::string>> restore_libraries(std::string_view payload) {
@@ -123,8 +130,6 @@ bool is_unsummed_payload(std::string_view payload) {
   return is_dump_payload(payload, false) && stored_sum(payload) == 0 &&
          lineage_of_payload(payload) == rdb::Lineage::kRedis;
 }
-
-bool is_newer_payload(std::string_view payload) { return version_of(payload) > rdb::kWrittenVersion; }
 
 std::size_t unpacked_size(std::string_view payload) {
   const auto value = find_value(payload);

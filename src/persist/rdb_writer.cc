@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include <skein/base/redis_version.h>
 #include <skein/keyspace/keyspace.h>
 
 #include "rdb_encoder.h"
 #include "rdb_format.h"
-#include "values/rdb_types.h"
+#include "values/value_forms.h"
 
 namespace skein {
 
@@ -56,7 +58,8 @@ void write_functions(Encoder& out, const RdbFacts& facts) {
 
 class KeyWriter {
  public:
-  KeyWriter(Encoder& out, const RdbWriteOptions& options) : out_(out), options_(options) {}
+  KeyWriter(Encoder& out, rdb::Form form, const RdbWriteOptions& options)
+      : out_(out), form_(form), options_(options) {}
 
   void write(const Database& db) {
     out_.byte(opcode::kSelectDb);
@@ -86,19 +89,20 @@ class KeyWriter {
       out_.byte(opcode::kFrequency);
       out_.byte(static_cast<std::uint8_t>(db.frequency(entry)));
     }
-    out_.byte(rdb::type_of(entry));
+    out_.byte(rdb::type_in(form_, entry));
     out_.string(entry.key());
-    rdb::encode_value(out_, entry);
+    rdb::encode_in(form_, out_, entry);
     if (++written_ % kProgressKeys == 0) report();
   }
 
   Encoder& out_;
+  rdb::Form form_;
   const RdbWriteOptions& options_;
   std::uint64_t written_ = 0;
 };
 
-void write_databases(Encoder& out, const Keyspace& keyspace, const RdbWriteOptions& options) {
-  KeyWriter writer(out, options);
+void write_databases(Encoder& out, rdb::Form form, const Keyspace& keyspace, const RdbWriteOptions& options) {
+  KeyWriter writer(out, form, options);
   for (int i = 0; i < keyspace.count() && !out.failed(); ++i) {
     if (keyspace.db(i).size() > 0) writer.write(keyspace.db(i));
   }
@@ -107,15 +111,23 @@ void write_databases(Encoder& out, const Keyspace& keyspace, const RdbWriteOptio
 
 }  // namespace
 
+int rdb_version_for(const Keyspace& keyspace, RdbAudience audience) {
+  return static_cast<int>(rdb::choose_form(audience, {.field_expiries = keyspace.expiring_hashes() != 0,
+                                                      .functions = !keyspace.libraries().all().empty()}));
+}
+
 Result<void> write_rdb(const Keyspace& keyspace, const RdbFacts& facts, const RdbWriteOptions& options,
                        ByteSink& sink) {
   Encoder out(&sink, {.compress = options.compress, .checksum = options.checksum});
-  static_assert(rdb::kWrittenVersion == 10);
-  out.raw(rdb::kMagic);
-  out.raw("0010");
+  const rdb::Form form =
+      rdb::choose_form(options.audience,
+                       {.field_expiries = options.with_keys && keyspace.expiring_hashes() != 0,
+                        .functions = options.with_functions && !facts.functions.empty()});
+  const std::string_view magic = form == rdb::Form::kValkey9 ? rdb::kValkeyMagic : rdb::kMagic;
+  out.raw(fmt::format("{}{:0{}}", magic, static_cast<int>(form), rdb::kHeaderSize - magic.size()));
   write_facts(out, facts);
   if (options.with_functions) write_functions(out, facts);
-  if (options.with_keys) write_databases(out, keyspace, options);
+  if (options.with_keys) write_databases(out, form, keyspace, options);
   out.byte(opcode::kEof);
   // The sum covers what comes before it, so that has to be through.
   if (auto flushed = out.flush(); !flushed) return flushed;

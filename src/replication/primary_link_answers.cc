@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/base/wire_words.h>
 #include <skein/resp/missing_right.h>
 #include <skein/resp/request_text.h>
 
@@ -114,7 +115,8 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
     request_text::append(bytes, {"REPLCONF", "ip-address", settings_.announced_ip});
     open.push_back(Question::kIp);
   }
-  request_text::append(bytes, {"REPLCONF", "capa", "eof", "capa", "psync2"});
+  request_text::append(bytes,
+                       {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", wire_words::kSkeinCapability});
   open.push_back(Question::kCapabilities);
   // A command of its own: Redis refuses all of one in which it stands.
   request_text::append(bytes, {"REPLCONF", "version", kVersionForValkey});

@@ -113,7 +113,6 @@ Result<void> SettingEffects::apply_client_limit() {
 Result<void> SettingEffects::apply(const Directive& directive, const SettingsChange& change) {
   switch (directive.action) {
     case SettingAction::kNone:
-    case SettingAction::kOldestPeer:
     case SettingAction::kLookAtDump: break;  // once, when all have been applied
     case SettingAction::kListen: return listen_anew(directive, change);
     case SettingAction::kEnterDirectory: {
@@ -135,6 +134,7 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
       break;
     case SettingAction::kCrashReports: parts_.tuning.apply_crash_reports(); break;
     case SettingAction::kAllocatorThread: parts_.tuning.apply_allocator_thread(); break;
+    case SettingAction::kOldestPeer: return parts_.replication.replicas().judge_oldest_peer();
     case SettingAction::kWatchdog: parts_.tuning.apply_watchdog(); break;
   }
   return {};
@@ -188,7 +188,10 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
                          .files = [this] {
                            return std::make_unique<ConfigFilesFrom>(parts_.process.start_directory);
                          }};
-    rewritten = skein::rewrite_config(*old_text, parts_.config, next, extent);
+    // What replicas have found is kept in a file of its own: redis-server would not start with this line.
+    Config given = parts_.config;
+    given.found_oldest_peer(PeerAge::kCurrent);
+    rewritten = skein::rewrite_config(*old_text, given, next, extent);
     result = file->replace_whole(with_users(rewritten.text));
   }
   if (!result) {

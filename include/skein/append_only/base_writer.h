@@ -16,6 +16,7 @@ namespace skein::append_only {
 
 struct BaseOptions {
   bool with_time = false;  // aof-timestamp-enabled: begins with when it was written
+  RdbAudience audience = {};
   // Called after every thousand keys or so with how many are written.
   std::function<void(std::uint64_t keys)> progress;
 };

@@ -17,4 +17,9 @@ inline constexpr std::string_view kNewReplica = "replica";
 // Where Sentinels greet each other on the servers they watch.
 inline constexpr std::string_view kHelloChannel = "__sentinel__:hello";
 
+// Our own, in REPLCONF: a Skein's capability as a replica; and what a version follows, in a primary's stream
+// and in a replica's ACK.
+inline constexpr std::string_view kSkeinCapability = "skein";
+inline constexpr std::string_view kOldestPeerIs = "oldest-peer=";
+
 }  // namespace skein::wire_words

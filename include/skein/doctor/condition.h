@@ -71,6 +71,20 @@ struct NodeCondition {
   std::uint64_t replicas_wanted =
       0;  // min-replicas-to-write; set while there are fewer and writes are refused
 
+  // Replicas of other versions.
+  struct LoweredPeer {
+    std::string version;  // oldest-peer
+    std::string by;
+    bool is_connected = false;  // a replica that needs it
+  };
+  std::optional<LoweredPeer> lowered_peer;
+  struct RefusedReplica {
+    std::string address;
+    std::string reason;
+    std::string cure;
+  };
+  std::optional<RefusedReplica> refused_replica;
+
   std::optional<milliseconds> resigned_for;  // it has asked a Sentinel for a failover, and refuses writes
 
   // The primary of this replica.

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/redis_version.h>
 #include <skein/base/result.h>
 #include <skein/keyspace/entry.h>
 #include <skein/keyspace/value_rules.h>
@@ -19,10 +20,10 @@ namespace rdb {
 class Encoder;
 }
 
-// Gives values out as payloads, one after the other.
+// Gives values out as payloads, one after the other, each in the version that it needs.
 class ValueDumper {
  public:
-  explicit ValueDumper(bool compress);
+  explicit ValueDumper(bool compress, RdbAudience audience = {});
   ~ValueDumper();
   ValueDumper(const ValueDumper&) = delete;
   ValueDumper& operator=(const ValueDumper&) = delete;
@@ -31,14 +32,17 @@ class ValueDumper {
 
  private:
   std::unique_ptr<rdb::Encoder> out_;
+  RdbAudience audience_;
 };
+
+// Whether all replicas take a payload as it is, if none is older than `oldest`. Of bytes that passed
+// is_dump_payload.
+[[nodiscard]] bool is_payload_for_all(std::string_view payload, PeerAge oldest);
 
 // Version and checksum agree with the bytes; nothing is said of the value inside.
 [[nodiscard]] bool is_dump_payload(std::string_view payload, bool checks_sum = true);
 // It has 0 for a checksum, as those that Redis sends itself while it moves slots.
 [[nodiscard]] bool is_unsummed_payload(std::string_view payload);
-// Of bytes that passed is_dump_payload: Redis 7.0 would refuse their version.
-[[nodiscard]] bool is_newer_payload(std::string_view payload);
 
 // How large the value is once it is unpacked, or the payload where that says no more. Of bytes that passed
 // is_dump_payload; the value itself may still be damaged.

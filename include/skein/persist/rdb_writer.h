@@ -1,5 +1,5 @@
-// Writes a data set as an RDB file of version 10, as Redis 7.0 does (the format is described in
-// docs/rdb.md).
+// Writes a data set as an RDB file: of version 10, as Redis 7.0 does, unless the data needs a later one or
+// the reader an earlier one (the format is described in docs/rdb.md).
 //
 // Knows no files and no processes: it walks a keyspace that nobody changes meanwhile, in
 // practice a forked child's.
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/redis_version.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/keyspace/database.h>
@@ -49,9 +50,13 @@ struct RdbWriteOptions {
   bool checksum = true;   // rdbchecksum; without it the sum is written as 0
   bool with_keys = true;  // rdb-filter-only may leave out either
   bool with_functions = true;
+  RdbAudience audience = {};
   // Called after every thousand keys or so with how many are written; for a child's progress report.
   std::function<void(std::uint64_t keys)> progress;
 };
+
+// The version that all of this data set is written in.
+[[nodiscard]] int rdb_version_for(const Keyspace& keyspace, RdbAudience audience);
 
 // The first error of the sink ends it.
 [[nodiscard]] Result<void> write_rdb(const Keyspace& keyspace, const RdbFacts& facts,

@@ -15,15 +15,17 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/redis_version.h>
 #include <skein/base/time.h>
 
 namespace skein {
 
-// What of the data set a replica asked for (REPLCONF rdb-filter-only). Different wishes never
-// share a snapshot.
+// What of the data set a replica asked for (REPLCONF rdb-filter-only), and in which form. Different wishes
+// never share a snapshot.
 struct SnapshotWish {
   bool keys = true;
   bool functions = true;
+  RdbAudience audience = {};
   [[nodiscard]] bool is_filtered() const { return !keys || !functions; }
   friend bool operator==(const SnapshotWish&, const SnapshotWish&) = default;
 };

@@ -1,7 +1,10 @@
 // The commands of replicas and of clients that wait for them: REPLCONF, PSYNC, SYNC, WAIT. REPLICAOF and the
 // commands that describe replication are elsewhere.
+#include <algorithm>
+
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
+#include <skein/base/wire_words.h>
 #include <skein/command/waiting_room.h>
 #include <skein/commands/replication/specs.h>
 #include <skein/services/replication_actions.h>
@@ -45,10 +48,33 @@ Option read_address(Call& call, std::size_t at) {
   return Option::kTaken;
 }
 
+std::optional<PeerAge> parse_oldest_peer(std::string_view word) {
+  if (!word.starts_with(wire_words::kOldestPeerIs)) return std::nullopt;
+  word.remove_prefix(wire_words::kOldestPeerIs.size());
+  const auto* found = std::find(kPeerAgeWords.begin(), kPeerAgeWords.end(), word);
+  if (found == kPeerAgeWords.end()) return std::nullopt;
+  return static_cast<PeerAge>(found - kPeerAgeWords.begin());
+}
+
 // Words we do not know are of later versions: what they offer is not used.
 Option read_capability(Call& call, std::size_t at) {
   if (call.is_word(at, "eof")) introduced(call).capable_of_eof = true;
   if (call.is_word(at, "psync2")) introduced(call).capable_of_psync2 = true;
+  if (call.is_word(at, wire_words::kSkeinCapability)) introduced(call).is_skein = true;
+  if (const auto age = parse_oldest_peer(call.arg(at)); age && call.session.is_primary_link)
+    services_of(call).replication.on_primary_oldest_peer(*age);
+  return Option::kTaken;
+}
+
+// Valkey's: major.minor.patch, each a byte.
+Option read_version(Call& call, std::size_t at) {
+  const std::string_view version = call.arg(at);
+  const auto major = parse_uint64(version.substr(0, version.find('.')));
+  if (!major || *major > UINT8_MAX || std::count(version.begin(), version.end(), '.') != 2) {
+    call.reply.error(fmt::format("ERR Unrecognized version format: {}", errors::shown(version)));
+    return Option::kRefused;
+  }
+  introduced(call).valkey_major = static_cast<int>(*major);
   return Option::kTaken;
 }
 
@@ -61,6 +87,7 @@ Option read_acknowledgement(Call& call, std::size_t at) {
   if (at + 2 < call.size() && call.is_word(at + 1, "fack")) {
     if (const auto stored = parse_int64(call.arg(at + 2))) aof = ReplOffset{*stored};
   }
+  call.session.replica->oldest_behind = parse_oldest_peer(call.arguments.back()).value_or(PeerAge::kCurrent);
   services_of(call).replication.on_acknowledged(call.session, ReplOffset{*offset}, aof);
   return Option::kEndsCall;
 }
@@ -70,14 +97,21 @@ Option read_question(Call& call) {
   return Option::kEndsCall;
 }
 
-Option read_rdb_only(Call& call, std::size_t at) {
+// Nothing once it was refused.
+std::optional<bool> read_switch(Call& call, std::size_t at) {
   const auto value = call.integer(at);
-  if (!value) return Option::kRefused;
+  if (!value) return std::nullopt;
   if (*value < 0 || *value > 1) {
     call.reply.error(errors::kNeitherZeroNorOne);
-    return Option::kRefused;
+    return std::nullopt;
   }
-  introduced(call).rdb_only = *value == 1;
+  return *value == 1;
+}
+
+Option read_rdb_only(Call& call, std::size_t at) {
+  const auto value = read_switch(call, at);
+  if (!value) return Option::kRefused;
+  introduced(call).rdb_only = *value;
   return Option::kTaken;
 }
 
@@ -117,6 +151,12 @@ Option read_option(Call& call, std::size_t at) {
   if (call.is_word(at, "getack")) return read_question(call);
   if (call.is_word(at, "rdb-only")) return read_rdb_only(call, at + 1);
   if (call.is_word(at, "rdb-filter-only")) return read_filter(call, at + 1);
+  if (call.is_word(at, "version")) return read_version(call, at + 1);
+  // Redis 8 would do without compression and checksum, and takes a snapshot that has them.
+  if (call.is_word(at, "rdb-no-compress") || call.is_word(at, "rdb-no-checksum"))
+    return read_switch(call, at + 1) ? Option::kTaken : Option::kRefused;
+  // Valkey 9 names its node; a replica is known by its address here.
+  if (call.is_word(at, "set-cluster-node-id")) return Option::kTaken;
   call.reply.error(fmt::format("ERR Unrecognized REPLCONF option: {}", call.arg(at)));
   return Option::kRefused;
 }

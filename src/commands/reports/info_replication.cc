@@ -59,6 +59,15 @@ void write_replicas(const InfoSource& from, const ReplicationFacts& facts, InfoT
   }
 }
 
+void write_peers(const InfoSource& from, const ReplicationFacts& facts, InfoText& to) {
+  const PeerAge oldest = from.services.config->oldest_peer();
+  if (oldest != PeerAge::kCurrent) to.field("oldest_peer", name_of(oldest));
+  if (!facts.oldest_peer_lowered_by.empty()) to.field("oldest_peer_lowered_by", facts.oldest_peer_lowered_by);
+  if (!facts.refusal) return;
+  to.field("refused_replica", facts.refusal->replica);
+  to.field("refused_replica_reason", facts.refusal->reason);
+}
+
 }  // namespace
 
 void write_replication_section(const InfoSource& from, InfoText& to) {
@@ -71,6 +80,7 @@ void write_replication_section(const InfoSource& from, InfoText& to) {
       to.field("master_resigned_seconds_left", from.facts.resigned_seconds);
   }
   write_replicas(from, facts, to);
+  write_peers(from, facts, to);
   to.field("master_failover_state", facts.failover_state);
   to.field("master_replid", facts.id.view());
   to.field("master_replid2", facts.former_id.view());

@@ -3,6 +3,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/handling/help.h>
+#include <skein/command/handling/peer_limits.h>
 #include <skein/command/node_facts.h>
 #include <skein/dispatch/nested_calls.h>
 #include <skein/listening/monitors.h>
@@ -69,10 +70,11 @@ constexpr CommandSpec of_function(CommandSpec spec) {
 }
 
 // A change that is made inside run_long gives its effect itself.
-void propagate_call(Call& call) {
+void propagate_call(Call& call, std::span<const std::string_view> words) {
   const NestedCalls unit(services_of(call).dispatcher, call);
-  if (unit.effects() != nullptr) unit.effects()->add_call(call.session.db, call.arguments);
+  if (unit.effects() != nullptr) unit.effects()->add_call(call.session.db, words);
 }
+void propagate_call(Call& call) { propagate_call(call, call.arguments); }
 
 // A library that the primary has loaded is loaded here, however long it takes.
 void limit_loading(const Call& call, ScriptWatch& watch, std::size_t libraries) {
@@ -216,6 +218,7 @@ void function_load(Call& call) {
     if (!call.is_word(i, "replace"))
       return call.reply.error(fmt::format("ERR Unknown option given: {}", errors::shown(call.arg(i))));
   }
+  if (!may_add_functions(call)) return;
   ScriptWatch watch(call, true, "FUNCTION LOAD");
   limit_loading(call, watch, 1);
   const auto name = functions_of(call).load(std::string(call.arg(last)), last > 2, watch);
@@ -253,11 +256,17 @@ void function_restore(Call& call) {
     return call.reply.error(errors::kBadPayload);
   auto codes = restore_libraries(call.arg(2));
   if (!codes) return call.reply.error("ERR " + codes.error().message());
+  if (!may_add_functions(call)) return;
+  // Replicas refuse the payload of a later version than theirs, whatever is in it.
+  std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
+  std::string payload;
+  if (!is_payload_for_all(call.arg(2), PeerAge::kRedis70))
+    effect[2] = payload = dump_libraries(*codes, call.node.settings.rdbcompression);
   ScriptWatch watch(call, true, "FUNCTION RESTORE");
   limit_loading(call, watch, codes->size());
   const auto restored = functions_of(call).restore(std::move(*codes), *policy, watch);
   if (!restored) return call.reply.error("ERR " + restored.error().message());
-  propagate_call(call);
+  propagate_call(call, effect);
   call.reply.ok();
 }
 

@@ -7,8 +7,10 @@
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
 #include <skein/command/handling/expiry_options.h>
+#include <skein/command/handling/peer_limits.h>
 #include <skein/command/handling/room.h>
 #include <skein/commands/transfer/specs.h>
+#include <skein/keyspace/hash_entry.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/replication_actions.h>
@@ -23,7 +25,8 @@ void dump(Call& call) {
   if (entry == nullptr) {
     call.reply.null();
   } else if (has_room_for_payload(call, *entry)) {
-    call.reply.bulk(ValueDumper(call.node.settings.rdbcompression).dump(*entry));
+    const Settings& settings = call.node.settings;
+    call.reply.bulk(ValueDumper(settings.rdbcompression, settings.rdb_audience()).dump(*entry));
   }
 }
 
@@ -75,23 +78,41 @@ std::optional<UnixMillis> expiry_of(const Call& call, std::int64_t ttl, bool abs
                                               static_cast<std::uint64_t>(call.now.wall.value))};
 }
 
-// Replicas are told the moment, and nothing of the time that has passed on the way. A payload of a newer
-// server reaches them as DUMP gives it here: they may be older than that server, or of the other family.
-void propagate_restore(Call& call, const KeyRef& key, std::optional<UnixMillis> moved_expiry) {
-  const bool is_newer = is_newer_payload(call.arg(3));
-  if (!moved_expiry && !is_newer) return;
-  call.propagated = true;
+bool has_expiring_fields(const Entry& entry) {
+  return entry.type() == ValueType::kHash && HashView(entry).has_expiries();
+}
+
+// No payload of such a hash is read by both families, and the stream is the same for all replicas.
+void propagate_as_commands(Call& call, const Entry& entry) {
+  call.effects->begin_unit();
+  call.propagate({"DEL", entry.key()});
+  HashView(entry).each_with_expiry(
+      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
+        call.propagate({"HSET", entry.key(), field, value});
+        if (expiry) call.propagate({"HPEXPIREAT", entry.key(), Digits{expiry->value}, "FIELDS", "1", field});
+      });
+  if (entry.has_expiry()) call.propagate({"PEXPIREAT", entry.key(), Digits{entry.expiry().value}});
+  call.effects->end_unit();
+}
+
+// Replicas are told the moment, and nothing of the time that has passed on the way; and a payload that each
+// of them reads.
+void propagate_restore(Call& call, const Entry& entry, bool is_absolute) {
   if (call.effects == nullptr) return;
+  if (has_expiring_fields(entry)) return propagate_as_commands(call, entry);
+  const bool is_relative = entry.has_expiry() && !is_absolute;
+  const bool suits = is_payload_for_all(call.arg(3), peer_limit(call));
+  if (suits && !is_relative) return;
   std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
-  const Digits moment{moved_expiry.value_or(UnixMillis{}).value};
-  if (moved_expiry) {
+  const Digits moment{is_relative ? entry.expiry().value : 0};
+  if (is_relative) {
     effect[2] = moment;
     effect.emplace_back("ABSTTL");
   }
   std::optional<ValueDumper> dumper;
-  if (is_newer) effect[3] = dumper.emplace(call.node.settings.rdbcompression).dump(*call.db().peek(key));
-  tell_owed_removals(call.keyspace.context(), *call.effects);
-  call.effects->add(call.session.db, effect);
+  if (!suits)
+    effect[3] = dumper.emplace(call.node.settings.rdbcompression, RdbAudience{peer_limit(call)}).dump(entry);
+  call.propagate(effect);
 }
 
 void restore(Call& call) {
@@ -138,9 +159,11 @@ void restore(Call& call) {
       call.propagate_nothing();
     }
   } else {
+    if (has_expiring_fields(**entry) && !may_expire_fields(call)) return;
     (*entry)->set_access_clock(call.db().access_clock(options->use));
+    const Entry& restored = **entry;
     call.db().adopt(key, std::move(*entry), KeyEvent::kRestore);
-    propagate_restore(call, key, options->absolute ? std::nullopt : expiry);
+    propagate_restore(call, restored, options->absolute);
   }
   call.reply.ok();
 }

@@ -112,7 +112,7 @@ class RequestWriter {
                   ? (replace ? "*5\r\n$14\r\nRESTORE-ASKING\r\n" : "*4\r\n$14\r\nRESTORE-ASKING\r\n")
                   : (replace ? "*5\r\n$7\r\nRESTORE\r\n" : "*4\r\n$7\r\nRESTORE\r\n")),
         tail_(replace ? "$7\r\nREPLACE\r\n" : ""),
-        dumper_(call.node.settings.rdbcompression) {}
+        dumper_(call.node.settings.rdbcompression, call.node.settings.rdb_audience()) {}
 
   void add(const KeyRef& key, const Entry& entry) {
     out_ += head_;

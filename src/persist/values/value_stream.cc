@@ -153,11 +153,11 @@ class StreamBuilder final : public ValueBuilder {
   Losses losses_;
 };
 
-void write_group(Encoder& encoder, std::string_view name, const StreamGroup& group) {
+void write_group(Encoder& encoder, std::string_view name, const StreamGroup& group, bool with_counters) {
   encoder.string(name);
   encoder.length(group.last_id.ms);
   encoder.length(group.last_id.seq);
-  encoder.length(group.entries_read.value_or(kUnknown));
+  if (with_counters) encoder.length(group.entries_read.value_or(kUnknown));
   encoder.length(group.pending().size());
   group.pending().walk({}, [&](const PendingEntry& entry) {
     encoder.raw(id_bytes(entry.id));
@@ -177,6 +177,25 @@ void write_group(Encoder& encoder, std::string_view name, const StreamGroup& gro
   }
 }
 
+// The counters came with Redis 7.0.
+void write_parts(Encoder& encoder, const Stream& stream, bool with_counters) {
+  encoder.length(stream.nodes());
+  stream.each_node([&](StreamId first, std::string_view bytes) {
+    encoder.string(id_bytes(first));
+    encoder.string(bytes);
+  });
+  for (const std::uint64_t number : {std::uint64_t{stream.size()}, stream.last_id().ms, stream.last_id().seq})
+    encoder.length(number);
+  if (with_counters) {
+    const StreamId first = stream.first_id();
+    const StreamId deleted = stream.max_deleted_id();
+    for (const std::uint64_t number : {first.ms, first.seq, deleted.ms, deleted.seq, stream.entries_added()})
+      encoder.length(number);
+  }
+  encoder.length(stream.groups().size());
+  for (const auto& [name, group] : stream.groups()) write_group(encoder, name, group, with_counters);
+}
+
 }  // namespace
 
 template <std::uint8_t kType>
@@ -189,21 +208,9 @@ template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince72>()
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince86>();
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince88>();
 
-void write_stream(Encoder& encoder, const Entry& entry) {
-  const Stream& stream = stream_of(entry);
-  encoder.length(stream.nodes());
-  stream.each_node([&](StreamId first, std::string_view bytes) {
-    encoder.string(id_bytes(first));
-    encoder.string(bytes);
-  });
-  const StreamId first = stream.first_id();
-  for (const std::uint64_t number :
-       {std::uint64_t{stream.size()}, stream.last_id().ms, stream.last_id().seq, first.ms, first.seq,
-        stream.max_deleted_id().ms, stream.max_deleted_id().seq, stream.entries_added(),
-        std::uint64_t{stream.groups().size()}}) {
-    encoder.length(number);
-  }
-  for (const auto& [name, group] : stream.groups()) write_group(encoder, name, group);
+void write_stream(Encoder& encoder, const Entry& entry) { write_parts(encoder, stream_of(entry), true); }
+void write_stream_before_7(Encoder& encoder, const Entry& entry) {
+  write_parts(encoder, stream_of(entry), false);
 }
 
 }  // namespace skein::rdb

@@ -124,5 +124,6 @@ struct StreamShape {
 template <std::uint8_t kType>
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_stream_builder();
 void write_stream(Encoder& encoder, const Entry& entry);
+void write_stream_before_7(Encoder& encoder, const Entry& entry);
 
 }  // namespace skein::rdb

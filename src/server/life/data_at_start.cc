@@ -34,7 +34,9 @@ void DataAtStart::prepare() {
   remove_unfinished_dumps(settings.dir, settings.dbfilename);
   if (const DumpPlace place(parts_.snapshots.path()); place.kind() == DumpPlace::Kind::kOwnLink)
     remove_unfinished_dumps(place.folder(), place.file().substr(place.folder().size()));
-  if (!parts_.role.is_sentinel()) parts_.snapshots.look_at_place();
+  if (parts_.role.is_sentinel()) return;
+  parts_.snapshots.look_at_place();
+  parts_.replication.replicas().load_oldest_peer();
 }
 
 void DataAtStart::remove_unfinished_dumps(const std::string& folder, std::string_view dump) {

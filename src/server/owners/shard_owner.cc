@@ -19,6 +19,8 @@ void ShardOwner::on_following(const PrimaryAddress& primary) {
   if (!parts_.config->cluster_enabled) parts_.config.found_primary(primary);
 }
 
+void ShardOwner::on_oldest_peer_found(PeerAge age) { parts_.config.found_oldest_peer(age); }
+
 void ShardOwner::on_acknowledged() { parts_.shutdown.judge(); }
 
 void ShardOwner::before_new_data(const DataReplacement& by) { parts_.append_only.before_new_data(by); }

@@ -31,6 +31,7 @@ class ShardOwner final : public ReplicationOwner {
 
   void on_replication_changed() override;
   void on_following(const PrimaryAddress& primary) override;
+  void on_oldest_peer_found(PeerAge age) override;
   void on_acknowledged() override;
   void before_new_data(const DataReplacement& by) override;
   void on_stream_restarts() override;

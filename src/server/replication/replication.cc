@@ -27,7 +27,9 @@ Replication::Replication(Parts parts, ReplicationOwner& owner)
                  .feed = feed_,
                  .history = history_,
                  .logger = parts.logger,
-                 .node = owner},
+                 .node = owner,
+                 .keyspace = parts.keyspace,
+                 .facts = parts.facts},
                 *this),
       link_({.loop = parts.loop,
              .config = parts.config,
@@ -133,6 +135,7 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
                     host, port, log_.end().value, history_.id.view()));
   }
   parts_.logger.set_role('S');
+  primary_oldest_peer_ = PeerAge::kCurrent;
   link_.follow(std::string(host), port);
   owner_.on_following({.host = std::string(host), .port = port});
   refresh_feed();
@@ -142,7 +145,9 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
 
 void Replication::stop_following() {
   if (!follows_primary()) return;
+  const std::string primary = fmt::format("{}:{}", link_.host(), link_.port());
   if (!link_.stop()) return;  // later
+  replicas_.inherit_oldest_peer(std::exchange(primary_oldest_peer_, PeerAge::kCurrent), primary);
   owner_.on_following({});
   history_.branch(random_, log_.end());
   parts_.logger.notice(
@@ -161,6 +166,7 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
   replicas_.disconnect_all("a new data set came from the primary");
   owner_.on_stream_restarts();
   history_ = {.id = id, .former = std::nullopt};
+  primary_oldest_peer_ = PeerAge::kCurrent;
   log_.restart(offset);
   log_.open();
   owner_.on_new_data(facts);
@@ -236,6 +242,7 @@ void Replication::keep_alive(MonoTime now) {
 void Replication::apply_settings() {
   log_.set_backlog(parts_.config->repl_backlog_size);
   link_.apply_settings();
+  replicas_.apply_settings();
 }
 
 void Replication::tell_removal_of(Slot slot) {

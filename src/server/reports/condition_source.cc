@@ -99,6 +99,13 @@ void ConditionSource::note_replication(NodeCondition& node) {
   node.replicas_in_sync = parts_.replication.replicas_in_sync(now).value_or(node.replicas);
   if (const auto& until = parts_.sentinels.resignation().refuses_until())
     node.resigned_for = at_least_none(*until - now.mono);
+  if (const PeerAge found = parts_.config->oldest_peer_found; found != PeerAge::kCurrent) {
+    node.lowered_peer = {.version = std::string(name_of(found)),
+                         .by = facts.oldest_peer_lowered_by,
+                         .is_connected = parts_.front.facts.oldest_replica >= found};
+  }
+  if (facts.refusal)
+    node.refused_replica = {facts.refusal->replica, facts.refusal->reason, facts.refusal->cure};
   node.replicas_copying = parts_.replication.replicas_copying();
   if (!node.is_replica && !parts_.replication.has_enough_replicas(now))
     node.replicas_wanted = static_cast<std::uint64_t>(parts_.config->min_replicas_to_write);

@@ -108,8 +108,9 @@ class KeyDelay {
 Result<void> write(const SnapshotPlan& plan, const std::function<void(std::uint64_t)>& progress,
                    ByteSink& sink) {
   if (plan.as_commands) {
-    return append_only::write_base(plan.keyspace, plan.facts,
-                                   {.with_time = plan.with_time, .progress = progress}, sink);
+    return append_only::write_base(
+        plan.keyspace, plan.facts,
+        {.with_time = plan.with_time, .audience = plan.what.audience, .progress = progress}, sink);
   }
   RdbWriteOptions what = plan.what;
   what.progress = progress;

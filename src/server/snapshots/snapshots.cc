@@ -139,7 +139,7 @@ class Snapshots::State {
   Result<void> save_now() {
     if (config_->dbfilename.empty()) return refuse_without_name("Write error saving DB on disk");
     const MonoTime begun = read_boot_clock();
-    SnapshotPlan what = plan({}, "");
+    SnapshotPlan what = plan(own_form(), "");
     const DumpPlace place = place_of_next_dump();
     what.keeper = &dumps_;
     what.place = &place;
@@ -157,7 +157,7 @@ class Snapshots::State {
     return {};
   }
 
-  Result<void> save_in_background() { return begin_file({}, false, {}); }
+  Result<void> save_in_background() { return begin_file(own_form(), false, {}); }
 
   // A file that has only a part of the data, or is not for keeping, leaves dbfilename and its figures alone.
   Result<void> begin_file(const RdbWriteOptions& what, bool temporary,
@@ -368,6 +368,10 @@ class Snapshots::State {
             .allows_scraps = true};
   }
 
+  [[nodiscard]] RdbWriteOptions own_form() const {
+    return {.audience = config_->rdb_audience(), .progress = {}};
+  }
+
   [[nodiscard]] SnapshotPlan plan(const RdbWriteOptions& what, std::string_view title) const {
     const Settings& settings = config_.settings();
     SnapshotPlan made{.keyspace = keyspace_, .facts = owner_.snapshot_facts(), .what = what};
@@ -384,7 +388,7 @@ class Snapshots::State {
   }
 
   [[nodiscard]] SnapshotPlan base_plan() const {
-    SnapshotPlan made = plan({}, "redis-aof-rewrite");
+    SnapshotPlan made = plan(own_form(), "redis-aof-rewrite");
     made.facts.aof_base = true;
     made.sync_on_the_way = config_->aof_rewrite_incremental_fsync;
     made.as_commands = !base_is_snapshot();

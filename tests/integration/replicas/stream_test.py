@@ -238,7 +238,7 @@ class Streams(unittest.TestCase):
                       ["REPLCONF", "capa", "nosuch"], ["REPLCONF", "ip-address", "x" * 300], ["REPLCONF", "rdb-only", "abc"],
                       ["REPLCONF", "rdb-only", "1"], ["REPLCONF", "rdb-filter-only", "nosuch"],
                       ["REPLCONF", "rdb-filter-only", "functions"], ["REPLCONF", "rdb-filter-only", ""],
-                      ["REPLCONF", "version", "1.2.3"], ["PSYNC", "?"], ["PSYNC"], ["SYNC", "x"],
+                      ["PSYNC", "?"], ["PSYNC"], ["SYNC", "x"],
                       ["PSYNC", "?", "abc"], ["REPLICAOF"], ["REPLICAOF", "a"], ["SLAVEOF", "NO", "ONE"],
                       ["REPLICAOF", "127.0.0.1", "0"], ["REPLICAOF", "127.0.0.1", "65536"], ["REPLICAOF", "no", "one"],
                       ["FAILOVER", "ABORT"], ["WAIT", "abc", "1"], ["WAIT", "1", "abc"], ["WAIT", "-1", "1"], ["ROLE"]):

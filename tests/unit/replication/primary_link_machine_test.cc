@@ -97,7 +97,8 @@ TEST_F(Linked, SaysWhatRedisSays) {
             "*3\r\n$4\r\nAUTH\r\n$1\r\nu\r\n$1\r\np\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n$4\r\n7001\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$10\r\nip-address\r\n$8\r\n10.0.0.1\r\n"
-            "*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
+            "*7\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
+            "$4\r\ncapa\r\n$5\r\nskein\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$7\r\nversion\r\n$5\r\n9.0.0\r\n");
   sent.clear();
   feed("+OK\r\n+OK\r\n+OK\r\n+OK\r\n");

@@ -3,12 +3,15 @@
 // Listens only while a backlog is open or somebody reads: without replicas writes cost nothing.
 #pragma once
 
+#include <string>
 #include <utility>
 
+#include <skein/base/wire_words.h>
 #include <skein/command/call.h>
 #include <skein/command/command.h>
 #include <skein/replication/effect_encoder.h>
 #include <skein/replication/log.h>
+#include <skein/replication/stream_check.h>
 
 namespace skein {
 
@@ -16,8 +19,14 @@ class EffectFeed final : public EffectSink {
  public:
   explicit EffectFeed(ReplicationLog& log) : log_(log), writer_(log) {}
 
-  void add(int db, std::span<const std::string_view> arguments) override { writer_.add(db, arguments); }
+  void add(int db, std::span<const std::string_view> arguments) override {
+    if (is_for_62_) [[unlikely]]
+      return writer_.add(db, for_redis_62(arguments));
+    writer_.add(db, arguments);
+  }
   void add_call(int db, std::span<const std::string_view> arguments) override {
+    if (is_for_62_) [[unlikely]]
+      return writer_.add_call(db, for_redis_62(arguments));
     writer_.add_call(db, arguments);
   }
   void add_for_replicas(int db, std::span<const std::string_view> arguments) override {
@@ -37,6 +46,15 @@ class EffectFeed final : public EffectSink {
     writer_.set_names(std::move(names));
   }
 
+  // Effects are in Redis 7.0's words, unless the oldest reader is older still.
+  void suit(PeerAge oldest) { is_for_62_ = oldest == PeerAge::kRedis62; }
+  // As a capability, because all servers pass over those that they do not know.
+  void tell_oldest_peer(PeerAge age) {
+    const std::string word = std::string(wire_words::kOldestPeerIs) + std::string(name_of(age));
+    const std::string_view words[] = {"REPLCONF", "capa", word};
+    writer_.add_bare(words);
+  }
+
   // Keep-alive, and the question how far each replica is.
   void ping() {
     static constexpr std::string_view kWords[] = {"PING"};
@@ -53,6 +71,7 @@ class EffectFeed final : public EffectSink {
  private:
   ReplicationLog& log_;
   EffectEncoder writer_;
+  bool is_for_62_ = false;
 };
 
 }  // namespace skein

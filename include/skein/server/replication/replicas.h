@@ -20,12 +20,14 @@ namespace skein {
 class ClientTurns;
 class Config;
 class EffectFeed;
+class Keyspace;
 class Log;
 class ReplicationLog;
 class ReplicationOwner;
 class SessionRegistry;
 class Snapshots;
 struct History;
+struct NodeFacts;
 
 class Replicas {
  public:
@@ -40,7 +42,9 @@ class Replicas {
     EffectFeed& feed;        // where PING and GETACK enter the stream
     const History& history;  // stays at its address
     Log& logger;
-    const ReplicationOwner& node;
+    ReplicationOwner& node;
+    const Keyspace& keyspace;
+    NodeFacts& facts;
   };
   class Owner {
    public:
@@ -76,6 +80,14 @@ class Replicas {
   void keep_alive(MonoTime now);
   // The history they follow is no more, or has another name: they come back and ask again.
   void disconnect_all(std::string_view why);
+
+  // oldest-peer. At the start: what replicas have lowered it to.
+  void load_oldest_peer();
+  // This node is promoted, and its former primary's replicas will come.
+  void inherit_oldest_peer(PeerAge age, const std::string& primary);
+  // An error where an operator has just raised it above a replica that is connected.
+  [[nodiscard]] Result<void> judge_oldest_peer() const;
+  void apply_settings();
 
   [[nodiscard]] std::uint64_t acknowledged_by(ReplOffset written) const;
   void ask_for_offsets();  // at the end of this turn

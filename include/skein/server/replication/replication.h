@@ -65,6 +65,7 @@ class Replication final : public ReplicationActions,
   void serve_replica(Session& session, const SyncRequest& request) override;
   void on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) override;
   void acknowledge_to_primary() override;
+  void on_primary_oldest_peer(PeerAge age) override { primary_oldest_peer_ = age; }
   [[nodiscard]] std::uint64_t acknowledged_by(const Session& session) override;
   void ask_for_offsets() override;
   [[nodiscard]] Keepers kept_by(const Session& session) override;
@@ -157,6 +158,7 @@ class Replication final : public ReplicationActions,
   Replicas replicas_;
   PrimaryLink link_;
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
+  PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   Handover handover_;
   Rate input_rate_;
   Rate output_rate_;

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include <skein/base/redis_version.h>
 #include <skein/keyspace/database.h>
 
 namespace skein {
@@ -24,6 +25,8 @@ class ReplicationOwner {
   virtual void on_replication_changed() = 0;
   // The primary that this node follows from now on, or none: for the configuration.
   virtual void on_following(const PrimaryAddress& primary) = 0;
+  // What replicas have lowered oldest-peer to: for the configuration.
+  virtual void on_oldest_peer_found(PeerAge age) = 0;
   // A replica has told how far it is.
   virtual void on_acknowledged() = 0;
 

@@ -14,24 +14,20 @@ namespace skein {
 
 using Phase = ReplicaSession::Phase;
 
-namespace {
-
-std::string ip_of(const Session& session) {
+std::string real_ip_of(const Session& session) {
   std::string ip = session.address.substr(0, session.address.rfind(':'));
   if (ip.size() > 2 && ip.front() == '[' && ip.back() == ']') ip = ip.substr(1, ip.size() - 2);
   return ip;
 }
 
-}  // namespace
-
 std::string ip_of_replica(const Session& session) {
   if (session.replica != nullptr && !session.replica->announced_ip.empty())
     return session.replica->announced_ip;
-  return ip_of(session);
+  return real_ip_of(session);
 }
 
 std::string origin_of_replica(const Session& session) {
-  return fmt::format("{}:{}", ip_of(session),
+  return fmt::format("{}:{}", real_ip_of(session),
                      session.replica != nullptr ? session.replica->listening_port : 0);
 }
 
@@ -49,12 +45,8 @@ void Replicas::State::serve(Session& session, const SyncRequest& request) {
   if (session.replica->is_replica()) return;
   ReplyWriter& reply = session.writer();
   if (request.takes_over && !take_over(session, request)) return;
-  if (owner_.follows_primary() && !owner_.has_data()) {
-    reply.error("NOMASTERLINK Can't SYNC while not connected with my master");
-    return;
-  }
-  if (parts_.node.refuses_replicas()) {
-    reply.error(errors::kLoading);
+  if (const std::string_view error = why_not_now(); !error.empty()) {
+    reply.error(error);
     return;
   }
   // Replies under way would end up inside the snapshot.
@@ -69,18 +61,58 @@ void Replicas::State::serve(Session& session, const SyncRequest& request) {
     return;
   }
   notice(fmt::format("Replica {} asks for synchronization", name_of_replica(session)));
-  if (!request.old_protocol) {
-    const SyncVerdict verdict = judge_sync(request.id, request.next_byte, parts_.history, parts_.log);
-    if (verdict == SyncVerdict::kContinue) {
-      go_on(session, ReplOffset{request.next_byte - 1});
-      remove_doomed();
-      return;
-    }
-    tell_refusal(session, request, verdict);
-    if (verdict != SyncVerdict::kNoHistory) ++partial_refusals_;
-  }
-  begin_full_sync(session, request.old_protocol);
+  Follower& follower = add(session);
+  follower.old_protocol = request.old_protocol;
+  follower.hands_over = request.takes_over;
+  // A longer one stays too long to be an id.
+  follower.asked_id = request.id.substr(0, ReplicationId::kSize + 1);
+  follower.asked_byte = request.next_byte;
+  follower.facts().phase = Phase::kWaitingForSnapshot;
+  identify(follower);
   remove_doomed();
+}
+
+std::string_view Replicas::State::why_not_now() const {
+  if (owner_.follows_primary() && !owner_.has_data())
+    return "NOMASTERLINK Can't SYNC while not connected with my master";
+  return parts_.node.refuses_replicas() ? errors::kLoading : std::string_view();
+}
+
+// It is known now what the replica can hold.
+void Replicas::State::admit(Follower& follower) {
+  if (const std::string_view error = why_not_now(); !error.empty()) return turn_away(follower, error);
+  if (refuse_if_too_old(follower)) return;
+  follower.is_admitted = true;
+  if (refusal_ && refusal_->replica == name_of_replica(follower.session)) {
+    refusal_.reset();
+    refusal_logged_at_ = {};
+  }
+  if (!follower.old_protocol && may_go_on(follower))
+    return go_on(follower, ReplOffset{follower.asked_byte - 1});
+  begin_full_sync(follower);
+}
+
+void Replicas::State::turn_away(Follower& follower, std::string_view error) {
+  follower.head += fmt::format("-{}\r\n", error);
+  push(follower);
+  doom(follower);
+}
+
+bool Replicas::State::may_go_on(Follower& follower) {
+  const SyncRequest request{.id = follower.asked_id, .next_byte = follower.asked_byte};
+  const SyncVerdict verdict = judge_sync(request.id, request.next_byte, parts_.history, parts_.log);
+  if (verdict == SyncVerdict::kContinue) {
+    begin_check(follower, ReplOffset{request.next_byte - 1});
+    const std::string_view unknown = unknown_in_stream(follower);
+    if (unknown.empty()) return true;
+    notice(fmt::format(
+        "Partial resynchronization not accepted: the backlog has {}, which replica {} does not know", unknown,
+        name_of_replica(follower.session)));
+    follower.checked.reset();
+  }
+  tell_refusal(follower.session, request, verdict);
+  if (verdict != SyncVerdict::kNoHistory) ++partial_refusals_;
+  return false;
 }
 
 bool Replicas::State::take_over(Session& session, const SyncRequest& request) {
@@ -136,15 +168,16 @@ void Replicas::State::tell_refusal(const Session& session, const SyncRequest& re
   }
 }
 
-void Replicas::State::go_on(Session& session, ReplOffset at) {
-  Follower& follower = add(session);
+void Replicas::State::go_on(Follower& follower, ReplOffset at) {
+  const Session& session = follower.session;
+  if (follower.facts().is_skein) told_oldest_.reset();
   follower.caught_up = true;  // it was let in by the backlog, within which its limit never is
   follower.stream.emplace(parts_.log.read_from(at));
   session.replica->acknowledged = at;
   session.replica->has_told_place = true;
-  follower.head = session.replica->capable_of_psync2
-                      ? fmt::format("+CONTINUE {}\r\n", parts_.history.id.view())
-                      : std::string("+CONTINUE\r\n");
+  follower.head += session.replica->capable_of_psync2
+                       ? fmt::format("+CONTINUE {}\r\n", parts_.history.id.view())
+                       : std::string("+CONTINUE\r\n");
   ++partial_syncs_;
   synchronized(fmt::format(
       "Partial resynchronization request from {} accepted. Sending {} bytes of backlog starting from "
@@ -184,6 +217,8 @@ void Replicas::State::doom(Follower& follower) {
   follower.doomed = true;
   changed_ = true;
   plan_.on_left(follower.session.id());
+  if (follower.question != nullptr) follower.question->cancel();
+  follower.checked.reset();
   follower.stream.reset();
   follower.payload.reset();
   follower.snapshot.reset();
@@ -202,6 +237,7 @@ void Replicas::State::remove_doomed() {
   if (followers_.empty() && without_replicas_since_ == MonoTime{})
     without_replicas_since_ = read_boot_clock();
   abandon_unneeded_snapshot();
+  refresh_oldest();
   if (std::exchange(changed_, false)) owner_.on_replicas_changed();
 }
 
@@ -333,6 +369,7 @@ void Replicas::State::fill(ReplicationFacts& facts, Now now) const {
         sizeof(Session) + sizeof(Client) + follower->session.peer()->input_figures().memory;
     if (follower->payload) facts.replicas_memory += follower->payload->behind();
   }
+  fill_peers(facts, now.mono);
   facts.good_replicas = good_count(now);
   facts.full_syncs = full_syncs_;
   facts.partial_syncs = partial_syncs_;
@@ -348,6 +385,12 @@ void Replicas::on_acknowledged(Session& session, ReplOffset offset, std::optiona
   state_->on_acknowledged(session, offset, kept, now);
 }
 void Replicas::on_closed(Session& session) { state_->on_closed(session); }
+void Replicas::load_oldest_peer() { state_->load_oldest_peer(); }
+void Replicas::inherit_oldest_peer(PeerAge age, const std::string& primary) {
+  state_->inherit_oldest_peer(age, primary);
+}
+Result<void> Replicas::judge_oldest_peer() const { return state_->judge_oldest_peer(); }
+void Replicas::apply_settings() { state_->apply_settings(); }
 void Replicas::flush() { state_->flush(); }
 void Replicas::on_writable(Session& session) { state_->on_writable(session); }
 void Replicas::on_cron(Now now) { state_->on_cron(now); }

@@ -44,6 +44,7 @@ void Replicas::State::flush() {
     parts_.feed.ask_acknowledgements();
   }
   if (followers_.empty()) return;
+  if (!held) tell_oldest_peer();
   for (const auto& follower : followers_) {
     if (follower->doomed) continue;
     push(*follower);
@@ -73,6 +74,13 @@ void Replicas::State::push(Follower& follower) {
     doom(follower);
     return;
   }
+  if (const std::string_view unknown = unknown_in_stream(follower); !unknown.empty()) {
+    warning(fmt::format(
+        "Disconnecting replica {}: the stream has {}, which it does not know. It needs a full sync",
+        name_of_replica(follower.session), unknown));
+    doom(follower);
+    return;
+  }
   std::size_t sent = 0;
   while (!follower.doomed && !follower.session.closing && !follower.connection.waits_to_send()) {
     const std::size_t step = send_some(follower);
@@ -89,7 +97,7 @@ void Replicas::State::push(Follower& follower) {
 // As much as the socket takes, before the link is closed: what it gets now it need not ask for again,
 // and with all of it it can go on where the node stood.
 void Replicas::State::send_last(Follower& follower) {
-  if (follower.phase() != Phase::kOnline) return;
+  if (follower.phase() != Phase::kOnline || !unknown_in_stream(follower).empty()) return;
   std::size_t sent = 0;
   while (sent < kAtMostAtLast && !follower.doomed && !follower.connection.waits_to_send()) {
     const std::size_t step = send_some(follower);

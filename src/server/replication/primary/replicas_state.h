@@ -3,7 +3,7 @@
 // A replica is sent, in this order: lines of the protocol, its snapshot (from a file, or as the
 // child writes it), what was moved from the log to a file meanwhile, the log. Files:
 // replicas.cc introduces replicas, replicas_sync.cc has full syncs, replicas_send.cc the
-// sockets and limits, replicas_time.cc what happens by time.
+// sockets and limits, replicas_time.cc what happens by time, replicas_peers.cc what each can hold.
 #pragma once
 
 #include <memory>
@@ -23,13 +23,18 @@
 #include <skein/replication/full_sync_plan.h>
 #include <skein/replication/lag_verdict.h>
 #include <skein/replication/log.h>
+#include <skein/replication/peer_verdict.h>
 #include <skein/replication/snapshot_pace.h>
+#include <skein/replication/stream_check.h>
 #include <skein/replication/sync_backoff.h>
 #include <skein/replication/sync_verdict.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replicas.h>
 #include <skein/server/snapshots/snapshots.h>
+
+#include "peer_note.h"
+#include "peer_question.h"
 
 namespace skein {
 
@@ -39,6 +44,7 @@ struct SyncSnapshot {
 
   FullSyncPlan::Kind kind;
   ReplOffset at;          // the data is as of there
+  int version = 0;        // of its RDB format
   bool joinable = true;   // its history is still ours
   bool complete = false;  // everything is in `file`, or in `payload` with the mark behind it
   std::optional<FileReader> file;
@@ -50,10 +56,28 @@ struct SyncSnapshot {
 struct Follower {
   Follower(Session& its_session, ClientConnection& its_connection)
       : session(its_session), connection(its_connection) {}
+  ~Follower() {
+    if (question != nullptr) question->cancel();
+  }
+  Follower(const Follower&) = delete;
+  Follower& operator=(const Follower&) = delete;
 
   Session& session;
   ClientConnection& connection;
+  // Its request.
   bool old_protocol = false;
+  bool hands_over = false;  // PSYNC ... FAILOVER
+  std::string asked_id;
+  std::int64_t asked_byte = -1;
+
+  std::shared_ptr<PeerQuestion> question;  // while its port is being asked
+  RdbAudience audience;
+  bool is_presumed = false;  // `audience` is neither told nor answered
+  bool is_admitted = false;
+  // It is sent nothing of the stream that has not passed the check.
+  std::optional<StreamCheck> check;
+  std::optional<ReplicationLog::Reader> checked;
+
   MonoTime held_until{};  // its full sync is not even planned before
   bool doomed = false;    // is gone but for the object
   std::string head;       // lines of the protocol, before everything else
@@ -74,6 +98,10 @@ struct Follower {
 
   [[nodiscard]] ReplicaSession& facts() const { return *session.replica; }
   [[nodiscard]] ReplicaSession::Phase phase() const { return facts().phase; }
+  // It takes a snapshot or watches the stream, and keeps no data set: redis-cli.
+  [[nodiscard]] bool is_tool() const {
+    return facts().rdb_only || (old_protocol && facts().listening_port == 0);
+  }
 };
 
 class Replicas::State {
@@ -107,6 +135,12 @@ class Replicas::State {
   void release_replies();
   void release_all_replies() { parts_.turns.gate().release_all(); }
 
+  // replicas_peers.cc
+  void load_oldest_peer();
+  void inherit_oldest_peer(PeerAge age, const std::string& primary);
+  [[nodiscard]] Result<void> judge_oldest_peer() const;
+  void apply_settings();
+
   // replicas_time.cc
   void on_cron(Now now);
   void keep_alive(MonoTime now);
@@ -125,7 +159,12 @@ class Replicas::State {
   // replicas.cc
   [[nodiscard]] bool take_over(Session& session, const SyncRequest& request);
   void tell_refusal(const Session& session, const SyncRequest& request, SyncVerdict verdict);
-  void go_on(Session& session, ReplOffset at);
+  // Why nobody can be given our data at present, as an error reply; empty: they can.
+  [[nodiscard]] std::string_view why_not_now() const;
+  void admit(Follower& follower);
+  void turn_away(Follower& follower, std::string_view error);
+  [[nodiscard]] bool may_go_on(Follower& follower);
+  void go_on(Follower& follower, ReplOffset at);
   void go_online(Follower& follower);
   Follower& add(Session& session);
   [[nodiscard]] Follower* find(const Session& session) const;
@@ -146,8 +185,25 @@ class Replicas::State {
     parts_.logger.outsider("replicas", LogLevel::kWarning, text, kLinesAtOnce);
   }
 
+  // replicas_peers.cc
+  [[nodiscard]] NewerData newer_data() const;
+  [[nodiscard]] PeerAge presumed_age() const;
+  void identify(Follower& follower);
+  [[nodiscard]] bool ask_port(Follower& follower);
+  [[nodiscard]] bool refuse_if_too_old(Follower& follower);
+  void refuse_waiting_if_too_old();
+  void begin_check(Follower& follower, ReplOffset from);
+  // What the log holds for it and it does not know; empty: nothing.
+  [[nodiscard]] std::string_view unknown_in_stream(Follower& follower);
+  [[nodiscard]] PeerAge oldest_at(const Follower& follower) const;
+  void refresh_oldest();
+  void lower(PeerAge age, const std::string& by);
+  void warn_of_note(const Error& error);
+  void tell_oldest_peer();
+  void fill_peers(ReplicationFacts& facts, MonoTime now) const;
+
   // replicas_sync.cc
-  void begin_full_sync(Session& session, bool old_protocol);
+  void begin_full_sync(Follower& follower);
   [[nodiscard]] bool hold_back(Follower& follower);
   void plan_for(Follower& follower);
   void plan_for_held(MonoTime now);
@@ -204,6 +260,12 @@ class Replicas::State {
   FullSyncPlan plan_;
   SnapshotPace pace_;
   SyncBackoff backoff_;
+  PeerNote note_{parts_.config.settings()};
+  std::optional<ReplicationFacts::Refusal> refusal_;  // the last one
+  MonoTime refused_at_{};
+  MonoTime refusal_logged_at_{};
+  std::optional<PeerAge> told_oldest_;                // by the stream, since the last Skein has come
+  bool has_told_oldest_ = false;                      // ever
   std::shared_ptr<SyncSnapshot> current_;             // whose child runs
   std::vector<std::unique_ptr<Follower>> followers_;  // in the order they came
   asio::steady_timer held_timer_;
@@ -226,6 +288,7 @@ class Replicas::State {
 // As log lines show it: "ip:port", the port being the one it listens on.
 [[nodiscard]] std::string name_of_replica(const Session& session);
 [[nodiscard]] std::string ip_of_replica(const Session& session);
+[[nodiscard]] std::string real_ip_of(const Session& session);
 // Where it really comes from, with the port it listens on: what it announces may be another's address.
 [[nodiscard]] std::string origin_of_replica(const Session& session);
 

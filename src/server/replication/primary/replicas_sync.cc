@@ -23,16 +23,17 @@ namespace {
 // The bytes of a streamed snapshot that may wait here for the slowest replica before the child has to wait.
 constexpr std::size_t kStreamAhead = 2 * 1024 * 1024;
 
-SnapshotWish wish_of(const ReplicaSession& replica) {
-  return {.keys = replica.wants_keys, .functions = replica.wants_functions};
+// From 7.0 on the data decides on the version, so that replicas of one family can share a snapshot.
+SnapshotWish wish_of(const Follower& follower) {
+  const ReplicaSession& replica = follower.facts();
+  RdbAudience audience = follower.audience;
+  if (audience.age != PeerAge::kRedis62) audience.age = PeerAge::kCurrent;
+  return {.keys = replica.wants_keys, .functions = replica.wants_functions, .audience = audience};
 }
 
 }  // namespace
 
-void Replicas::State::begin_full_sync(Session& session, bool old_protocol) {
-  Follower& follower = add(session);
-  follower.old_protocol = old_protocol;
-  follower.facts().phase = Phase::kWaitingForSnapshot;
+void Replicas::State::begin_full_sync(Follower& follower) {
   ++full_syncs_;
   if (!hold_back(follower)) plan_for(follower);
 }
@@ -67,10 +68,11 @@ void Replicas::State::plan_for(Follower& follower) {
   follower.held_until = {};
   const Session& session = follower.session;
   const ReplicaSession& replica = follower.facts();
-  const bool log_holds_start = current_ != nullptr && current_->joinable && parts_.log.holds(current_->at);
+  const bool log_holds_start = current_ != nullptr && current_->joinable && parts_.log.holds(current_->at) &&
+                               (follower.is_tool() || reads_version(follower.audience, current_->version));
   const Arrival arrival = plan_.on_arrival({.number = session.id(),
                                             .takes_stream = replica.capable_of_eof,
-                                            .wish = wish_of(replica),
+                                            .wish = wish_of(follower),
                                             .since = read_boot_clock()},
                                            parts_.snapshots.has_child(), log_holds_start);
   switch (arrival) {
@@ -118,6 +120,7 @@ void Replicas::State::start_later() {
 
 void Replicas::State::start_due() {
   if (plan_.waiting() == 0) return;
+  refuse_waiting_if_too_old();
   const Settings& settings = parts_.config.settings();
   const FullSyncPolicy policy{.diskless = settings.repl_diskless_sync || !can_write_folder(settings.dir),
                               .delay = is_hurried_ ? seconds{0} : settings.repl_diskless_sync_delay,
@@ -156,6 +159,7 @@ bool Replicas::State::begin(const FullSyncPlan::Start& start) {
   }
   if (!owner_.follows_primary()) parts_.feed.forget_database();
   auto snapshot = std::make_shared<SyncSnapshot>(start.kind, parts_.log.end());
+  snapshot->version = rdb_version_for(parts_.keyspace, start.wish.audience);
   if (start.kind == Kind::kStream) snapshot->mark = random_.hex(40);
   const auto begun = begin_child(start, snapshot);
   if (begun) {
@@ -171,9 +175,7 @@ bool Replicas::State::begin(const FullSyncPlan::Start& start) {
     if (begun) {
       attach(*follower, snapshot);
     } else {
-      follower->head += "-ERR BGSAVE failed, replication can't continue\r\n";
-      push(*follower);
-      doom(*follower);
+      turn_away(*follower, "ERR BGSAVE failed, replication can't continue");
     }
   }
   return begun.has_value();
@@ -185,10 +187,14 @@ Result<void> Replicas::State::begin_child(const FullSyncPlan::Start& start,
                                 .checksum = parts_.config->rdbchecksum,
                                 .with_keys = start.wish.keys,
                                 .with_functions = start.wish.functions,
+                                .audience = start.wish.audience,
                                 .progress = {}};
   const std::weak_ptr alive(alive_);
   if (start.kind == Kind::kFile) {
-    snapshot->is_temporary = removes_sync_files();
+    // The dump stays in the form that the settings say.
+    snapshot->is_temporary =
+        removes_sync_files() ||
+        snapshot->version != rdb_version_for(parts_.keyspace, parts_.config->rdb_audience());
     return parts_.snapshots.snapshot_to_file(options, snapshot->is_temporary,
                                              [=, this](const Snapshots::FileOutcome& outcome) {
                                                if (!alive.expired()) on_file_written(snapshot, outcome);
@@ -219,6 +225,8 @@ void Replicas::State::attach(Follower& follower, const std::shared_ptr<SyncSnaps
     follower.head += fmt::format("+FULLRESYNC {} {}\r\n", parts_.history.id.view(), snapshot->at.value);
   }
   if (!follower.facts().rdb_only) follower.stream.emplace(parts_.log.read_from(snapshot->at));
+  begin_check(follower, snapshot->at);
+  if (follower.facts().is_skein) told_oldest_.reset();
   if (snapshot->kind == Kind::kStream) {
     follower.facts().phase = Phase::kReceivingSnapshot;
     follower.head += fmt::format("$EOF:{}\r\n", snapshot->mark);

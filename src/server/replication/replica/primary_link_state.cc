@@ -9,6 +9,7 @@
 #include <skein/base/clock.h>
 #include <skein/base/random.h>
 #include <skein/base/text.h>
+#include <skein/base/wire_words.h>
 #include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/resp/request_text.h>
@@ -121,13 +122,20 @@ void PrimaryLink::State::acknowledge() {
   if (!link_.acknowledges() || socket_ == nullptr || socket_->unsent() > kMaxUnsent) return;
   stream_.note_executed();
   const ReplOffset end = parts_.log.end();
-  std::string request;
+  const Digits offset(end.value);
+  const Digits kept(file_kept_.value_or(kNothingKept).value);
+  std::vector<std::string_view> words{"REPLCONF", "ACK", offset};
   if (file_kept_) {
-    request_text::append(request, {"REPLCONF", "ACK", Digits(end.value), "FACK", Digits(file_kept_->value)});
+    words.insert(words.end(), {"FACK", kept});
     owes_kept_ = *file_kept_ < end ? std::optional(end) : std::nullopt;
-  } else {
-    request_text::append(request, {"REPLCONF", "ACK", Digits(end.value)});
   }
+  // A Skein as our primary writes nothing that our own replicas cannot hold. Others pass the words over.
+  const PeerAge oldest = parts_.facts.oldest_replica;
+  const std::string told = std::string(wire_words::kOldestPeerIs) + std::string(name_of(oldest));
+  if (!holds_field_expiries(oldest)) words.insert(words.end(), {"capa", told});
+  std::string request;
+  request_text::append_head(request, '*', words.size());
+  for (const std::string_view word : words) request_text::append_word(request, word);
   socket_->send(std::move(request));
 }
 

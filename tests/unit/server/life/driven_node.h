@@ -117,7 +117,7 @@ class DrivenNode : public RoomsTest {
   Caller& attach_replica(const HeldPort& at) {
     EXPECT_EQ(say("CONFIG SET repl-diskless-sync-delay 0"), kOk);
     Caller& replica = connect();
-    EXPECT_EQ(replica("REPLCONF capa eof listening-port " + at.port()), kOk);
+    EXPECT_EQ(replica("REPLCONF capa eof version 7.2.4 listening-port " + at.port()), kOk);
     const ReplicationFacts facts = node_->replication.replication_facts();
     replica.send("PSYNC " + std::string(facts.id.view()) + " " + std::to_string(offset() + 1));
     run_until([&] {

@@ -22,7 +22,7 @@ TEST_F(CallingAPrimary, EachStepWaitsForTheAnswerAndPsyncOffersTheOwnHistory) {
   EXPECT_TRUE(link.is_quiet());
   link.write("+PONG\r\n");
   EXPECT_EQ(link.next(3),
-            "REPLCONF listening-port 7010; REPLCONF capa eof capa psync2; REPLCONF version 9.0.0");
+            "REPLCONF listening-port 7010; REPLCONF capa eof capa psync2 capa skein; REPLCONF version 9.0.0");
   link.write("+OK\r\n+OK\r\n");
   EXPECT_TRUE(link.is_quiet());
   link.write("+OK\r\n");

@@ -126,10 +126,10 @@ class WiredTest : public RoomsTest {
   static std::string place(const std::string& id, std::int64_t at) { return id + " " + std::to_string(at); }
   static std::int64_t size_of(std::string_view commands) { return std::ssize(Wire::encode(commands)); }
 
-  // A replica that has said what redis 7.0 says before PSYNC. Only FAILOVER calls its port.
+  // A replica that has said what it is before PSYNC, so that only FAILOVER calls its port.
   Wire& introduce_replica(const std::string& port = "7001") {
     Wire& replica = client();
-    EXPECT_EQ(replica.call("REPLCONF listening-port " + port + " capa eof capa psync2"), "+OK");
+    EXPECT_EQ(replica.call("REPLCONF listening-port " + port + " capa eof capa psync2 version 7.2.4"), "+OK");
     return replica;
   }
   Wire& ask_to_sync(const std::string& from = "? -1", const std::string& port = "7001") {

@@ -1,0 +1,112 @@
+#include "value_forms.h"
+
+#include <algorithm>
+
+#include <skein/base/assert.h>
+#include <skein/keyspace/hash_entry.h>
+#include <skein/keyspace/list_entry.h>
+
+#include "rdb_types.h"
+#include "value_stream.h"
+
+namespace skein::rdb {
+
+namespace {
+
+// Redis keeps a field's expiry in 48 bits and refuses a file with a later one; Valkey may have given us one.
+constexpr std::int64_t kLatestOfRedis = (std::int64_t{1} << 48) - 1;
+
+std::int64_t for_redis(UnixMillis expiry) {
+  return std::clamp<std::int64_t>(expiry.value, 1, kLatestOfRedis);
+}
+
+// The earliest expiry, and before each field how much later its own is, plus one; 0: it has none. Redis packs
+// a small one itself.
+void write_hash_of_redis(Encoder& encoder, const Entry& entry) {
+  const HashView hash(entry);
+  std::int64_t earliest = kLatestOfRedis;
+  hash.each_with_expiry([&](std::string_view, std::string_view, std::optional<UnixMillis> expiry) {
+    if (expiry) earliest = std::min(earliest, for_redis(*expiry));
+  });
+  encoder.little_endian(earliest);
+  encoder.length(hash.size());
+  hash.each_with_expiry(
+      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
+        encoder.length(expiry ? static_cast<std::uint64_t>(for_redis(*expiry) - earliest + 1) : 0);
+        encoder.string(field);
+        encoder.string(value);
+      });
+}
+
+// Behind each value its expiry; -1: it has none.
+void write_hash_of_valkey(Encoder& encoder, const Entry& entry) {
+  const HashView hash(entry);
+  encoder.length(hash.size());
+  hash.each_with_expiry(
+      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
+        encoder.string(field);
+        encoder.string(value);
+        encoder.little_endian(expiry ? expiry->value : std::int64_t{-1});
+      });
+}
+
+void write_plain_list(Encoder& encoder, const Entry& entry) {
+  const ListView list(entry);
+  encoder.length(list.size());
+  list.each([&](std::string_view element) { encoder.string(element); });
+}
+
+struct OtherWay {
+  std::uint8_t type;
+  void (*write)(Encoder& encoder, const Entry& entry);
+};
+constexpr OtherWay kExpiringOfRedis{24, write_hash_of_redis};
+constexpr OtherWay kExpiringOfValkey{22, write_hash_of_valkey};
+// RDB 9 has listpacks in streams alone.
+constexpr OtherWay kListElementwise{1, write_plain_list};
+constexpr OtherWay kHashElementwise{4, write_hash};
+constexpr OtherWay kZsetElementwise{5, write_zset};
+constexpr OtherWay kStreamOf62{kStreamByteBefore7, write_stream_before_7};
+
+// Null: as in RDB 10.
+const OtherWay* other_way(Form form, const Entry& entry) {
+  if (has_field_expiries(entry)) {
+    SKEIN_ASSERT(form > Form::kRedis70);
+    return form == Form::kValkey9 ? &kExpiringOfValkey : &kExpiringOfRedis;
+  }
+  if (form != Form::kRedis62) return nullptr;
+  switch (entry.type()) {
+    case ValueType::kList: return &kListElementwise;
+    case ValueType::kHash: return &kHashElementwise;
+    case ValueType::kZset: return &kZsetElementwise;
+    case ValueType::kStream: return &kStreamOf62;
+    case ValueType::kString:
+    case ValueType::kSet: break;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+Form choose_form(RdbAudience audience, Novelties novelties) {
+  if (novelties.field_expiries)
+    return audience.family == RdbFamily::kValkey ? Form::kValkey9 : Form::kRedis74;
+  return audience.age == PeerAge::kRedis62 && !novelties.functions ? Form::kRedis62 : Form::kRedis70;
+}
+
+bool has_field_expiries(const Entry& entry) {
+  return entry.encoding() == Encoding::kExpiringPackedHash ||
+         entry.encoding() == Encoding::kExpiringHashTable;
+}
+
+std::uint8_t type_in(Form form, const Entry& entry) {
+  const OtherWay* way = other_way(form, entry);
+  return way != nullptr ? way->type : type_of(entry);
+}
+
+void encode_in(Form form, Encoder& encoder, const Entry& entry) {
+  const OtherWay* way = other_way(form, entry);
+  way != nullptr ? way->write(encoder, entry) : encode_value(encoder, entry);
+}
+
+}  // namespace skein::rdb

@@ -1,0 +1,75 @@
+#include <skein/replication/peer_verdict.h>
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include <skein/resp/request_text.h>
+
+namespace skein {
+
+namespace {
+
+struct PeerSign {
+  std::string_view command;
+  std::optional<PeerAge> age;  // of a server that knows it, and none of those before it
+};
+constexpr std::array kPeerSigns{
+    PeerSign{"DELIFEQ", std::nullopt},  // Valkey and Skein, which would have told what they are
+    PeerSign{"HSETEX", PeerAge::kCurrent},      PeerSign{"HPEXPIREAT", PeerAge::kRedis74},
+    PeerSign{"PEXPIRETIME", PeerAge::kRedis70}, PeerSign{"GETEX", PeerAge::kRedis62},
+};
+
+}  // namespace
+
+std::string peer_question() {
+  std::string bytes;
+  for (const PeerSign& sign : kPeerSigns) request_text::append(bytes, {sign.command});
+  request_text::append(bytes, {"QUIT"});
+  return bytes;
+}
+
+std::optional<PeerAge> judge_peer_answer(std::string_view answer) {
+  for (const PeerSign& sign : kPeerSigns) {
+    if (answer.starts_with("-ERR wrong number of arguments")) return sign.age;
+    const std::size_t end = answer.find('\n');
+    if (!answer.starts_with("-ERR unknown command") || end == std::string_view::npos) break;
+    answer.remove_prefix(end + 1);
+  }
+  return std::nullopt;
+}
+
+RdbAudience audience_of_valkey(int major) {
+  constexpr int kFirstWithOwnFormat = 9;
+  if (major < kFirstWithOwnFormat) return {.age = PeerAge::kRedis70};
+  return {.age = PeerAge::kCurrent, .family = RdbFamily::kValkey};
+}
+
+PeerAge presume_peer(PeerAge given, PeerAge found) {
+  return std::max(given == PeerAge::kCurrent ? PeerAge::kRedis70 : given, found);
+}
+
+std::string data_beyond(PeerAge age, const NewerData& data) {
+  if (data.expiring_hashes != 0 && !holds_field_expiries(age)) {
+    return fmt::format("{} {} with fields that expire", data.expiring_hashes,
+                       data.expiring_hashes == 1 ? "hash" : "hashes");
+  }
+  if (data.libraries != 0 && !holds_functions(age))
+    return fmt::format("{} function {}", data.libraries, data.libraries == 1 ? "library" : "libraries");
+  return {};
+}
+
+bool reads_version(RdbAudience reader, int version) {
+  constexpr int kLastInCommon = 11;
+  constexpr int kFirstOfValkey = 80;
+  switch (reader.age) {
+    case PeerAge::kRedis62: return version <= 9;
+    case PeerAge::kRedis70: return version <= 10;
+    case PeerAge::kRedis74: return version <= 12;
+    case PeerAge::kCurrent: break;
+  }
+  return version <= kLastInCommon || (version >= kFirstOfValkey) == (reader.family == RdbFamily::kValkey);
+}
+
+}  // namespace skein

@@ -1,0 +1,248 @@
+// Replicas of other kinds: what each can hold, who is refused for it, and oldest-peer.
+#include "replicas_state.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/command/node_facts.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/replication/peer_verdict.h>
+#include <skein/server/replication/effect_feed.h>
+#include <skein/server/replication/replication_owner.h>
+
+namespace skein {
+
+namespace {
+
+// Each question takes a descriptor beside those of `maxclients`.
+constexpr std::ptrdiff_t kQuestionsAtOnce = 16;
+// A refused replica asks again each second.
+constexpr seconds kRefusalLasts{10};
+constexpr seconds kRefusalLoggedEvery{60};
+constexpr std::size_t kCheckedPieces = 64;
+
+// Only the address that the connection comes from is called, never one that a replica names. Where it names
+// another one its port belongs to that.
+std::optional<asio::ip::tcp::endpoint> place_to_ask(const Session& session) {
+  asio::error_code error;
+  const auto address = asio::ip::make_address(real_ip_of(session), error);
+  if (error || session.unix_socket || session.replica->listening_port == 0) return std::nullopt;
+  const auto announced = asio::ip::make_address(session.replica->announced_ip, error);
+  if (!error && announced != address) return std::nullopt;
+  return asio::ip::tcp::endpoint(address, session.replica->listening_port);
+}
+
+std::string cure_for_refusal(const Follower& follower, const NewerData& data) {
+  const PeerAge age = follower.audience.age;
+  std::string cure =
+      fmt::format("replace it by a newer server; or CONFIG SET oldest-peer {} here, and {}", name_of(age),
+                  data.expiring_hashes != 0
+                      ? "take those expiries away (HPERSIST) or wait until they are over"
+                      : "FUNCTION FLUSH");
+  if (follower.is_presumed)
+    cure += ". If it is Redis 7.4 or later: open its port to this node, or CONFIG SET oldest-peer 7.4";
+  return cure;
+}
+
+}  // namespace
+
+NewerData Replicas::State::newer_data() const {
+  return {.expiring_hashes = parts_.keyspace.expiring_hashes(),
+          .libraries = parts_.keyspace.libraries().all().size()};
+}
+
+PeerAge Replicas::State::presumed_age() const {
+  return presume_peer(parts_.config->oldest_peer_given, parts_.config->oldest_peer_found);
+}
+
+// Ends in `admit`, now or when the replica's port has answered.
+void Replicas::State::identify(Follower& follower) {
+  const ReplicaSession& replica = follower.facts();
+  if (follower.is_tool()) {
+    follower.audience = parts_.config->rdb_audience();
+  } else if (replica.is_skein) {
+    follower.audience = {.family = parts_.config->rdb_format};
+  } else if (replica.valkey_major) {
+    follower.audience = audience_of_valkey(*replica.valkey_major);
+  } else {
+    follower.is_presumed = true;
+    follower.audience = {.age = presumed_age()};
+    // The primary that hands over has given us all that we hold.
+    if (follower.hands_over && newer_data().expiring_hashes != 0) follower.audience.age = PeerAge::kRedis74;
+    if (ask_port(follower)) return;
+  }
+  admit(follower);
+}
+
+bool Replicas::State::ask_port(Follower& follower) {
+  const auto place = place_to_ask(follower.session);
+  const auto is_asked = [](const auto& other) { return other->question != nullptr; };
+  if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kQuestionsAtOnce)
+    return false;
+  follower.question =
+      std::make_shared<PeerQuestion>(parts_.loop.get_executor(), parts_.config->bind_source_addr);
+  follower.question->ask(*place, [this, &follower](std::optional<PeerAge> age) {
+    follower.question.reset();
+    if (age) {
+      follower.is_presumed = false;
+      follower.audience = {.age = *age};
+    }
+    admit(follower);
+    remove_doomed();
+  });
+  return true;
+}
+
+// Not with -ERR: a replica would try SYNC for that, and not log the reason.
+bool Replicas::State::refuse_if_too_old(Follower& follower) {
+  const NewerData data = newer_data();
+  const std::string beyond = data_beyond(follower.audience.age, data);
+  if (follower.is_tool() || beyond.empty()) return false;
+  const MonoTime now = read_boot_clock();
+  refused_at_ = now;
+  refusal_ = {.replica = name_of_replica(follower.session),
+              .reason = fmt::format("it {} Redis {}, which cannot hold the {} here",
+                                    follower.is_presumed ? "does not say what it is and counts as"
+                                                         : "holds as much as",
+                                    name_of(follower.audience.age), beyond),
+              .cure = cure_for_refusal(follower, data)};
+  if (refusal_logged_at_ == MonoTime{} || now - refusal_logged_at_ >= kRefusalLoggedEvery) {
+    refusal_logged_at_ = now;
+    parts_.logger.warning(fmt::format("Replica {} is refused: {}. Cure: {}", refusal_->replica,
+                                      refusal_->reason, refusal_->cure));
+  }
+  turn_away(follower, fmt::format("NOMASTERLINK This replica is refused: {}", refusal_->reason));
+  return true;
+}
+
+// The data may have changed while replicas waited: a primary's stream is never refused.
+void Replicas::State::refuse_waiting_if_too_old() {
+  for (const auto& follower : followers_) {
+    if (!follower->doomed && follower->is_admitted && follower->snapshot == nullptr &&
+        follower->phase() == ReplicaSession::Phase::kWaitingForSnapshot) {
+      (void)refuse_if_too_old(*follower);
+    }
+  }
+}
+
+void Replicas::State::begin_check(Follower& follower, ReplOffset from) {
+  if (follower.is_tool() || follower.facts().is_skein) return;
+  follower.check.emplace(follower.audience);
+  follower.checked.emplace(parts_.log.read_from(from));
+}
+
+std::string_view Replicas::State::unknown_in_stream(Follower& follower) {
+  if (!follower.checked) return {};
+  while (follower.checked->behind() > 0 && follower.check->unknown().empty()) {
+    follower.checked->pieces(kCheckedPieces, pieces_);
+    std::size_t size = 0;
+    for (const std::string_view piece : pieces_) {
+      follower.check->take(piece);
+      size += piece.size();
+    }
+    follower.checked->advance(size);
+  }
+  return follower.check->unknown();
+}
+
+// Of the replica itself and of those that follow it. A Skein cuts the ones that cannot hold what it is sent.
+PeerAge Replicas::State::oldest_at(const Follower& follower) const {
+  if (follower.doomed || follower.is_tool() || !(follower.is_admitted || follower.hands_over))
+    return PeerAge::kCurrent;
+  const PeerAge own =
+      follower.is_presumed ? std::min(follower.audience.age, presumed_age()) : follower.audience.age;
+  const PeerAge behind = follower.facts().oldest_behind;
+  return behind > own && data_beyond(behind, newer_data()).empty() ? behind : own;
+}
+
+void Replicas::State::refresh_oldest() {
+  PeerAge oldest = PeerAge::kCurrent;
+  for (const auto& follower : followers_) {
+    const PeerAge age = oldest_at(*follower);
+    oldest = std::max(oldest, age);
+    if (age > note_.age() && follower->facts().has_data_set()) lower(age, name_of_replica(follower->session));
+  }
+  parts_.facts.oldest_replica = oldest;
+  parts_.feed.suit(std::max(oldest, parts_.config->oldest_peer()));
+}
+
+// Redis 7.4 holds all that this node does, so it lowers nothing.
+void Replicas::State::lower(PeerAge age, const std::string& by) {
+  if (holds_field_expiries(age) || age <= note_.age()) return;
+  const auto written = note_.write(age, by);
+  parts_.node.on_oldest_peer_found(age);
+  parts_.logger.notice(fmt::format(
+      "oldest-peer is lowered to {0} for {1}: commands are refused whose data Redis {0} cannot hold. Once no "
+      "replica is that old: CONFIG SET oldest-peer none",
+      name_of(age), by));
+  if (!written) warn_of_note(written.error());
+}
+
+void Replicas::State::warn_of_note(const Error& error) {
+  parts_.logger.warning(fmt::format(
+      "The next start will not know the present oldest-peer, unless the configuration says it: {}",
+      error.message()));
+}
+
+void Replicas::State::load_oldest_peer() {
+  note_.load();
+  parts_.node.on_oldest_peer_found(note_.age());
+  refresh_oldest();
+  if (note_.age() == PeerAge::kCurrent) return;
+  parts_.logger.notice(fmt::format(
+      "oldest-peer is {}, as {} has lowered it. Once no replica is that old: CONFIG SET oldest-peer none",
+      name_of(parts_.config->oldest_peer()), note_.by()));
+}
+
+void Replicas::State::inherit_oldest_peer(PeerAge age, const std::string& primary) {
+  if (data_beyond(age, newer_data()).empty()) lower(age, primary);
+  refresh_oldest();
+}
+
+Result<void> Replicas::State::judge_oldest_peer() const {
+  for (const auto& follower : followers_) {
+    const PeerAge age = oldest_at(*follower);
+    if (holds_field_expiries(age) || age <= parts_.config->oldest_peer()) continue;
+    return Error(fmt::format("replica {} needs {}: stop it first{}", name_of_replica(follower->session),
+                             name_of(age),
+                             follower->is_presumed ? ", or set 7.4 if it is Redis 7.4 or later" : ""));
+  }
+  return {};
+}
+
+// CONFIG SET oldest-peer has taken back what replicas had found, whatever its value.
+void Replicas::State::apply_settings() {
+  const Settings& settings = parts_.config.settings();
+  const bool is_raised = settings.oldest_peer() < note_.age();
+  if (is_raised)
+    parts_.logger.notice(fmt::format("oldest-peer is raised to {}", name_of(settings.oldest_peer())));
+  if (const auto kept = is_raised ? note_.remove() : note_.follow_settings(); !kept)
+    warn_of_note(kept.error());
+  parts_.node.on_oldest_peer_found(note_.age());
+  for (const auto& follower : followers_) {
+    if (!follower->is_presumed || follower->audience.age <= presumed_age()) continue;
+    follower->audience.age = presumed_age();
+    // It has been given whole commands.
+    if (follower->check && follower->check->unknown().empty()) follower->check.emplace(follower->audience);
+  }
+  refresh_oldest();
+}
+
+// A Skein that is promoted has to know it before its older siblings come to follow it.
+void Replicas::State::tell_oldest_peer() {
+  const PeerAge age = parts_.config->oldest_peer();
+  if (told_oldest_ == age || (!has_told_oldest_ && holds_field_expiries(age))) return;
+  const auto listens = [](const auto& follower) { return follower->stream && follower->facts().is_skein; };
+  if (owner_.follows_primary() || std::none_of(followers_.begin(), followers_.end(), listens)) return;
+  parts_.feed.tell_oldest_peer(age);
+  told_oldest_ = age;
+  has_told_oldest_ = true;
+}
+
+void Replicas::State::fill_peers(ReplicationFacts& facts, MonoTime now) const {
+  facts.oldest_peer_lowered_by = note_.by();
+  facts.refusal = now - refused_at_ < kRefusalLasts ? refusal_ : std::nullopt;
+}
+
+}  // namespace skein

@@ -1,0 +1,69 @@
+#!/usr/bin/python3
+"""Random commands of each value type on Skein, with each version as its replica: no error there, and equal keys.
+
+SKEIN_WRITES says how many commands a type gets (1500), SKEIN_SEED which.
+"""
+
+import os
+import random
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from diffing.commands import GROUPS, random_command  # noqa: E402
+from testbed import wait_until  # noqa: E402
+from testbed.common_data import read_all  # noqa: E402
+from testbed.families import for_each  # noqa: E402
+from testbed.replication import follow, makes_minus_zero, server_of, syncs  # noqa: E402
+
+COUNT = int(os.environ.get("SKEIN_WRITES", 1500))
+SEED = int(os.environ.get("SKEIN_SEED", 1))
+TYPES = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "geo", "sort")
+# Later writes would cover a difference up.
+COMPARED_EVERY = 25
+
+
+def values(server):
+    return {name: found[:2] for name, found in read_all(server).items()}
+
+
+@for_each()
+class EachWrite:
+    def is_comparable(self, words):
+        """Valkey 9.1 refuses numbers in hexadecimal or behind a blank, also from its primary."""
+        has_odd_number = any(word.lower().lstrip(b"(+-").startswith((b"0x", b" ")) for word in words)
+        return not makes_minus_zero(words) and not (self.release.is_valkey and has_odd_number)
+
+    def assert_same_data(self, primary, replica, after):
+        """A key may expire between two questions, so they are asked until the answers agree."""
+        seen = []
+
+        def agree():
+            ours, theirs = values(primary), values(replica)
+            seen[:] = [(name, ours.get(name), theirs.get(name)) for name in {*ours, *theirs} if ours.get(name) != theirs.get(name)]
+            return not seen
+        try:
+            wait_until(agree, 2, "equal data")
+        except AssertionError:
+            self.fail(f"seed {SEED}: {seen[:1]!r:.2000}\nafter {after!r:.4000}")
+
+    def test_each_type(self):
+        with server_of("skein") as primary, self.release.server() as replica, primary.connect() as client:
+            follow(replica, primary)
+            for name in TYPES:
+                with self.subTest(name):
+                    chance = random.Random(f"{name} {SEED}")
+                    for number in range(0, COUNT, COMPARED_EVERY):
+                        if number % 300 == 0:
+                            client.ask("FLUSHALL")
+                        commands = [random_command(GROUPS[name], chance) for _ in range(COMPARED_EVERY)]
+                        done = [words for words in commands if self.is_comparable(words) and client.request(*words)[:1] != b"-"]
+                        client.ask("WAIT", 1, 0)
+                        self.assert_same_data(primary, replica, done)
+            self.assertEqual([line for line in replica.log().splitlines() if "CRITICAL" in line][:5], [])
+            self.assertEqual(syncs(primary), (1, 0))
+
+
+if __name__ == "__main__":
+    unittest.main()
