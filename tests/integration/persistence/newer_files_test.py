@@ -1,0 +1,238 @@
+#!/usr/bin/python3
+"""Dumps, payloads and append-only folders that newer Redis and Valkey have written: tests/data/families."""
+
+import ast
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, request_bytes, server_binary, wait_until  # noqa: E402
+from testbed.common_data import read_all  # noqa: E402
+from testbed.psync import BareReplica  # noqa: E402
+from testbed.servers import REPOSITORY, reference_binary  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
+
+DATA = REPOSITORY / "tests" / "data" / "families"
+FOLDERS = sorted(path.parent for path in DATA.glob("*/all.rdb"))
+NEWEST = DATA / "redis-8.8"
+UNSUPPORTED = NEWEST / "unsupported.rdb"
+
+
+def lines_of(path):
+    return dict(line.split(" ", 1) for line in path.read_text().splitlines())
+
+
+def payloads_of(folder):
+    return {name: bytes.fromhex(text) for name, text in lines_of(folder / "payloads.txt").items()}
+
+
+def check(kind, path):
+    done = subprocess.run([f"skein-check-{kind}", path], executable=server_binary(), capture_output=True, text=True,
+                          timeout=patience(20), check=False)
+    return done.returncode, done.stdout
+
+
+def with_sum(data):
+    crc = 0
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = (crc >> 1) ^ (0x95AC9329AC4BC9B5 if crc & 1 else 0)
+    return data + crc.to_bytes(8, "little")
+
+
+class NewerFilesTest(unittest.TestCase):
+    def server(self, dump=None, **options):
+        server = Server(**({"repl_diskless_sync_delay": 0, "enable_debug_command": "yes"} | options))
+        self.addCleanup(server.stop)
+        if dump:
+            shutil.copy(dump, server.folder / "dump.rdb")
+        return server
+
+    def assert_holds(self, server, answers, keys_expire=True):
+        wanted = {name: ast.literal_eval(text) for name, text in lines_of(answers).items()}
+        found = {name.decode(): value for (_, name), value in read_all(server, "expiring:small" in wanted).items()}
+        for kind, value, _ in found.values():
+            for group in value[2] if kind == "stream" else ():
+                # Redis does not list it as the consumer of entries that were given back.
+                group[3][:] = [consumer for consumer in group[3] if consumer]
+        if not keys_expire:
+            wanted = {name: (kind, value, None) for name, (kind, value, _) in wanted.items()}
+        self.assertEqual(wanted, found)
+
+    def fake_primary(self, replica, dump, stream=b""):
+        listener = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(listener.close)
+        listener.settimeout(patience(20))
+        replica.ask("REPLICAOF", "127.0.0.1", listener.getsockname()[1])
+        link, _ = listener.accept()
+        self.addCleanup(link.close)
+        link.settimeout(patience(20))
+        with link.makefile("rb") as lines:
+            while True:
+                words = [lines.readline() and lines.readline().strip() for _ in range(int(lines.readline()[1:]))]
+                if words[0] == b"PSYNC":
+                    break
+                link.sendall(b"+PONG\r\n" if words[0] == b"PING" else b"+OK\r\n")
+        link.sendall(b"+FULLRESYNC %s 0\r\n$%d\r\n%s%s" % (b"a" * 40, len(dump), dump, stream))
+
+
+class OfEachVersion(NewerFilesTest):
+    def test_a_dump_loads_and_is_saved_again(self):
+        self.assertGreaterEqual(len(FOLDERS), 6)
+        for folder in FOLDERS:
+            with self.subTest(folder.name):
+                self.assertEqual(0, check("rdb", folder / "all.rdb")[0])
+                server = self.server(folder / "all.rdb").start()
+                self.assert_holds(server, folder / "all.txt")
+                self.assertEqual(42, server.ask("FCALL", "answer", 0))
+                server.ask("DEBUG", "RELOAD")
+                self.assert_holds(server, folder / "all.txt")
+
+    def test_payloads_are_restored(self):
+        server = self.server().start()
+        for folder in FOLDERS:
+            with self.subTest(folder.name):
+                server.ask("FLUSHALL")
+                for name, payload in payloads_of(folder).items():
+                    server.ask("RESTORE", name, 0, payload)
+                self.assert_holds(server, folder / "all.txt", keys_expire=False)
+
+    def test_an_append_only_folder_loads(self):
+        for folder in FOLDERS:
+            with self.subTest(folder.name):
+                self.assertEqual(0, check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")[0])
+                server = self.server(appendonly="yes")
+                shutil.copytree(folder / "appendonlydir", server.folder / "appendonlydir")
+                self.assert_holds(server.start(), folder / "appendonlydir.txt")
+                self.assertNotIn("answered with an error", server.log())
+
+
+class Streams(NewerFilesTest):
+    def test_what_was_given_back_can_be_claimed_here_and_in_redis_7_0(self):
+        server = self.server(NEWEST / "all.rdb").start()
+        self.assertRegex(server.log(), r'1 key \("stream"\): entries that were given back')
+        self.assertRegex(server.log(), r'1 key \("idempotent"\): the idempotent ids')
+        server.ask("DEL", "expiring:small", "expiring:large")
+        server.ask("SAVE")
+        older = self.server(server.folder / "dump.rdb", binary=reference_binary()).start()
+        # Longer than any entry that was delivered can have been idle.
+        idle = 50 * 365 * 86400 * 1000
+        for each in (server, older):
+            claimed = each.ask("XAUTOCLAIM", "stream", "readers", "next", idle, 0, "JUSTID")[1][1]
+            self.assertEqual([b"2-1", b"3-1"], [entry for _, entry in claimed])
+
+    def test_a_full_sync_says_what_it_drops(self):
+        for way in ("disabled", "swapdb"):
+            replica = self.server(repl_diskless_load=way).start()
+            self.fake_primary(replica, (NEWEST / "all.rdb").read_bytes())
+            wait_until(lambda: replica.info("replication")["master_link_status"] == "up", 20, "the sync")
+            self.assert_holds(replica, NEWEST / "all.txt")
+            self.assertEqual(1, replica.log().count("XADD IDMP"))
+
+
+class Payloads(NewerFilesTest):
+    def test_replicas_get_a_version_that_redis_7_0_takes(self):
+        server, older = self.server().start(), self.server(binary=reference_binary()).start()
+        with BareReplica(server) as replica:
+            for ttl, name in enumerate(("stream", "set:small")):
+                server.ask("RESTORE", name, ttl * 10**9, payloads_of(NEWEST)[name])
+            server.ask("SET", "last", 1)
+            for words in replica.read_until([b"SET", b"last", b"1"]):
+                older.ask(*words)
+        self.assertEqual((6, 4), (older.ask("XLEN", "stream"), older.ask("SCARD", "set:small")))
+        self.assertGreater(older.ask("TTL", "set:small"), 0)
+        self.assertIn('RESTORE of 1 key ("stream"): entries that were given back', server.log())
+
+    def test_only_a_primary_may_leave_the_checksum_out(self):
+        unsummed = payloads_of(NEWEST)["number"][:-8] + bytes(8)
+        server = self.server().start()
+        with server.connect() as client:
+            self.assertIn(b"version or checksum are wrong", client.request("RESTORE", "moved", 0, unsummed))
+        self.fake_primary(server, with_sum(b"REDIS0014\xff"), request_bytes("RESTORE", "moved", 0, unsummed))
+        wait_until(lambda: server.info("replication").get("slave_repl_offset", "0") not in ("0", "1"), 20, "the command")
+        self.assertEqual(b"-40000", server.ask("GET", "moved"))
+
+
+class WhatCannotBeHeld(NewerFilesTest):
+    COUNTED = r'2 keys \(the first is "vectors:."\) of type 7 \(module value "vectorset"\)'
+
+    def with_folder(self, **options):
+        server = self.server(appendonly="yes", **options)
+        folder = server.folder / "appendonlydir"
+        folder.mkdir()
+        shutil.copy(UNSUPPORTED, folder / "appendonly.aof.1.base.rdb")
+        (folder / "appendonly.aof.1.incr.aof").write_bytes(request_bytes("INCR", "b"))
+        (folder / "appendonly.aof.manifest").write_text(
+            "file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n")
+        return server
+
+    def test_it_stops_a_start_and_is_counted(self):
+        for server in (self.server(UNSUPPORTED), self.with_folder()):
+            self.assertNotEqual(0, server.launch().wait())
+            last = server.log().splitlines()[-1]
+            self.assertRegex(last, self.COUNTED)
+            self.assertIn('1 key ("array") of type 28 (array)', last)
+            self.assertIn("rdb-skip-unsupported yes", last)
+            self.assertEqual([], list(server.folder.rglob("*.kept-*")))
+
+    def test_the_rest_of_a_dump_loads_and_the_original_stays(self):
+        for appendonly in ("no", "yes"):
+            server = self.server(UNSUPPORTED, rdb_skip_unsupported="yes", appendonly=appendonly).start()
+            self.assertRegex(server.log(), "left out.*" + self.COUNTED)
+            kept, = server.folder.glob("dump.rdb.kept-*")
+            self.assertEqual(str(kept), server.info("persistence")["kept_copy"])
+            with server.connect() as client:
+                self.assertIn(b"Error trying to load", client.request("DEBUG", "RELOAD", "NOSAVE"))
+            server.ask("SAVE")
+            server.terminate()
+            self.assertEqual(UNSUPPORTED.read_bytes(), kept.read_bytes())
+            del server.options["rdb-skip-unsupported"]
+            self.assertEqual(2, server.start().ask("DBSIZE"))
+
+    def test_the_rest_of_a_folder_loads_and_the_originals_stay(self):
+        server = self.with_folder(rdb_skip_unsupported="yes").start()
+        self.assertEqual(4, server.ask("INCR", "b"))
+        server.terminate()
+        kept = {path.suffix: path.read_bytes() for path in server.folder.glob("appendonlydir/*.kept-*")}
+        self.assertEqual((UNSUPPORTED.read_bytes(), request_bytes("INCR", "b")), (kept[".rdb"], kept[".aof"]))
+        del server.options["rdb-skip-unsupported"]
+        self.assertEqual((2, b"4"), (server.start().ask("DBSIZE"), server.ask("GET", "b")))
+
+    def test_a_part_of_a_data_set_goes_on_with_no_history(self):
+        history = b"\xfa\x07repl-id\x28" + b"c" * 40 + b"\xfa\x0brepl-offset\x0277"
+        for records, goes_on in ((b"\xff", True), (UNSUPPORTED.read_bytes()[9:-8], False)):
+            server = self.server(rdb_skip_unsupported="yes")
+            (server.folder / "dump.rdb").write_bytes(with_sum(b"REDIS0014" + history + records))
+            self.assertEqual(goes_on, "c" * 40 in server.start().info("replication").values())
+
+    def test_a_full_sync_never_leaves_it_out(self):
+        for way in ("disabled", "swapdb"):
+            replica = self.server(rdb_skip_unsupported="yes", repl_diskless_load=way).start()
+            replica.ask("SET", "own", 1)
+            self.fake_primary(replica, UNSUPPORTED.read_bytes())
+            wait_until(lambda: "master_sync_last_failure" in replica.info("replication"), 20, "the refusal")
+            self.assertIn("cannot be held here", replica.info("replication")["master_sync_last_failure"])
+            self.assertRegex(replica.log(), self.COUNTED)
+            self.assertEqual([("$", b"own")], replica.ask("KEYS", "*"))
+
+    def test_the_checkers_tell_it_from_damage(self):
+        folder = self.with_folder().folder
+        for code, said in (check("rdb", UNSUPPORTED), check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")):
+            self.assertEqual(0, code)
+            self.assertRegex(said, self.COUNTED)
+        unknown = with_sum(b"REDIS0017\x64\x01k...\xff")
+        for data, wanted, words in ((unknown, 0, "That is no damage"), (with_sum(b"VALKEY099...\xff"), 0, "That is no damage"),
+                                    (unknown[:-1], 1, "need not be damage"), (UNSUPPORTED.read_bytes()[:-20], 1, "ERROR DETECTED")):
+            (folder / "other.rdb").write_bytes(data)
+            code, said = check("rdb", folder / "other.rdb")
+            self.assertEqual((wanted, True), (code, words in said), said)
+
+
+if __name__ == "__main__":
+    unittest.main()
