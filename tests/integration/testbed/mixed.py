@@ -3,7 +3,7 @@ with one program put in the place of another."""
 
 from .clusters import Cluster, info, nodes, own_id, unless_loading
 from .replication import link_is_up, offset, replica_offset
-from .resp import parse_reply
+from .resp import Closed, parse_reply
 from .waiting import wait_until
 
 
@@ -79,7 +79,11 @@ class MixedCluster(Cluster):
 
 
 def is_primary(server):
-    return server.info("replication")["role"] == "master"
+    try:
+        facts = server.info("replication")
+    except Closed:  # a Sentinel cuts all clients of a server whose role it changes
+        facts = server.info("replication")
+    return facts["role"] == "master"
 
 
 class Redirected:
