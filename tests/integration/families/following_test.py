@@ -90,14 +90,19 @@ def data_of(client, release):
 
 
 class Writes:
+    def is_fit(self, command):
+        # Sums that overflow: 6.2 ends at such an offset, and such a lifetime is handed on as one that every replica refuses.
+        if command[0].upper() in (b"SETRANGE", b"RESTORE") and any(len(word) > 18 for word in command[2:3]):
+            return False
+        return not makes_minus_zero(command) and is_comparable(self.release.family, command)
+
     def batches(self, server, name, count):
         reads = {row[0] for row in bare(("*", server.ask("COMMAND"))) if b"readonly" in row[2]}
         rows = GROUPS[name] + NEWER_WRITES.get(name, [])
         chance = random.Random(f"{name} {SEED}")
         for _ in range(0, count, BATCH):
             commands = (random_command(rows, chance) for _ in range(BATCH))
-            commands = [each for each in commands
-                        if each[0].lower() not in reads and not makes_minus_zero(each) and is_comparable(self.release.family, each)]
+            commands = [each for each in commands if each[0].lower() not in reads and self.is_fit(each)]
             # In a transaction nothing waits.
             may_wait = any(each[0].upper().startswith((b"BL", b"BR", b"BZ")) for each in commands)
             yield [[b"MULTI"], *commands, [b"EXEC"]] if may_wait or chance.random() < 0.1 else commands
@@ -139,7 +144,10 @@ class Following(Writes):
 
     def write_and_compare(self, commands):
         ask_all(self.writer, commands)
-        self.assertEqual(self.writer.ask("WAIT", 2, 10000), 2, f"{commands!r:.2000}\n{self.skein.log()[-1500:]}")
+        following = self.writer.ask("WAIT", 2, 10000)
+        log = self.skein.log()
+        self.assertTrue(following == 2 and "CRITICAL" not in log and "Protocol error" not in log,
+                        f"seed {SEED}, after {commands!r:.3000}\n{log[-2500:]}")
         self.assert_same(self.readers[0], self.readers[1:], commands)
 
     def test_each_type(self):
@@ -147,7 +155,6 @@ class Following(Writes):
             with self.subTest(name):
                 for number, commands in enumerate(self.batches(self.primary, name, COUNT)):
                     self.write_and_compare([[b"FLUSHALL"], *commands] if number * BATCH % FLUSH_EVERY == 0 else commands)
-        self.assertNotIn("CRITICAL", self.skein.log())
         self.assertEqual(syncs(self.primary), (2, 0))
 
     def test_its_own_replica_and_its_file_have_the_same(self):

@@ -110,8 +110,8 @@ class OfOtherServers(FilesTest):
         (server.folder / "appendonly.aof").write_bytes(self.stream())
         self.assertEqual(b"3", server.start().ask("GET", "n"))
         other = self.server(appendonly="yes")
-        (other.folder / "appendonly.aof").write_bytes(self.stream() + request_bytes("HEXPIRE", "h", 1))
-        self.assertIn("Unknown command 'HEXPIRE'", self.refusal(other))
+        (other.folder / "appendonly.aof").write_bytes(self.stream() + request_bytes("ARSET", "a", 1, "v"))
+        self.assertIn("Unknown command 'ARSET'", self.refusal(other))
 
     def test_and_in_a_primarys_stream(self):
         empty = (self.saved().folder / "dump.rdb").read_bytes()
