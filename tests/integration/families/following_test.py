@@ -28,6 +28,8 @@ SEED = int(os.environ.get("SKEIN_SEED", 1))
 TYPES = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "sort", "keys")
 BATCH = 10
 FLUSH_EVERY = 300
+# Valkey takes expiries of fields beyond the latest that Redis and Skein can hold, which is behind this one.
+FAR_FUTURE = 2**45
 
 
 def bare(reply):
@@ -61,7 +63,7 @@ def value_of(client, name, kind, release):
         if release.version < ((9, 0) if release.is_valkey else (7, 4)) or not fields:
             return fields
         expiries = ask_all(client, [["HPEXPIRETIME", name, "FIELDS", len(fields), *fields]])[0]
-        return dict(zip(fields, zip(fields.values(), expiries)))
+        return dict(zip(fields, zip(fields.values(), (min(each, FAR_FUTURE) for each in expiries))))
     if kind == b"zset":
         # The last digits of a distance depend on the library that knows the sine.
         scores = pairs(ask_all(client, [["ZRANGE", name, 0, -1, "WITHSCORES"]])[0])
