@@ -46,6 +46,24 @@ TEST(Heir, HasASoundDiskUnlessThatCostsWrites) {
   EXPECT_EQ(&sound, heir()) << "a primary that hands over lets it catch up";
 }
 
+TEST(Heir, IsTheOnePromotedByHandThatHasAllAndMore) {
+  Watched it;
+  Instance& behind = *it.shard.replicas[0];
+  Instance& promoted = *it.shard.replicas[1];
+  it.shard.primary->is_down = true;
+  behind.offset = 100;
+  behind.history = History{.id = "old", .end = 100};
+  promoted.role = Role::kPrimary;
+  promoted.offset = 0;
+  promoted.history =
+      History{.id = "new", .end = 900, .former_id = "old", .former_end = 200, .counts_writes = true};
+  it.hear(it.at(1000));
+  const auto heir = [&] { return choose_replica(it.shard, Periods{}, it.at(1000)).get(); };
+  EXPECT_EQ(&promoted, heir());
+  promoted.history->former_id = "another";
+  EXPECT_EQ(&behind, heir());
+}
+
 TEST(Heir, IsAwaitedWithThePrimarysData) {
   Emptied it;
   it.full.lacks_data = true;

@@ -1,0 +1,72 @@
+"""Calls on hash fields that expire, for newer.py. No time is so near that a field could expire during a comparison."""
+
+import re
+
+from .grammar import key, many, maybe, one, some, value, words
+
+FIELD = one(b"a", b"b", b"c", b"7", b"a", b"b", b"", b"f" * 70)
+VALUE = one(b"1", b"-20000", b"2.5", b"text", b"1", value)
+SPAN = one(b"300000000", b"100000000", b"5000000000", b"200000000", b"100000000", b"0", b"-1", b"x", b"9223372036854775807")
+SECOND = one(b"33177117420", b"33177117421", b"44177117420", b"33177117420", b"1000", b"0", b"-1", b"x")
+MILLISECOND = one(b"33177117420000", b"33177117420001", b"70368744177663", b"44177117420600", b"1000", b"0", b"70368744177664")
+EXPIRY = one(words("EX", SPAN), words("PX", SPAN), words("EXAT", SECOND), words("PXAT", MILLISECOND))
+CONDITION = one("NX", "XX", "GT", "LT")
+
+
+def listed(*each):
+    def make(random):
+        count = random.randint(1, 4)
+        told = b"%d" % count if random.random() < 0.95 else random.choice([b"0", b"-1", b"5", b"abc"])
+        return [b"FIELDS", told, *many(count, count, *each)(random)]
+
+    return make
+
+
+FIELDS = listed(FIELD)
+FIELD_ROWS = [
+    (8, "HSET", key, many(1, 4, FIELD, VALUE)),
+    (1, "HSETNX", key, FIELD, VALUE),
+    (1, "HDEL", key, many(1, 2, FIELD)),
+    (2, "HINCRBY", key, FIELD, one(b"1", b"100000")),
+    (1, "HINCRBYFLOAT", key, FIELD, b"0.5"),
+    (2, "HGET", key, FIELD),
+    (1, "HLEN", key),
+    (1, "COPY", key, key, "REPLACE"),
+    (1, "RENAME", key, key),
+    # Whether a span is longer than the same one before it would depend on the clock.
+    (3, one("HEXPIRE", "HPEXPIRE"), key, SPAN, maybe(0.4, one("NX", "XX")), FIELDS),
+    (3, "HEXPIREAT", key, SECOND, some(CONDITION), FIELDS),
+    (3, "HPEXPIREAT", key, MILLISECOND, maybe(0.6, CONDITION), FIELDS, maybe(0.1, CONDITION)),
+    (6, one("HTTL", "HPTTL", "HEXPIRETIME", "HPEXPIRETIME"), key, FIELDS),
+    (2, "HPERSIST", key, FIELDS),
+    (1, "HGETDEL", key, FIELDS),
+    (3, "HGETEX", key, some(EXPIRY, EXPIRY, "PERSIST"), FIELDS, maybe(0.1, EXPIRY)),
+    (6, "HSETEX", key, maybe(0.1, one("NX", "XX")), maybe(0.4, one("FNX", "FXX")), some(EXPIRY, EXPIRY, "KEEPTTL"),
+     listed(FIELD, VALUE), maybe(0.1, EXPIRY)),
+]
+SETTERS = {b"HEXPIRE", b"HPEXPIRE", b"HEXPIREAT", b"HPEXPIREAT"}
+TELLERS = {b"HTTL", b"HPTTL", b"HEXPIRETIME", b"HPEXPIRETIME"}
+FIELD_COMMANDS = SETTERS | TELLERS | {b"HPERSIST", b"HGETDEL", b"HGETEX", b"HSETEX"}
+# What stands between the key and FIELDS, where both families read it alike.
+VALKEY_OPTIONS = re.compile(rb"(\S+( (NX|XX|GT|LT|XX GT|XX LT))?)?|((NX|XX) ?)?((FNX|FXX) ?)?((EX|PX|EXAT|PXAT) \S+|KEEPTTL)?")
+
+
+def is_field_call_comparable(family, upper):
+    """docs/expiring-fields.md has what the families take differently."""
+    if family == "redis":
+        if upper[0] == b"HSETEX":
+            return not {b"NX", b"XX"} & set(upper)
+        return not (b"XX" in upper and {b"GT", b"LT"} & set(upper))
+    if b"FIELDS" not in upper[2:-2] or {b"70368744177664", b"9223372036854775807"} & set(upper):
+        return False
+    at = upper.index(b"FIELDS", 2)
+    count = (len(upper) - at - 2) / (2 if upper[0] == b"HSETEX" else 1)
+    return upper[at + 1] == b"%g" % count and VALKEY_OPTIONS.fullmatch(b" ".join(upper[2:at])) is not None
+
+
+def are_near_times(command, ours, theirs):
+    """The two servers have run the call that gave a span at different moments."""
+    if command[0].upper() not in TELLERS or ours[0] != "*" or theirs[0] != "*" or len(ours[1]) != len(theirs[1]):
+        return False
+    most = 5000 if command[0].upper().startswith(b"HP") else 5
+    return all(a == b or (min(a[1], b[1]) > 0 and abs(a[1] - b[1]) <= most) for a, b in zip(ours[1], theirs[1]))
