@@ -4,6 +4,7 @@ Rows are those of commands.py. `ROWS` has them by family; `is_comparable` leaves
 at fault or the families disagree, and `may_differ_from` says which different replies mean the same.
 """
 
+from .expiring_fields import FIELD_COMMANDS, FIELD_ROWS, are_near_times, is_field_call_comparable
 from .grammar import key, lifetime, many, maybe, moment, one, some, value, words
 from .may_differ import may_differ
 
@@ -32,6 +33,7 @@ COMPANY = [
 ]
 BOTH = [
     *COMPANY,
+    *FIELD_ROWS,
     (6, "MSETEX", counted_pairs, some("NX", "XX", EXPIRY, EXPIRY, "GET")),
     (1, "CLIENT", "SETINFO", one("LIB-NAME", "LIB-VER", b"nosuch"), one(b"lib(x_v1.2)", b"", b"a b", b"\n", b"\xff")),
     (1, "CLIENT", "NO-TOUCH", one("ON", "OFF", b"maybe")),
@@ -53,11 +55,13 @@ ROWS = {
     ],
 }
 # Of these Valkey's errors have texts of their own, and ours are Redis's.
-WORDED_BY_REDIS = {b"MSETEX"}
+WORDED_BY_REDIS = {b"MSETEX"} | FIELD_COMMANDS
 
 
 def is_comparable(family, command):
     upper = [word.upper() for word in command]
+    if upper[0] in FIELD_COMMANDS:
+        return is_field_call_comparable(family, upper)
     if upper[0] == b"COMMAND":
         return len(command) > 3  # 7.0 wants an argument behind the name
     if family == "redis" and upper[0] == b"SET" and b"GET" in upper[3:]:
@@ -70,4 +74,4 @@ def may_differ_from(family, command, ours, theirs):
     """Whether two different parsed replies mean the same."""
     if family == "valkey" and command[0].upper() in WORDED_BY_REDIS and ours[0] == theirs[0] == "-":
         return True
-    return may_differ(command, ours, theirs)
+    return are_near_times(command, ours, theirs) or may_differ(command, ours, theirs)
