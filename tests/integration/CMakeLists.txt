@@ -83,6 +83,7 @@ waiting_test(process/shutdown_test 120)
 waiting_test(replicas/first_sync_test 120)
 waiting_test(replicas/every_write_test 120)
 waiting_test(replicas/older_peers_test 120)
+waiting_test(replicas/expiring_fields_test 60)
 waiting_test(process/doctor_test 120)
 waiting_test(replicas/damage_test 240 --trials 5 --seed 1)
 

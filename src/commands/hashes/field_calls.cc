@@ -17,9 +17,8 @@ void propagate_with(Call& call, std::initializer_list<std::string_view> head, Fi
 }  // namespace
 
 std::string unknown_argument(std::string_view word) {
-  std::string text = "ERR unknown argument: ";
-  for (const char c : word.substr(0, word.find('\0'))) text += c == '\r' || c == '\n' ? ' ' : c;
-  return text;
+  word = errors::shown(word);
+  return fmt::format("ERR unknown argument: {}", word.substr(0, word.find_last_not_of("\r\n") + 1));
 }
 
 std::nullopt_t refuse_field_call(Call& call, std::string_view refusal) {

@@ -2,6 +2,8 @@
 
 import re
 
+from testbed import request_bytes, wait_until
+
 from .grammar import key, many, maybe, one, some, value, words
 
 FIELD = one(b"a", b"b", b"c", b"7", b"a", b"b", b"", b"f" * 70)
@@ -60,6 +62,9 @@ def is_field_call_comparable(family, upper):
     if b"FIELDS" not in upper[2:-2] or {b"70368744177664", b"9223372036854775807"} & set(upper):
         return False
     at = upper.index(b"FIELDS", 2)
+    # Valkey looks at the time only where NX or XX is met.
+    if upper[0] == b"HSETEX" and upper[2] in (b"NX", b"XX") and not re.fullmatch(rb"\d{1,14}|[FNX]{2,3}|KEEPTTL", upper[at - 1]):
+        return False
     count = (len(upper) - at - 2) / (2 if upper[0] == b"HSETEX" else 1)
     return upper[at + 1] == b"%g" % count and VALKEY_OPTIONS.fullmatch(b" ".join(upper[2:at])) is not None
 
@@ -70,3 +75,37 @@ def are_near_times(command, ours, theirs):
         return False
     most = 5000 if command[0].upper().startswith(b"HP") else 5
     return all(a == b or (min(a[1], b[1]) > 0 and abs(a[1] - b[1]) <= most) for a, b in zip(ours[1], theirs[1]))
+
+
+def churn(server, random, calls):
+    """Writes to a few hashes whose fields expire meanwhile. On return none is left that expires within the hour."""
+    soon = one(b"1", b"2", b"5", b"20", b"7200000")
+    field = one(*(b"f%d" % number for number in range(6)), b"f" * 70)
+    fields = many(2, 2, field)
+    hash_key = one(*(b"h%d" % number for number in range(8)))
+    rows = [
+        words("HSETEX", hash_key, maybe(0.3, one("FNX", "FXX")), one(words("PX", soon), "KEEPTTL"), "FIELDS", b"1", field, b"5"),
+        words("HPEXPIRE", hash_key, soon, maybe(0.3, CONDITION), "FIELDS", b"2", fields),
+        words("HGETEX", hash_key, one(words("PX", soon), "PERSIST"), "FIELDS", b"2", fields),
+        words(one("HSET", "HSETNX", "HINCRBY", "HINCRBYFLOAT"), hash_key, field, b"3"),
+        words(one("HDEL", "HMGET"), hash_key, fields),
+        one(words("COPY", hash_key, hash_key, "REPLACE"), words("PEXPIREAT", hash_key, b"9999999999999"), words("HLEN", hash_key)),
+    ]
+    with server.connect() as client:
+        for _ in range(calls):
+            client.send(request_bytes(*random.choice(rows)(random)))
+            client.read_reply()
+        client.request("HSETEX", "last", "PX", 50, "FIELDS", 1, "f", "v")
+    # KEYS looks into no hash: the sweep has to find this one, and comes to it behind all others.
+    wait_until(lambda: not server.ask("KEYS", "last"), 10, "the sweep to remove the last field")
+
+
+def fields_of(server):
+    """Of the hashes of `churn`: the key's expiry, and each field with its value and expiry."""
+    found = {}
+    with server.connect() as client:
+        for name in client.request("KEYS", "h*"):
+            fields = sorted(client.request("HKEYS", name))
+            found[name] = (client.request("PEXPIRETIME", name), fields, client.request("HMGET", name, *fields),
+                           client.request("HPEXPIRETIME", name, "FIELDS", len(fields), *fields))
+    return found
