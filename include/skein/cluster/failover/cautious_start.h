@@ -52,7 +52,7 @@ struct FormerReplica {
   bool still_follows = true;  // this node
   bool may_stand = true;      // cluster-replica-no-failover is off
   bool takes_offers = false;  // by the bus: it is a Skein
-  // It is, or follows, a primary whose claim was heard and stands. With a claim of slots that were lost, or
+  // The replica is, or follows, a primary whose claim was heard and stands. With a claim of lost slots, or
   // behind another replica, it may be about to follow this node.
   bool has_left = false;
   ReplOffset offset;             // as it says
