@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <map>
 
+#include "content_sum.h"
 #include "targets.h"
 
 namespace skein::fuzz {
@@ -27,14 +28,13 @@ struct LoadOutcome {
   friend bool operator==(const LoadOutcome&, const LoadOutcome&) = default;
 };
 
-std::map<std::string, std::string> content_of(const Keyspace& keyspace) {
+std::map<std::string, std::string> keys_of(const Keyspace& keyspace) {
   std::map<std::string, std::string> content;
   for (int i = 0; i < keyspace.count(); ++i) {
     std::size_t seen = 0;
     keyspace.db(i).walk([&](const Entry& entry) {
-      Entry::Scratch scratch;
       const std::string key = std::to_string(i) + " " + std::string(entry.key());
-      content[key] = std::to_string(entry.expiry().value) + " " + std::string(entry.bytes(scratch));
+      content[key] = std::to_string(entry.expiry().value) + " " + std::to_string(content_of(entry));
       ++seen;
     });
     expect(seen == keyspace.db(i).size(), "as many entries as are counted");
@@ -71,8 +71,8 @@ LoadOutcome load(std::string_view input, Keyspace* keyspace, bool verify, NextPi
   expect(fed || !finished, "no end after an error");
   if (!fed) expect(!loader.feed("x"), "nothing is taken after an error");
   return {finished ? "" : finished.error().message(),
-          keyspace != nullptr ? content_of(*keyspace) : LoadOutcome{}.content, loader.loaded(),
-          loader.expired(), loader.facts().functions};
+          keyspace != nullptr ? keys_of(*keyspace) : LoadOutcome{}.content, loader.loaded(), loader.expired(),
+          loader.facts().functions};
 }
 
 LoadOutcome load_whole(std::string_view input, bool verify) {

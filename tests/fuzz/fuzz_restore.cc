@@ -4,6 +4,7 @@
 
 #include <cstring>
 
+#include "content_sum.h"
 #include "targets.h"
 
 namespace skein::fuzz {
@@ -11,27 +12,6 @@ namespace skein::fuzz {
 namespace {
 
 constexpr std::size_t kChecksumSize = 8;
-
-// Of what a value consists of, whatever the order where there is none.
-class ContentSum final : public ValueDigest {
- public:
-  void mix(std::string_view part) override { sum_ = crc64(sum_, part) * 31 + part.size(); }
-  void add_element(std::initializer_list<std::string_view> parts) override {
-    std::uint64_t element = 7;
-    for (const std::string_view part : parts) element = crc64(element, part) * 31 + part.size();
-    sum_ += element;
-  }
-  [[nodiscard]] std::uint64_t sum() const { return sum_; }
-
- private:
-  std::uint64_t sum_ = 0;
-};
-
-std::uint64_t content_of(const Entry& entry) {
-  ContentSum sum;
-  row_of(entry.encoding()).digest(entry, sum);
-  return sum.sum();
-}
 
 void check_value(std::string_view payload) {
   const auto entry = restore_value(payload, "key", UnixMillis{1}, {});
