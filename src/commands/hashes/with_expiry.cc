@@ -38,7 +38,8 @@ class FieldWishReader {
     if (is("fields")) return read_fields(wish);
     const bool is_time = is("ex") || is("px") || is("exat") || is("pxat");
     if (is_time || is(sets_ ? "keepttl" : "persist")) {
-      if (wish.expiry || wish.has_life_word) {
+      // Valkey takes one twice, and hands on `PX 1 PX 2` as `PX 1 PXAT <moment>`: the last one counts.
+      if ((wish.expiry || wish.has_life_word) && call_.origin != CallOrigin::kPrimary) {
         return fmt::format("ERR Only one of EX, PX, EXAT, PXAT or {} arguments can be specified",
                            sets_ ? "KEEPTTL" : "PERSIST");
       }
