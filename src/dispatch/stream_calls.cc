@@ -37,10 +37,11 @@ std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
 
 FailureVerdict judge_failure(const FailedCall& failed) {
   // How handlers refuse words. XADD takes an option that it does not know for the id.
-  static constexpr std::string_view kNotUnderstood[] = {
-      errors::kSyntax,         errors::kBadPayload,    errors::kBadValue,  "ERR wrong number of arguments",
-      "ERR unknown",           "ERR Unknown",          "ERR Unrecognized", "ERR Unsupported option",
-      "ERR Invalid stream ID", "ERR Invalid condition"};
+  static constexpr std::string_view kNotUnderstood[] = {errors::kSyntax,         errors::kBadPayload,
+                                                        errors::kBadValue,       "ERR wrong number",
+                                                        "ERR unknown",           "ERR Unknown",
+                                                        "ERR Unrecognized",      "ERR Unsupported option",
+                                                        "ERR Invalid stream ID", "ERR Invalid condition"};
   const Command& command = *failed.command;
   const auto begins_with = [&](std::string_view text) { return failed.error.starts_with(text); };
   if (command.traits.runs_script)

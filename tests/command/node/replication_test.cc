@@ -32,7 +32,7 @@ TEST_F(ReplicationCommands, ReplconfIntroducesAReplica) {
 TEST_F(ReplicationCommands, ReplconfRefusesAsRedis) {
   EXPECT_EQ(run("REPLCONF"), ok());
   EXPECT_EQ(run("REPLCONF", "listening-port"), error("ERR syntax error"));
-  EXPECT_EQ(run("REPLCONF", "version", "8.0.0"), error("ERR Unrecognized REPLCONF option: version"));
+  EXPECT_EQ(run("REPLCONF", "nosuch", "8.0.0"), error("ERR Unrecognized REPLCONF option: nosuch"));
   EXPECT_EQ(run("REPLCONF", "listening-port", "x"), error("ERR value is not an integer or out of range"));
   EXPECT_EQ(run("REPLCONF", "listening-port", "-5"), ok());
   EXPECT_EQ(run("REPLCONF", "rdb-only", "2"), error("ERR value is out of range, value must between 0 and 1"));

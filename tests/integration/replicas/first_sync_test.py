@@ -129,6 +129,9 @@ class InACluster(unittest.TestCase):
         wait_until(lambda: len(nodes(replica)) == 4, 20, "the new node to know the others")
         wait_until(lambda: replica.ask("CLUSTER", "REPLICATE", own_id(first)) == b"OK", 20, "its role")
         wait_until(lambda: replica_state(first) == "wait_bgsave", 20, "it to ask for the data")
+        # A voter that does not know the newcomer yet gives it no vote.
+        wait_until(lambda: all(nodes(voter).get(own_id(replica), {}).get("master") == own_id(first) for voter in primaries),
+                   20, "the voters to know the replica")
         self.assertEqual(0, first.terminate(60))
         self.assertIn("A replica owns the slots of this node now.", first.log())
         self.assertEqual(b"1", replica.ask("GET", key))

@@ -86,7 +86,7 @@ TEST(RdbCollections, ComeBackInEveryEncoding) {
       EXPECT_EQ(text_of(**elsewhere), text_of(*entry));
     }
   }
-  EXPECT_EQ(seen.size(), kEncodings.size() - 4) << "all but strings and streams";
+  EXPECT_EQ(seen.size(), kEncodings.size() - 6) << "all but strings, streams and hashes whose fields expire";
 }
 
 TEST(RdbCollections, AZeroHasASignInALargeSortedSetAlone) {

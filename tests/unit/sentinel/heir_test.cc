@@ -51,6 +51,7 @@ TEST(Heir, IsTheOnePromotedByHandThatHasAllAndMore) {
   Instance& behind = *it.shard.replicas[0];
   Instance& promoted = *it.shard.replicas[1];
   it.shard.primary->is_down = true;
+  behind.role = Role::kReplica;
   behind.offset = 100;
   behind.history = History{.id = "old", .end = 100};
   promoted.role = Role::kPrimary;
