@@ -125,6 +125,8 @@ std::string digest(CommandBed& bed) { return bed.connect().run("DEBUG", "DIGEST"
 
 // Every value goes through its form on disk, and nothing has changed.
 void dump_and_restore(CommandBed& bed) {
+  // Fields that have expired would go at the first lookup, and KEYS names a hash that has no others.
+  for (int db = 0; db < bed.keyspace.count();) db += bed.keyspace.db(db).expire_some_fields() ? 0 : 1;
   const std::string before = digest(bed);
   for (int db = 0; db < bed.keyspace.count(); ++db) {
     if (bed.keyspace.db(db).size() == 0) continue;
