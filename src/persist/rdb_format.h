@@ -12,7 +12,6 @@ inline constexpr std::string_view kMagic = "REDIS";
 inline constexpr std::string_view kValkeyMagic = "VALKEY";
 inline constexpr std::string_view kEnvelopeMagic = "VCS";  // of a file that Valkey has compressed as a whole
 inline constexpr std::size_t kHeaderSize = 9;              // magic and four digits
-inline constexpr int kWrittenVersion = 10;
 // Since then a file ends with a checksum.
 inline constexpr int kChecksumVersion = 5;
 inline constexpr std::size_t kChecksumSize = 8;

@@ -43,7 +43,7 @@ class Framer {
 
 // The name of an opcode, or nothing when there is none of this number.
 [[nodiscard]] std::string_view opcode_name(Lineage lineage, std::uint8_t code);
-// What follows the record of an opcode that there is, as a part of it.
+// The further parts that belong to a known opcode's record.
 [[nodiscard]] LongRecord long_record_of(Lineage lineage, std::uint8_t code);
 
 }  // namespace skein::rdb

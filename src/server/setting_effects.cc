@@ -188,7 +188,7 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
                          .files = [this] {
                            return std::make_unique<ConfigFilesFrom>(parts_.process.start_directory);
                          }};
-    // What replicas have found is kept in a file of its own: redis-server would not start with this line.
+    // A lowered `oldest-peer` is kept in a file of its own: redis-server would not start with this line.
     Config given = parts_.config;
     given.found_oldest_peer(PeerAge::kCurrent);
     rewritten = skein::rewrite_config(*old_text, given, next, extent);

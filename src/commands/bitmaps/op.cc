@@ -8,7 +8,7 @@ namespace skein {
 
 namespace {
 
-// Those from kDiff on are words of Redis 8.2, which only a primary may say.
+// Operations from kDiff on are words of Redis 8.2, which only a primary may say.
 enum class BitOp : std::uint8_t {
   kAnd,
   kOr,

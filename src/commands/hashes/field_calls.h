@@ -68,7 +68,7 @@ class EffectUnit {
   EffectSink* effects_;
 };
 
-// What an expiry is to become for some fields: none, a time to come, or a past one, which removes them.
+// The new expiry of some fields: none, a time to come, or a past one, which removes them.
 class ExpiryChange {
  public:
   ExpiryChange(Call& call, std::optional<UnixMillis> expiry)

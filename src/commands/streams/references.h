@@ -1,4 +1,4 @@
-// What becomes of a group's pending entry when its entry leaves the stream: KEEPREF, DELREF and ACKED.
+// KEEPREF, DELREF and ACKED: whether a group's pending entry stays when its entry leaves the stream.
 //
 // Words of Redis 8.2, which only a primary may say.
 #pragma once

@@ -16,7 +16,7 @@ namespace skein::rdb {
 // Each is its RDB version.
 enum class Form : std::uint8_t { kRedis62 = 9, kRedis70 = 10, kRedis74 = 12, kValkey9 = 80 };
 
-// What there is to write beyond the types that all have.
+// Features of the data that not every version can read.
 struct Novelties {
   bool field_expiries = false;
   bool functions = false;

@@ -1,6 +1,6 @@
 // The file that says how far replicas have lowered oldest-peer, and which one did.
 //
-// It lies in `dir` and not in the configuration: other servers must be able to start with that.
+// The note lies in `dir` and not in the configuration: other servers must be able to start with that.
 #pragma once
 
 #include <string>

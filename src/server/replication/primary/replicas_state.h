@@ -74,7 +74,7 @@ struct Follower {
   RdbAudience audience;
   bool is_presumed = false;  // `audience` is neither told nor answered
   bool is_admitted = false;
-  // It is sent nothing of the stream that has not passed the check.
+  // The replica is sent nothing of the stream that has not passed the check.
   std::optional<StreamCheck> check;
   std::optional<ReplicationLog::Reader> checked;
 
