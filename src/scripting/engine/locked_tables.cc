@@ -17,6 +17,13 @@ int refuse_missing(lua_State* state) {
   if (lua_gettop(state) != 2) raise(state, "Wrong number of arguments to luaProtectedTableError");
   if (lua_isstring(state, 2) == 0)
     raise(state, "Second argument to luaProtectedTableError must be a string or number");
+  // Libraries that come from a Valkey may say `server` for `redis`. As no field, it leaves the list of
+  // globals as it is in 7.0.
+  if (lua_istable(state, 1) && to_text(state, 2) == "server") {
+    push(state, "redis");
+    lua_rawget(state, 1);
+    if (!lua_isnil(state, -1)) return 1;
+  }
   raise(state, "Script attempted to access nonexistent global variable '%s'", lua_tostring(state, 2));
 }
 

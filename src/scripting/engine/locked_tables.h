@@ -22,7 +22,8 @@ void check_unlocked(lua_State* state, int index);
 // As lua_getmetatable, but what a script may see.
 [[nodiscard]] bool push_shown_metatable(lua_State* state, int index);
 
-// Reading a field that the table on top of the stack lacks is an error from now on.
+// Reading a field that the table on top of the stack lacks is an error from now on; but `server` is
+// another name for its field `redis`.
 void refuse_missing_fields(lua_State* state);
 
 }  // namespace skein::lua

@@ -70,13 +70,14 @@ HASH_WRITES = [
 
 SOURCE = one(b"{z}a", b"{z}b", b"{z}set")
 LIBRARY = b"#!lua name=%s\nredis.register_function('%s', function(keys) return redis.call('incr', keys[1]) end)"
+LIBRARIES = [LIBRARY % (b"one", b"f"), LIBRARY % (b"two", b"g"), (LIBRARY % (b"two", b"g")).replace(b"redis.", b"server.")]
 # By the group of commands.py that they join.
 NEWER_WRITES = {
     "strings": [
         *(row for rows in ROWS.values() for row in rows if row[1] not in ("CLIENT", "COMMAND")),
         (5, "INCREX", key, some(words("BYINT", small), words("BYFLOAT", b"0.5"), words("UBOUND", b"10"), "SATURATE",
                                 words("EX", lifetime), "PERSIST", "ENX")),
-        (2, "FUNCTION", "LOAD", maybe(0.5, "REPLACE"), one(LIBRARY % (b"one", b"f"), LIBRARY % (b"two", b"g"))),
+        (2, "FUNCTION", "LOAD", maybe(0.5, "REPLACE"), one(*LIBRARIES)),
         (1, "FUNCTION", one(words("DELETE", b"one"), "FLUSH")),
         (2, "FCALL", one(b"f", b"g"), b"1", key),
         (2, "EVAL", b"redis.call('set', KEYS[1], 'abc') return redis.pcall('set', KEYS[1], 3, 'ifeq', 'abc')", b"1", key),
