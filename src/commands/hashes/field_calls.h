@@ -13,6 +13,7 @@
 #include "family.h"
 
 #include <skein/command/grammar.h>
+#include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/expiry_options.h>
 
 namespace skein {
@@ -25,6 +26,7 @@ constexpr ArgSpec fields_arg(std::span<const ArgSpec> parts) {
 inline constexpr ArgSpec kFieldsParts[] = {int_arg("numfields"), multiple(text_arg("field"))};
 inline constexpr ArgSpec kFieldsArg = fields_arg(kFieldsParts);
 inline constexpr ArgSpec kKeyAndFieldsArgs[] = {key_arg(), kFieldsArg};
+inline constexpr std::string_view kByFieldsGiven = "O(N), N being the number of fields given";
 
 inline constexpr std::string_view kFieldsTwice = "ERR FIELDS keyword specified multiple times";
 inline constexpr std::string_view kFieldsMissing = "ERR missing FIELDS argument";
@@ -51,22 +53,6 @@ void propagate_expiry(Call& call, FieldNames fields, std::optional<UnixMillis> e
 // A new value for a field that keeps its expiry.
 void propagate_value(Call& call, std::string_view field, std::string_view value,
                      std::optional<UnixMillis> expiry);
-
-// The effects that a call gives while this lives leave together.
-class EffectUnit {
- public:
-  explicit EffectUnit(const Call& call) : effects_(call.effects) {
-    if (effects_ != nullptr) effects_->begin_unit();
-  }
-  EffectUnit(const EffectUnit&) = delete;
-  EffectUnit& operator=(const EffectUnit&) = delete;
-  ~EffectUnit() {
-    if (effects_ != nullptr) effects_->end_unit();
-  }
-
- private:
-  EffectSink* effects_;
-};
 
 // The new expiry of some fields: none, a time to come, or a past one, which removes them.
 class ExpiryChange {

@@ -14,6 +14,11 @@ constexpr std::int64_t kConditionUnmet = 0;
 constexpr std::int64_t kExpiryChanged = 1;
 constexpr std::int64_t kFieldRemoved = 2;
 
+constexpr TimeForm kSecondsLeft{.in_seconds = true, .from_now = true};
+constexpr TimeForm kMillisLeft{.in_seconds = false, .from_now = true};
+constexpr TimeForm kUnixSeconds{.in_seconds = true, .from_now = false};
+constexpr TimeForm kUnixMillis{.in_seconds = false, .from_now = false};
+
 struct ExpiryWish {
   UnixMillis time;
   ExpiryCondition condition;
@@ -82,11 +87,6 @@ void expire_fields_in(Call& call, TimeForm form) {
   });
 }
 
-void hexpire(Call& call) { expire_fields_in(call, {.in_seconds = true, .from_now = true}); }
-void hpexpire(Call& call) { expire_fields_in(call, {.in_seconds = false, .from_now = true}); }
-void hexpireat(Call& call) { expire_fields_in(call, {.in_seconds = true, .from_now = false}); }
-void hpexpireat(Call& call) { expire_fields_in(call, {.in_seconds = false, .from_now = false}); }
-
 constexpr ArgSpec kFieldConditions[] = {word_arg("nx", "NX"), word_arg("xx", "XX"), word_arg("gt", "GT"),
                                         word_arg("lt", "LT")};
 constexpr ArgSpec kFieldCondition = optional(one_of("condition", kFieldConditions));
@@ -96,12 +96,13 @@ constexpr ArgSpec kHexpireatArgs[] = {key_arg(), time_arg("unix-time-seconds"), 
 constexpr ArgSpec kHpexpireatArgs[] = {key_arg(), time_arg("unix-time-milliseconds"), kFieldCondition,
                                        kFieldsArg};
 
+template <TimeForm kForm>
 constexpr CommandSpec expire_spec(std::string_view name, std::string_view summary,
-                                  std::span<const ArgSpec> args, void (*handler)(Call&)) {
+                                  std::span<const ArgSpec> args) {
   return {
       .name = name,
       .summary = summary,
-      .complexity = "O(N), N being the number of fields given",
+      .complexity = kByFieldsGiven,
       .since = "7.4.0",
       .group = Group::kHash,
       .arity = at_least(6),
@@ -109,19 +110,20 @@ constexpr CommandSpec expire_spec(std::string_view name, std::string_view summar
       .acl_also = category::kHash,
       .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
       .args = args,
-      .handler = handler,
+      .handler = [](Call& call) { expire_fields_in(call, kForm); },
   };
 }
 constexpr CommandSpec kHexpire =
-    expire_spec("HEXPIRE", "Has fields of a hash expire after some seconds.", kHexpireArgs, hexpire);
+    expire_spec<kSecondsLeft>("HEXPIRE", "Has fields of a hash expire after some seconds.", kHexpireArgs);
 constexpr CommandSpec kHpexpire =
-    expire_spec("HPEXPIRE", "Has fields of a hash expire after some milliseconds.", kHpexpireArgs, hpexpire);
+    expire_spec<kMillisLeft>("HPEXPIRE", "Has fields of a hash expire after some milliseconds.",
+                             kHpexpireArgs);
 constexpr CommandSpec kHexpireat =
-    expire_spec("HEXPIREAT", "Has fields of a hash expire at a Unix time in seconds.", kHexpireatArgs,
-                hexpireat);
+    expire_spec<kUnixSeconds>("HEXPIREAT", "Has fields of a hash expire at a Unix time in seconds.",
+                              kHexpireatArgs);
 constexpr CommandSpec kHpexpireat =
-    expire_spec("HPEXPIREAT", "Has fields of a hash expire at a Unix time in milliseconds.", kHpexpireatArgs,
-                hpexpireat);
+    expire_spec<kUnixMillis>("HPEXPIREAT", "Has fields of a hash expire at a Unix time in milliseconds.",
+                             kHpexpireatArgs);
 
 void hpersist(Call& call) {
   const auto fields = read_fields_alone(call);
@@ -135,7 +137,7 @@ void hpersist(Call& call) {
 constexpr CommandSpec kHpersist{
     .name = "HPERSIST",
     .summary = "Takes the expiry away from fields of a hash.",
-    .complexity = "O(N), N being the number of fields given",
+    .complexity = kByFieldsGiven,
     .since = "7.4.0",
     .group = Group::kHash,
     .arity = at_least(5),
@@ -171,68 +173,34 @@ void tell_field_expiries(Call& call, TimeForm form) {
   }
 }
 
-void httl(Call& call) { tell_field_expiries(call, {.in_seconds = true, .from_now = true}); }
-void hpttl(Call& call) { tell_field_expiries(call, {.in_seconds = false, .from_now = true}); }
-void hexpiretime(Call& call) { tell_field_expiries(call, {.in_seconds = true, .from_now = false}); }
-void hpexpiretime(Call& call) { tell_field_expiries(call, {.in_seconds = false, .from_now = false}); }
-
-constexpr CommandSpec kHttl{
-    .name = "HTTL",
-    .summary = "Returns how many seconds fields of a hash have left.",
-    .complexity = "O(N), N being the number of fields given",
-    .since = "7.4.0",
-    .group = Group::kHash,
-    .arity = at_least(5),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyAndFieldsArgs,
-    .tips = {"nondeterministic_output"},
-    .handler = httl,
-};
-
-constexpr CommandSpec kHpttl{
-    .name = "HPTTL",
-    .summary = "Returns how many milliseconds fields of a hash have left.",
-    .complexity = "O(N), N being the number of fields given",
-    .since = "7.4.0",
-    .group = Group::kHash,
-    .arity = at_least(5),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyAndFieldsArgs,
-    .tips = {"nondeterministic_output"},
-    .handler = hpttl,
-};
-
-constexpr CommandSpec kHexpiretime{
-    .name = "HEXPIRETIME",
-    .summary = "Returns the Unix time in seconds at which fields of a hash expire.",
-    .complexity = "O(N), N being the number of fields given",
-    .since = "7.4.0",
-    .group = Group::kHash,
-    .arity = at_least(5),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyAndFieldsArgs,
-    .handler = hexpiretime,
-};
-
-constexpr CommandSpec kHpexpiretime{
-    .name = "HPEXPIRETIME",
-    .summary = "Returns the Unix time in milliseconds at which fields of a hash expire.",
-    .complexity = "O(N), N being the number of fields given",
-    .since = "7.4.0",
-    .group = Group::kHash,
-    .arity = at_least(5),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyAndFieldsArgs,
-    .handler = hpexpiretime,
-};
+template <TimeForm kForm>
+constexpr CommandSpec telling_spec(std::string_view name, std::string_view summary) {
+  CommandSpec spec{
+      .name = name,
+      .summary = summary,
+      .complexity = kByFieldsGiven,
+      .since = "7.4.0",
+      .group = Group::kHash,
+      .arity = at_least(5),
+      .flags = flag::kReadOnly | flag::kFast,
+      .acl_also = category::kHash,
+      .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+      .args = kKeyAndFieldsArgs,
+      .handler = [](Call& call) { tell_field_expiries(call, kForm); },
+  };
+  if (kForm.from_now) spec.tips = {"nondeterministic_output"};
+  return spec;
+}
+constexpr CommandSpec kHttl =
+    telling_spec<kSecondsLeft>("HTTL", "Returns how many seconds fields of a hash have left.");
+constexpr CommandSpec kHpttl =
+    telling_spec<kMillisLeft>("HPTTL", "Returns how many milliseconds fields of a hash have left.");
+constexpr CommandSpec kHexpiretime =
+    telling_spec<kUnixSeconds>("HEXPIRETIME",
+                               "Returns the Unix time in seconds at which fields of a hash expire.");
+constexpr CommandSpec kHpexpiretime =
+    telling_spec<kUnixMillis>("HPEXPIRETIME",
+                              "Returns the Unix time in milliseconds at which fields of a hash expire.");
 
 }  // namespace
 

@@ -125,7 +125,7 @@ constexpr ArgSpec kHgetexArgs[] = {key_arg(), optional(one_of("expiration", kHge
 constexpr CommandSpec kHgetex{
     .name = "HGETEX",
     .summary = "Returns the values of fields of a hash, and sets or takes away their expiry.",
-    .complexity = "O(N), N being the number of fields given",
+    .complexity = kByFieldsGiven,
     .since = "8.0.0",
     .group = Group::kHash,
     .arity = at_least(5),
@@ -150,7 +150,7 @@ void hgetdel(Call& call) {
 constexpr CommandSpec kHgetdel{
     .name = "HGETDEL",
     .summary = "Returns the values of fields of a hash, and removes the fields.",
-    .complexity = "O(N), N being the number of fields given",
+    .complexity = kByFieldsGiven,
     .since = "8.0.0",
     .group = Group::kHash,
     .arity = at_least(5),
@@ -239,7 +239,7 @@ constexpr ArgSpec kHsetexArgs[] = {key_arg(), optional(one_of("key-condition", k
 constexpr CommandSpec kHsetex{
     .name = "HSETEX",
     .summary = "Sets fields of a hash together with their expiry.",
-    .complexity = "O(N), N being the number of fields given",
+    .complexity = kByFieldsGiven,
     .since = "8.0.0",
     .group = Group::kHash,
     .arity = at_least(6),

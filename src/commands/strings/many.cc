@@ -2,6 +2,7 @@
 #include "family.h"
 
 #include <skein/command/grammar.h>
+#include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/key_batch.h>
 #include <skein/command/handling/options.h>
@@ -173,9 +174,8 @@ void msetex(Call& call) {
       if (is_present != *wish->wants_present) return call.reply.integer(0);
     }
   }
-  if (call.effects != nullptr) call.effects->begin_unit();
+  const EffectUnit unit(call);
   for (std::size_t i = 2; i < wish->end; i += 2) set_as_wished(call, *wish, i);
-  if (call.effects != nullptr) call.effects->end_unit();
   call.reply.integer(1);
 }
 

@@ -1,8 +1,10 @@
 """Calls on hash fields that expire, for newer.py. No time is so near that a field could expire during a comparison."""
 
 import re
+from random import Random
 
 from testbed import request_bytes, wait_until
+from testbed.replication import follow, syncs, wait_caught_up
 
 from .grammar import key, many, maybe, one, some, value, words
 
@@ -95,7 +97,8 @@ def churn(server, random, calls):
         for _ in range(calls):
             client.send(request_bytes(*random.choice(rows)(random)))
             client.read_reply()
-        client.request("HSETEX", "last", "PX", 50, "FIELDS", 1, "f", "v")
+        client.ask("HSET", "last", "f", "v")
+        client.ask("HPEXPIRE", "last", 50, "FIELDS", 1, "f")
     # KEYS looks into no hash: the sweep has to find this one, and comes to it behind all others.
     wait_until(lambda: not server.ask("KEYS", "last"), 10, "the sweep to remove the last field")
 
@@ -109,3 +112,15 @@ def fields_of(server):
             found[name] = (client.request("PEXPIRETIME", name), fields, client.request("HMGET", name, *fields),
                            client.request("HPEXPIRETIME", name, "FIELDS", len(fields), *fields))
     return found
+
+
+def assert_replica_keeps_up(test, primary, replica, rounds, calls):
+    """The replica joins behind some churn, and has the primary's fields after each round of more, by one full sync."""
+    random = Random(1)
+    churn(primary, random, 500)
+    follow(replica, primary)
+    for _ in range(rounds):
+        churn(primary, random, calls)
+        wait_caught_up(primary, replica)
+        test.assertEqual(fields_of(primary), fields_of(replica))
+    test.assertEqual(syncs(primary), (1, 0))

@@ -2,35 +2,25 @@
 """Hash fields expire while they are written to, with Skein at either end of a link to each server that has them."""
 
 import os
-import random
 import sys
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from diffing.expiring_fields import churn, fields_of  # noqa: E402
+from diffing.expiring_fields import assert_replica_keeps_up  # noqa: E402
 from testbed.families import for_each  # noqa: E402
-from testbed.replication import OPTIONS, follow, server_of, syncs, wait_caught_up  # noqa: E402
+from testbed.replication import OPTIONS, server_of  # noqa: E402
 
 
-@for_each(["redis-7.4", "redis-8.6", "redis-8.8", "valkey-9.0", "valkey-9.1"])
+@for_each(["redis-7.4", "redis-8.0", "redis-8.6", "redis-8.8", "valkey-9.0", "valkey-9.1"])
 class ExpiringFields:
     def agree(self, primary, replica):
-        chance = random.Random(1)
-        churn(primary, chance, 500)
-        follow(replica, primary)
-        for _ in range(10):
-            churn(primary, chance, 2000)
-            wait_caught_up(primary, replica)
-            self.assertEqual(fields_of(primary), fields_of(replica))
-        self.assertEqual(syncs(primary), (1, 0))
+        assert_replica_keeps_up(self, primary, replica, rounds=10, calls=2000)
 
     def test_as_primary(self):
         self.agree(self.enterContext(server_of("skein")), self.enterContext(self.release.server(**OPTIONS)))
 
     def test_as_replica(self):
-        if self.release.name == "redis-7.4":
-            self.skipTest("it has no HSETEX")
         self.agree(self.enterContext(self.release.server(**OPTIONS)), self.enterContext(server_of("skein")))
 
 

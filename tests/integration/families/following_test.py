@@ -96,6 +96,9 @@ class Writes:
         # Sums that overflow: 6.2 ends at such an offset, and such a lifetime is handed on as one that every replica refuses.
         if command[0].upper() in (b"SETRANGE", b"RESTORE") and any(len(word) > 18 for word in command[2:3]):
             return False
+        # Valkey 9.0 gives half a reply for a key of another type, which only these keys cannot be.
+        if self.release.name == "valkey-9.0" and command[0].upper() == b"HPERSIST":
+            return command[1:2] in ([b"{h}a"], [b"{h}b"])
         return not makes_minus_zero(command) and is_comparable(self.release.family, command)
 
     def batches(self, server, name, count):
@@ -188,12 +191,14 @@ class LoadingItsCommands(Writes):
             if is_base:
                 real.ask("BGREWRITEAOF")
                 real.wait_rewritten()
-        real.terminate()
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        shutil.copytree(real.folder / "appendonlydir", f"{folder}/appendonlydir")
-        skein = self.enterContext(server_of("skein", appendonly="yes", folder=folder))
-        with real.start().connect() as theirs, skein.connect() as ours:
-            self.assert_same(ours, [theirs], [])
+        folders = [self.enterContext(tempfile.TemporaryDirectory()) for _ in range(2)]
+        for folder in folders:
+            shutil.copytree(real.folder / "appendonlydir", f"{folder}/appendonlydir")
+        skein = self.enterContext(server_of("skein", appendonly="yes", folder=folders[0]))
+        twin = self.enterContext(self.release.server(appendonly="yes", folder=folders[1]))
+        # The twin alone will not do: Redis 8.8 adds a producer's duplicates when it loads them.
+        with skein.connect() as ours, twin.connect() as loaded:
+            self.assert_same(ours, [writer, loaded], [])
 
 
 if __name__ == "__main__":

@@ -2,29 +2,21 @@
 """Hash fields expire while they are written to: a replica and the append-only file come to what the primary has."""
 
 import os
-import random
 import sys
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from diffing.expiring_fields import churn, fields_of  # noqa: E402
-from testbed.replication import digest, follow, server_of, syncs, wait_caught_up  # noqa: E402
+from diffing.expiring_fields import assert_replica_keeps_up, fields_of  # noqa: E402
+from testbed.replication import digest, server_of  # noqa: E402
 
 
 class ExpiringFields(unittest.TestCase):
     def test_replica_and_file_agree_with_the_primary(self):
         primary = self.enterContext(server_of("skein", appendonly="yes"))
         replica = self.enterContext(server_of("skein"))
-        chance = random.Random(1)
-        churn(primary, chance, 500)
-        follow(replica, primary)
-        for _ in range(4):
-            churn(primary, chance, 1500)
-            wait_caught_up(primary, replica)
-            self.assertEqual(fields_of(primary), fields_of(replica))
-            self.assertEqual(digest(primary), digest(replica))
-        self.assertEqual(syncs(primary), (1, 0))
+        assert_replica_keeps_up(self, primary, replica, rounds=4, calls=1500)
+        self.assertEqual(digest(primary), digest(replica))
         self.assertGreater(int(primary.info("stats")["expired_subkeys"]), 100)
         expected = fields_of(primary)
         for base in (None, "yes", "no"):
