@@ -5,10 +5,28 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/command/spec.h>
 #include <skein/dispatch/dispatcher.h>
-#include <skein/resp/reply_errors.h>
+#include <skein/resp/key_errors.h>
 
 namespace skein {
+
+namespace {
+
+bool is_for_what_keys_hold(const FailedCall& failed) {
+  const std::string_view error = failed.error;
+  const auto is_among = [&](std::span<const std::string_view> known) {
+    return std::ranges::any_of(known, [&](std::string_view text) { return error.starts_with(text); });
+  };
+  if (!error.starts_with("ERR")) return true;
+  if (failed.command->traits.compiles) return !is_among(errors::kOfLibraryWords);
+  // INCR and its relatives say this of a value; all other commands say it of an argument.
+  if (error == errors::kNotInteger || error == errors::kNotFloat)
+    return failed.command->spec->group == Group::kString;
+  return is_among(errors::kOfKeys);
+}
+
+}  // namespace
 
 bool is_passed_over(std::span<const std::string_view> words) {
   const auto is_at = [&](std::size_t at, std::initializer_list<std::string_view> known) {
@@ -19,6 +37,16 @@ bool is_passed_over(std::span<const std::string_view> words) {
   if (!is_at(0, {"cluster"}) || !is_at(1, {"syncslots"})) return false;
   if (is_at(2, {"conf"})) return is_at(3, {"asm-task", "slot-info"});  // Redis
   return is_at(2, {"establish", "ack", "snapshot-eof", "paused", "failover-granted", "finish"});
+}
+
+bool names_producer(const Prepared& request) {
+  const auto is_option = [](std::string_view word) {
+    return equals_ignore_case(word, "idmp") || equals_ignore_case(word, "idmpauto");
+  };
+  // A producer, an id, a field and a value follow the option.
+  const auto words = request.arguments;
+  return request.command->spec->group == Group::kStream && words.size() > 6 &&
+         std::any_of(words.begin() + 2, words.end() - 4, is_option);
 }
 
 std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
@@ -36,22 +64,14 @@ std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
 }
 
 FailureVerdict judge_failure(const FailedCall& failed) {
-  // How handlers refuse words. XADD takes an option that it does not know for the id.
-  static constexpr std::string_view kNotUnderstood[] = {errors::kSyntax,         errors::kBadPayload,
-                                                        errors::kBadValue,       "ERR wrong number",
-                                                        "ERR unknown",           "ERR Unknown",
-                                                        "ERR Unrecognized",      "ERR Unsupported option",
-                                                        "ERR Invalid stream ID", "ERR Invalid condition"};
   const Command& command = *failed.command;
-  const auto begins_with = [&](std::string_view text) { return failed.error.starts_with(text); };
   if (command.traits.runs_script)
-    return begins_with("NOSCRIPT") ? FailureVerdict::kDataDiffer : FailureVerdict::kHarmless;
+    return failed.error.starts_with("NOSCRIPT") ? FailureVerdict::kDataDiffer : FailureVerdict::kHarmless;
   if (command.traits.is_for_replicas) return FailureVerdict::kHarmless;
-  if (std::any_of(std::begin(kNotUnderstood), std::end(kNotUnderstood), begins_with))
-    return FailureVerdict::kNotUnderstood;
+  if (command.is(flag::kWrite))
+    return is_for_what_keys_hold(failed) ? FailureVerdict::kDataDiffer : FailureVerdict::kNotUnderstood;
   // Behind a SELECT that has failed, writes would go to another database.
-  if (command.changes_connection && !command.is(flag::kWrite)) return FailureVerdict::kNotUnderstood;
-  return command.is(flag::kWrite) ? FailureVerdict::kDataDiffer : FailureVerdict::kHarmless;
+  return command.changes_connection ? FailureVerdict::kNotUnderstood : FailureVerdict::kHarmless;
 }
 
 std::string describe_failure(const FailedCall& failed) {

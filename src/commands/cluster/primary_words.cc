@@ -22,7 +22,7 @@ bool add_named_slots(const Call& call, std::size_t first, std::size_t last, Slot
 
 void drop_keys_of_slots(Call& call, const SlotBitmap& slots) {
   if (!call.keyspace.context().rules.cluster_mode) {
-    call.reply.error(fmt::format("ERR unknown command '{}' without cluster-enabled", call.command.name));
+    call.reply.error(fmt::format("ERR '{}' needs cluster-enabled", call.command.name));
     return;
   }
   slots.for_each([&](Slot slot) { call.keyspace.db(0).erase_slot(slot); });

@@ -3,6 +3,7 @@
 
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/zset_entry.h>
+#include <skein/resp/key_errors.h>
 
 namespace skein {
 
@@ -88,7 +89,7 @@ class SearchReader {
     wish_.has_centre = true;
     if (places_ == nullptr) return true;
     const auto score = ZsetView(*places_).score(call_.arg(at));
-    if (!score) return refuse("ERR could not decode requested zset member");
+    if (!score) return refuse(errors::kNoSuchPlace);
     wish_.area.centre = geo::decode(geo::code_of(*score));
     return true;
   }

@@ -5,6 +5,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
+#include <skein/resp/key_errors.h>
 
 namespace skein {
 
@@ -20,7 +21,7 @@ void hincrby(Call& call) {
     HashView::Scratch scratch;
     const auto before = parse_int64(hash.find(call.arg(2), scratch).value_or("0"));
     if (!before) {
-      call.reply.error("ERR hash value is not an integer");
+      call.reply.error(errors::kFieldNotInteger);
       return 0;
     }
     if (__builtin_add_overflow(*before, *amount, &sum)) {
@@ -62,7 +63,7 @@ void hincrbyfloat(Call& call) {
                 HashView::Scratch scratch;
                 const auto before = parse_long_double(hash.find(call.arg(2), scratch).value_or("0"));
                 if (!before) {
-                  call.reply.error("ERR hash value is not a float");
+                  call.reply.error(errors::kFieldNotFloat);
                   return 0;
                 }
                 const long double sum = *before + *amount;

@@ -7,6 +7,7 @@
 #include <skein/command/grammar.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/values/hyperloglog.h>
+#include <skein/resp/key_errors.h>
 
 namespace skein {
 
@@ -205,7 +206,7 @@ bool use_registers(Call& call, const KeyRef& key, const Entry& entry, bool& has_
 void pfdebug(Call& call) {
   const KeyRef key = call.key(2);
   const Entry* entry = call.db().find(key, Use::kChange);
-  if (entry == nullptr) return call.reply.error("ERR The specified key does not exist");
+  if (entry == nullptr) return call.reply.error(errors::kNoSuchHyperLogLog);
   if (!is_hyperloglog(call, *entry)) return;
   bool has_changed = false;
   if (call.is_word(1, "getreg")) {

@@ -11,6 +11,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/command/grammar.h>
+#include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/node_view.h>
@@ -19,6 +20,7 @@
 #include <skein/keyspace/list_entry.h>
 #include <skein/keyspace/set_entry.h>
 #include <skein/keyspace/zset_entry.h>
+#include <skein/resp/key_errors.h>
 
 #include "family.h"
 
@@ -275,24 +277,28 @@ void reply_sorted(Call& call, const SortWish& wish, const std::vector<SortElemen
   }
 }
 
-// A replica that is redis-server 7.0 refuses patterns in a cluster, so it is told the list itself.
+// Whether replicas are sent the list in place of the call. A redis-server 7.0 refuses patterns in a cluster,
+// and every replica would read the fields that have expired and are not removed yet.
+bool is_told_as_list(const Call& call, const SortWish& wish) {
+  return call.effects != nullptr && wish.has_patterns &&
+         (call.keyspace.context().rules.cluster_mode || call.db().expiring_hashes() > 0);
+}
+
 void propagate_list(Call& call, std::string_view target, const std::vector<std::string>& values) {
   constexpr std::size_t kAtOnce = 1024;
-  call.effects->begin_unit();
+  const EffectUnit unit(call);
   call.propagate({"DEL", target});
   for (std::size_t from = 0; from < values.size(); from += kAtOnce) {
     std::vector<std::string_view> push{"RPUSH", target};
     for (std::size_t i = from; i < std::min(from + kAtOnce, values.size()); ++i) push.emplace_back(values[i]);
     call.propagate(push);
   }
-  call.effects->end_unit();
 }
 
 void store_sorted(Call& call, const SortWish& wish, const std::vector<SortElement>& elements) {
   const KeyRef target = call.key(wish.target_at);
   ListEditor list(target.bytes, nullptr, call.db().value_rules());
-  const bool tells_list =
-      call.effects != nullptr && call.keyspace.context().rules.cluster_mode && wish.has_patterns;
+  const bool tells_list = is_told_as_list(call, wish);
   std::vector<std::string> told;
   const auto push = [&](std::string_view value) {
     list.push(List::End::kTail, value);
@@ -332,8 +338,7 @@ void sort(Call& call, bool may_store) {
       read_elements(*entry, Range(*wish, size_of(*entry)), backwards, elements);
     } else {
       read_elements(*entry, Range({}, size_of(*entry)), false, elements);
-      if (!weigh(call, *wish, elements))
-        return call.reply.error("ERR One or more scores can't be converted into double");
+      if (!weigh(call, *wish, elements)) return call.reply.error(errors::kSortedNotNumbers);
       put_in_order(elements, *wish);
     }
   }

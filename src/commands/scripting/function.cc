@@ -8,6 +8,7 @@
 #include <skein/dispatch/nested_calls.h>
 #include <skein/listening/monitors.h>
 #include <skein/persist/dump_payload.h>
+#include <skein/resp/key_errors.h>
 #include <skein/scripting/refusals.h>
 #include <skein/services/process_actions.h>
 
@@ -84,7 +85,7 @@ void limit_loading(const Call& call, ScriptWatch& watch, std::size_t libraries) 
 }
 
 void function_delete(Call& call) {
-  functions_of(call).remove(call.arg(2)) ? call.reply.ok() : call.reply.error("ERR Library not found");
+  functions_of(call).remove(call.arg(2)) ? call.reply.ok() : call.reply.error(errors::kNoSuchLibrary);
 }
 
 constexpr ArgSpec kFunctionDeleteArgs[] = {text_arg("library-name")};
@@ -216,7 +217,7 @@ void function_load(Call& call) {
   const std::size_t last = call.size() - 1;
   for (std::size_t i = 2; i < last; ++i) {
     if (!call.is_word(i, "replace"))
-      return call.reply.error(fmt::format("ERR Unknown option given: {}", errors::shown(call.arg(i))));
+      return call.reply.error(fmt::format("{}: {}", errors::kUnknownLoadOption, errors::shown(call.arg(i))));
   }
   if (!may_add_functions(call)) return;
   ScriptWatch watch(call, true, "FUNCTION LOAD");
@@ -249,9 +250,7 @@ std::optional<Functions::Policy> read_restore_policy(const Call& call) {
 void function_restore(Call& call) {
   if (call.size() > 4) return refuse_subcommand(call);
   const auto policy = read_restore_policy(call);
-  if (!policy)
-    return call.reply.error(
-        "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+  if (!policy) return call.reply.error(errors::kUnknownRestorePolicy);
   if (!is_dump_payload(call.arg(2), !services_of(call).process.skips_payload_sums))
     return call.reply.error(errors::kBadPayload);
   auto codes = restore_libraries(call.arg(2));

@@ -5,6 +5,7 @@
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/spec_list.h>
 #include <skein/commands/streams/specs.h>
+#include <skein/resp/key_errors.h>
 
 #include "ids.h"
 #include "references.h"
@@ -215,11 +216,9 @@ void xadd(Call& call) {
     };
     static const Stream kNone;
     const Stream& before = editor.stream() != nullptr ? *editor.stream() : kNone;
-    if (before.last_id() == kLastStreamId)
-      return refuse("ERR The stream has exhausted the last possible ID, unable to add more items");
+    if (before.last_id() == kLastStreamId) return refuse(errors::kStreamExhausted);
     const auto id = next_id(call, before, wish);
-    if (!id)
-      return refuse("ERR The ID specified in XADD is equal or smaller than the target stream top item");
+    if (!id) return refuse(errors::kAddedIdTooSmall);
     if (bytes > packed::kLongestListpack) return refuse("ERR Elements are too large to be stored");
     Stream& stream = editor.make();
     stream.append(*id, pairs, editor.limits());
@@ -358,11 +357,9 @@ void xsetid(Call& call) {
   if (!is_of_type(call, *entry, ValueType::kStream)) return;
   Stream& stream = stream_of(*entry);
   if (stream.size() != 0) {
-    if (*id < stream.newest_id())
-      return call.reply.error("ERR The ID specified in XSETID is smaller than the target stream top item");
+    if (*id < stream.newest_id()) return call.reply.error(errors::kLastIdTooSmall);
     if (added && stream.size() > static_cast<std::size_t>(*added))
-      return call.reply.error(
-          "ERR The entries_added specified in XSETID is smaller than the target stream length");
+      return call.reply.error(errors::kAddedCountTooSmall);
   }
   stream.set_last_id(*id);
   if (added) stream.set_entries_added(static_cast<std::uint64_t>(*added));

@@ -1,6 +1,7 @@
 // Groups of consumers: XGROUP, and how the other commands find a group.
 #include <skein/command/handling/help.h>
 #include <skein/command/handling/typed_key.h>
+#include <skein/resp/key_errors.h>
 
 #include "family.h"
 
@@ -81,9 +82,7 @@ std::optional<GroupOptions> read_group_options(Call& call, bool creates) {
 Entry* need_stream(Call& call) {
   Entry* entry = call.db().find(call.key(2), Use::kChange);
   if (entry != nullptr) return is_of_type(call, *entry, ValueType::kStream) ? entry : nullptr;
-  call.reply.error(
-      "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM "
-      "option to create an empty stream automatically.");
+  call.reply.error(errors::kGroupNeedsStream);
   return nullptr;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <skein/base/hash.h>
+#include <skein/resp/key_errors.h>
 
 #include "family.h"
 
@@ -54,8 +55,7 @@ void delex(Call& call) {
   if (call.size() != 4) return call.reply.error(errors::wrong_arity(call.command.name));
   const Entry* entry = call.db().find(call.key(1), Use::kChange);
   if (entry == nullptr) return call.reply.integer(0);
-  if (entry->type() != ValueType::kString)
-    return call.reply.error("ERR Key should be of string type if conditions are specified");
+  if (entry->type() != ValueType::kString) return call.reply.error(errors::kComparesNoString);
   const auto comparison = parse_comparison(call.arg(2), call.arg(3));
   if (!comparison) return call.reply.error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
   remove_if(call, *comparison, *entry);

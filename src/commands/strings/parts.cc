@@ -14,7 +14,8 @@ namespace {
 // No string may become longer than what a client may send in one piece.
 bool may_be_as_long(Call& call, std::uint64_t before, std::uint64_t more) {
   std::uint64_t total = 0;
-  if (__builtin_add_overflow(before, more, &total) || total > call.node.settings.proto_max_bulk_len) {
+  if (__builtin_add_overflow(before, more, &total) ||
+      total > longest_string(call.node.settings, call.origin)) {
     call.reply.error(errors::kStringTooLong);
     return false;
   }

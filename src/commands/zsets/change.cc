@@ -7,6 +7,7 @@
 #include <skein/command/grammar.h>
 #include <skein/command/spec_list.h>
 #include <skein/commands/zsets/specs.h>
+#include <skein/resp/key_errors.h>
 
 namespace skein {
 
@@ -71,7 +72,7 @@ void add_one(Call& call, const AddWish& wish, ZsetEditor& set, std::string_view 
   if (before ? wish.only_new : wish.only_there) return;
   if (before && wish.adds_up) score += *before;
   if (std::isnan(score)) {
-    call.reply.error("ERR resulting score is not a number (NaN)");
+    call.reply.error(errors::kScoreNotNumber);
     done.is_refused = true;
     return;
   }

@@ -64,6 +64,40 @@ TEST_F(FieldExpiry, AnExpiredFieldGoesBeforeTheCallThatMeetsIt) {
   EXPECT_EQ(take_effects(), std::vector<std::string>{"0 HDEL h a"});
 }
 
+TEST_F(FieldExpiry, AllWhoListenAreToldOfAFieldsEnd) {
+  play(R"(
+    HSETEX h PX 10 FIELDS 1 a 1
+    HSETEX h PX 20 FIELDS 1 b 2
+    (11 ms later)
+    HLEN h => 1 | replicas: HDEL h a | events: hexpired h | watch: h
+    (10 ms later)
+    HLEN h => 0 | replicas: DEL h | events: hexpired h; del h | watch: h
+  )");
+}
+
+TEST_F(FieldExpiry, AHashThatIsBeingMigratedLosesNoField) {
+  play(R"(
+    HSET h a 1
+    HSETEX h PX 10 FIELDS 1 b 2
+    (11 ms later)
+  )");
+  const KeyRef flying[] = {keyspace.db(0).ref("h")};
+  keyspace.context().flying.add(1, 0, flying);
+  EXPECT_FALSE(keyspace.db(0).expire_some_fields());
+  EXPECT_NE(keyspace.db(0).find(flying[0], Use::kRead), nullptr);
+  EXPECT_EQ(keyspace.context().counters.expired_fields, 0U);
+}
+
+TEST_F(FieldExpiry, ReplicasGetTheValueWithTheExpiryThatItKeeps) {
+  play(R"(
+    HSETEX h PXAT 4000000000000 FIELDS 2 a 1 b 2
+    HINCRBY h a 1 => 2 | replicas: HSET h a 2; HPEXPIREAT h 4000000000000 FIELDS 1 a | events: hincrby h | watch: h
+    HSETEX h KEEPTTL FIELDS 1 a 3 => 1 | replicas: HSET h a 3; HPEXPIREAT h 4000000000000 FIELDS 1 a
+      | events: hset h | watch: h
+    HSETEX h EX 0 FIELDS 1 b 4 => 1 | replicas: HDEL h b | events: hset h; hdel h | watch: h
+  )");
+}
+
 TEST_F(FieldExpiry, CountingKeepsTheExpiryAndSettingDoesNot) {
   play(R"(
     HSETEX h PX 5000 FIELDS 4 a 1 b 2 c 3 d 4 -> 1
@@ -106,6 +140,20 @@ TEST_F(FieldExpiry, AReplicaHidesWhatHasExpiredAndRemovesNothing) {
     DBSIZE -> 3
   )");
   EXPECT_EQ(keyspace.expiring_hashes(), 3U);
+}
+
+// A replica hides no field from its primary's calls, and one call does not remove so many.
+TEST_F(FieldExpiry, ReplicasGetTheListThatWasSortedOutOfExpiredFields) {
+  play(R"(
+    RPUSH l h
+    HSET h stays 1
+    (1..1500) HSETEX h PX 10 FIELDS 1 f# v
+    HSETEX h PX 11 FIELDS 1 last v
+    (12 ms later)
+  )");
+  take_effects();
+  line("SORT l BY nosort GET *->last STORE d");
+  EXPECT_THAT(take_effects(), testing::Contains("0 RPUSH d "));
 }
 
 TEST_F(FieldExpiry, ExpiriesGoWhereTheKeyGoes) {

@@ -1,6 +1,7 @@
 // Words of Redis 8 and Valkey 9 that only a primary or an append-only file may say. What they leave behind is
 // what they leave on the server that sends them.
 #include <skein/base/text.h>
+#include <skein/dispatch/stream_calls.h>
 
 #include "../transcript.h"
 
@@ -20,6 +21,12 @@ class PrimaryWords : public TranscriptTest {
     return dispatcher.failures().empty() ? "" : dispatcher.failures().front().error;
   }
   void hear(const std::string& text) { EXPECT_EQ(failure_of(text), "") << text; }
+  // Of a call that fails.
+  FailureVerdict verdict_on(const std::string& text) {
+    EXPECT_NE(failure_of(text), "") << text;
+    return dispatcher.failures().empty() ? FailureVerdict::kHarmless
+                                         : judge_failure(dispatcher.failures().front());
+  }
 
   // Entries 1 to 6. Group g has got four of them and h three; 2 and 4 are pending in g, 3 in h.
   void read_in_two_groups() {
@@ -67,7 +74,9 @@ TEST_F(PrimaryWords, ConditionsHaveBeenMetAtThePrimary) {
   hear("SET b 2 IFDNE short");
   hear("MSETEX 2 c 3 d 4 XX EX 10 PXAT 9000000000000");
   hear("DELEX d IFEQ 0");
+  hear("HSETEX h FXX PXAT 9000000000000000 FIELDS 1 f 5");
   play(R"(
+    HPEXPIRETIME h FIELDS 1 f -> [70368744177663]
     MGET a b c d -> ['1', '2', '3', nil]
     PEXPIRETIME c -> 9000000000000
   )");
@@ -152,6 +161,70 @@ TEST_F(PrimaryWords, WhatIsNotKnownOfThemFails) {
         "BITOP TWO d a b", "GEOSEARCHSTORE d g BYPOLYGON 4 0 0 0 5 5 0"})
     EXPECT_EQ(failure_of(word), "ERR syntax error") << word;
   EXPECT_EQ(entries_and_pending(), "123456 g:24 h:3");
+}
+
+TEST_F(PrimaryWords, AnUnknownOptionIsToldInWhateverWordsItIsRefused) {
+  read_in_two_groups();
+  for (const char* word :
+       {"SET a 1 SOON", "EXPIRE a 1 SOON", "XADD s SOON 9 f v", "XCLAIM s g ann SOON 0 2",
+        "ZADD z SOON 1 a b", "LPOP l SOON", "HPERSIST h SOON FIELDS 1 a", "HPEXPIREAT h SOON 1 FIELDS 1 a",
+        "HSETEX h SOON FIELDS 1 a 1", "BITFIELD b OVERFLOW SOON", "BITFIELD b SET f32 0 1",
+        "ZUNIONSTORE d SOON 1 z", "GEOSEARCHSTORE d g FROMLONLAT 0 0 BYRADIUS 1 leagues",
+        "RESTORE r 0 payload", "MOVE s 99", "SELECT 99", "FUNCTION LOAD SOON code",
+        "FUNCTION RESTORE payload SOON", "FUNCTION RESTORE payload"})
+    EXPECT_EQ(verdict_on(word), FailureVerdict::kNotUnderstood) << word;
+}
+
+TEST_F(PrimaryWords, AWriteThatItsKeysDoNotSuitIsUnderstood) {
+  read_in_two_groups();
+  play(R"(
+    MSET text a most 9223372036854775807
+    HSET h f a
+    ZADD z inf a
+    RPUSH l a
+    XADD full 18446744073709551615-18446744073709551615 f v
+  )");
+  for (const char* word : {"LPUSH text a",
+                           "INCR text",
+                           "INCRBYFLOAT text 1",
+                           "INCR most",
+                           "DELEX h IFEQ a",
+                           "HINCRBY h f 1",
+                           "HINCRBYFLOAT h f 1",
+                           "ZINCRBY z -inf a",
+                           "LSET l 5 a",
+                           "RENAME none a",
+                           "SORT l STORE d",
+                           "PFADD text a",
+                           "PFDEBUG TODENSE none",
+                           "GEOSEARCHSTORE d z FROMMEMBER b BYRADIUS 1 m",
+                           "XADD s 1 f v",
+                           "XADD full * f v",
+                           "XSETID s 1",
+                           "XSETID s 9 ENTRIESADDED 1",
+                           "XGROUP CREATE s g 0",
+                           "XGROUP CREATE none g 0",
+                           "XCLAIM s none ann 0 2",
+                           "RESTORE text 0 payload",
+                           "FUNCTION DELETE none",
+                           "FUNCTION LOAD '#!js name=a'"})
+    EXPECT_EQ(verdict_on(word), FailureVerdict::kDataDiffer) << word;
+}
+
+TEST_F(PrimaryWords, StringsGrowAsThePrimaryHasLetThem) {
+  ASSERT_EQ(line("CONFIG SET proto-max-bulk-len 1mb"), ok());
+  hear("SETRANGE a 2000000 x");
+  hear("APPEND a y");
+  EXPECT_EQ(line("STRLEN a"), integer(2000002));
+  EXPECT_EQ(line("APPEND a z"), error(errors::kStringTooLong));
+  EXPECT_EQ(failure_of("SETRANGE a 4611686018427387904 x"), errors::kStringTooLong);
+}
+
+TEST_F(PrimaryWords, ALibraryOfValkeyMaySayServerForRedis) {
+  hear(
+      R"lua(FUNCTION LOAD "#!lua name=a\nserver.register_function('f', function() return server.call('incr', 'n') end)")lua");
+  EXPECT_EQ(line("FCALL f 0"), integer(1));
+  EXPECT_EQ(run("EVAL", "return server == redis and rawget(_G, 'server') == nil", "0"), integer(1));
 }
 
 }  // namespace

@@ -7,6 +7,13 @@
 
 namespace skein {
 
+// The most bytes of an argument or a string. A primary, and whoever wrote the append-only file, may have had
+// a larger proto-max-bulk-len than this node.
+[[nodiscard]] inline std::uint64_t longest_string(const Settings& settings, CallOrigin origin) {
+  constexpr std::uint64_t kOfOthers = 4ULL * 1024 * 1024 * 1024;
+  return std::max(settings.proto_max_bulk_len, origin == CallOrigin::kPrimary ? kOfOthers : 0);
+}
+
 // The keyspace would grow by `bytes`, and `in_one_piece` of them or more have to be had at once. Writes the
 // refusal. A call from the primary is never refused.
 [[nodiscard]] inline bool has_room(Call& call, std::size_t bytes, std::size_t in_one_piece) {

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/command/handling/room.h>
 #include <skein/command/watch.h>
 #include <skein/dispatch/stream_calls.h>
 
@@ -18,11 +19,16 @@ constexpr std::size_t kRead = 64 * 1024;
 constexpr std::size_t kBuffer = 2 * kRead;
 // A buffer that grew for something large is not kept.
 constexpr std::size_t kKept = 1024 * 1024;
-// The primary may have a larger proto-max-bulk-len than we. Memory is taken as bytes come.
-constexpr std::uint64_t kMaxBulk = 4ULL * 1024 * 1024 * 1024;
 // A handler that refuses everything must not fill the disk with what it says.
 constexpr int kErrorsPerSecond = 10;
 constexpr seconds kTellUnkeptEvery{10};
+// A write that fails so soon after another shows that the full sync in between was no cure.
+constexpr seconds kFailsAgainWithin{3600};
+
+// A replica that takes writes of its own, or evicts, differs from its primary because it was told to.
+bool is_told_to_differ(const Settings& settings) {
+  return !settings.replica_read_only || (settings.maxmemory != 0 && !settings.replica_ignore_maxmemory);
+}
 
 }  // namespace
 
@@ -85,7 +91,8 @@ void PrimaryCalls::make_room(std::size_t bytes) {
 }
 
 bool PrimaryCalls::gather() {
-  const RequestLimits limits{.max_bulk = std::max(parts_.settings.proto_max_bulk_len, kMaxBulk)};
+  // Memory is taken as bytes come.
+  const RequestLimits limits{.max_bulk = longest_string(parts_.settings, CallOrigin::kPrimary)};
   batch_begins_at_ = parsed_;
   while (!batch_.is_full()) {
     const std::string_view input{bytes_.get() + parsed_, end_ - parsed_};
@@ -143,6 +150,8 @@ bool PrimaryCalls::run_batch() {
     session_->last_command = item.request.command;
     if (item.request.command->traits.is_for_replicas && parts_.log.asides() != nullptr) [[unlikely]]
       note_aside(i == 0 ? batch_begins_at_ : batch_[i - 1].end, item.end);
+    if (!told_of_producers_ && names_producer(item.request)) [[unlikely]]
+      tell_of_producers();
     parts_.dispatcher.apply(*session_, item.request);
     if (!parts_.dispatcher.failures().empty()) [[unlikely]]
       follows = goes_on_after_failures();
@@ -219,13 +228,35 @@ bool PrimaryCalls::goes_on_after_failures() {
   for (const FailedCall& failed : parts_.dispatcher.failures()) {
     log_error(failed);
     const FailureVerdict verdict = judge_failure(failed);
-    // A replica that takes writes of its own differs because it was told to, and a full sync would drop them.
-    const bool may_differ = verdict == FailureVerdict::kDataDiffer && !parts_.settings.replica_read_only;
-    if (verdict == FailureVerdict::kHarmless || may_differ) continue;
+    if (verdict == FailureVerdict::kHarmless) continue;
+    if (verdict == FailureVerdict::kDataDiffer && bears_difference()) continue;
     damage_ = describe_failure(failed);
     return false;
   }
   return true;
+}
+
+bool PrimaryCalls::bears_difference() {
+  if (is_told_to_differ(parts_.settings)) return true;
+  const MonoTime now = parts_.facts.now.mono;
+  const auto before = std::exchange(differed_at_, now);
+  if (!before || now - *before > kFailsAgainWithin) {
+    told_difference_ = false;
+    return false;
+  }
+  if (!std::exchange(told_difference_, true)) {
+    parts_.logger.warning(
+        "Writes of the primary fail here for what their keys hold, also after a full sync. This replica goes on "
+        "without them. If the primary is a replica that is writable or evicts, follow its primary instead.");
+  }
+  return true;
+}
+
+void PrimaryCalls::tell_of_producers() {
+  told_of_producers_ = true;
+  parts_.logger.warning(
+      "The primary's clients use XADD with IDMP or IDMPAUTO. Their entries are kept here, their idempotent ids are "
+      "dropped: as a primary this node refuses those options.");
 }
 
 void PrimaryCalls::log_error(const FailedCall& failed) {

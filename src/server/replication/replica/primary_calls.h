@@ -86,6 +86,9 @@ class PrimaryCalls final : public Peer {
   bool run_batch();
   void note_aside(std::size_t from, std::size_t to);
   [[nodiscard]] bool goes_on_after_failures();
+  // A write has failed for what its keys hold. False where a full sync is to mend that.
+  [[nodiscard]] bool bears_difference();
+  void tell_of_producers();
   void log_error(const FailedCall& failed);
   // The disk does not take what the batch writes: ends the process, or says so, as the settings want it.
   void judge_unkept();
@@ -115,6 +118,9 @@ class PrimaryCalls final : public Peer {
   MonoTime errors_since_{};
   int errors_logged_ = 0;
   MonoTime told_unkept_{};
+  std::optional<MonoTime> differed_at_;  // when a write last failed for what its keys hold
+  bool told_difference_ = false;
+  bool told_of_producers_ = false;
 };
 
 }  // namespace skein

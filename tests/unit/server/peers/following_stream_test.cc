@@ -167,6 +167,7 @@ TEST_F(FollowingAStream, WordsOfNewerPrimariesAreFollowedAndNoCommandsForClients
   feed(*link_,
        "XADD s IDMP p 1 1-1 f v; XADD s IDMP p 1 * f v; XADD s 2-1 f v; MULTI; XDELEX s IDS 1 2-1; EXEC");
   EXPECT_EQ(run("XRANGE s - +"), "1-1 f v");
+  EXPECT_TRUE(has_logged("their idempotent ids are dropped"));
   EXPECT_TRUE(link_->is_quiet());
   EXPECT_TRUE(run("XDELEX s IDS 1 1-1").starts_with("-ERR unknown command"));
 }

@@ -11,6 +11,12 @@ class PrimaryStreamTest : public CommandTest {
   PrimaryStreamTest() { stream_.begin_session(7); }
 
   std::string value() { return run("GET", "n"); }
+  // Of kIncrement, for a key that holds no number.
+  bool breaks_link() {
+    stream_.reset();
+    stream_.append(kIncrement);
+    return stream_.run(seconds{1}) == PrimaryCalls::Outcome::kFailed;
+  }
 
   static constexpr std::string_view kIncrement = "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n";
 
@@ -40,6 +46,24 @@ TEST_F(PrimaryStreamTest, NothingIsExecutedOnceItHasBeenClosed) {
   EXPECT_EQ(stream_.run(seconds{1}), PrimaryCalls::Outcome::kHungry);
   EXPECT_EQ(value(), bulk("2"));
   EXPECT_EQ(log_.end() - noted, static_cast<std::int64_t>(kIncrement.size()));
+}
+
+// As behind a writable replica, whose snapshot has keys that its primary's writes do not suit.
+TEST_F(PrimaryStreamTest, WritesThatGoOnFailingCostOneFullSync) {
+  run("SET", "n", "text");
+  EXPECT_TRUE(breaks_link());
+  for (int i = 0; i < 3; ++i) {
+    advance(seconds{3000});
+    EXPECT_FALSE(breaks_link());
+  }
+  advance(seconds{4000});
+  EXPECT_TRUE(breaks_link());
+}
+
+TEST_F(PrimaryStreamTest, AReplicaThatEvictsMayLackKeys) {
+  run("SET", "n", "text");
+  ASSERT_EQ(line("CONFIG SET maxmemory 1gb replica-ignore-maxmemory no"), ok());
+  EXPECT_FALSE(breaks_link());
 }
 
 }  // namespace

@@ -1,0 +1,50 @@
+// The errors that a well-formed write can meet because of what its keys hold, or lack.
+//
+// A replica and the loading of an append-only file take any other error for a call that they do not
+// understand (`judge_failure`), so a write that fails for its keys gives one of these.
+#pragma once
+
+#include <string_view>
+
+#include <skein/resp/reply_errors.h>
+
+namespace skein::errors {
+
+inline constexpr std::string_view kComparesNoString =
+    "ERR Key should be of string type if conditions are specified";
+inline constexpr std::string_view kFieldNotInteger = "ERR hash value is not an integer";
+inline constexpr std::string_view kFieldNotFloat = "ERR hash value is not a float";
+inline constexpr std::string_view kScoreNotNumber = "ERR resulting score is not a number (NaN)";
+inline constexpr std::string_view kSortedNotNumbers = "ERR One or more scores can't be converted into double";
+inline constexpr std::string_view kNoSuchPlace = "ERR could not decode requested zset member";
+inline constexpr std::string_view kNoSuchHyperLogLog = "ERR The specified key does not exist";
+inline constexpr std::string_view kGroupNeedsStream =
+    "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM "
+    "option to create an empty stream automatically.";
+inline constexpr std::string_view kStreamExhausted =
+    "ERR The stream has exhausted the last possible ID, unable to add more items";
+inline constexpr std::string_view kAddedIdTooSmall =
+    "ERR The ID specified in XADD is equal or smaller than the target stream top item";
+inline constexpr std::string_view kLastIdTooSmall =
+    "ERR The ID specified in XSETID is smaller than the target stream top item";
+inline constexpr std::string_view kAddedCountTooSmall =
+    "ERR The entries_added specified in XSETID is smaller than the target stream length";
+inline constexpr std::string_view kNoSuchLibrary = "ERR Library not found";
+
+// Besides these, errors with a code of their own are of keys: WRONGTYPE, NOGROUP, BUSYKEY.
+inline constexpr std::string_view kOfKeys[] = {kNoSuchKey,        kOutOfRange,         kOverflow,
+                                               kNotFinite,        kStringTooLong,      kComparesNoString,
+                                               kFieldNotInteger,  kFieldNotFloat,      kScoreNotNumber,
+                                               kSortedNotNumbers, kNoSuchPlace,        kNoSuchHyperLogLog,
+                                               kGroupNeedsStream, kStreamExhausted,    kAddedIdTooSmall,
+                                               kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary};
+
+// FUNCTION LOAD and RESTORE fail in many words for a library's code, or for a name that is taken, and for
+// their own words in these alone.
+inline constexpr std::string_view kUnknownLoadOption = "ERR Unknown option given";
+inline constexpr std::string_view kUnknownRestorePolicy =
+    "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.";
+inline constexpr std::string_view kOfLibraryWords[] = {kUnknownLoadOption, kUnknownRestorePolicy,
+                                                       kBadPayload};
+
+}  // namespace skein::errors
