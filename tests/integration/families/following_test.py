@@ -96,6 +96,11 @@ class Writes:
         # Sums that overflow: 6.2 ends at such an offset, and such a lifetime is handed on as one that every replica refuses.
         if command[0].upper() in (b"SETRANGE", b"RESTORE") and any(len(word) > 18 for word in command[2:3]):
             return False
+        # Redis 8.6 ends by an assertion where HSETEX names a field twice.
+        if self.release.name == "redis-8.6" and command[0].upper() == b"HSETEX" and b"FIELDS" in command:
+            fields = command[command.index(b"FIELDS") + 2::2]
+            if len(set(fields)) < len(fields):
+                return False
         # Valkey 9.0 gives half a reply for a key of another type, which only these keys cannot be.
         if self.release.name == "valkey-9.0" and command[0].upper() == b"HPERSIST":
             return command[1:2] in ([b"{h}a"], [b"{h}b"])
