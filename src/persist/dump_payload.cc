@@ -14,6 +14,7 @@
 #include "rdb_refusals.h"
 #include "values/rdb_types.h"
 #include "values/value_forms.h"
+#include "values/value_stream.h"
 
 namespace skein {
 
@@ -84,14 +85,19 @@ ValueDumper::~ValueDumper() = default;
 
 std::string_view ValueDumper::dump(const Entry& entry) {
   out_->start_over();
-  const rdb::Form form = rdb::choose_form(audience_, {.field_expiries = rdb::has_field_expiries(entry)});
+  const rdb::Form form = rdb::choose_form(audience_, {.field_expiries = entry.has_expiring_fields()});
   out_->byte(rdb::type_in(form, entry));
   rdb::encode_in(form, *out_, entry);
   return with_footer(*out_, form);
 }
 
 bool is_payload_for_all(std::string_view payload, PeerAge oldest) {
-  return version_of(payload) <= static_cast<Version>(rdb::choose_form({.age = oldest}, {}));
+  const rdb::Form form = rdb::choose_form({.age = oldest}, {});
+  if (version_of(payload) > static_cast<Version>(form)) return false;
+  // Tools that copy keys between servers put an old version behind a value of any type.
+  const auto first = static_cast<std::uint8_t>(payload[0]);
+  const std::uint8_t newest_type = form == rdb::Form::kRedis62 ? rdb::kStreamByteBefore7 : rdb::kStreamByte;
+  return first <= newest_type || first == rdb::opcode::kFunction;
 }
 
 std::string dump_libraries(const std::vector<std::string>& codes, bool compress) {

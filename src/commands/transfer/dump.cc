@@ -78,19 +78,59 @@ std::optional<UnixMillis> expiry_of(const Call& call, std::int64_t ttl, bool abs
                                               static_cast<std::uint64_t>(call.now.wall.value))};
 }
 
-bool has_expiring_fields(const Entry& entry) {
-  return entry.type() == ValueType::kHash && HashView(entry).has_expiries();
+// Each command for replicas repeats the key, so fields share one as far as they can.
+constexpr std::size_t kFieldsInEffect = 1000;
+// A key up to this length adds little to the words around each field.
+constexpr std::size_t kUsualKey = 256;
+
+// Fields whose expiries differ need a command each, and a long key multiplies a small payload. Writes the
+// refusal.
+bool has_room_for_commands(Call& call, const Entry& entry) {
+  if (call.effects == nullptr || entry.key().size() <= kUsualKey) return true;
+  const std::size_t bytes = entry.key().size() * HashView(entry).size();
+  return has_room(call, bytes, bytes);
+}
+
+void propagate_fields(Call& call, const Entry& entry) {
+  std::vector<std::string> pairs;  // copies: a packed number is spelt out for one visit only
+  const auto send = [&] {
+    std::vector<std::string_view> effect{"HSET", entry.key()};
+    effect.insert(effect.end(), pairs.begin(), pairs.end());
+    call.propagate(effect);
+    pairs.clear();
+  };
+  HashView(entry).each([&](std::string_view field, std::string_view value) {
+    if (pairs.size() == 2 * kFieldsInEffect) send();
+    pairs.emplace_back(field);
+    pairs.emplace_back(value);
+  });
+  send();
+}
+
+void propagate_field_expiries(Call& call, const Entry& entry) {
+  std::vector<std::pair<UnixMillis, std::string>> fields;
+  HashView(entry).each_with_expiry(
+      [&](std::string_view field, std::string_view, std::optional<UnixMillis> expiry) {
+        if (expiry) fields.emplace_back(*expiry, field);
+      });
+  std::ranges::sort(fields);
+  for (std::size_t first = 0, end = 0; first < fields.size(); first = end) {
+    const UnixMillis expiry = fields[first].first;
+    while (end < std::min(fields.size(), first + kFieldsInEffect) && fields[end].first == expiry) ++end;
+    const Digits moment{expiry.value};
+    const Digits count{static_cast<std::int64_t>(end - first)};
+    std::vector<std::string_view> effect{"HPEXPIREAT", entry.key(), moment, "FIELDS", count};
+    for (std::size_t i = first; i < end; ++i) effect.emplace_back(fields[i].second);
+    call.propagate(effect);
+  }
 }
 
 // No payload of such a hash is read by both families, and the stream is the same for all replicas.
 void propagate_as_commands(Call& call, const Entry& entry) {
   call.effects->begin_unit();
   call.propagate({"DEL", entry.key()});
-  HashView(entry).each_with_expiry(
-      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
-        call.propagate({"HSET", entry.key(), field, value});
-        if (expiry) call.propagate({"HPEXPIREAT", entry.key(), Digits{expiry->value}, "FIELDS", "1", field});
-      });
+  propagate_fields(call, entry);
+  propagate_field_expiries(call, entry);
   if (entry.has_expiry()) call.propagate({"PEXPIREAT", entry.key(), Digits{entry.expiry().value}});
   call.effects->end_unit();
 }
@@ -99,7 +139,7 @@ void propagate_as_commands(Call& call, const Entry& entry) {
 // of them reads.
 void propagate_restore(Call& call, const Entry& entry, bool is_absolute) {
   if (call.effects == nullptr) return;
-  if (has_expiring_fields(entry)) return propagate_as_commands(call, entry);
+  if (entry.has_expiring_fields()) return propagate_as_commands(call, entry);
   const bool is_relative = entry.has_expiry() && !is_absolute;
   const bool suits = is_payload_for_all(call.arg(3), peer_limit(call));
   if (suits && !is_relative) return;
@@ -159,7 +199,8 @@ void restore(Call& call) {
       call.propagate_nothing();
     }
   } else {
-    if (has_expiring_fields(**entry) && !may_expire_fields(call)) return;
+    if ((*entry)->has_expiring_fields() && !(may_expire_fields(call) && has_room_for_commands(call, **entry)))
+      return;
     (*entry)->set_access_clock(call.db().access_clock(options->use));
     const Entry& restored = **entry;
     call.db().adopt(key, std::move(*entry), KeyEvent::kRestore);

@@ -1,7 +1,5 @@
 #include "value_forms.h"
 
-#include <algorithm>
-
 #include <skein/base/assert.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
@@ -13,26 +11,16 @@ namespace skein::rdb {
 
 namespace {
 
-// Redis keeps a field's expiry in 48 bits and refuses a file with a later one; Valkey may have given us one.
-constexpr std::int64_t kLatestOfRedis = (std::int64_t{1} << 48) - 1;
-
-std::int64_t for_redis(UnixMillis expiry) {
-  return std::clamp<std::int64_t>(expiry.value, 1, kLatestOfRedis);
-}
-
 // The earliest expiry, and before each field how much later its own is, plus one; 0: it has none. Redis packs
 // a small one itself.
 void write_hash_of_redis(Encoder& encoder, const Entry& entry) {
   const HashView hash(entry);
-  std::int64_t earliest = kLatestOfRedis;
-  hash.each_with_expiry([&](std::string_view, std::string_view, std::optional<UnixMillis> expiry) {
-    if (expiry) earliest = std::min(earliest, for_redis(*expiry));
-  });
+  const std::int64_t earliest = hash.earliest_expiry().value;
   encoder.little_endian(earliest);
   encoder.length(hash.size());
   hash.each_with_expiry(
       [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
-        encoder.length(expiry ? static_cast<std::uint64_t>(for_redis(*expiry) - earliest + 1) : 0);
+        encoder.length(expiry ? static_cast<std::uint64_t>(expiry->value - earliest + 1) : 0);
         encoder.string(field);
         encoder.string(value);
       });
@@ -70,7 +58,7 @@ constexpr OtherWay kStreamOf62{kStreamByteBefore7, write_stream_before_7};
 
 // Null: as in RDB 10.
 const OtherWay* other_way(Form form, const Entry& entry) {
-  if (has_field_expiries(entry)) {
+  if (entry.has_expiring_fields()) {
     SKEIN_ASSERT(form > Form::kRedis70);
     return form == Form::kValkey9 ? &kExpiringOfValkey : &kExpiringOfRedis;
   }
@@ -92,11 +80,6 @@ Form choose_form(RdbAudience audience, Novelties novelties) {
   if (novelties.field_expiries)
     return audience.family == RdbFamily::kValkey ? Form::kValkey9 : Form::kRedis74;
   return audience.age == PeerAge::kRedis62 && !novelties.functions ? Form::kRedis62 : Form::kRedis70;
-}
-
-bool has_field_expiries(const Entry& entry) {
-  return entry.encoding() == Encoding::kExpiringPackedHash ||
-         entry.encoding() == Encoding::kExpiringHashTable;
 }
 
 std::uint8_t type_in(Form form, const Entry& entry) {

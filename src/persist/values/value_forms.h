@@ -23,7 +23,6 @@ struct Novelties {
 };
 // Nothing is ever left out: data that the audience cannot hold is written in a form that it refuses.
 [[nodiscard]] Form choose_form(RdbAudience audience, Novelties novelties);
-[[nodiscard]] bool has_field_expiries(const Entry& entry);
 
 // As type_of and encode_value. The form is one that can hold the value.
 [[nodiscard]] std::uint8_t type_in(Form form, const Entry& entry);

@@ -41,6 +41,48 @@ TEST_F(Dump, GivesTheBytesThatRedisGives) {
   EXPECT_EQ(run("DUMP", "missing"), null());
 }
 
+// Valkey's form: `fields` of them, named 1 and so on, which expire at `first` and then every `step`.
+std::string expiring_hash(int fields, std::int64_t first, std::int64_t step) {
+  std::string body{'\x16', static_cast<char>(0x40 | fields >> 8), static_cast<char>(fields)};
+  for (int i = 0; i < fields; ++i) {
+    const std::string name = std::to_string(i + 1);
+    const std::int64_t expiry = first + i * step;
+    body += static_cast<char>(name.size()) + name + "\1v";
+    body.append(reinterpret_cast<const char*>(&expiry), sizeof expiry);
+  }
+  return payload(body, 80);
+}
+
+TEST_F(Dump, FieldsThatExpireTogetherShareTheirCommandsForReplicas) {
+  const std::int64_t soon = (wall() + 1h).value;
+  EXPECT_EQ(run("RESTORE", "k", "0", expiring_hash(2001, soon, 0)), ok());
+  const auto effects_of_large = take_effects();
+  const auto count = [&](std::string_view name) {
+    return std::ranges::count_if(effects_of_large, [&](const std::string& effect) {
+      return effect.find(name) != std::string::npos;
+    });
+  };
+  EXPECT_EQ(count("HSET k "), 3);
+  EXPECT_EQ(count("HPEXPIREAT k "), 3);
+  EXPECT_EQ(count("FIELDS 1000 "), 2);
+
+  EXPECT_EQ(run("RESTORE", "l", "0", expiring_hash(2, soon, -1)), ok());
+  EXPECT_THAT(take_effects(),
+              testing::IsSupersetOf(
+                  {testing::EndsWith("HSET l 1 v 2 v"),
+                   testing::EndsWith("HPEXPIREAT l " + std::to_string(soon - 1) + " FIELDS 1 2"),
+                   testing::EndsWith("HPEXPIREAT l " + std::to_string(soon) + " FIELDS 1 1")}));
+}
+
+TEST_F(Dump, ALongKeyIsNotRepeatedForReplicasBeyondTheRoomThereIs) {
+  facts.lacks_room = [](std::size_t bytes, std::size_t) { return bytes > 100'000; };
+  const std::string hash = expiring_hash(1000, (wall() + 1h).value, 1);
+  const std::string key(1000, 'k');
+  EXPECT_THAT(run("RESTORE", key, "0", hash), testing::StartsWith("-OOM"));
+  EXPECT_EQ(run("EXISTS", key), integer(0));
+  EXPECT_EQ(run("RESTORE", key.substr(0, 200), "0", hash), ok());
+}
+
 TEST_F(Dump, IsTakenBack) {
   for (const auto& value :
        {""s, "v"s, "-17"s, "9223372036854775807"s, std::string(100, 'x'), std::string(70000, 'y')}) {

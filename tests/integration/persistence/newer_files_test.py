@@ -142,10 +142,13 @@ class Payloads(NewerFilesTest):
         with BareReplica(server) as replica:
             for ttl, name in enumerate(("stream", "set:small")):
                 server.ask("RESTORE", name, ttl * 10**9, payloads_of(NEWEST)[name])
+            # As tools write it that copy keys between servers.
+            server.ask("RESTORE", "copied", 0, with_sum(payloads_of(NEWEST)["set:small"][:-10] + b"\6\0"))
             server.ask("SET", "last", 1)
             for words in replica.read_until([b"SET", b"last", b"1"]):
                 older.ask(*words)
         self.assertEqual((6, 4), (older.ask("XLEN", "stream"), older.ask("SCARD", "set:small")))
+        self.assertEqual(4, older.ask("SCARD", "copied"))
         self.assertGreater(older.ask("TTL", "set:small"), 0)
         self.assertIn('RESTORE of 1 key ("stream"): entries that were given back', server.log())
 

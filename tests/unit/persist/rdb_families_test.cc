@@ -288,6 +288,14 @@ TEST(NewerPayloads, TheNumberTellsTheLineage) {
   EXPECT_THAT(restored("\x1f\1\2\1x\1x\1v\1w", 15), EndsWith("a field is there twice"));
 }
 
+TEST(NewerPayloads, ANewerTypeBehindAnOldNumberIsNotForAllReplicas) {
+  EXPECT_TRUE(is_payload_for_all(payload_of("\x13", 6), PeerAge::kRedis70));
+  EXPECT_FALSE(is_payload_for_all(payload_of("\x14", 6), PeerAge::kRedis70));
+  EXPECT_TRUE(is_payload_for_all(payload_of("\x0f", 6), PeerAge::kRedis62));
+  EXPECT_FALSE(is_payload_for_all(payload_of("\x10", 6), PeerAge::kRedis62));
+  EXPECT_TRUE(is_payload_for_all(dump_libraries({"#!lua"}, false), PeerAge::kRedis70));
+}
+
 std::string time_of(std::int64_t millis) { return little_endian(static_cast<std::uint64_t>(millis), 8); }
 
 TEST(RdbExpiringHashes, EachFormGivesTheSameFieldsAlsoThoseThatHaveExpired) {
