@@ -42,10 +42,10 @@ void LogReplay::take(const Arguments& command) {
   arguments.insert(arguments.end(), command.begin(), command.end());
   Prepared& request = batch_.add(session_, first, file_.offset()).request;
   parts_.dispatcher.prepare_original(request, session_.db);
-  const std::string why =
-      request.command == nullptr
-          ? fmt::format("Unknown command '{}' reading the append only file", errors::shown(command[0], 64))
-          : refuse_in_stream(request, "which no server writes");
+  const std::string why = request.command == nullptr
+                              ? fmt::format("Unknown command '{}' reading the append only file. {}",
+                                            errors::shown(command[0], 64), kCureForForeignCommands)
+                              : refuse_in_stream(request, "which no server writes");
   if (!why.empty()) {
     batch_.drop_last();
     if (!is_passed_over(command)) refusal_ = at_offset(why).message();
@@ -58,7 +58,7 @@ void LogReplay::note_failure(const FailedCall& failed, std::uint64_t offset) {
   const auto text = [&] { return fmt::format("at offset {}: {}", offset, describe_failure(failed)); };
   if (errors_++ == 0) first_error_ = text();
   if (refusal_.empty() && judge_failure(failed) == FailureVerdict::kNotUnderstood)
-    refusal_ = text() + ". Let the server that wrote the file save a snapshot, and start from that";
+    refusal_ = fmt::format("{}. {}", text(), kCureForForeignCommands);
 }
 
 void LogReplay::run_batch() {

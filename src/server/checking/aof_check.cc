@@ -12,6 +12,10 @@
 #include <fmt/format.h>
 
 #include <skein/append_only/manifest.h>
+#include <skein/base/text.h>
+#include <skein/command/command.h>
+#include <skein/commands/table.h>
+#include <skein/dispatch/stream_calls.h>
 #include <skein/server/append_only/command_file.h>
 
 #include "file_mending.h"
@@ -87,6 +91,7 @@ class PartCheck {
     for (;;) {
       const auto at_end = file->step([&](const Arguments& words) {
         lines_ += 1 + 2 * words.size();
+        note_if_foreign(words);
         if (!later_at_ && wish_.until && file->reader().timestamp() > *wish_.until) {
           later_at_ = std::min(begin_ + file->reader().timestamp_at(), file->whole_until());
           has_earlier_ = lines_ > 1 + 1 + 2 * words.size();
@@ -96,7 +101,17 @@ class PartCheck {
       if (*at_end || file->reader().is_broken()) break;
     }
     find_end(*file);
+    if (foreign_ > 0) {
+      fmt::print("[info] Skein does not load {}: it does not know {} of its commands, the first is {}. {}\n",
+                 part_.shown, foreign_, first_foreign_, kCureForForeignCommands);
+    }
     return std::nullopt;
+  }
+
+  // A command of a module, or of a later version, is no damage.
+  void note_if_foreign(const Arguments& words) {
+    if (commands_.resolve_original(words) != nullptr || is_passed_over(words)) return;
+    if (foreign_++ == 0) first_foreign_ = quote(words[0].substr(0, 64));
   }
 
   void find_end(const CommandFile& file) {
@@ -194,6 +209,9 @@ class PartCheck {
 
   const AofCheckWish& wish_;
   const Part& part_;
+  const CommandTable commands_{all_command_specs()};
+  std::uint64_t foreign_ = 0;  // commands that the table does not have
+  std::string first_foreign_;
   std::uint64_t size_ = 0;
   std::uint64_t begin_ = 0;  // of the commands
   std::uint64_t whole_ = 0;

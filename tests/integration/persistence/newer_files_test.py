@@ -106,7 +106,8 @@ class OfEachVersion(NewerFilesTest):
     def test_an_append_only_folder_loads(self):
         for folder in FOLDERS:
             with self.subTest(folder.name):
-                self.assertEqual(0, check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")[0])
+                code, said = check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")
+                self.assertEqual((0, False), (code, "does not know" in said), said)
                 server = self.server(appendonly="yes")
                 shutil.copytree(folder / "appendonlydir", server.folder / "appendonlydir")
                 self.assert_holds(server.start(), folder / "appendonlydir.txt")
@@ -206,6 +207,24 @@ class WhatCannotBeHeld(NewerFilesTest):
         self.assertEqual((UNSUPPORTED.read_bytes(), request_bytes("INCR", "b")), (kept[".rdb"], kept[".aof"]))
         del server.options["rdb-skip-unsupported"]
         self.assertEqual((2, b"4"), (server.start().ask("DBSIZE"), server.ask("GET", "b")))
+
+    def test_a_command_is_never_left_out(self):
+        server = self.with_folder(rdb_skip_unsupported="yes")
+        folder = server.folder / "appendonlydir"
+        (folder / "appendonly.aof.1.incr.aof").write_bytes(request_bytes("INCR", "b") + 2 * request_bytes("VREM", "v", "e"))
+        code, said = check("aof", folder / "appendonly.aof.manifest")
+        self.assertEqual(0, code)
+        self.assertRegex(said, 'does not know 2 of its commands, the first is "VREM".*BGREWRITEAOF')
+        self.assertNotEqual(0, server.launch().wait())
+        self.assertRegex(server.log().splitlines()[-1], "VREM.*BGREWRITEAOF")
+        self.assertEqual(UNSUPPORTED.read_bytes(), (folder / "appendonly.aof.1.base.rdb").read_bytes())
+
+    def test_nothing_is_served_where_the_original_cannot_be_kept(self):
+        # The name of a copy is longer than a file's may be.
+        server = self.server(rdb_skip_unsupported="yes", dbfilename="d" * 240)
+        shutil.copy(UNSUPPORTED, server.folder / ("d" * 240))
+        self.assertNotEqual(0, server.launch().wait())
+        self.assertIn("Fatal error keeping", server.log())
 
     def test_a_part_of_a_data_set_goes_on_with_no_history(self):
         history = b"\xfa\x07repl-id\x28" + b"c" * 40 + b"\xfa\x0brepl-offset\x0277"

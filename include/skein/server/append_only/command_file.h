@@ -14,6 +14,12 @@
 
 namespace skein {
 
+// For a file with a command, an option or a payload that only the server which has written it knows.
+inline constexpr std::string_view kCureForForeignCommands =
+    "Have the server that wrote the file put all its data into the base while no client writes "
+    "(CONFIG SET aof-use-rdb-preamble yes, then BGREWRITEAOF): 'rdb-skip-unsupported yes' leaves out keys of "
+    "such a base, never commands";
+
 class CommandFile {
  public:
   // From `at` on: behind a snapshot, where there is one in front.

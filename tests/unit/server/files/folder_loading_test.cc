@@ -105,13 +105,14 @@ TEST_F(LoadingAFolder, WordsOfNewerServersAreCarriedOut) {
 
 TEST_F(LoadingAFolder, AnUnknownOptionEndsTheStart) {
   put_increments({first_ + as_arrays("MULTI\nSET b 2 IFSOON 1\nEXEC")});
-  EXPECT_TRUE(holds(refusal(), "'set' fails here: ERR syntax error"));
+  EXPECT_TRUE(holds(refusal(), "'set' fails here: ERR syntax error. Have the server that wrote the file"));
 }
 
 TEST_F(LoadingAFolder, AnUnknownCommandEndsTheStartAndNoRepairIsOffered) {
   put_increments({first_ + as_arrays("JSON.SET b 2")});
   const std::string why = refusal();
   EXPECT_TRUE(holds(why, "at offset " + std::to_string(first_.size()) + ": Unknown command 'JSON.SET'"));
+  EXPECT_TRUE(holds(why, "BGREWRITEAOF"));
   EXPECT_FALSE(holds(why, "--fix"));
 }
 
