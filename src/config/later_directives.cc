@@ -8,15 +8,15 @@ namespace skein {
 
 namespace {
 
-constexpr LaterDirective tuning(std::string_view name, std::string_view since, std::string_view usual) {
-  return {.name = name, .since = since, .usual = usual};
+constexpr LaterDirective tuning(std::string_view name, std::string_view seen_in, std::string_view usual) {
+  return {.name = name, .seen_in = seen_in, .usual = usual};
 }
-constexpr LaterDirective new_name(std::string_view name, std::string_view since, std::string_view same_as) {
-  return {.name = name, .since = since, .same_as = same_as};
+constexpr LaterDirective new_name(std::string_view name, std::string_view seen_in, std::string_view same_as) {
+  return {.name = name, .seen_in = seen_in, .same_as = same_as};
 }
-constexpr LaterDirective feature(std::string_view name, std::string_view since, std::string_view usual,
+constexpr LaterDirective feature(std::string_view name, std::string_view seen_in, std::string_view usual,
                                  std::string_view lacking) {
-  return {.name = name, .since = since, .lacking = lacking, .usual = usual};
+  return {.name = name, .seen_in = seen_in, .lacking = lacking, .usual = usual};
 }
 
 constexpr std::string_view kOneAddress =
@@ -35,15 +35,15 @@ constexpr LaterDirective kLater[] = {
     tuning("max-new-connections-per-cycle", "Redis 7.4", "10"),
     tuning("max-new-tls-connections-per-cycle", "Redis 7.4", "1"),
     tuning("cluster-compatibility-sample-ratio", "Redis 8.0", "0"),
-    tuning("lazyexpire-nested-arbitrary-keys", "Redis 8.0", "yes"),
     tuning("replica-full-sync-buffer-limit", "Redis 8.0", "0"),
     tuning("repl-rdb-channel", "Redis 8.0", "yes"),
-    tuning("vset-force-single-threaded-execution", "Redis 8.0", "no"),
-    tuning("cluster-slot-stats-enabled", "Redis 8.2 and Valkey 8.0", "no"),
-    tuning("aof-load-corrupt-tail-max-size", "Redis 8.4", "0"),
-    tuning("cluster-slot-migration-handoff-max-lag-bytes", "Redis 8.4", "1048576"),
-    tuning("cluster-slot-migration-write-pause-timeout", "Redis 8.4", "10000"),
-    tuning("lookahead", "Redis 8.4", "16"),
+    tuning("cluster-slot-stats-enabled", "Redis 8.6 and Valkey 8.1", "no"),
+    tuning("aof-load-corrupt-tail-max-size", "Redis 8.6", "0"),
+    tuning("cluster-slot-migration-handoff-max-lag-bytes", "Redis 8.6", "1048576"),
+    tuning("cluster-slot-migration-write-pause-timeout", "Redis 8.6", "10000"),
+    tuning("lookahead", "Redis 8.6", "16"),
+    tuning("lazyexpire-nested-arbitrary-keys", "Redis 8.6", "yes"),
+    tuning("vset-force-single-threaded-execution", "Redis 8.6", "no"),
     tuning("key-memory-histograms", "Redis 8.6", "no"),
     tuning("stream-idmp-duration", "Redis 8.6", "100"),
     tuning("stream-idmp-maxsize", "Redis 8.6", "100"),
@@ -53,17 +53,17 @@ constexpr LaterDirective kLater[] = {
     tuning("array-sparse-kmin", "Redis 8.8", "5"),
     tuning("slowlog-entry-max-argc", "Redis 8.8", "32"),
     tuning("slowlog-entry-max-string-len", "Redis 8.8", "128"),
-    tuning("availability-zone", "Valkey 8.0", ""),
-    feature("cluster-announce-client-ipv4", "Valkey 8.0", "", kOneAddress),
-    feature("cluster-announce-client-ipv6", "Valkey 8.0", "", kOneAddress),
-    tuning("cluster-blacklist-ttl", "Valkey 8.0", "60"),
-    tuning("dual-channel-replication-enabled", "Valkey 8.0", "no"),
-    tuning("events-per-io-thread", "Valkey 8.0", "2"),
-    tuning("extended-redis-compatibility", "Valkey 8.0", "no"),
-    tuning("prefetch-batch-max-size", "Valkey 8.0", "16"),
-    new_name("primaryauth", "Valkey 8.0", "masterauth"),
-    new_name("primaryuser", "Valkey 8.0", "masteruser"),
-    feature("unixsocketgroup", "Valkey 8.0", "", "the socket has the group of the process"),
+    tuning("availability-zone", "Valkey 8.1", ""),
+    feature("cluster-announce-client-ipv4", "Valkey 8.1", "", kOneAddress),
+    feature("cluster-announce-client-ipv6", "Valkey 8.1", "", kOneAddress),
+    tuning("cluster-blacklist-ttl", "Valkey 8.1", "60"),
+    tuning("dual-channel-replication-enabled", "Valkey 8.1", "no"),
+    tuning("events-per-io-thread", "Valkey 8.1", "2"),
+    tuning("extended-redis-compatibility", "Valkey 8.1", "no"),
+    tuning("prefetch-batch-max-size", "Redis 8.6 and Valkey 8.1", "16"),
+    new_name("primaryauth", "Valkey 8.1", "masterauth"),
+    new_name("primaryuser", "Valkey 8.1", "masteruser"),
+    feature("unixsocketgroup", "Valkey 8.1", "", "the socket has the group of the process"),
     tuning("active-defrag-cycle-us", "Valkey 8.1", "500"),
     tuning("cluster-manual-failover-timeout", "Valkey 8.1", "5000"),
     new_name("commandlog-execution-slower-than", "Valkey 8.1", "slowlog-log-slower-than"),
@@ -80,7 +80,6 @@ constexpr LaterDirective kLater[] = {
     tuning("rdma-completion-vector", "Valkey 8.1", "-1"),
     feature("rdma-port", "Valkey 8.1", "0", "nothing listens by RDMA"),
     tuning("rdma-rx-size", "Valkey 8.1", "1048576"),
-    tuning("auto-failover-on-shutdown", "Valkey 9.0", "no"),
     feature("cluster-announce-client-port", "Valkey 9.0", "0", kOneAddress),
     feature("cluster-announce-client-tls-port", "Valkey 9.0", "0", kOneAddress),
     tuning("cluster-slot-migration-log-max-len", "Valkey 9.0", "1000"),

@@ -210,15 +210,15 @@ class Loader {
   Result<void> read_later(const LaterDirective& later, std::span<const std::string> values,
                           const Origin& origin) {
     if (values.empty()) return config_error(origin, later.name, "wrong number of arguments");
-    const std::string since = "a directive of " + std::string(later.since);
+    const std::string whose = "a directive of " + std::string(later.seen_in);
     switch (judge_later_line(later, values)) {
       case LaterVerdict::kUsual: break;
       case LaterVerdict::kPassedOver:
-        loaded_.warnings.push_back({origin, std::string(later.name) + " has no effect here: " + since});
+        loaded_.warnings.push_back({origin, std::string(later.name) + " has no effect here: " + whose});
         break;
       case LaterVerdict::kRefused:
         return config_error(origin, later.name,
-                            since + "; here " + std::string(later.lacking) +
+                            whose + "; here " + std::string(later.lacking) +
                                 ". Take the line out if that will do");
     }
     return {};

@@ -9,7 +9,8 @@ namespace skein {
 
 struct LaterDirective {
   std::string_view name;
-  std::string_view since;  // "Redis 7.2", "Valkey 8.0"
+  // The oldest of the releases that are tested against which has it: "Redis 7.2". An earlier one may, too.
+  std::string_view seen_in;
   // The directive of 7.0 that it is another name for.
   std::string_view same_as = {};
   // Of one that clients, other users of the machine or the data depend on: what is missing here. Only `usual`

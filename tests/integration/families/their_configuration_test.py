@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import re
 import sys
 import tempfile
 import unittest
@@ -11,6 +12,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server  # noqa: E402
 from testbed.families import FOLDER, for_each, newer_than_reference  # noqa: E402
+from testbed.servers import REPOSITORY  # noqa: E402
 
 # Of a shipped file, the lines about the machine that it is meant for.
 PLACES = ("daemonize", "pidfile", "logfile", "dir", "bind", "port", "supervised")
@@ -38,6 +40,14 @@ class Configuration:
             warned = [line for line in skein.log().splitlines() if "has no effect here" in line]
         # Valkey's default is not Redis's.
         self.assertEqual([], [line for line in warned if "hide-user-data-from-log" not in line])
+
+    def test_it_has_the_directives_that_are_said_to_be_its(self):
+        rows = re.findall(r'\("([a-z0-9-]+)", "([^"]+)"', (REPOSITORY / "src/config/later_directives.cc").read_text())
+        releases = {name: seen_in.lower().replace(" and ", ",").replace(" ", "-").split(",") for name, seen_in in rows}
+        self.assertLessEqual(set(sum(releases.values(), [])), {each.name for each in newer_than_reference()})
+        with self.release.server() as theirs:
+            self.assertEqual([], [name for name, seen_in in releases.items()
+                                  if self.release.name in seen_in and not theirs.ask("CONFIG", "GET", name)])
 
     def test_a_rewritten_file_goes_here_and_back(self):
         shipped = next((FOLDER / self.release.name).rglob(f"{self.release.family}.conf"), None)
