@@ -8,10 +8,10 @@
 #include <skein/base/memory.h>
 
 #include "left_out.h"
-#include "long_operands.h"
 #include "rdb_format.h"
 #include "rdb_reader.h"
 #include "rdb_refusals.h"
+#include "records/long_operands.h"
 #include "values/rdb_types.h"
 #include "values/value_forms.h"
 #include "values/value_stream.h"

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "long_operands.h"
+#include "records/long_operands.h"
 #include "values/rdb_types.h"
 
 namespace skein::rdb {

@@ -1,11 +1,9 @@
 // The loader's place in the file and what each record does there. Where records end is
 // rdb_framer.h's business, what values look like rdb_types.h's, how keys get into the keyspace
-// key_intake.h's.
+// key_intake.h's, what AUX fields mean records/file_facts.h's.
 #include <skein/persist/rdb_loader.h>
 
 #include <algorithm>
-#include <array>
-#include <cctype>
 
 #include <fmt/format.h>
 
@@ -15,9 +13,10 @@
 
 #include "key_intake.h"
 #include "left_out.h"
-#include "long_operands.h"
 #include "rdb_framer.h"
 #include "rdb_refusals.h"
+#include "records/file_facts.h"
+#include "records/long_operands.h"
 
 namespace skein {
 
@@ -27,7 +26,6 @@ using rdb::Framer;
 using rdb::Reader;
 namespace opcode = rdb::opcode;
 
-constexpr std::size_t kLongestVersion = 32;
 // The input is parsed and summed up in slices that stay in the processor's cache between the two. The values
 // of one slice are made together.
 constexpr std::size_t kSlice = 256UL * 1024;
@@ -70,7 +68,7 @@ class RdbLoader::State {
   [[nodiscard]] std::uint64_t loaded() const { return intake_.loaded(); }
   [[nodiscard]] std::uint64_t expired() const { return intake_.expired(); }
   [[nodiscard]] std::uint64_t expiring() const { return expiring_; }
-  [[nodiscard]] const RdbFacts& facts() const { return facts_; }
+  [[nodiscard]] const RdbFacts& facts() const { return file_facts_.facts(); }
   [[nodiscard]] std::string skipped() const { return unsupported_.summary(); }
   [[nodiscard]] std::vector<std::string> remarks() const {
     std::vector<std::string> lines = intake_.losses().lines();
@@ -224,7 +222,7 @@ class RdbLoader::State {
   void on_end(std::size_t size) {
     intake_.finish();
     take_refusal();
-    if (keyspace_ != nullptr) keyspace_->libraries().add_texts(facts_.functions);
+    if (keyspace_ != nullptr) keyspace_->libraries().add_texts(facts().functions);
     // One byte is never left waiting, so the record is in the slice, and the sum ends behind it.
     sum_up_to(static_cast<std::size_t>(taken_ + size - slice_at_));
     phase_ = Phase::kChecksum;
@@ -269,7 +267,7 @@ class RdbLoader::State {
       case opcode::kFrequency: use_.frequency = reader.little_endian<std::uint8_t>(); break;
       case opcode::kAux: on_aux(reader, size); break;
       case opcode::kFunction:
-        if (const auto code_text = reader.text()) facts_.functions.emplace_back(*code_text);
+        if (const auto code_text = reader.text()) file_facts_.take_library(*code_text);
         break;
       case opcode::kBlessed: losses_.add(rdb::Loss::kBlessing); break;
       case opcode::kReplicatedCommand:
@@ -347,15 +345,6 @@ class RdbLoader::State {
     take_refusal();
   }
 
-  // Offsets beyond it would not survive being counted on.
-  static constexpr std::int64_t kMaxOffset = std::int64_t{1} << 62;
-
-  static std::optional<std::int64_t> offset_of(std::string_view text) {
-    const auto offset = parse_int64(text);
-    return offset && *offset >= 0 && *offset <= kMaxOffset ? offset : std::nullopt;
-  }
-
-  // An AUX field without a sound value is passed over like an unknown one: it is no part of the data.
   void on_aux(Reader& reader, std::size_t size) {
     const auto name_text = reader.text();
     if (!name_text) return;
@@ -366,39 +355,7 @@ class RdbLoader::State {
       options_.tell(taken_ + size,
                     fmt::format("AUX FIELD {} = '{}'", rdb::show_text(name), rdb::show_text(*value)));
     }
-    if (name == "repl-id") {
-      replication_id_ = ReplicationId::parse(*value);
-    } else if (name == "repl-offset") {
-      replication_offset_ = offset_of(*value);
-    } else if (name == "repl-former-id") {
-      former_id_ = ReplicationId::parse(*value);
-    } else if (name == "repl-former-offset") {
-      former_offset_ = offset_of(*value);
-    } else if (name == "repl-stream-db") {
-      stream_db_ = parse_int64(*value).value_or(0);
-    } else if (name == "redis-ver") {
-      // The version is shown to people: one word.
-      const auto end =
-          std::find_if(value->begin(), value->end(), [](unsigned char c) { return std::isgraph(c) == 0; });
-      facts_.writer.assign(value->begin(),
-                           std::min(end, value->begin() + std::min(value->size(), kLongestVersion)));
-    } else if (name == "ctime") {
-      const std::int64_t created = parse_int64(*value).value_or(0);
-      if (created >= 0 && created < INT64_MAX / 1000) facts_.created = {created * 1000};
-    } else if (name == "used-mem") {
-      facts_.used_memory = parse_uint64(*value).value_or(0);
-    } else if (name == "aof-base") {
-      facts_.aof_base = *value == "1";
-    }
-    if (replication_id_ && replication_offset_) {
-      const bool is_db = stream_db_ >= 0 && static_cast<std::uint64_t>(stream_db_) < database_limit();
-      facts_.replication = RdbFacts::Replication{*replication_id_, ReplOffset{*replication_offset_},
-                                                 is_db ? static_cast<int>(stream_db_) : 0};
-      if (former_id_ && former_offset_) {
-        facts_.replication->former_id = *former_id_;
-        facts_.replication->former_until = ReplOffset{*former_offset_};
-      }
-    }
+    file_facts_.take_aux(name, *value, database_limit());
   }
 
   // A record that is a key, up to `size`, and as much of its value as has come.
@@ -571,12 +528,7 @@ class RdbLoader::State {
   int db_ = 0;
   std::optional<UnixMillis> expiry_;
   KnownUse use_;
-  std::optional<ReplicationId> replication_id_;
-  std::optional<std::int64_t> replication_offset_;
-  std::optional<ReplicationId> former_id_;
-  std::optional<std::int64_t> former_offset_;
-  std::int64_t stream_db_ = 0;
-  RdbFacts facts_;
+  rdb::FileFacts file_facts_;
   std::uint64_t expiring_ = 0;
 };
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <csignal>
-#include <filesystem>
 #include <utility>
 
 #include <unistd.h>
@@ -14,15 +13,13 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/disk/dump_place.h>
-#include <skein/disk/kept_copies.h>
-#include <skein/disk/name_claim.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "place_warnings.h"
+#include "dump_file.h"
 #include "snapshot_child.h"
 
 namespace skein {
@@ -77,28 +74,20 @@ class Snapshots::State {
  public:
   State(asio::io_context& loop, const Config& config, Keyspace& keyspace, Loading& loading, Log& log,
         Owner& owner)
-      : loop_(loop), config_(config), keyspace_(keyspace), loading_(loading), log_(log), owner_(owner) {
+      : loop_(loop),
+        config_(config),
+        keyspace_(keyspace),
+        loading_(loading),
+        log_(log),
+        owner_(owner),
+        dump_(config, log) {
     last_save_ = read_clocks();
-    const DumpPlace place(path());
-    for (const KeptCopy& copy : find_copies(place.file())) kept_.push_back(place.folder() + copy.name);
   }
 
-  [[nodiscard]] DumpKeeper& dumps() { return dumps_; }
-  Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
-    if (dumps_.judge(path, keys, by) == OldDump::kMayGo) return {};
-    const auto kept = keep_copy(path, read_wall_clock());
-    if (!kept) return kept.error();
-    tell_copies(path,
-                "which a full sync replaces, holds more than the new data set, or was not this server's own");
-    return {};
-  }
+  [[nodiscard]] DumpFile& dump() { return dump_; }
 
   Result<void> keep_original(const std::string& path) {
-    // No save touches what a link of somebody else's leads to.
-    const std::string file = DumpPlace(path).file();
-    const auto kept = keep_copy(file, read_wall_clock());
-    if (!kept) return kept.error();
-    tell_copies(file, "which has been loaded in part, holds what this server cannot");
+    if (auto kept = dump_.keep_original(path); !kept) return kept;
     // Where a file has no second names it was renamed, and the next start would find no dump.
     return ::access(path.c_str(), F_OK) == 0 ? Result<void>() : save_now();
   }
@@ -106,30 +95,8 @@ class Snapshots::State {
   [[nodiscard]] bool is_saving() const { return job_ && job_->to_disk && !job_->is_base; }
   [[nodiscard]] bool has_child() const { return job_.has_value(); }
   [[nodiscard]] bool may_fork() const { return !job_ && !keyspace_.context().rules.is_held_by_call; }
-  [[nodiscard]] std::string path() const { return folder() + config_->dbfilename; }
   void schedule() { scheduled_ = true; }
   [[nodiscard]] bool is_child(pid_t process) const { return job_ && job_->child->child().pid() == process; }
-
-  void look_at_place() {
-    claim_.reset();
-    if (config_->dbfilename.empty()) return;
-    claim_.emplace(folder(), config_->dbfilename);
-    for (const std::string& warning : warn_of_dump_place(config_.settings(), path(), claim_->is_shared()))
-      log_.warning(warning);
-  }
-
-  std::string find_dump() {
-    const DumpPlace place(path());
-    if (::access(place.whole_copy().c_str(), F_OK) != 0) return path();
-    mend_mounted_dump();
-    if (Loading::check_file(path(), load_options())) {
-      if (place.kind() == DumpPlace::Kind::kMounted) ::unlink(place.whole_copy().c_str());
-      return path();
-    }
-    log_.warning(
-        fmt::format("{} was cut while it was written over: {} has its data", path(), place.whole_copy()));
-    return place.whole_copy();
-  }
 
   Result<void> save() {
     ++saves_;
@@ -140,19 +107,20 @@ class Snapshots::State {
     if (config_->dbfilename.empty()) return refuse_without_name("Write error saving DB on disk");
     const MonoTime begun = read_boot_clock();
     SnapshotPlan what = plan(own_form(), "");
-    const DumpPlace place = place_of_next_dump();
-    what.keeper = &dumps_;
+    const DumpPlace place = dump_.place_of_next_dump();
+    what.keeper = &dump_.keeper();
     what.place = &place;
     if (auto written = write_snapshot_file(what, place.file()); !written) {
-      log_.warning(fmt::format("Write error saving DB on disk: {}", explain_failed_save(written.error())));
-      mend_mounted_dump();
+      log_.warning(
+          fmt::format("Write error saving DB on disk: {}", dump_.explain_failed_save(written.error())));
+      dump_.mend_mounted_dump();
       return written;
     }
     log_.notice(fmt::format("DB saved on disk: {:.3f} seconds",
                             std::chrono::duration<double>(read_boot_clock() - begun).count()));
     keyspace_.context().unsaved.on_all_saved();
     last_save_ = read_clocks();
-    note_saved(place.file(), keyspace_.total_keys());
+    dump_.note_saved(place.file(), keyspace_.total_keys());
     set_ok(true);
     return {};
   }
@@ -170,12 +138,12 @@ class Snapshots::State {
       return refuse_without_name("Can't save in background");
     }
     SnapshotPlan planned = plan(what, "redis-rdb-bgsave");
-    const auto place = whole ? std::optional(place_of_next_dump()) : std::nullopt;
+    const auto place = whole ? std::optional(dump_.place_of_next_dump()) : std::nullopt;
     if (place) {
-      planned.keeper = &dumps_;
+      planned.keeper = &dump_.keeper();
       planned.place = &*place;
     }
-    const std::string in = place ? place->folder() : folder();
+    const std::string in = place ? place->folder() : dump_.folder();
     auto child = SnapshotChild::write_file(loop_, planned, in, place ? place->file().substr(in.size()) : "",
                                            child_hooks());
     if (!child) {
@@ -251,7 +219,7 @@ class Snapshots::State {
                             job_->child->child().pid()));
     Job job = take_job();
     job.child.reset();
-    if (job.is_save) mend_mounted_dump();
+    if (job.is_save) dump_.mend_mounted_dump();
     // Not from inside the caller: who kills it may be who is told of it.
     asio::post(loop_, [job = std::make_shared<Job>(std::move(job))] { tell(*job, Error("killed")); });
   }
@@ -286,21 +254,21 @@ class Snapshots::State {
       if (job_ && job_->is_save) kill_child();
       if (auto saved = save_now(); !saved) return Error("ERR");
     }
-    RdbLoadOptions options = load_options();
+    const RdbLoadOptions options = dump_.load_options(keyspace_.context().rules.delete_expired);
     // The file is checked first, so that one which cannot be loaded costs no key that is there.
-    Result<void> loaded = Loading::check_file(path(), options);
+    Result<void> loaded = Loading::check_file(dump_.path(), options);
     if (loaded) {
       if (how.flush) {
         (void)keyspace_.flush(-1);
         keyspace_.libraries().clear();
       }
       const std::vector<std::string> had = keyspace_.libraries().texts();
-      const auto read =
-          how.merge ? loading_.merge_file_now(path(), options) : loading_.load_file_now(path(), options);
+      const auto read = how.merge ? loading_.merge_file_now(dump_.path(), options)
+                                  : loading_.load_file_now(dump_.path(), options);
       loaded = read.outcome;
       if (loaded && !how.merge && std::ranges::find_first_of(had, read.facts.functions) != had.end())
         loaded = Error("a function library of the file is there already");
-      if (loaded) dumps_.note(path(), std::nullopt);
+      if (loaded) dump_.keeper().note(dump_.path(), std::nullopt);
       if (how.flush) keyspace_.context().unsaved.on_all_saved();
     }
     if (!loaded) {
@@ -330,9 +298,7 @@ class Snapshots::State {
     facts.last_rewrite_seconds = last_base_seconds_;
     facts.rewrites = bases_;
     facts.last_rewrite_cow = last_base_cow_;
-    for (const std::string& copy : kept_) {
-      if (::access(copy.c_str(), F_OK) == 0) facts.kept.push_back(copy);
-    }
+    facts.kept = dump_.kept_copies();
     if (!job_) return facts;
     const ChildProgress& progress = job_->child->child().progress();
     (job_->is_base ? facts.rewriting : facts.saving) = true;
@@ -355,19 +321,6 @@ class Snapshots::State {
   }
 
  private:
-  // Absolute: a folder that was removed and made again is found again.
-  [[nodiscard]] std::string folder() const {
-    const std::string& dir = config_->dir;
-    return dir.empty() || dir.back() == '/' ? dir : dir + "/";
-  }
-
-  [[nodiscard]] RdbLoadOptions load_options() const {
-    return {.now = read_wall_clock(),
-            .drop_expired = keyspace_.context().rules.delete_expired,
-            .verify_checksum = config_->rdbchecksum,
-            .allows_scraps = true};
-  }
-
   [[nodiscard]] RdbWriteOptions own_form() const {
     return {.audience = config_->rdb_audience(), .progress = {}};
   }
@@ -418,46 +371,6 @@ class Snapshots::State {
                             100 * job.share(), job.keys, *left));
   }
 
-  [[nodiscard]] DumpPlace place_of_next_dump() const {
-    DumpPlace place(path());
-    if (place.kind() == DumpPlace::Kind::kOtherLink) log_.warning(tell_of_other_link(path()));
-    return place;
-  }
-
-  [[nodiscard]] std::string explain_failed_save(const Error& error) const {
-    return error.within(path()).message() + (DumpPlace(path()).kind() == DumpPlace::Kind::kMounted
-                                                 ? fmt::format(". {}", kMountedDumpNeeds)
-                                                 : std::string());
-  }
-
-  // The folder with the whole copy may go with its container, so the mounted file is not left cut.
-  void mend_mounted_dump() {
-    const DumpPlace place(path());
-    if (!place.is_half_written()) return;
-    const auto mended = place.copy_in();
-    dumps_.note(path(), std::nullopt);
-    if (!mended) log_.warning(fmt::format("{} is cut: {}", path(), mended.error().message()));
-  }
-
-  void note_saved(const std::string& path, std::uint64_t keys) {
-    dumps_.note(path, keys);
-    tell_copies(path, "which a save has replaced, was not this server's own, or all its keys had expired");
-  }
-
-  // A child keeps them, too, and cannot log.
-  void tell_copies(const std::string& path, std::string_view why) {
-    const std::filesystem::path in = std::filesystem::path(path).parent_path();
-    std::vector<std::string> found;
-    for (const KeptCopy& copy : find_copies(path)) {
-      found.push_back((in / copy.name).string());
-      if (std::find(kept_.begin(), kept_.end(), found.back()) != kept_.end()) continue;
-      log_.warning(fmt::format(
-          "{}, {}: it is kept as {}. Start a server with 'dbfilename {}' to get at its data, or delete it.",
-          path, why, found.back(), copy.name));
-    }
-    kept_ = std::move(found);
-  }
-
   Error refuse_without_name(std::string_view what) {
     Error why("dbfilename is empty, so there is no file to save to");
     log_.warning(fmt::format("{}: {}", what, why.message()));
@@ -499,9 +412,9 @@ class Snapshots::State {
       if (ending.outcome) {
         keyspace_.context().unsaved.on_saved(job.dirty);
         last_save_ = read_clocks();
-        note_saved(job.child->path(), job.keys);
+        dump_.note_saved(job.child->path(), job.keys);
       } else {
-        mend_mounted_dump();
+        dump_.mend_mounted_dump();
       }
       set_ok(static_cast<bool>(ending.outcome));
     }
@@ -520,7 +433,7 @@ class Snapshots::State {
                                job.is_base   ? "AOF rewrite"
                                : job.to_disk ? "saving"
                                              : "transfer",
-                               job.is_save ? explain_failed_save(error) : error.message()));
+                               job.is_save ? dump_.explain_failed_save(error) : error.message()));
     }
   }
 
@@ -551,9 +464,7 @@ class Snapshots::State {
   Loading& loading_;
   Log& log_;
   Owner& owner_;
-  DumpKeeper dumps_;
-  std::optional<NameClaim> claim_;  // of dbfilename
-  std::vector<std::string> kept_;   // paths of copies
+  DumpFile dump_;
   std::optional<Job> job_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Now last_save_;
@@ -605,13 +516,13 @@ void Snapshots::kill_child() { state_->kill_child(); }
 void Snapshots::on_cron(MonoTime now) { state_->on_cron(now); }
 bool Snapshots::refuses_writes() const { return state_->refuses_writes(); }
 Result<void> Snapshots::save_for_shutdown() { return state_->save_now(); }
-std::string Snapshots::path() const { return state_->path(); }
-void Snapshots::look_at_place() { state_->look_at_place(); }
-std::string Snapshots::find_dump() { return state_->find_dump(); }
+std::string Snapshots::path() const { return state_->dump().path(); }
+void Snapshots::look_at_place() { state_->dump().look_at_place(); }
+std::string Snapshots::find_dump() { return state_->dump().find_dump(); }
 bool Snapshots::is_child(pid_t process) const { return state_->is_child(process); }
-DumpKeeper& Snapshots::dumps() { return state_->dumps(); }
+DumpKeeper& Snapshots::dumps() { return state_->dump().keeper(); }
 Result<void> Snapshots::make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
-  return state_->make_room(path, keys, by);
+  return state_->dump().make_room(path, keys, by);
 }
 Result<void> Snapshots::keep_original(const std::string& path) { return state_->keep_original(path); }
 void Snapshots::reset_statistics() { state_->reset_statistics(); }

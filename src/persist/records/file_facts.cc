@@ -1,0 +1,59 @@
+#include "file_facts.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <skein/base/text.h>
+
+namespace skein::rdb {
+
+namespace {
+
+constexpr std::size_t kLongestVersion = 32;
+// Offsets beyond it would not survive being counted on.
+constexpr std::int64_t kMaxOffset = std::int64_t{1} << 62;
+
+std::optional<std::int64_t> offset_of(std::string_view text) {
+  const auto offset = parse_int64(text);
+  return offset && *offset >= 0 && *offset <= kMaxOffset ? offset : std::nullopt;
+}
+
+}  // namespace
+
+void FileFacts::take_aux(std::string_view name, std::string_view value, std::uint64_t databases) {
+  if (name == "repl-id") {
+    replication_id_ = ReplicationId::parse(value);
+  } else if (name == "repl-offset") {
+    replication_offset_ = offset_of(value);
+  } else if (name == "repl-former-id") {
+    former_id_ = ReplicationId::parse(value);
+  } else if (name == "repl-former-offset") {
+    former_offset_ = offset_of(value);
+  } else if (name == "repl-stream-db") {
+    stream_db_ = parse_int64(value).value_or(0);
+  } else if (name == "redis-ver") {
+    // The version is shown to people: one word.
+    const auto* const end =
+        std::find_if(value.begin(), value.end(), [](unsigned char c) { return std::isgraph(c) == 0; });
+    facts_.writer.assign(value.begin(),
+                         std::min(end, value.begin() + std::min(value.size(), kLongestVersion)));
+  } else if (name == "ctime") {
+    const std::int64_t created = parse_int64(value).value_or(0);
+    if (created >= 0 && created < INT64_MAX / 1000) facts_.created = {created * 1000};
+  } else if (name == "used-mem") {
+    facts_.used_memory = parse_uint64(value).value_or(0);
+  } else if (name == "aof-base") {
+    facts_.aof_base = value == "1";
+  }
+  if (replication_id_ && replication_offset_) {
+    const bool is_db = stream_db_ >= 0 && static_cast<std::uint64_t>(stream_db_) < databases;
+    facts_.replication = RdbFacts::Replication{*replication_id_, ReplOffset{*replication_offset_},
+                                               is_db ? static_cast<int>(stream_db_) : 0};
+    if (former_id_ && former_offset_) {
+      facts_.replication->former_id = *former_id_;
+      facts_.replication->former_until = ReplOffset{*former_offset_};
+    }
+  }
+}
+
+}  // namespace skein::rdb

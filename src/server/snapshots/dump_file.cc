@@ -1,0 +1,126 @@
+#include "dump_file.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include <utility>
+
+#include <unistd.h>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/config/config.h>
+#include <skein/disk/kept_copies.h>
+#include <skein/server/log/log.h>
+#include <skein/server/snapshots/loading.h>
+
+#include "place_warnings.h"
+
+namespace skein {
+
+DumpFile::DumpFile(const Config& config, Log& log) : config_(config), log_(log) {
+  const DumpPlace place(path());
+  for (const KeptCopy& copy : find_copies(place.file())) kept_.push_back(place.folder() + copy.name);
+}
+
+std::string DumpFile::path() const { return folder() + config_->dbfilename; }
+
+std::vector<std::string> DumpFile::kept_copies() const {
+  std::vector<std::string> there;
+  std::ranges::copy_if(kept_, std::back_inserter(there),
+                       [](const std::string& copy) { return ::access(copy.c_str(), F_OK) == 0; });
+  return there;
+}
+
+Result<void> DumpFile::make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
+  if (keeper_.judge(path, keys, by) == OldDump::kMayGo) return {};
+  const auto kept = keep_copy(path, read_wall_clock());
+  if (!kept) return kept.error();
+  tell_copies(path,
+              "which a full sync replaces, holds more than the new data set, or was not this server's own");
+  return {};
+}
+
+Result<void> DumpFile::keep_original(const std::string& path) {
+  // No save touches what a link of somebody else's leads to.
+  const std::string file = DumpPlace(path).file();
+  const auto kept = keep_copy(file, read_wall_clock());
+  if (!kept) return kept.error();
+  tell_copies(file, "which has been loaded in part, holds what this server cannot");
+  return {};
+}
+
+void DumpFile::look_at_place() {
+  claim_.reset();
+  if (config_->dbfilename.empty()) return;
+  claim_.emplace(folder(), config_->dbfilename);
+  for (const std::string& warning : warn_of_dump_place(config_.settings(), path(), claim_->is_shared()))
+    log_.warning(warning);
+}
+
+std::string DumpFile::find_dump() {
+  const DumpPlace place(path());
+  if (::access(place.whole_copy().c_str(), F_OK) != 0) return path();
+  mend_mounted_dump();
+  if (Loading::check_file(path(), load_options(true))) {
+    if (place.kind() == DumpPlace::Kind::kMounted) ::unlink(place.whole_copy().c_str());
+    return path();
+  }
+  log_.warning(
+      fmt::format("{} was cut while it was written over: {} has its data", path(), place.whole_copy()));
+  return place.whole_copy();
+}
+
+std::string DumpFile::folder() const {
+  const std::string& dir = config_->dir;
+  return dir.empty() || dir.back() == '/' ? dir : dir + "/";
+}
+
+RdbLoadOptions DumpFile::load_options(bool drops_expired) const {
+  return {.now = read_wall_clock(),
+          .drop_expired = drops_expired,
+          .verify_checksum = config_->rdbchecksum,
+          .allows_scraps = true};
+}
+
+DumpPlace DumpFile::place_of_next_dump() const {
+  DumpPlace place(path());
+  if (place.kind() == DumpPlace::Kind::kOtherLink) log_.warning(tell_of_other_link(path()));
+  return place;
+}
+
+std::string DumpFile::explain_failed_save(const Error& error) const {
+  return error.within(path()).message() + (DumpPlace(path()).kind() == DumpPlace::Kind::kMounted
+                                               ? fmt::format(". {}", kMountedDumpNeeds)
+                                               : std::string());
+}
+
+void DumpFile::mend_mounted_dump() {
+  const DumpPlace place(path());
+  if (!place.is_half_written()) return;
+  const auto mended = place.copy_in();
+  keeper_.note(path(), std::nullopt);
+  if (!mended) log_.warning(fmt::format("{} is cut: {}", path(), mended.error().message()));
+}
+
+void DumpFile::note_saved(const std::string& path, std::uint64_t keys) {
+  keeper_.note(path, keys);
+  tell_copies(path, "which a save has replaced, was not this server's own, or all its keys had expired");
+}
+
+// A child keeps them, too, and cannot log.
+void DumpFile::tell_copies(const std::string& path, std::string_view why) {
+  const std::filesystem::path in = std::filesystem::path(path).parent_path();
+  std::vector<std::string> found;
+  for (const KeptCopy& copy : find_copies(path)) {
+    found.push_back((in / copy.name).string());
+    if (std::find(kept_.begin(), kept_.end(), found.back()) != kept_.end()) continue;
+    log_.warning(fmt::format(
+        "{}, {}: it is kept as {}. Start a server with 'dbfilename {}' to get at its data, or delete it.",
+        path, why, found.back(), copy.name));
+  }
+  kept_ = std::move(found);
+}
+
+}  // namespace skein
