@@ -180,6 +180,11 @@ Result<void> FolderLoading::end_file() {
   const File& file = files_[next_];
   const append_only::LogReader& reader = replay_->file().reader();
   const std::uint64_t whole = replay_->file().whole_until();
+  // RENAME of a key that was left out fails, and the value that it had replaced would come back.
+  if (replay_->errors() > 0 && !is_whole_) {
+    return Error(fmt::format("{} may need keys that were left out of the base: {}. {}", file.path,
+                             replay_->first_error(), kCureForForeignCommands));
+  }
   if (replay_->errors() > 0) {
     parts_.logger.warning(fmt::format("{}: {} commands in it were answered with an error, the first {}",
                                       file.path, replay_->errors(), replay_->first_error()));

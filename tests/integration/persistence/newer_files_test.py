@@ -219,6 +219,12 @@ class WhatCannotBeHeld(NewerFilesTest):
         self.assertRegex(server.log().splitlines()[-1], "VREM.*BGREWRITEAOF")
         self.assertEqual(UNSUPPORTED.read_bytes(), (folder / "appendonly.aof.1.base.rdb").read_bytes())
 
+    def test_a_value_that_a_key_left_out_had_replaced_does_not_come_back(self):
+        server = self.with_folder(rdb_skip_unsupported="yes")
+        (server.folder / "appendonlydir" / "appendonly.aof.1.incr.aof").write_bytes(request_bytes("RENAME", "array", "b"))
+        self.assertNotEqual(0, server.launch().wait())
+        self.assertRegex(server.log().splitlines()[-1], "may need keys that were left out.*'rename'.*BGREWRITEAOF")
+
     def test_nothing_is_served_where_the_original_cannot_be_kept(self):
         # The name of a copy is longer than a file's may be.
         server = self.server(rdb_skip_unsupported="yes", dbfilename="d" * 240)

@@ -72,8 +72,11 @@ void Opening::load(std::function<void(AppendOnly::Loaded)> done) {
 Result<void> Opening::keep_originals() {
   replaced_ = *rewriting_.machine().manifest();
   files_.keeper().keep_once(*replaced_);
-  if (files_.keeper().owes_copy())
-    return Error("keys were left out, and the files cannot be kept under other names");
+  if (files_.keeper().owes_copy()) {
+    return Error(
+        "keys were left out, and the files cannot be kept under other names. Make room, or move the "
+        "folder away and start from a dump of the server that wrote it");
+  }
   return {};
 }
 
