@@ -3,6 +3,7 @@
 
 #include <skein/command/call.h>
 #include <skein/command/grammar.h>
+#include <skein/command/handling/odd_numbers.h>
 #include <skein/keyspace/values/geohash.h>
 
 namespace skein {

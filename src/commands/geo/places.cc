@@ -78,10 +78,13 @@ void geoadd(Call& call) {
   const auto options = read_add_options(call);
   if (!options) return;
   std::vector<double> scores;
+  OddNumbers odd;
   for (std::size_t i = options->first; i < call.size(); i += 3) {
     const auto point = read_point(call, i);
     if (!point) return;
     scores.push_back(static_cast<double>(geo::encode(*point)));
+    odd.note(call, i);
+    odd.note(call, i + 1);
   }
   std::size_t added = 0;
   std::size_t changed = 0;
@@ -97,6 +100,7 @@ void geoadd(Call& call) {
         }
         return added + changed;
       });
+  if (added + changed != 0) odd.propagate(call);
   if (done) call.reply.integer(static_cast<std::int64_t>(added + (options->counts_changes ? changed : 0)));
 }
 

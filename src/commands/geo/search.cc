@@ -31,6 +31,7 @@ struct SearchWish {
   bool takes_any = false;
   std::size_t target_at = 0;  // position of the key to store at; 0: they are returned
   bool stores_distance = false;
+  OddNumbers odd;
 };
 
 struct FoundPlace {
@@ -78,8 +79,12 @@ class SearchReader {
     return false;
   }
   [[nodiscard]] bool has_more(std::size_t at, std::size_t count) const { return call_.size() - at > count; }
+  void note_numbers(std::size_t at, std::size_t count) {
+    for (std::size_t i = at; i < at + count; ++i) wish_.odd.note(call_, i);
+  }
 
   bool read_centre(std::size_t at) {
+    note_numbers(at, 2);
     const auto point = read_point(call_, at);
     if (point) wish_.area.centre = *point;
     wish_.has_centre = true;
@@ -94,6 +99,7 @@ class SearchReader {
     return true;
   }
   bool read_radius(std::size_t at) {
+    note_numbers(at, 1);
     const auto radius = read_float(call_, at, "ERR need numeric radius");
     if (!radius) return false;
     if (*radius < 0) return refuse("ERR radius cannot be negative");
@@ -104,6 +110,7 @@ class SearchReader {
     return true;
   }
   bool read_box(std::size_t at) {
+    note_numbers(at, 2);
     const auto width = read_float(call_, at, "ERR need numeric width");
     const auto height = width ? read_float(call_, at + 1, "ERR need numeric height") : std::nullopt;
     if (!height) return false;
@@ -269,6 +276,7 @@ void store_places(Call& call, const std::vector<FoundPlace>& places, const Searc
     members.push_back({wish.stores_distance ? place.distance / wish.unit : place.score, place.member});
   OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
   store_value(call, target, std::move(made), event, places.size());
+  wish.odd.propagate(call);
   call.reply.integer(static_cast<std::int64_t>(places.size()));
 }
 

@@ -12,6 +12,7 @@
 #include <skein/base/checksums.h>
 #include <skein/command/grammar.h>
 #include <skein/command/handling/effect_unit.h>
+#include <skein/command/handling/odd_numbers.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/node_view.h>
@@ -78,6 +79,7 @@ struct SortElements {
   Texts texts;
   std::vector<SortElement> all;
   std::vector<std::optional<std::string>> words;  // what BY led to, with ALPHA, by place
+  bool has_odd_weights = false;
 };
 
 // Whether all keys that a pattern may name lie in the slot of `key`: a hash tag in front of the star says so.
@@ -223,7 +225,9 @@ bool weigh(Call& call, const SortWish& wish, SortElements& elements) {
     if (wish.by_text) {
       elements.words[element.place] = std::move(found);
     } else {
-      const auto weight = weight_of(found ? std::string_view(*found) : element.text);
+      const std::string_view text = found ? std::string_view(*found) : element.text;
+      const auto weight = weight_of(text);
+      if (wish.target_at != 0 && is_odd_number(text)) elements.has_odd_weights = true;
       are_numbers = are_numbers && weight.has_value();
       element.weight = weight.value_or(0);
     }
@@ -278,10 +282,12 @@ void reply_sorted(Call& call, const SortWish& wish, const std::vector<SortElemen
 }
 
 // Whether replicas are sent the list in place of the call. A redis-server 7.0 refuses patterns in a cluster,
-// and every replica would read the fields that have expired and are not removed yet.
-bool is_told_as_list(const Call& call, const SortWish& wish) {
-  return call.effects != nullptr && wish.has_patterns &&
-         (call.keyspace.context().rules.cluster_mode || call.db().expiring_hashes() > 0);
+// later servers refuse odd numbers, and every replica would read the fields that have expired and are not
+// removed yet.
+bool is_told_as_list(const Call& call, const SortWish& wish, const SortElements& elements) {
+  if (call.effects == nullptr) return false;
+  return elements.has_odd_weights || (wish.has_patterns && (call.keyspace.context().rules.cluster_mode ||
+                                                            call.db().expiring_hashes() > 0));
 }
 
 void propagate_list(Call& call, std::string_view target, const std::vector<std::string>& values) {
@@ -295,16 +301,16 @@ void propagate_list(Call& call, std::string_view target, const std::vector<std::
   }
 }
 
-void store_sorted(Call& call, const SortWish& wish, const std::vector<SortElement>& elements) {
+void store_sorted(Call& call, const SortWish& wish, const SortElements& elements) {
   const KeyRef target = call.key(wish.target_at);
   ListEditor list(target.bytes, nullptr, call.db().value_rules());
-  const bool tells_list = is_told_as_list(call, wish);
+  const bool tells_list = is_told_as_list(call, wish, elements);
   std::vector<std::string> told;
   const auto push = [&](std::string_view value) {
     list.push(List::End::kTail, value);
     if (tells_list) told.emplace_back(value);
   };
-  for (const SortElement& element : elements) {
+  for (const SortElement& element : elements.all) {
     if (wish.gets.empty()) push(element.text);
     for (const std::string_view pattern : wish.gets) push(look_up(call, pattern, element.text).value_or(""));
   }
@@ -342,7 +348,7 @@ void sort(Call& call, bool may_store) {
       put_in_order(elements, *wish);
     }
   }
-  wish->target_at != 0 ? store_sorted(call, *wish, elements.all) : reply_sorted(call, *wish, elements.all);
+  wish->target_at != 0 ? store_sorted(call, *wish, elements) : reply_sorted(call, *wish, elements.all);
 }
 
 // The key itself, and the last one behind STORE.

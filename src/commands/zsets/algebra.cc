@@ -100,6 +100,7 @@ struct Task {
   Aggregate aggregate = Aggregate::kSum;
   bool with_scores = false;
   std::size_t limit = 0;  // ZINTERCARD; 0: none
+  OddNumbers odd;
 };
 
 // The options that a command has.
@@ -112,12 +113,13 @@ struct Taste {
 // WEIGHTS w... from `at` on, as many as there are sources. False once it was refused.
 bool read_weights(Call& call, std::size_t at, Task& task) {
   for (Source& source : task.sources) {
-    const auto weight = parse_double(call.arg(at++));
+    const auto weight = parse_double(call.arg(at));
     if (!weight) {
       call.reply.error("ERR weight value is not a float");
       return false;
     }
     source.weight = *weight;
+    task.odd.note(call, at++);
   }
   return true;
 }
@@ -275,6 +277,7 @@ void store_result(Call& call, Operation operation, KeyEvent event) {
   for (const Scored& one : result) members.push_back({one.score, one.member});
   OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
   store_value(call, target, std::move(made), event);
+  task->odd.propagate(call);
   call.reply.integer(static_cast<std::int64_t>(result.size()));
 }
 

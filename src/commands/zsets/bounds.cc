@@ -54,6 +54,10 @@ std::optional<ZsetBounds> ZsetBounds::read(Call& call, RangeBy by, std::size_t l
   }
   bounds.low_ = *from;
   bounds.high_ = *to;
+  if (by == RangeBy::kScore) {
+    bounds.odd_.note(call, low);
+    bounds.odd_.note(call, high);
+  }
   return bounds;
 }
 

@@ -7,6 +7,7 @@
 
 #include <skein/command/call.h>
 #include <skein/command/grammar.h>
+#include <skein/command/handling/odd_numbers.h>
 #include <skein/keyspace/zset_entry.h>
 
 namespace skein {
@@ -27,6 +28,7 @@ class ZsetBounds {
 
   // Ranks are counted from the last member on `backwards`.
   [[nodiscard]] RankRange find(const ZsetView& set, bool backwards = false) const;
+  [[nodiscard]] const OddNumbers& odd_numbers() const { return odd_; }
 
  private:
   struct End {
@@ -47,6 +49,7 @@ class ZsetBounds {
   RangeBy by_ = RangeBy::kRank;
   End low_;
   End high_;
+  OddNumbers odd_;
 };
 
 }  // namespace skein

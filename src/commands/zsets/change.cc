@@ -89,10 +89,12 @@ void add(Call& call, bool adds_up) {
   const auto wish = read_add_wish(call, adds_up);
   if (!wish) return;
   std::vector<double> scores;
+  OddNumbers odd;
   for (std::size_t i = wish->first; i < call.size(); i += 2) {
     const auto score = parse_double(call.arg(i));
     if (!score) return call.reply.error(errors::kNotFloat);
     scores.push_back(*score);
+    odd.note(call, i);
   }
   Added done;
   const bool is_zset =
@@ -102,6 +104,7 @@ void add(Call& call, bool adds_up) {
         return done.added + done.changed;
       });
   if (!is_zset || done.is_refused) return;
+  if (done.added + done.changed != 0) odd.propagate(call);
   if (!wish->adds_up)
     return call.reply.integer(
         static_cast<std::int64_t>(done.added + (wish->tells_changes ? done.changed : 0)));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <skein/command/grammar.h>
+#include <skein/command/handling/odd_numbers.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/zset_entry.h>
 

@@ -19,6 +19,7 @@ void remove_range(Call& call, RangeBy by, KeyEvent event) {
     set.erase_ranks(range.first, range.count);
     return removed = range.count;
   });
+  if (removed != 0) bounds->odd_numbers().propagate(call);
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));
 }
 

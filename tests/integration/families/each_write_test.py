@@ -30,11 +30,6 @@ def values(server):
 
 @for_each()
 class EachWrite:
-    def is_comparable(self, words):
-        """Valkey 9.1 refuses numbers in hexadecimal or behind a blank, also from its primary."""
-        has_odd_number = any(word.lower().lstrip(b"(+-").startswith((b"0x", b" ")) for word in words)
-        return not makes_minus_zero(words) and not (self.release.is_valkey and has_odd_number)
-
     def assert_same_data(self, primary, replica, after):
         """A key may expire between two questions, so they are asked until the answers agree."""
         seen = []
@@ -48,6 +43,20 @@ class EachWrite:
         except AssertionError:
             self.fail(f"seed {SEED}: {seen[:1]!r:.2000}\nafter {after!r:.4000}")
 
+    def test_numbers_that_later_servers_refuse(self):
+        with server_of("skein") as primary, self.release.server() as replica, primary.connect() as client:
+            follow(replica, primary)
+            for number in ("0x10", "0X1p-2", " 1", "\t1", "", "1\0x", "\0", "+.5", "1e-310", "Infinity"):
+                for words in (("FLUSHALL",), ("ZADD", "z", -1, "a", 0.3, "b", 17, "c"), ("ZADD", "z", number, "d"),
+                              ("ZINCRBY", "z", number, "a"), ("ZUNIONSTORE", "u", 1, "z", "WEIGHTS", number),
+                              ("ZRANGESTORE", "r", "z", f"({number}", "inf", "BYSCORE"), ("ZREMRANGEBYSCORE", "z", "-inf", number),
+                              ("GEOADD", "g", 1, 1, "a"), ("GEOADD", "g", number, 1, "b"),
+                              ("GEORADIUS", "g", 1, 1, number, "km", "STORE", "near"),
+                              ("RPUSH", "l", 7, number, 0.4), ("SORT", "l", "STORE", "sorted"), ("WAIT", 1, 0)):
+                    client.request(*words)
+                self.assert_same_data(primary, replica, number)
+            self.assertNotIn("CRITICAL", replica.log())
+
     def test_each_type(self):
         with server_of("skein") as primary, self.release.server() as replica, primary.connect() as client:
             follow(replica, primary)
@@ -58,7 +67,7 @@ class EachWrite:
                         if number % 300 == 0:
                             client.ask("FLUSHALL")
                         commands = [random_command(GROUPS[name], chance) for _ in range(COMPARED_EVERY)]
-                        done = [words for words in commands if self.is_comparable(words) and client.request(*words)[:1] != b"-"]
+                        done = [words for words in commands if not makes_minus_zero(words) and client.request(*words)[:1] != b"-"]
                         client.ask("WAIT", 1, 0)
                         self.assert_same_data(primary, replica, done)
             self.assertEqual([line for line in replica.log().splitlines() if "CRITICAL" in line][:5], [])
