@@ -221,6 +221,18 @@ class OldestPeer(Case):
                 BareReplica(server, options=[("listening-port", silent.getsockname()[1])]) as replica:
             self.assertEqual(replica.snapshot[:9], b"REDIS0012")
 
+    def test_a_slow_command_does_not_make_a_replica_count_as_old(self):
+        server = self.skein()
+        server.ask(*EXPIRE)
+        with socket.create_server(("127.0.0.1", 0)) as port, server.connect() as replica:
+            replica.ask("REPLCONF", "listening-port", port.getsockname()[1])
+            replica.send(b"PSYNC ? -1\r\n")
+            with port.accept()[0] as asked:
+                asked.recv(1024)
+                server.ask("DEBUG", "SLEEP", 1.05)
+                asked.sendall(b"-ERR unknown command\r\n-ERR wrong number of arguments\r\n")  # as Redis 8
+            wait_until(lambda: syncs(server) == (1, 0), 5, "its full sync")
+
     def test_a_promoted_skein_waits_for_its_old_sibling(self):
         primary = self.skein()
         heir = self.skein(replicaof=[primary.host, primary.port])

@@ -9,8 +9,10 @@ namespace skein {
 
 namespace {
 
-// The replica has just spoken, so it is a firewall that makes this pass; the replica waits meanwhile.
-constexpr seconds kPeerAnswersWithin{1};
+// The replica has just spoken, so it is a firewall that makes this time pass; the replica waits meanwhile.
+// Counted in ticks: a slow command here must not make the replica count as an old one.
+constexpr milliseconds kPeerTick{100};
+constexpr int kPeerTicks = 10;
 constexpr std::size_t kLongestPeerAnswer = 1024;
 
 }  // namespace
@@ -23,16 +25,21 @@ PeerQuestion::PeerQuestion(const asio::any_io_executor& executor, const std::str
 
 void PeerQuestion::ask(const asio::ip::tcp::endpoint& place, Done done) {
   done_ = std::move(done);
-  timer_.expires_after(kPeerAnswersWithin);
-  timer_.async_wait([self = shared_from_this()](const asio::error_code& error) {
-    if (!error) self->end();
-  });
+  count_down(kPeerTicks);
   dialer_->start({place}, [self = shared_from_this()](DialEnd end, LoopStream stream, const std::string&) {
     if (end != DialEnd::kConnected) return self->end();
     self->stream_ = std::move(stream);
     self->stream_.send({self->question_}, [self](const asio::error_code& error) {
       error || !self->done_ ? self->end() : self->read();
     });
+  });
+}
+
+void PeerQuestion::count_down(int ticks) {
+  if (ticks == 0) return end();
+  timer_.expires_after(kPeerTick);
+  timer_.async_wait([self = shared_from_this(), ticks](const asio::error_code& error) {
+    if (!error && self->done_) self->count_down(ticks - 1);
   });
 }
 

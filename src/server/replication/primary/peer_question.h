@@ -26,6 +26,7 @@ class PeerQuestion : public std::enable_shared_from_this<PeerQuestion> {
   void cancel();
 
  private:
+  void count_down(int ticks);
   void read();
   void end();
 
