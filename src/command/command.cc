@@ -210,8 +210,11 @@ const Command* CommandTable::resolve_original(std::span<const std::string_view> 
     if (known == renamed_.end()) return find_word_of_primaries(nullptr, arguments[0]);
     command = *known;
   }
-  const Command* const meant = within(command, arguments);
-  return meant != nullptr ? meant : find_word_of_primaries(command, arguments[1]);
+  if (const Command* const meant = within(command, arguments)) return meant;
+  // Such words may have steps of their own: CLUSTER SYNCSLOTS CONF ASM-TASK.
+  for (std::size_t at = 1; command != nullptr && !command->spec->subcommands.empty(); ++at)
+    command = at < arguments.size() ? find_word_of_primaries(command, arguments[at]) : nullptr;
+  return command;
 }
 
 const Command* CommandTable::find_word_of_primaries(const Command* container, std::string_view name) const {

@@ -45,7 +45,7 @@ Error bad_set_slot() {
   return refusal("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
 }
 
-// Valkey's TIMEOUT bounds a wait for replicas, which SETSLOT does not have here.
+// Valkey's TIMEOUT bounds the wait for replicas, which has a bound of its own here.
 Result<void> drop_timeout(Args& args) {
   const std::size_t at = equals_ignore_case(args[1], "stable") ? 2 : 3;
   if (args.size() <= at || !equals_ignore_case(args[at], "timeout")) return {};
@@ -172,8 +172,8 @@ void Commands::follow_set_slot(Args args) {
   const auto slot = parse_slot(args[0]);
   if (!slot) return;
   const bool arrives = equals_ignore_case(args[1], "importing");
-  const bool is_open = arrives || equals_ignore_case(args[1], "migrating");
-  const auto other = is_open && args.size() > 2 ? NodeId::parse(args[2]) : std::nullopt;
+  const auto other = args.size() > 2 ? NodeId::parse(args[2]) : std::nullopt;
+  if (other && equals_ignore_case(args[1], "node")) return uses_.moves.note_told_owner(*slot, *other);
   uses_.moves.note_told_slot(*slot, other ? std::optional(ShownSlot{*slot, arrives, *other}) : std::nullopt);
 }
 

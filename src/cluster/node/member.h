@@ -112,7 +112,7 @@ class Member final : private KnowledgeOwner, public Part {
   Following following{owned, {caution, caution_state, takeover, views, write_lease}};
   ReplicaMigration migration{owned, {decisions, roles}};
   Promotion promotion{owned,
-                      {confirmations, elections, epochs, heartbeats, moves, owners, roles, service,
+                      {confirmations, elections, epochs, following, heartbeats, moves, owners, roles, service,
                        takeover}};
   Removal removal{owned,
                   {bus_links, decisions, epochs, hearsay, inquiries, messages, open_votes, places, roles,

@@ -67,6 +67,8 @@ Result<void> ClusterNode::set_slot(Args args, Now now) {
   return settled(*member_, now, member_->commands.set_slot(args, now));
 }
 void ClusterNode::follow_set_slot(Args args) { member_->commands.follow_set_slot(args); }
+void ClusterNode::follow_move(const WholeMove& move) { member_->moves.note_told_move(move); }
+void ClusterNode::forget_followed_moves() { member_->moves.forget_told_slots(); }
 bool ClusterNode::replicas_want_set_slot() const { return member_->commands.replicas_want_set_slot(); }
 Result<void> ClusterNode::replicate(std::string_view id, Now now) {
   return settled(*member_, now, member_->commands.replicate(id, now));

@@ -28,6 +28,11 @@ void Outbox::push(Effect effect, MonoTime deadline) {
   waiting_.push_back({std::move(effect), last_barrier_, deadline});
 }
 
+void Outbox::push_in_turn(Effect effect) {
+  if (!has_barrier()) return release(std::move(effect));
+  waiting_.push_back({std::move(effect), last_barrier_, {}});
+}
+
 void Outbox::release(Effect effect) {
   if (const auto* packet = std::get_if<SendPacket>(&effect)) {
     ++counts_.sent[static_cast<std::size_t>(packet->type)];

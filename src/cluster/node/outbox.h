@@ -30,6 +30,8 @@ class Outbox {
   void push(Effect effect) { push(std::move(effect), MonoTime{}); }
   // Given up when it could not leave by `deadline`.
   void push(Effect effect, MonoTime deadline);
+  // For an effect that promises nothing, and must not overtake those that do.
+  void push_in_turn(Effect effect);
   // For an effect that shows nothing that is not saved yet.
   void push_at_once(Effect effect) { release(std::move(effect)); }
 

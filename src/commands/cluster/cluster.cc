@@ -38,7 +38,7 @@ constexpr const CommandSpec* kSubcommands[] = {
     &kClusterLinks,           &kClusterMeet,          &kClusterMyid,          &kClusterNodes,
     &kClusterReplicas,        &kClusterReplicate,     &kClusterReset,         &kClusterSaveconfig,
     &kClusterSetConfigEpoch,  &kClusterSetslot,       &kClusterShards,        &kClusterSlaves,
-    &kClusterSlots,
+    &kClusterSlots,           &kClusterSyncslots,
 };
 constexpr CommandSpec kCluster{
     .name = "CLUSTER",

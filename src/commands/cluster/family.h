@@ -21,6 +21,12 @@ void on_member(Call& call) {
   }
 }
 
+// The member that is to note a word of the primary's. Null for one in an append-only file, which is stale
+// news.
+[[nodiscard]] inline ClusterNode* following_member(Call& call) {
+  return (call.node.facts.gates & gate::kLoading) != 0 ? nullptr : services_of(call).cluster;
+}
+
 // The arguments behind the subcommand's name.
 [[nodiscard]] inline ClusterNode::Args own_arguments(const Call& call) { return call.arguments.subspan(2); }
 
@@ -80,6 +86,7 @@ extern const CommandSpec kClusterSaveconfig;
 extern const CommandSpec kClusterSetConfigEpoch;
 // primary_words.cc
 extern const CommandSpec kClusterFlushslot;
+extern const CommandSpec kClusterSyncslots;
 extern const CommandSpec kTrimslots;
 // cluster_doctor.cc
 extern const CommandSpec kClusterDoctor;

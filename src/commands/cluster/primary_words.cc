@@ -1,5 +1,8 @@
-// The words by which newer primaries have their replicas drop all keys of some slots: Redis's TRIMSLOTS, when
-// slots have moved away in one piece, and Valkey's CLUSTER FLUSHSLOT.
+// The words by which newer primaries tell their replicas of slots that move in one piece (CLUSTER SYNCSLOTS),
+// and have them drop all keys of some slots (Redis's TRIMSLOTS, Valkey's CLUSTER FLUSHSLOT).
+#include <algorithm>
+#include <string_view>
+
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
@@ -11,13 +14,18 @@ namespace skein {
 
 namespace {
 
-// Adds the slots from the argument at `first` to that at `last`; false where these are no such range.
-bool add_named_slots(const Call& call, std::size_t first, std::size_t last, SlotBitmap& slots) {
-  const auto from = parse_uint64(call.arg(first));
-  const auto to = parse_uint64(call.arg(last));
+// Adds the slots from `first` to `last`; false where these are no such range.
+bool add_named_slots(std::string_view first, std::string_view last, SlotBitmap& slots) {
+  const auto from = parse_uint64(first);
+  const auto to = parse_uint64(last);
   if (!from || !to || *from > *to || *to >= kSlotCount) return false;
   for (std::uint64_t slot = *from; slot <= *to; ++slot) slots.set({static_cast<std::uint16_t>(slot)});
   return true;
+}
+
+void note_whole_move(Call& call, const WholeMove& move) {
+  if (ClusterNode* const member = following_member(call)) member->follow_move(move);
+  call.reply.ok();
 }
 
 void drop_keys_of_slots(Call& call, const SlotBitmap& slots) {
@@ -26,7 +34,7 @@ void drop_keys_of_slots(Call& call, const SlotBitmap& slots) {
     return;
   }
   slots.for_each([&](Slot slot) { call.keyspace.db(0).erase_slot(slot); });
-  call.reply.ok();
+  note_whole_move(call, {WholeMove::Step::kOver, {}, slots});
 }
 
 // TRIMSLOTS RANGES count first last [first last ...]
@@ -36,7 +44,7 @@ void trimslots(Call& call) {
   bool is_sound = call.is_word(1, "ranges") && numbers % 2 == 0 && parse_uint64(call.arg(2)) == numbers / 2;
   SlotBitmap slots;
   for (std::size_t at = kRangesAt; is_sound && at < call.size(); at += 2)
-    is_sound = add_named_slots(call, at, at + 1, slots);
+    is_sound = add_named_slots(call.arg(at), call.arg(at + 1), slots);
   is_sound ? drop_keys_of_slots(call, slots) : call.reply.error(errors::kSyntax);
 }
 
@@ -44,11 +52,109 @@ void trimslots(Call& call) {
 void flushslot(Call& call) {
   const bool has_mode = call.size() == 4 && (call.is_word(3, "async") || call.is_word(3, "sync"));
   SlotBitmap slots;
-  const bool is_sound = (call.size() == 3 || has_mode) && add_named_slots(call, 2, 2, slots);
+  const bool is_sound = (call.size() == 3 || has_mode) && add_named_slots(call.arg(2), call.arg(2), slots);
   is_sound ? drop_keys_of_slots(call, slots) : call.reply.error(errors::kSyntax);
 }
 
+// The argument behind this word of a SYNCSLOTS step; empty where there is none.
+std::string_view value_of_step(const Call& call, std::string_view word) {
+  for (std::size_t at = 3; at + 1 < call.size(); at += 2) {
+    if (call.is_word(at, word)) return call.arg(at + 1);
+  }
+  return {};
+}
+
+// Valkey, at the target: CLUSTER SYNCSLOTS ESTABLISH SOURCE id NAME job SLOTSRANGE first last [first last
+// ...]
+void establish_move(Call& call) {
+  WholeMove move{WholeMove::Step::kCopying, value_of_step(call, "name"), {}};
+  std::size_t at = 3;
+  while (at < call.size() && !call.is_word(at, "slotsrange")) at += 2;
+  for (++at; at + 1 < call.size() && add_named_slots(call.arg(at), call.arg(at + 1), move.slots);) at += 2;
+  note_whole_move(call, move);
+}
+
+// CLUSTER SYNCSLOTS FINISH STATE SUCCESS|FAILED NAME job [MESSAGE text]. Copies were removed before a
+// failure.
+void finish_move(Call& call) {
+  const bool has_arrived = equals_ignore_case(value_of_step(call, "state"), "success");
+  note_whole_move(call, {has_arrived ? WholeMove::Step::kArrived : WholeMove::Step::kOver,
+                         value_of_step(call, "name"),
+                         {}});
+}
+
+std::string_view take_part(std::string_view& text, char end) {
+  const std::string_view part = text.substr(0, text.find(end));
+  text.remove_prefix(std::min(text.size(), part.size() + 1));
+  return part;
+}
+
+// Redis, at both ends: CLUSTER SYNCSLOTS CONF ASM-TASK "id:source:target:import|migrate:state:first-last ..."
+void follow_task(Call& call) {
+  std::string_view text = call.arg(4);
+  for (int ids = 0; ids < 3; ++ids) take_part(text, ':');
+  const bool imports = take_part(text, ':') == "import";
+  const std::string_view state = take_part(text, ':');
+  SlotBitmap slots;
+  while (!text.empty()) {
+    const std::string_view first = take_part(text, '-');
+    add_named_slots(first, take_part(text, ' '), slots);
+  }
+  if (!call.keyspace.context().rules.cluster_mode) return call.reply.ok();
+  const bool is_completed = state == "completed";
+  if (is_completed && imports) return note_whole_move(call, {WholeMove::Step::kArrived, {}, slots});
+  if (!is_completed && state != "failed" && state != "canceled")
+    return note_whole_move(call, {WholeMove::Step::kCopying, {}, slots});
+  // The end that is left with spare keys sends TRIMSLOTS later.
+  SlotBitmap over;
+  slots.for_each([&](Slot slot) {
+    if (imports == is_completed || call.keyspace.db(0).count_in_slot(slot) == 0) over.set(slot);
+  });
+  note_whole_move(call, {WholeMove::Step::kOver, {}, over});
+}
+
+constexpr CommandTraits kStepTraits{.said_by_primaries = true, .is_for_replicas = true};
+constexpr CommandSpec kEstablishStep{
+    .name = "ESTABLISH",
+    .group = Group::kCluster,
+    .arity = at_least(3),
+    .traits = kStepTraits,
+    .handler = establish_move,
+};
+constexpr CommandSpec kFinishStep{
+    .name = "FINISH",
+    .group = Group::kCluster,
+    .arity = at_least(3),
+    .traits = kStepTraits,
+    .handler = finish_move,
+};
+constexpr CommandSpec kTaskStep{
+    .name = "ASM-TASK",
+    .group = Group::kCluster,
+    .arity = at_least(5),
+    .traits = kStepTraits,
+    .handler = follow_task,
+};
+constexpr const CommandSpec* kConfSteps[] = {&kTaskStep};
+constexpr CommandSpec kConfStep{
+    .name = "CONF",
+    .group = Group::kCluster,
+    .arity = at_least(4),
+    .traits = kStepTraits,
+    .subcommands = kConfSteps,
+};
+constexpr const CommandSpec* kMoveSteps[] = {&kConfStep, &kEstablishStep, &kFinishStep};
+
 }  // namespace
+
+// The steps that say nothing of what the keys are worth have no spec: see is_passed_over.
+constexpr CommandSpec kClusterSyncslots{
+    .name = "SYNCSLOTS",
+    .group = Group::kCluster,
+    .arity = at_least(3),
+    .traits = kStepTraits,
+    .subcommands = kMoveSteps,
+};
 
 constexpr CommandSpec kTrimslots{
     .name = "TRIMSLOTS",

@@ -4,6 +4,7 @@
 #include <skein/command/grammar.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/migration_actions.h>
+#include <skein/services/replication_actions.h>
 
 #include "family.h"
 
@@ -58,16 +59,18 @@ void setslot(Call& call, ClusterNode& member) {
   // Keys on their way were sent by what the slot's state was.
   const auto slot = parse_int64(call.arg(2));
   if (done && slot) services_of(call).migrations.end_flights(Slot{static_cast<std::uint16_t>(*slot)});
-  if (done && member.replicas_want_set_slot()) call.tell_replicas();
+  if (done && member.replicas_want_set_slot()) {
+    call.tell_replicas();
+    // On the answer the operator goes on to the other end, which an heir without this word would contradict.
+    if (call.origin == CallOrigin::kClient) services_of(call).replication.hold_replies(call.session);
+  }
   conclude_slots(call, done);
 }
 
-// In a primary's stream the word is news, and no order. In an append-only file it is stale news.
+// In a primary's stream the word is news, and no order.
 void setslot_by_origin(Call& call) {
   if (call.origin != CallOrigin::kPrimary) return on_member<setslot>(call);
-  ClusterNode* const member = services_of(call).cluster;
-  const bool is_loading = (call.node.facts.gates & gate::kLoading) != 0;
-  if (member != nullptr && !is_loading) member->follow_set_slot(own_arguments(call));
+  if (ClusterNode* const member = following_member(call)) member->follow_set_slot(own_arguments(call));
   call.reply.ok();
 }
 

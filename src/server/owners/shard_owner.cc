@@ -31,6 +31,7 @@ void ShardOwner::on_new_data(const RdbFacts& facts) {
   parts_.keyspace.libraries().clear();
   parts_.keyspace.libraries().add_texts(facts.functions);
   parts_.append_only.on_new_data();
+  if (parts_.role.is_in_cluster()) parts_.role.cluster().node().forget_followed_moves();
 }
 
 void ShardOwner::free_later(std::vector<DetachedTables> tables) {

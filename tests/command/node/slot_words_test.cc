@@ -62,16 +62,23 @@ TEST_F(SlotWords, WhatIsNotUnderstoodDropsNothingAndBreaksTheLink) {
 }
 
 TEST_F(SlotWords, TheStepsOfAMoveChangeNothing) {
-  for (const char* words :
-       {"CLUSTER SYNCSLOTS ESTABLISH SOURCE a NAME b SLOTSRANGE 400 500", "CLUSTER SYNCSLOTS ACK",
-        "CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME b", "CLUSTER SYNCSLOTS CONF SLOT-INFO 449:2:0"})
+  for (const char* words : {"CLUSTER SYNCSLOTS ACK", "CLUSTER SYNCSLOTS CONF SLOT-INFO 449:2:0"})
     EXPECT_EQ(outcome_of(words), "passed over") << words;
-  EXPECT_EQ(outcome_of("CLUSTER SETSLOT 5 STABLE TIMEOUT 100"), "done");
+  fill();
+  for (const char* words :
+       {"CLUSTER SETSLOT 5 STABLE TIMEOUT 100",
+        "CLUSTER SYNCSLOTS ESTABLISH SOURCE a NAME b SLOTSRANGE 400 500", "CLUSTER SYNCSLOTS ESTABLISH NAME",
+        "CLUSTER SYNCSLOTS FINISH STATE FAILED NAME b", "CLUSTER SYNCSLOTS FINISH",
+        "CLUSTER SYNCSLOTS CONF ASM-TASK 'i:a:b:import:failed:400-500 600-600'",
+        "CLUSTER SYNCSLOTS CONF ASM-TASK :::::-9"})
+    EXPECT_EQ(outcome_of(words), "done") << words;
+  EXPECT_EQ(keyspace.total_keys(), 4U);
 }
 
 TEST_F(SlotWords, ClientsCannotSayThem) {
   EXPECT_THAT(run("TRIMSLOTS", "RANGES", "1", "0", "16383"), testing::StartsWith("-ERR unknown command"));
   EXPECT_THAT(run("CLUSTER", "FLUSHSLOT", "449"), testing::StartsWith("-ERR unknown subcommand"));
+  EXPECT_THAT(run("CLUSTER", "SYNCSLOTS", "FINISH"), testing::StartsWith("-ERR unknown subcommand"));
 }
 
 class SlotWordsOutsideACluster : public SlotWords {

@@ -3,7 +3,10 @@
 
 import contextlib
 import os
+import signal
 import sys
+import threading
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -179,13 +182,65 @@ class OpenSlots(InOneCluster):
             self.assertIn(mark, "".join(nodes(heir)[own_id(heir)]["slots"]), heir.binary)
         self.assert_whole()
 
+    def test_setslot_is_answered_when_the_valkey_replica_has_it(self):
+        source, target, _, _, replica, _ = self.form()
+        replica.signal(signal.SIGSTOP)
+        began = time.monotonic()
+        target.ask("CLUSTER", "SETSLOT", 1, "IMPORTING", own_id(source))
+        waited = time.monotonic() - began
+        replica.signal(signal.SIGCONT)
+        self.assertGreater(waited, 0.4)
+        target.ask("CLUSTER", "SETSLOT", 2, "IMPORTING", own_id(source))
+        wait_until(lambda: "[2-<-" in replica.ask_text("CLUSTER", "NODES"))
+
+    def kill_in_a_reshard(self, source, target, victim):
+        """The victim's heir is of the other kind."""
+        servers = self.form(**{"cluster-node-timeout": 2000})
+        source, target, heir, victim = (servers[number] for number in (source, target, victim + 3, victim))
+        first = 5462 * servers.index(source)
+        for slot in range(first, first + 300):
+            source.ask("MSET", *(word for number in range(30) for word in (f"{{{tag_of_slot(slot)}}}{number}", slot)))
+        self.cluster.settle()
+        words = ("--cluster", "reshard", source.address, "--cluster-from", own_id(source), "--cluster-to", own_id(target),
+                 "--cluster-slots", 300, "--cluster-yes")
+        tool = threading.Thread(target=self.release.run_cli, args=words)
+        tool.start()
+        wait_until(lambda: int(target.ask("DBSIZE")) > 300, 30, "the first slots to have moved")
+        victim.kill()
+        tool.join()
+        wait_until(lambda: is_primary(heir), 40, "the election")
+        victim.start()
+        self.cluster.settle()
+        # A key that was copied and not yet removed is at both ends.
+        self.cli("--cluster", "fix", heir.address, "--cluster-yes", "--cluster-replace")
+        self.cluster.settle()
+        with Redirected(self.cluster) as client:
+            for slot in range(first, first + 300):
+                names = [f"{{{tag_of_slot(slot)}}}{number}" for number in range(30)]
+                self.assertEqual([str(slot).encode()] * 30, [value for _, value in client.ask("MGET", *names)])
+        # The victim may have come back as another shard's replica.
+        self.assertEqual(300 * 30, sum(int(server.ask("DBSIZE")) for server in servers if is_primary(server)))
+
+    def test_a_valkey_source_is_killed_in_a_reshard(self):
+        self.kill_in_a_reshard(source=0, target=1, victim=0)
+
+    def test_a_skein_target_is_killed_in_a_reshard(self):
+        self.kill_in_a_reshard(source=0, target=1, victim=1)
+
+    def test_a_skein_source_is_killed_in_a_reshard(self):
+        self.kill_in_a_reshard(source=1, target=0, victim=1)
+
+    def test_a_valkey_target_is_killed_in_a_reshard(self):
+        self.kill_in_a_reshard(source=1, target=0, victim=0)
+
 
 @for_each(["redis-8.6", "redis-8.8", "valkey-9.0", "valkey-9.1"])
 class SlotWords(InOneCluster):
     """Their primaries, each with a Skein as replica."""
 
     def setUp(self):
-        self.servers = self.form([self.release.binary] * 3 + [SKEIN] * 3, enable_debug_command="yes", appendonly="yes")
+        self.servers = self.form([self.release.binary] * 3 + [SKEIN] * 3, enable_debug_command="yes", appendonly="yes",
+                                 **{"cluster-node-timeout": 3000})
         self.fill(f"{{{tag_of_slot(450)}}}")
         self.fill("others")
 
@@ -220,15 +275,62 @@ class SlotWords(InOneCluster):
         self.cluster.settle()
         self.assert_followed()
 
-    def test_a_move_that_is_given_up_leaves_nothing(self):
+    def begin_slow_move(self):
         source, target = self.servers[:2]
-        before = self.keys_of_slot()
         if self.release.is_valkey:
             source.ask("DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", 1)
         else:
             source.ask("CONFIG", "SET", "rdb-key-save-delay", 300_000)
         self.begin_move(source, target)
         wait_until(lambda: self.keys_of_slot()[4] > 0, 30, "the first keys to arrive")
+
+    def replace_in_a_move(self, shard, is_killed):
+        """The move comes to nothing: the source's shard has the slots, with what was written meanwhile, and nobody a copy."""
+        primary, heir = self.servers[shard::3]
+        self.begin_slow_move()
+        with Redirected(self.cluster) as client:
+            for name in list(self.wanted)[:10]:
+                client.ask("DEL", name)
+                del self.wanted[name]
+            name = f"{{{tag_of_slot(450)}}}meanwhile"
+            client.ask("SET", name, "v")
+            self.wanted[name] = read_key(client.ask, name, self.expiries)
+        self.cluster.settle()
+        count = self.keys_of_slot()[0]
+        if is_killed:
+            primary.kill()
+            wait_until(lambda: is_primary(heir), 40, "the election")
+            primary.start()
+        else:
+            self.cluster.fail_over_to(heir)
+        self.servers[0].ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+        self.cluster.settle()
+        with contextlib.suppress(AssertionError):
+            wait_until(lambda: self.keys_of_slot() == [count, 0, 0] * 2, 15)
+        self.assertEqual([count, 0, 0] * 2, self.keys_of_slot())
+        self.assertIn("All 16384 slots covered", self.cli("--cluster", "check", heir.address))
+        heir.wait_rewritten()
+        held = heir.ask("DBSIZE")
+        heir.ask("DEBUG", "LOADAOF")
+        self.assertEqual(held, heir.ask("DBSIZE"))
+        self.assert_whole()
+
+    def test_the_source_hands_over_in_a_move(self):
+        self.replace_in_a_move(0, is_killed=False)
+
+    def test_the_source_is_killed_in_a_move(self):
+        self.replace_in_a_move(0, is_killed=True)
+
+    def test_the_target_hands_over_in_a_move(self):
+        self.replace_in_a_move(1, is_killed=False)
+
+    def test_the_target_is_killed_in_a_move(self):
+        self.replace_in_a_move(1, is_killed=True)
+
+    def test_a_move_that_is_given_up_leaves_nothing(self):
+        source, target = self.servers[:2]
+        before = self.keys_of_slot()
+        self.begin_slow_move()
         if self.release.is_valkey:
             source.ask("CLUSTER", "CANCELSLOTMIGRATIONS")
         else:

@@ -9,6 +9,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/cluster/node/effects.h>
+#include <skein/cluster/topology/slot_bitmap.h>
 
 namespace skein {
 
@@ -60,6 +61,18 @@ struct AcknowledgedOffset {
   std::string ip;
   std::uint16_t port = 0;  // of clients
   ReplOffset offset;
+};
+
+// A step of a move of slots in one piece, as a primary of Redis 8 or Valkey 9 tells it to its replicas.
+struct WholeMove {
+  enum class Step : std::uint8_t {
+    kCopying,  // the keys are in two shards, and those of the slots' owner count
+    kArrived,  // the primary has all keys, and takes the slots
+    kOver,     // no keys are in two shards any more
+  };
+  Step step;
+  std::string_view name;  // where a later step has no slots, it is known by this
+  SlotBitmap slots;
 };
 
 // On which other members what is published here may be listened to.

@@ -90,9 +90,12 @@ class ClusterNode {
   Result<void> del_slot_ranges(Args pairs, Now now);
   Result<void> flush_slots(Now now);
   Result<void> set_slot(Args slot_action_node, Now now);
-  // The primary of this replica has carried out such a SETSLOT. The bus tells who owns the slot; whether it
-  // is open is noted for the day when this node takes over.
+  // The primary of this replica has sent such a SETSLOT, or a step of a move. The bus tells who owns a slot;
+  // the rest is noted for the day when this node takes over.
   void follow_set_slot(Args slot_action_node);
+  void follow_move(const WholeMove& move);
+  // A full sync has passed over steps of moves.
+  void forget_followed_moves();
   // Whether this primary's replicas are to be sent SETSLOT: Valkey learns of open slots in no other way, and
   // Redis takes the word for an error.
   [[nodiscard]] bool replicas_want_set_slot() const;

@@ -8,6 +8,7 @@
 #include "failure/takeover_state.h"
 #include "heartbeats.h"
 #include "slots/epochs.h"
+#include "slots/following.h"
 #include "slots/owners.h"
 #include "slots/roles.h"
 #include "slots/service.h"
@@ -27,6 +28,7 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   const SlotBitmap slots = topology_.slots_of(self().primary);
   const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();
   const std::vector<ShownSlot> shown = uses_.moves.take_shown_slots();
+  const ToldSlots told = uses_.moves.take_told_slots();
   uses_.takeover.end_takeovers();
   uses_.elections.end_election();
   shared_.replaced =
@@ -42,12 +44,40 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
     shared_.minority_at = {};
   }
   slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
+  told.arrived().for_each([&](Slot slot) {
+    if (is_given_up(slot)) uses_.owners.move_slot(slot, kSelf);
+  });
   uses_.moves.open_inherited_slots(shown);
   if (holds_data_of_others) drop_keys_of_others();
+  drop_spare_keys(told);
   save_first();
   shared_.state_revision = 0;
   uses_.service.refresh_state(now.mono);
   uses_.heartbeats.broadcast_pong(now);
+}
+
+// The slot's owner has left it to somebody whose claim this node has not heard.
+bool Promotion::is_given_up(Slot slot) const {
+  const NodeIndex owner = topology_.owner(slot);
+  if (owner.is_none() || owner == kSelf) return owner.is_none();
+  const NodeLinks& heard = links(owner);
+  return heard.claim_since != MonoTime{} && heard.claim_epoch == topology_.node(owner).config_epoch &&
+         !heard.claim.has(slot);
+}
+
+// Copies in slots that others serve would open those slots, and `redis-cli --cluster fix` would bring their
+// old values back.
+void Promotion::drop_spare_keys(const ToldSlots& told) {
+  std::vector<Slot> spare;
+  told.spare().for_each([&](Slot slot) {
+    const bool is_ours = topology_.owner(slot) == kSelf || !topology_.importing_from(slot).is_none();
+    if (!is_ours && !is_given_up(slot)) spare.push_back(slot);
+  });
+  if (spare.empty()) return;
+  // The stream must end first: it may bring more, and only a primary tells its file and its replicas of a
+  // removal.
+  uses_.following.refresh_replication();
+  outbox_.push_in_turn(SlotsLost{std::move(spare)});
 }
 
 // By an operator's word it takes the place of a primary whose data it never had. What it holds is a copy of

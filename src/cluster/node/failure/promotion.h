@@ -8,12 +8,14 @@ namespace skein::member {
 class Confirmations;
 class Elections;
 class Epochs;
+class Following;
 class Heartbeats;
 class Owners;
 class Roles;
 class Service;
 class SlotMoves;
 class TakeoverState;
+class ToldSlots;
 
 class Promotion final : public Part {
  public:
@@ -21,6 +23,7 @@ class Promotion final : public Part {
     Confirmations& confirmations;
     Elections& elections;
     Epochs& epochs;
+    Following& following;
     Heartbeats& heartbeats;
     SlotMoves& moves;
     Owners& owners;
@@ -35,6 +38,8 @@ class Promotion final : public Part {
   void replace_primary(std::optional<Epoch> epoch, Now now);
 
  private:
+  [[nodiscard]] bool is_given_up(Slot slot) const;
+  void drop_spare_keys(const ToldSlots& told);
   void drop_keys_of_others();
 
   const Uses uses_;

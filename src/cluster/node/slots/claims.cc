@@ -134,6 +134,7 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
       uses_.moves.note_left(slot, claim);
     }
     if (!owner.is_none() && owner == own_primary) ++taken_from_us;
+    uses_.moves.note_claimed(slot, claim.claimant);
     uses_.owners.move_slot(slot, claim.claimant);
   });
   uses_.moves.claim_arrived(arrived, claim.now);

@@ -33,11 +33,48 @@ void SlotMoves::learn_open_slots(const Arrival& arrival) {
   pass_on_given_slots(arrival, before);
 }
 
-void SlotMoves::note_told_slot(Slot slot, const std::optional<ShownSlot>& open) {
-  // A Skein's heartbeats say all of it, and are not behind.
-  if (!self().is_replica() || !shown_by_.is_none()) return;
+// A Skein's heartbeats say all that its stream does, and are not behind.
+bool SlotMoves::goes_by_stream() const {
+  return self().is_replica() && !self().primary.is_none() && shown_by_.is_none();
+}
+
+void SlotMoves::close_shown_slot(Slot slot) {
   std::erase_if(shown_slots_, [&](const ShownSlot& shown) { return shown.slot == slot; });
+}
+
+void SlotMoves::note_told_slot(Slot slot, const std::optional<ShownSlot>& open) {
+  if (!goes_by_stream()) return;
+  told_.forget(slot);
+  close_shown_slot(slot);
   if (open) shown_slots_.push_back(*open);
+}
+
+// Valkey tells its replicas before it acts, and may die before the bus has the news. So the slot stays open
+// until a claim shows it in its new hands.
+void SlotMoves::note_told_owner(Slot slot, const NodeId& owner) {
+  if (!goes_by_stream()) return;
+  const bool was_ours = topology_.owner(slot) == self().primary;
+  const bool is_ours = owner == topology_.node(self().primary).id;
+  if (was_ours == is_ours) return close_shown_slot(slot);
+  is_ours ? told_.note_arrived(slot) : note_told_slot(slot, ShownSlot{slot, false, owner});
+}
+
+void SlotMoves::note_told_move(const WholeMove& move) {
+  if (goes_by_stream()) told_.on_move(move);
+}
+
+// Valkey removes the keys of a slot that it has lost, and tells its replicas nothing before that.
+void SlotMoves::note_claimed(Slot slot, NodeIndex claimant) {
+  if (!goes_by_stream()) return;
+  const NodeIndex primary = self().primary;
+  const bool is_lost = topology_.owner(slot) == primary;
+  if (!is_lost && claimant != primary) return;
+  close_shown_slot(slot);
+  if (is_lost && health(primary).is_valkey && !topology_.node(primary).has_failed()) {
+    told_.note_spare(slot);
+  } else if (!is_lost || told_.arrived().has(slot)) {
+    told_.forget(slot);
+  }
 }
 
 // A slot that our primary has given away it does not claim any more, although its epoch is the same: the new

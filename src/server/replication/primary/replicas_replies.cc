@@ -1,4 +1,5 @@
-// Replies that must not leave before a replica has what they promise: those to RESTORE-ASKING.
+// Replies that must not leave before a replica has what they promise: those to RESTORE-ASKING, and to
+// a CLUSTER SETSLOT that Valkey replicas are sent.
 //
 // A node that brings a key here removes its own copy once it hears that the key has arrived. If this node
 // died then, with the key on no replica yet, it would be gone. All of a turn's replies wait for one answer,

@@ -65,6 +65,18 @@ class LaterMembers : public OpenSlots {
   void tell_by_stream(std::size_t replica, std::initializer_list<std::string_view> words) {
     net_.node(replica).follow_set_slot({words.begin(), words.size()});
   }
+  // Member 4 hears of a step of a move of slot 5, from member 0 to its primary, and holds keys of that slot.
+  void tell_move(WholeMove::Step step) {
+    WholeMove move{step, "job", {}};
+    if (step == WholeMove::Step::kCopying) move.slots.set(Slot{5});
+    net_.host(4).keys.counts[5] = 3;
+    net_.node(4).follow_move(move);
+  }
+  std::vector<Slot> dropped_by_heir() {
+    EXPECT_TRUE(net_.kill_and_wait(1, 4));
+    const auto lost = net_.seen<SlotsLost>(4);
+    return lost.empty() ? std::vector<Slot>{} : lost.front().slots;
+  }
   std::string answer_to(std::initializer_list<std::string_view> words) {
     const auto done = net_.node(1).set_slot({words.begin(), words.size()}, net_.now());
     return done ? "OK" : done.error().message();
@@ -134,6 +146,79 @@ TEST_F(LaterMembers, TheHeirOfValkeyGoesOnWithTheSlotsThatItsStreamHasOpened) {
   EXPECT_EQ(leaves_for(4), net_.id(0));
   EXPECT_EQ(arrives_from(4, Slot{5}), net_.id(0));
   EXPECT_EQ(leaves_for(4, Slot{8001}), "nobody");
+}
+
+TEST_F(LaterMembers, TheHeirOfValkeyTakesASlotThatWasGivenToThatOneUnheard) {
+  become_valkey_to_replica(1);
+  for (const char* slot : {"5", "6"}) {
+    tell_by_stream(4, {slot, "IMPORTING", net_.id(0)});
+    tell_by_stream(4, {slot, "NODE", net_.id(1)});
+  }
+  net_.host(1).is_mute = true;
+  ASSERT_TRUE(set_slot(0, "node", 1, Slot{5}));
+  ASSERT_TRUE(net_.kill_and_wait(1, 4));
+  net_.run_for(2s);
+  EXPECT_EQ(owner(0, Slot{5}), net_.id(4));
+  EXPECT_EQ(owner(2, Slot{5}), net_.id(4));
+  EXPECT_EQ(arrives_from(4, Slot{6}), net_.id(0)) << "its source has not been told";
+}
+
+TEST_F(LaterMembers, ASlotThatValkeyGivesAwayIsOpenUntilItsNewOwnerClaimsIt) {
+  become_valkey_to_replica(1);
+  tell_by_stream(4, {"8000", "MIGRATING", net_.id(0)});
+  tell_by_stream(4, {"8000", "NODE", net_.id(0)});
+  ASSERT_TRUE(net_.kill_and_wait(1, 4));
+  EXPECT_EQ(leaves_for(4), net_.id(0));
+}
+
+TEST_F(LaterMembers, AnHeirDropsTheCopiesOfAMoveThatDidNotEnd) {
+  become_valkey_to_replica(1);
+  tell_move(WholeMove::Step::kCopying);
+  net_.host(4).keys.counts[6] = 1;  // of a move key by key, which Redis does not tell
+  EXPECT_EQ(dropped_by_heir(), std::vector{Slot{5}});
+}
+
+TEST_F(LaterMembers, AnHeirKeepsTheCopiesOfASlotThatItsSourceHasGivenUp) {
+  become_valkey_to_replica(1);
+  tell_move(WholeMove::Step::kCopying);
+  net_.host(1).is_mute = true;
+  ASSERT_TRUE(set_slot(0, "node", 1, Slot{5}));
+  EXPECT_TRUE(dropped_by_heir().empty());
+}
+
+TEST_F(LaterMembers, AnHeirTakesASlotThatHasArrivedInOnePiece) {
+  become_valkey_to_replica(1);
+  tell_move(WholeMove::Step::kCopying);
+  tell_move(WholeMove::Step::kArrived);
+  net_.host(1).is_mute = true;
+  ASSERT_TRUE(set_slot(0, "node", 1, Slot{5}));
+  EXPECT_TRUE(dropped_by_heir().empty());
+  EXPECT_EQ(owner(4, Slot{5}), net_.id(4));
+}
+
+TEST_F(LaterMembers, KeysThatComeAfterAMoveIsOverAreNoCopies) {
+  become_valkey_to_replica(1);
+  tell_move(WholeMove::Step::kCopying);
+  tell_move(WholeMove::Step::kOver);
+  EXPECT_TRUE(dropped_by_heir().empty());
+}
+
+TEST_F(LaterMembers, NorAreThoseOfAFullSync) {
+  become_valkey_to_replica(1);
+  tell_move(WholeMove::Step::kCopying);
+  net_.node(4).forget_followed_moves();
+  EXPECT_TRUE(dropped_by_heir().empty());
+}
+
+TEST_F(LaterMembers, AnHeirDropsWhatValkeyHasLostAndNotRemovedYet) {
+  become_valkey_to_replica(1);
+  net_.host(4).keys.counts[kSlot.value] = 3;
+  speak_as(1, 4, Kind::kValkey);
+  net_.host(1).is_mute = true;
+  ASSERT_TRUE(set_slot(0, "importing", 1));
+  ASSERT_TRUE(set_slot(0, "node", 0));
+  net_.run_for(500ms);
+  EXPECT_EQ(dropped_by_heir(), std::vector{kSlot});
 }
 
 TEST_F(LaterMembers, TheStreamOfASkeinIsBehindItsHeartbeats) {
