@@ -17,15 +17,15 @@ constexpr std::size_t kLargestBlock = 16 * 1024;
 constexpr std::size_t kProbed = 1024 * 1024;
 
 // The kernel's copy of a cold value stalls at each new page, where the processor's own prefetching begins
-// anew.
+// anew. The pages' first lines go before their second, so that their addresses are translated side by side.
 void fetch_page_heads(std::string_view bytes) {
   constexpr std::size_t kPage = 4096;
   constexpr std::size_t kLine = 64;
   const std::size_t end = std::min(bytes.size(), 16 * kPage);
-  const std::size_t offset = reinterpret_cast<std::uintptr_t>(bytes.data()) % kPage;
-  for (std::size_t head = 0; head < end; head += kPage - (offset + head) % kPage) {
-    for (std::size_t at = head; at < std::min(head + 4 * kLine, end); at += kLine)
-      __builtin_prefetch(bytes.data() + at, 0, 2);
+  const std::size_t second = kPage - reinterpret_cast<std::uintptr_t>(bytes.data()) % kPage;
+  for (std::size_t line = 0; line < 3 * kLine; line += kLine) {
+    __builtin_prefetch(bytes.data() + line, 0, 2);
+    for (std::size_t at = second + line; at < end; at += kPage) __builtin_prefetch(bytes.data() + at, 0, 2);
   }
 }
 
@@ -39,14 +39,16 @@ Output::Block* Output::make_block(std::size_t size) {
 }
 
 void Output::free_block(Block* block) {
+  const std::size_t ahead = block->ahead;
   const std::size_t size = block->room + sizeof(Block);
-  own_ -= size;
   if (block->shared) --shared_blocks_;
   std::destroy_at(block);
-  release(block, size);
+  if (ahead == kGuest) return;
+  own_ -= ahead + size;
+  release(reinterpret_cast<char*>(block) - ahead, ahead + size);
 }
 
-void Output::add_block(std::size_t at_least, bool starts_small) {
+void Output::add_block(std::size_t at_least) {
   if (passed_at_ != 0) [[unlikely]] {
     open_scrap(at_least);
     return;
@@ -61,8 +63,7 @@ void Output::add_block(std::size_t at_least, bool starts_small) {
     return;
   }
   std::size_t size = kFirstBlock;
-  if (tail_ != nullptr && !starts_small)
-    size = std::clamp((tail_->room + sizeof(Block)) * 4, kFirstBlock, kLargestBlock);
+  if (tail_ != nullptr) size = std::clamp((tail_->room + sizeof(Block)) * 4, kFirstBlock, kLargestBlock);
   size = std::max(size, at_least + sizeof(Block));
   size = allocation_size(size);
   link(make_block(size));
@@ -126,19 +127,33 @@ void Output::append_in_pieces(std::string_view bytes) {
   }
 }
 
-// Between two blocks of its own: the one that holds its length, and one for what follows, which may be no
-// more than the next value's length.
+// The loan and the block for what follows it are cut from the tail's room: between two values of a pipeline
+// stands no more than a length.
 void Output::lend(std::string_view bytes) {
+  constexpr std::size_t kCut = alignof(Block) + 2 * sizeof(Block);
   const std::size_t wanted = size() + bytes.size();
   if (bound_ != 0 && wanted > bound_) return end_at(wanted);
-  Block* const before = tail_;
-  add_block(1, true);
+  reserve(kCut);
   if (passed_at_ != 0) return;
-  Block* lent = make_block(sizeof(Block));
-  lent->next = std::exchange(before->next, lent);
-  lent->used = bytes.size();
-  lent->bytes = bytes.data();
+  Block* const before = tail_;
+  const auto used = static_cast<std::size_t>(cursor_ - before->data());
+  const std::size_t kept = (used + alignof(Block) - 1) / alignof(Block) * alignof(Block);
+  auto* lent = new (before->data() + kept) Block{
+      .next = nullptr, .room = 0, .used = bytes.size(), .bytes = bytes.data(), .shared = {}, .ahead = kGuest};
+  const std::size_t cut = kept + 2 * sizeof(Block);
+  // Blocks go in their order, so that the last one of an allocation frees it.
+  auto* rest = new (lent + 1) Block{.next = nullptr,
+                                    .room = before->room - cut,
+                                    .used = 0,
+                                    .bytes = lent[1].data(),
+                                    .shared = {},
+                                    .ahead = std::exchange(before->ahead, kGuest) + cut};
+  link(rest);
+  before->next = lent;
+  lent->next = rest;
   full_ += bytes.size();
+  memory_asked_at_ += bytes.size();  // they take none, and `copy_loans` asks for itself
+  cursor_ = rest->data();
   loans_ = true;
   fetch_page_heads(bytes);
 }

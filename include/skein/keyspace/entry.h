@@ -121,7 +121,8 @@ class Entry {
     if (storage() == Storage::kExternal) {
       const auto external = load<External>(value_area());
       from = external.data;
-      size = external.size;
+      // A value of so many pages is sent from where it lies, and is fetched then.
+      size = external.size < 256 * kLine ? external.size : 0;
     } else if (storage() == Storage::kObject) {
       from = load<const char*>(value_area());
       size = kLine;

@@ -152,14 +152,18 @@ class Output {
     std::size_t used;   // set when the block is no longer the tail
     const char* bytes;  // behind this header; elsewhere when they are lent or shared
     SharedText shared;  // that they are in, if they are
+    // Bytes of its allocation before this header, which `lend` has left to earlier blocks; kGuest in those.
+    std::size_t ahead = 0;
     [[nodiscard]] char* data() { return reinterpret_cast<char*>(this + 1); }
     [[nodiscard]] bool is_lent() const { return bytes != reinterpret_cast<const char*>(this + 1) && !shared; }
   };
 
+  static constexpr std::size_t kGuest = SIZE_MAX;
+
   Block* make_block(std::size_t size);
   void free_block(Block* block);
   [[nodiscard]] std::size_t shared_memory() const;
-  void add_block(std::size_t at_least, bool starts_small = false);
+  void add_block(std::size_t at_least);
   void link(Block* block);
   void lend(std::string_view bytes);
   void share(const SharedText& shared, std::string_view bytes);

@@ -181,6 +181,34 @@ TEST(Output, ALoanIsNoCopy) {
   EXPECT_FALSE(output.has_loans());
 }
 
+// Several loans stand in one allocation, which has to outlive all of them and be counted once.
+TEST(Output, APipelineOfLoansTakesLittleMemory) {
+  count_this_thread();
+  const std::string stored(Output::kLent, 'x');
+  Random random{11};
+  for (int round = 0; round < 20; ++round) {
+    std::string expected;
+    expected.reserve(101 * stored.size());
+    const std::size_t before = allocated_bytes();
+    Output output;
+    output.set_lending(true);
+    for (int i = 0; i < 100; ++i) {
+      const std::string between(random.below(15), static_cast<char>('0' + i % 10));
+      output.append(between);
+      output.append_stored(stored);
+      expected.append(between).append(stored);
+    }
+    EXPECT_LT(output.memory(), 20U * 1024);
+    const std::size_t sent = random.below(output.size());
+    output.consume(sent);
+    if (round % 2 == 0) output.copy_loans();
+    ASSERT_EQ(output.memory(), allocated_bytes() - before);
+    ASSERT_TRUE(output.str() == expected.substr(sent));
+    output.consume(output.size());
+    EXPECT_EQ(allocated_bytes(), before);
+  }
+}
+
 // All of it is left out where memory is compared with maxmemory, so that no key goes for a slow reader.
 TEST(Output, ItsMemoryIsWhatWasAllocated) {
   count_this_thread();
