@@ -39,15 +39,11 @@ void HashEditor::set_time(std::size_t place, std::optional<UnixMillis> expiry) {
   store_times(hash.list_.bytes().size(), times);
 }
 
-void HashEditor::splice_list(const packed::Splice& change) {
-  if (!entry_->has_expiring_fields()) [[likely]] {
-    entry_ = splice(entry_, change);
-    return;
-  }
+void HashEditor::splice_with_times(const packed::Splice& change, std::size_t field) {
   const HashView hash(*entry_);
   const std::size_t listpack = change.size_after(hash.list_.bytes().size());
   auto times = hash.times_.all();
-  std::erase_if(times, [&](const auto& time) { return time.place == change.at; });
+  std::erase_if(times, [&](const auto& time) { return time.place == field; });
   for (auto& time : times) {
     if (time.place > change.at) time.place = change.size_after(time.place);
   }
@@ -64,7 +60,7 @@ bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> ex
     relabel_table();
     return found.has_value();
   }
-  const Listpack list = HashView(*entry_).list_;
+  const Listpack list = this->list();
   const std::size_t at = list.find(list.begin(), Wanted(field), 2);
   if (at == list.end()) return false;
   set_time(at, expiry);
@@ -83,14 +79,13 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
     return is_new;
   }
 
-  const Listpack list = HashView(*entry_).list_;
+  const Listpack list = this->list();
   packed_.clear();
   const std::size_t at = list.find(list.begin(), Wanted(field), 2);
   if (at != list.end()) {
     const std::size_t old = list.next(at);
     packed::append_element(packed_, value);
-    splice_list({.at = old, .removed = list.next(old) - old, .inserted = packed_});
-    set_time(at, std::nullopt);
+    splice_list({.at = old, .removed = list.next(old) - old, .inserted = packed_}, at);
     return false;
   }
   if (list.count() / 2 >= rules_.hash_entries) {
@@ -99,7 +94,7 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
   }
   packed::append_element(packed_, field);
   packed::append_element(packed_, value);
-  splice_list({.at = list.end(), .inserted = packed_, .elements = 2});
+  splice_list({.at = list.end(), .inserted = packed_, .elements = 2}, list.end());
   return true;
 }
 
@@ -142,10 +137,10 @@ bool HashEditor::erase(std::string_view field) {
     if (entry_->has_expiring_fields()) relabel_table();
     return was_there;
   }
-  const Listpack list = HashView(*entry_).list_;
+  const Listpack list = this->list();
   const std::size_t at = list.find(list.begin(), Wanted(field), 2);
   if (at == list.end()) return false;
-  splice_list({.at = at, .removed = list.next(list.next(at)) - at, .elements = -2});
+  splice_list({.at = at, .removed = list.next(list.next(at)) - at, .elements = -2}, at);
   return true;
 }
 

@@ -29,7 +29,7 @@ class HashView {
   using Scratch = packed::Element::Scratch;
 
   // Fields whose expiry lies before `expired_before` are hidden, as if they were not there.
-  explicit HashView(const Entry& entry, UnixMillis expired_before = {})
+  [[gnu::always_inline]] explicit HashView(const Entry& entry, UnixMillis expired_before = {})
       : table_(static_cast<const FieldTable*>(entry.object())), list_(packed_bytes(entry)) {
     if (entry.has_expiring_fields()) [[unlikely]]
       see_expiries(expired_before);
@@ -138,7 +138,9 @@ class HashEditor {
 
   // The one to use from now on.
   [[nodiscard]] Entry* entry() const { return entry_; }
-  [[nodiscard]] bool empty() const { return entry_ == nullptr || HashView(*entry_).size() == 0; }
+  [[nodiscard]] bool empty() const {
+    return entry_ == nullptr || (table() != nullptr ? table()->size() : list().count()) == 0;
+  }
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field,
                                                      HashView::Scratch& scratch) const {
     return entry_ != nullptr ? HashView(*entry_).find(field, scratch) : std::nullopt;
@@ -161,10 +163,23 @@ class HashEditor {
 
  private:
   [[nodiscard]] FieldTable* table() const { return static_cast<FieldTable*>(entry_->object()); }
+  // Of a packed one, without the times behind it.
+  [[nodiscard]] packed::Listpack list() const {
+    std::string_view bytes = packed_bytes(*entry_);
+    if (entry_->has_expiring_fields()) [[unlikely]]
+      bytes.remove_suffix(packed::FieldTimes(bytes).bytes());
+    return packed::Listpack(bytes);
+  }
   void unpack();
   // Follows a change of the table: the encoding says whether a field of it expires.
   void relabel_table();
-  void splice_list(const packed::Splice& change);
+  void splice_list(const packed::Splice& change, std::size_t field) {
+    if (entry_->has_expiring_fields()) [[unlikely]]
+      return splice_with_times(change, field);
+    entry_ = splice(entry_, change);
+  }
+  // The field at `field` loses its time.
+  void splice_with_times(const packed::Splice& change, std::size_t field);
   void set_time(std::size_t place, std::optional<UnixMillis> expiry);
   void store_times(std::size_t listpack, std::span<const packed::FieldTime> times);
   // Puts what is new at the front of `pairs` at once, as far as it stays packed; how many fields that were.

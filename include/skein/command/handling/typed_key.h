@@ -31,7 +31,7 @@ template <typename Missing>
 
 // A value as the call sees it: a hash without the fields that have expired.
 template <typename View>
-[[nodiscard]] View view_of(const Call& call, const Entry& entry) {
+[[nodiscard, gnu::always_inline]] inline View view_of(const Call& call, const Entry& entry) {
   if constexpr (std::is_constructible_v<View, const Entry&, UnixMillis>) {
     return View(entry, call.db().expired_before());
   } else {
