@@ -112,7 +112,6 @@ inline constexpr std::array kPersistenceRows{
         .noted("not redis's: whose format files and payloads have that hold hash fields with an expiry"),
     boolean<&S::rdb_del_sync_files>("rdb-del-sync-files", "no").acts(),
     boolean<&S::rdb_skip_unsupported>("rdb-skip-unsupported", "no")
-        .at_start()
         .acts()
         .noted(
             "not redis's: a start leaves out keys of types that cannot be held, and keeps the files as they were"),
