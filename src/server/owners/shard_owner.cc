@@ -17,6 +17,10 @@ void ShardOwner::on_replication_changed() { parts_.gatekeeper.refresh(); }
 
 void ShardOwner::on_following(const PrimaryAddress& primary) {
   if (!parts_.config->cluster_enabled) parts_.config.found_primary(primary);
+  // A replica's file has its primary's stream alone, and the writes of its own clients are to last from now
+  // on.
+  if (primary.host.empty() && parts_.config->appendonly && !parts_.config->replica_read_only)
+    parts_.append_only.rewrite(true);
 }
 
 void ShardOwner::on_oldest_peer_found(PeerAge age) { parts_.config.found_oldest_peer(age); }

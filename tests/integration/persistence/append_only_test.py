@@ -610,6 +610,22 @@ class AppendOnlyTest(unittest.TestCase):
         self.again(replica)
         wait_same_data(primary, replica)
 
+    def test_a_writable_replica_keeps_its_own_writes_as_a_primary(self):
+        primary = self.server(repl_diskless_sync_delay=0)
+        self.again(primary)
+        replica = self.server(replica_read_only="no")
+        self.again(replica)
+        replica.ask("REPLICAOF", primary.host, primary.port)
+        wait_until(lambda: link_is_up(replica), 20)
+        self.rewritten(replica)
+        replica.ask("SET", "own", "1")
+        replica.ask("REPLICAOF", "NO", "ONE")
+        self.rewritten(replica)
+        replica.ask("INCR", "own")
+        kill_written(replica)
+        self.again(replica)
+        self.assertEqual(replica.ask("GET", "own"), b"2")
+
     def test_a_replica_whose_snapshot_fails_ends_or_goes_on(self):
         for ignores in ("no", "yes"):
             with self.subTest(ignores=ignores):
