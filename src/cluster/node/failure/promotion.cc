@@ -48,8 +48,7 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
     if (is_given_up(slot)) uses_.owners.move_slot(slot, kSelf);
   });
   uses_.moves.open_inherited_slots(shown);
-  if (holds_data_of_others) drop_keys_of_others();
-  drop_spare_keys(told);
+  drop_keys_of_others(told, holds_data_of_others);
   save_first();
   shared_.state_revision = 0;
   uses_.service.refresh_state(now.mono);
@@ -65,31 +64,28 @@ bool Promotion::is_given_up(Slot slot) const {
          !heard.claim.has(slot);
 }
 
-// Copies in slots that others serve would open those slots, and `redis-cli --cluster fix` would bring their
-// old values back.
-void Promotion::drop_spare_keys(const ToldSlots& told) {
-  std::vector<Slot> spare;
-  told.spare().for_each([&](Slot slot) {
-    const bool is_ours = topology_.owner(slot) == kSelf || !topology_.importing_from(slot).is_none();
-    if (!is_ours && !is_given_up(slot)) spare.push_back(slot);
-  });
-  if (spare.empty()) return;
+// Keys in slots that others serve would open those slots, and `redis-cli --cluster fix` would bring their old
+// values back. They are copies from a slot's move; or, where an operator has put this node in the place of a
+// primary whose data it never had, another shard's.
+void Promotion::drop_keys_of_others(const ToldSlots& told, bool holds_data_of_others) {
+  std::vector<Slot> others;
+  const auto drop_unless_ours = [&](Slot slot) {
+    if (topology_.owner(slot) != kSelf && topology_.importing_from(slot).is_none()) others.push_back(slot);
+  };
+  if (holds_data_of_others) {
+    for (std::uint16_t i = 0; i < kSlotCount; ++i) {
+      if (keys_.keys_in(Slot{i}) > 0) drop_unless_ours(Slot{i});
+    }
+  } else {
+    told.spare().for_each([&](Slot slot) {
+      if (!is_given_up(slot)) drop_unless_ours(slot);
+    });
+  }
+  if (others.empty()) return;
   // The stream must end first: it may bring more, and only a primary tells its file and its replicas of a
   // removal.
   uses_.following.refresh_replication();
-  outbox_.push_in_turn(SlotsLost{std::move(spare)});
-}
-
-// By an operator's word it takes the place of a primary whose data it never had. What it holds is a copy of
-// another shard's: in slots that are not its own nobody would ever see or delete it.
-void Promotion::drop_keys_of_others() {
-  std::vector<Slot> others;
-  for (std::uint16_t i = 0; i < kSlotCount; ++i) {
-    const Slot slot{i};
-    const bool is_ours = topology_.owner(slot) == kSelf || !topology_.importing_from(slot).is_none();
-    if (!is_ours && keys_.keys_in(slot) > 0) others.push_back(slot);
-  }
-  if (!others.empty()) outbox_.push(SlotsLost{std::move(others)});
+  outbox_.push_in_turn(SlotsLost{std::move(others)});
 }
 
 }  // namespace skein::member

@@ -39,8 +39,7 @@ class Promotion final : public Part {
 
  private:
   [[nodiscard]] bool is_given_up(Slot slot) const;
-  void drop_spare_keys(const ToldSlots& told);
-  void drop_keys_of_others();
+  void drop_keys_of_others(const ToldSlots& told, bool holds_data_of_others);
 
   const Uses uses_;
 };

@@ -141,6 +141,12 @@ TEST(Takeover, WhoNeverHadItsPrimarysDataDropsThatOfOthers) {
   const auto lost = net.seen<SlotsLost>(3);
   ASSERT_EQ(lost.size(), 1u);
   EXPECT_EQ(lost[0].slots, std::vector<Slot>{net.slot_of(0)});
+  bool follows = true;
+  for (const Effect& effect : net.host(3).seen) {
+    if (std::holds_alternative<SlotsLost>(effect)) break;
+    if (std::holds_alternative<StopReplicating>(effect)) follows = false;
+  }
+  EXPECT_FALSE(follows) << "a replica's removals reach no append-only file";
 }
 
 // The other replica would follow it, and copy the void.
