@@ -35,8 +35,8 @@ bool is_passed_over(std::span<const std::string_view> words) {
            });
   };
   if (!is_at(0, {"cluster"}) || !is_at(1, {"syncslots"})) return false;
-  if (is_at(2, {"conf"})) return is_at(3, {"asm-task", "slot-info"});  // Redis
-  return is_at(2, {"establish", "ack", "snapshot-eof", "paused", "failover-granted", "finish"});
+  if (is_at(2, {"conf"})) return is_at(3, {"slot-info"});  // Redis
+  return is_at(2, {"ack", "snapshot-eof", "paused", "failover-granted"});
 }
 
 bool names_producer(const Prepared& request) {
