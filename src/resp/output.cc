@@ -152,7 +152,7 @@ void Output::lend(std::string_view bytes) {
   before->next = lent;
   lent->next = rest;
   full_ += bytes.size();
-  memory_asked_at_ += bytes.size();  // they take none, and `copy_loans` asks for itself
+  memory_asked_at_ += bytes.size();  // lent bytes take none, and `copy_loans` asks for itself
   cursor_ = rest->data();
   loans_ = true;
   fetch_page_heads(bytes);

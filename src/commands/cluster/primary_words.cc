@@ -64,8 +64,8 @@ std::string_view value_of_step(const Call& call, std::string_view word) {
   return {};
 }
 
-// Valkey, at the target: CLUSTER SYNCSLOTS ESTABLISH SOURCE id NAME job SLOTSRANGE first last [first last
-// ...]
+// Valkey, at the target:
+// CLUSTER SYNCSLOTS ESTABLISH SOURCE id NAME job SLOTSRANGE first last [first last ...]
 void establish_move(Call& call) {
   WholeMove move{WholeMove::Step::kCopying, value_of_step(call, "name"), {}};
   std::size_t at = 3;

@@ -6,6 +6,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
+#include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/peer_limits.h>
 #include <skein/command/handling/room.h>
@@ -127,12 +128,11 @@ void propagate_field_expiries(Call& call, const Entry& entry) {
 
 // No payload of such a hash is read by both families, and the stream is the same for all replicas.
 void propagate_as_commands(Call& call, const Entry& entry) {
-  call.effects->begin_unit();
+  const EffectUnit unit(call);
   call.propagate({"DEL", entry.key()});
   propagate_fields(call, entry);
   propagate_field_expiries(call, entry);
   if (entry.has_expiry()) call.propagate({"PEXPIREAT", entry.key(), Digits{entry.expiry().value}});
-  call.effects->end_unit();
 }
 
 // Replicas are told the moment, and nothing of the time that has passed on the way; and a payload that each

@@ -114,7 +114,7 @@ def fields_of(server):
     return found
 
 
-def assert_replica_keeps_up(test, primary, replica, rounds, calls):
+def assert_replica_keeps_up(test, primary, replica, rounds, calls, views=(fields_of,)):
     """The replica joins behind some churn, and has the primary's fields after each round of more, by one full sync."""
     random = Random(1)
     churn(primary, random, 500)
@@ -122,5 +122,6 @@ def assert_replica_keeps_up(test, primary, replica, rounds, calls):
     for _ in range(rounds):
         churn(primary, random, calls)
         wait_caught_up(primary, replica)
-        test.assertEqual(fields_of(primary), fields_of(replica))
+        for view in views:
+            test.assertEqual(view(primary), view(replica))
     test.assertEqual(syncs(primary), (1, 0))

@@ -15,8 +15,7 @@ class ExpiringFields(unittest.TestCase):
     def test_replica_and_file_agree_with_the_primary(self):
         primary = self.enterContext(server_of("skein", appendonly="yes"))
         replica = self.enterContext(server_of("skein"))
-        assert_replica_keeps_up(self, primary, replica, rounds=4, calls=1500)
-        self.assertEqual(digest(primary), digest(replica))
+        assert_replica_keeps_up(self, primary, replica, rounds=4, calls=1500, views=(fields_of, digest))
         self.assertGreater(int(primary.info("stats")["expired_subkeys"]), 100)
         expected = fields_of(primary)
         for base in (None, "yes", "no"):

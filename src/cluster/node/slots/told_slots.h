@@ -1,5 +1,4 @@
-// What a replica knows from its primary's stream about slots that change hands, for the day when it takes
-// over.
+// Slots that change hands, as a primary's stream has told them to this replica, kept for its promotion.
 //
 // The bus says who owns a slot. It does not say that the keys here are mere copies, and it may never say that
 // a slot has arrived, if the primary dies first. Promotion draws the conclusions.
