@@ -1,5 +1,7 @@
 """The replication streams of Skein and redis-server in a form in which they can be compared."""
 
+import re
+
 # What may differ in the two streams, all of it:
 #  1. moments of expiry that were told as a span, by the time between the two servers' clocks;
 #  2. the case of names and words, and the words that chose whether to write at all (NX, XX, GT, LT): redis-server
@@ -8,8 +10,9 @@
 #  4. the DEL of a key whose time was over, found by a write: redis-server groups it with the write and sends it
 #     even when the write replaces the key anyhow;
 #  5. keys that expire on their own go in any order (where a test says so);
-#  6. PING, which comes by the clock.
-# `canonical` brings both to one form; 1 is left to `same_command`.
+#  6. PING, which comes by the clock;
+#  7. scores, weights and coordinates that later servers refuse (`0x10`, a blank in front): Skein sends them in decimal.
+# `canonical` brings both to one form; 1 and 7 are left to `same_command`.
 MOMENT_TOLERANCE_MS = 5000
 CONDITIONS = {b"NX", b"XX", b"GT", b"LT"}
 WITHOUT_DATABASE = {b"REPLCONF", b"FLUSHALL", b"SWAPDB"}
@@ -59,12 +62,25 @@ def without_needless_deletes(entries):
     return kept
 
 
+def is_decimal_for(word, odd):
+    """Whether `odd` is a number that is not to be handed on as it is, and `word` has its value."""
+    if word.startswith(b"(") and odd.startswith(b"("):
+        word, odd = word[1:], odd[1:]
+    if re.fullmatch(rb"[^\0- xX]+", odd):
+        return False
+    number = odd.partition(b"\0")[0].decode("latin-1").strip() or "0"
+    try:
+        return float(word) == (float.fromhex(number) if "x" in number.lower() else float(number))
+    except ValueError:
+        return False
+
+
 def same_command(ours, theirs):
     (database, mine), (other_database, other) = ours, theirs
     if database != other_database or len(mine) != len(other):
         return False
     for index, (word, another) in enumerate(zip(mine, other)):
-        if word == another:
+        if word == another or mine[0].startswith((b"Z", b"GEO")) and is_decimal_for(word, another):
             continue
         is_moment = mine[0] in (b"PEXPIREAT", b"RESTORE") and index == 2 or mine[index - 1] in (b"PXAT", b"EXAT")
         if not is_moment or not word.lstrip(b"-").isdigit() or abs(int(word) - int(another)) > MOMENT_TOLERANCE_MS:
