@@ -55,6 +55,17 @@ std::optional<Complaint> primary_lost(const NodeCondition& node) {
                    "requirepass; the log says what failed. REPLICAOF NO ONE makes this server a primary"};
 }
 
+std::optional<Complaint> writes_lacking(const NodeCondition& node) {
+  if (node.lacking_writes == 0) return std::nullopt;
+  return Complaint{
+      fmt::format(
+          "this replica lacks {} of its primary's writes, which have failed for what their keys hold here",
+          node.lacking_writes),
+      "the log names them. Keep it from being promoted (replica-priority 0, cluster-replica-no-failover yes) until "
+      "it has had a full sync; with replica-read-only yes and replica-ignore-maxmemory yes, here and at the "
+      "replicas that it follows, its keys stay the primary's"};
+}
+
 std::optional<Complaint> replicas_not_in_sync(const NodeCondition& node) {
   if (node.in_cluster || node.is_replica || node.replicas_in_sync + node.replicas_copying >= node.replicas)
     return std::nullopt;
@@ -85,6 +96,7 @@ constexpr Check kReplicationChecks[] = {
     {"kResigned", Severity::kWarning, resigned},
     {"kStaleReadsRefused", Severity::kCritical, stale_reads_refused},
     {"kPrimaryLinkDown", Severity::kWarning, primary_lost},
+    {"kWritesLacking", Severity::kWarning, writes_lacking},
     {"kReplicasNotInSync", Severity::kWarning, replicas_not_in_sync},
     {"kReplicaTooOld", Severity::kWarning, replica_too_old},
     {"kOldestPeerLowered", Severity::kNotice, oldest_peer_lowered},

@@ -96,6 +96,7 @@ struct NodeCondition {
     bool refuses_reads = false;      // replica-serve-stale-data no
   };
   std::optional<LostPrimary> lost_primary;
+  std::uint64_t lacking_writes = 0;  // of the primary's, which have failed here
 
   bool cluster_state_unsaved = false;  // cluster-config-file cannot be written
 };

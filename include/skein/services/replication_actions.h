@@ -51,6 +51,8 @@ struct ReplicationFacts {
     int sync_failures = 0;
     std::string sync_failure;
     std::int64_t retry_seconds = -1;  // until the next attempt; -1: it is not being waited for
+    // Of the primary's writes since the last full sync, those that have failed here.
+    std::uint64_t lacking_writes = 0;
   };
   std::optional<Primary> primary;
 

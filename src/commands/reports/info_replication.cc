@@ -40,6 +40,7 @@ void write_primary(const InfoSource& from, const Primary& primary, InfoText& to)
     to.field("master_sync_last_failure", primary.sync_failure);
     if (primary.retry_seconds >= 0) to.field("master_sync_retry_in_seconds", primary.retry_seconds);
   }
+  if (primary.lacking_writes > 0) to.field("master_writes_lacking", primary.lacking_writes);
   to.field("slave_priority", settings.replica_priority);
   to.field("slave_read_only", settings.replica_read_only);
   to.field("replica_announced", settings.replica_announced);

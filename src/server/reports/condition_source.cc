@@ -109,7 +109,9 @@ void ConditionSource::note_replication(NodeCondition& node) {
   node.replicas_copying = parts_.replication.replicas_copying();
   if (!node.is_replica && !parts_.replication.has_enough_replicas(now))
     node.replicas_wanted = static_cast<std::uint64_t>(parts_.config->min_replicas_to_write);
-  if (!node.is_replica || !facts.primary || parts_.replication.is_link_up()) return;
+  if (!node.is_replica || !facts.primary) return;
+  node.lacking_writes = facts.primary->lacking_writes;
+  if (parts_.replication.is_link_up()) return;
   node.lost_primary = {.address = fmt::format("{}:{}", facts.primary->host, facts.primary->port),
                        .down_seconds = facts.primary->link_down_seconds,
                        .trouble = parts_.replication.sync_trouble(),

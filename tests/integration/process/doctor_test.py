@@ -10,7 +10,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, wait_until  # noqa: E402
-from testbed.replication import wait_link_up  # noqa: E402
+from testbed.replication import follow, wait_caught_up, wait_link_up  # noqa: E402
 
 
 def findings(server):
@@ -19,7 +19,7 @@ def findings(server):
 
 class Doctor(unittest.TestCase):
     def setUp(self):
-        self.server = Server(repl_diskless_sync_delay=0).start()
+        self.server = Server(repl_diskless_sync_delay=0, enable_debug_command="yes").start()
         self.addCleanup(self.server.stop)
 
     def expect(self, *names):
@@ -71,6 +71,22 @@ class Doctor(unittest.TestCase):
         self.server.signal(signal.SIGKILL)
         self.server.wait()
         wait_until(lambda: findings(replica) == ["kStaleReadsRefused", "kPrimaryLinkDown"], 20, "the loss to be told")
+
+    def test_writes_that_a_replica_lacks(self):
+        replica = self.enterContext(Server(replica_read_only="no"))
+        follow(replica, self.server)
+        replica.ask("SET", "n", "its own text")
+        for _ in range(2):
+            self.server.ask("INCR", "n")
+        wait_caught_up(self.server, replica)
+        self.assertEqual(["kWritesLacking"], findings(replica))
+        self.assertEqual("2", replica.info("replication")["master_writes_lacking"])
+        self.server.ask("DEBUG", "CHANGE-REPL-ID")
+        self.server.ask("CLIENT", "KILL", "TYPE", "replica")
+        wait_until(lambda: "master_writes_lacking" not in replica.info("replication"), 20, "a full sync")
+        wait_link_up(replica)
+        self.assertEqual("2", replica.ask_text("GET", "n"))
+        self.assertEqual([], findings(replica))
 
 
 if __name__ == "__main__":

@@ -48,6 +48,7 @@ const std::vector<Sick>& all_that_is_known() {
       {"kTooFewReplicas", [](NodeCondition& node) { node.replicas_wanted = 2; }},
       {"kResigned", [](NodeCondition& node) { node.resigned_for = milliseconds{5}; }},
       {"kPrimaryLinkDown", [](NodeCondition& node) { node.lost_primary.emplace(); }},
+      {"kWritesLacking", [](NodeCondition& node) { node.lacking_writes = 1; }},
       {"kReplicasNotInSync", [](NodeCondition& node) { node.replicas = 2; }},
       // In a cluster the member tells of the link.
       {"kStaleReadsRefused",

@@ -229,9 +229,11 @@ bool PrimaryCalls::goes_on_after_failures() {
     log_error(failed);
     const FailureVerdict verdict = judge_failure(failed);
     if (verdict == FailureVerdict::kHarmless) continue;
-    if (verdict == FailureVerdict::kDataDiffer && bears_difference()) continue;
-    damage_ = describe_failure(failed);
-    return false;
+    if (verdict != FailureVerdict::kDataDiffer || !bears_difference()) {
+      damage_ = describe_failure(failed);
+      return false;
+    }
+    ++lacking_writes_;
   }
   return true;
 }
@@ -240,11 +242,8 @@ bool PrimaryCalls::bears_difference() {
   if (is_told_to_differ(parts_.settings)) return true;
   const MonoTime now = parts_.facts.now.mono;
   const auto before = std::exchange(differed_at_, now);
-  if (!before || now - *before > kFailsAgainWithin) {
-    told_difference_ = false;
-    return false;
-  }
-  if (!std::exchange(told_difference_, true)) {
+  if (!before || now - *before > kFailsAgainWithin) return false;
+  if (lacking_writes_ == 0) {
     parts_.logger.warning(
         "Writes of the primary fail here for what their keys hold, also after a full sync. This replica goes on "
         "without them. If the primary is a replica that is writable or evicts, follow its primary instead.");

@@ -66,6 +66,9 @@ class PrimaryCalls final : public Peer {
   void reset();
 
   [[nodiscard]] const std::string& damage() const { return damage_; }
+  // Writes that have failed here and were gone on without, since the data set came.
+  [[nodiscard]] std::uint64_t lacking_writes() const { return lacking_writes_; }
+  void note_new_data() { lacking_writes_ = 0; }
   // The link is up: a client of its own, in the database where the last one stood.
   void begin_session(std::uint64_t id);
   [[nodiscard]] Session& session() { return *session_; }
@@ -119,7 +122,7 @@ class PrimaryCalls final : public Peer {
   int errors_logged_ = 0;
   MonoTime told_unkept_{};
   std::optional<MonoTime> differed_at_;  // when a write last failed for what its keys hold
-  bool told_difference_ = false;
+  std::uint64_t lacking_writes_ = 0;
   bool told_of_producers_ = false;
 };
 

@@ -304,6 +304,7 @@ void PrimaryLink::State::new_data(const RdbFacts& facts) {
   // Should the connection have ended while the set was loaded, it is as old as its last byte.
   if (!has_had_data_) down_since_ = payload_complete_;
   has_had_data_ = true;
+  stream_.note_new_data();
   stream_.session().db = 0;
   if (facts.replication) select_db(facts.replication->selected_db);
   owner_.on_new_data(sync_id_, sync_offset_, facts);
@@ -471,6 +472,7 @@ void PrimaryLink::State::fill(ReplicationFacts::Primary& facts, Now now) const {
     facts.seconds_since_sync_io = silence;
   }
   if (!is_up() && down_since_ != MonoTime{}) facts.link_down_seconds = seconds_since(down_since_);
+  facts.lacking_writes = stream_.lacking_writes();
   const SyncPatience& patience = link_.patience();
   if (patience.is_over(now.mono)) return;
   facts.sync_failures = patience.failures();

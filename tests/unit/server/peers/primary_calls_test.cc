@@ -56,6 +56,7 @@ TEST_F(PrimaryStreamTest, WritesThatGoOnFailingCostOneFullSync) {
     advance(seconds{3000});
     EXPECT_FALSE(breaks_link());
   }
+  EXPECT_EQ(stream_.lacking_writes(), 3);
   advance(seconds{4000});
   EXPECT_TRUE(breaks_link());
 }
