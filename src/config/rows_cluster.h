@@ -110,7 +110,6 @@ inline constexpr std::array kClusterRows{
         .acts()
         .noted("0: still at most 64 MiB"),
     special("cluster-databases", "1", kClusterDatabasesField)
-        .at_start()
         .acts()
         .noted("Valkey's, which valkey-cli asks for; always 1"),
     boolean<&S::cluster_handover_on_shutdown>("cluster-handover-on-shutdown", "yes")

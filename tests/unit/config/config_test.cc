@@ -216,6 +216,12 @@ TEST(ConfigGet, EverythingIsWhatRedisLists) {
   EXPECT_THAT(ours, testing::UnorderedElementsAreArray(theirs));
 }
 
+// Tools set back all that `*` lists, and leave out only what redis refuses.
+TEST(ConfigGet, OurOwnDirectivesCanBeSetBack) {
+  for (const std::string_view name : kOwnDirectives)
+    EXPECT_NE(directive(name).change, Change::kAtStartOnly) << name;
+}
+
 TEST(Config, WhatDoesNotActIsNamedWithItsValue) {
   Config config;
   EXPECT_EQ(idle_notice(config, directive("active-defrag-ignore-bytes")), "");
