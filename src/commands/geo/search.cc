@@ -275,8 +275,7 @@ void store_places(Call& call, const std::vector<FoundPlace>& places, const Searc
   for (const FoundPlace& place : places)
     members.push_back({wish.stores_distance ? place.distance / wish.unit : place.score, place.member});
   OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
-  store_value(call, target, std::move(made), event, places.size());
-  wish.odd.propagate(call);
+  if (store_value(call, target, std::move(made), event, places.size())) wish.odd.propagate(call);
   call.reply.integer(static_cast<std::int64_t>(places.size()));
 }
 

@@ -315,8 +315,8 @@ void store_sorted(Call& call, const SortWish& wish, const SortElements& elements
     for (const std::string_view pattern : wish.gets) push(look_up(call, pattern, element.text).value_or(""));
   }
   const std::size_t size = list.size();
-  store_value(call, target, OwnedEntry(list.entry()), KeyEvent::kSortstore, size);
-  if (tells_list) propagate_list(call, target.bytes, told);
+  const bool has_changed = store_value(call, target, OwnedEntry(list.entry()), KeyEvent::kSortstore, size);
+  if (has_changed && tells_list) propagate_list(call, target.bytes, told);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 

@@ -276,8 +276,7 @@ void store_result(Call& call, Operation operation, KeyEvent event) {
   members.reserve(result.size());
   for (const Scored& one : result) members.push_back({one.score, one.member});
   OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
-  store_value(call, target, std::move(made), event);
-  task->odd.propagate(call);
+  if (store_value(call, target, std::move(made), event)) task->odd.propagate(call);
   call.reply.integer(static_cast<std::int64_t>(result.size()));
 }
 

@@ -99,8 +99,8 @@ void store(Call& call, const Entry* from, const ZsetBounds& bounds, const RangeW
     result.pack();
   }
   const std::size_t size = result.size();
-  store_value(call, target, OwnedEntry(result.entry()), KeyEvent::kZrangestore);
-  bounds.odd_numbers().propagate(call);
+  if (store_value(call, target, OwnedEntry(result.entry()), KeyEvent::kZrangestore))
+    bounds.odd_numbers().propagate(call);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 

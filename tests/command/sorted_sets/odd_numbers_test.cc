@@ -60,5 +60,15 @@ TEST_F(OddSpellings, ThatChangeNothingAreNotPropagated) {
   EXPECT_THAT(effects_of("ZUNION", "1", "z", "WEIGHTS", "0x2"), IsEmpty());
 }
 
+TEST_F(OddSpellings, ThatStoreNothingArePropagatedOnlyWhereTheyRemoveAKey) {
+  run("RPUSH", "l", "0x10");
+  EXPECT_THAT(effects_of("ZRANGESTORE", "d", "z", "0x20", "0x30", "BYSCORE"), IsEmpty());
+  EXPECT_THAT(effects_of("ZINTERSTORE", "d", "2", "z", "none", "WEIGHTS", "1", "0x2"), IsEmpty());
+  EXPECT_THAT(effects_of("GEORADIUS", "g", "0x10", "0x10", "1", "km", "STORE", "d"), IsEmpty());
+  EXPECT_THAT(effects_of("SORT", "l", "LIMIT", "5", "1", "STORE", "d"), IsEmpty());
+  EXPECT_THAT(effects_of("ZRANGESTORE", "l", "z", "0x20", "0x30", "BYSCORE"),
+              ElementsAre("0 ZRANGESTORE l z 32 48 BYSCORE"));
+}
+
 }  // namespace
 }  // namespace skein

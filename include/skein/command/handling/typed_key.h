@@ -57,15 +57,14 @@ bool edit_typed(Call& call, const KeyRef& key, ValueType type, KeyEvent event, C
 
 // The result of a ...STORE command replaces whatever the key held; null: the result is empty, and the key
 // goes. `changes` is how many redis counts where something is stored.
-inline void store_value(Call& call, const KeyRef& key, OwnedEntry value, KeyEvent event,
+// False when nothing has changed: there is no value, and there was no key.
+inline bool store_value(Call& call, const KeyRef& key, OwnedEntry value, KeyEvent event,
                         std::size_t changes = 1) {
   Database& db = call.db();
-  if (value == nullptr) {
-    db.vacate(key);
-    return;
-  }
+  if (value == nullptr) return db.vacate(key);
   value->set_access_clock(db.access_clock({}));
   db.adopt(key, std::move(value), event, changes);
+  return true;
 }
 
 // How many elements are wanted. Nothing once it was refused.
