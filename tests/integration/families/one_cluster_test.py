@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import re
 import signal
 import sys
 import threading
@@ -124,6 +125,10 @@ class Members(InOneCluster):
 
     def test_messages_reach_everybody(self):
         servers = self.form()
+        if self.release.is_valkey:
+            # Valkey drops a link, and the message with it, when that comes from another Valkey before the link's first ping.
+            wait_until(lambda: all(str(server.ask("CLUSTER", "LINKS")).count("from") == len(servers) - 1 for server in servers),
+                       30, "each member to have been pinged by all others")
         kinds = [("SUBSCRIBE", "PUBLISH", servers)]
         if self.release.version >= (7, 0):
             kinds += [("SSUBSCRIBE", "SPUBLISH", servers[::3])]
@@ -193,6 +198,14 @@ class OpenSlots(InOneCluster):
         target.ask("CLUSTER", "SETSLOT", 2, "IMPORTING", own_id(source))
         wait_until(lambda: "[2-<-" in replica.ask_text("CLUSTER", "NODES"))
 
+    def move_the_rest(self, source, target):
+        """`--cluster fix` gives an open slot to the node with more of its keys before it moves the others. A Skein keeps
+        them until it does; a Valkey drops them as soon as it hears of the new owner."""
+        for slot in re.findall(r"\[(\d+)->-", source.ask_text("CLUSTER", "NODES")):
+            names = [name for _, name in source.ask("CLUSTER", "GETKEYSINSLOT", slot, 100)]
+            if names and f"[{slot}-<-" in target.ask_text("CLUSTER", "NODES"):
+                source.ask("MIGRATE", target.host, target.port, "", 0, 20000, "REPLACE", "KEYS", *names)
+
     def kill_in_a_reshard(self, source, target, victim):
         """The victim's heir is of the other kind."""
         servers = self.form(**{"cluster-node-timeout": 2000})
@@ -211,6 +224,9 @@ class OpenSlots(InOneCluster):
         wait_until(lambda: is_primary(heir), 40, "the election")
         victim.start()
         self.cluster.settle()
+        source, target = (heir if end is victim else end for end in (source, target))
+        if source.binary != SKEIN:
+            self.move_the_rest(source, target)
         # A key that was copied and not yet removed is at both ends.
         self.cli("--cluster", "fix", heir.address, "--cluster-yes", "--cluster-replace")
         self.cluster.settle()
