@@ -170,8 +170,8 @@ class SlowReplicas(unittest.TestCase):
         # It comes back, and waits; another one need not.
         again = self.attach(server, "capa", "eof")
         wait_until(lambda: "state=wait_bgsave" in self.state(server))
+        wait_until(lambda: "larger client-output-buffer-limit for replicas (now 262144 0 0)" in server.log())
         self.assertRegex(server.log(), rf"127\.0\.0\.1:{ONE_PORT} waits \d seconds for its full sync")
-        self.assertIn("larger client-output-buffer-limit for replicas (now 262144 0 0)", server.log())
         other = LazyReplica(server, "listening-port", OTHER_PORT, "capa", "eof")
         self.addCleanup(other.close)
         other.full_sync_begins()
