@@ -55,7 +55,8 @@ skein_layer(commands SEES base config command commands/strings commands/hashes c
                           commands/scripting commands/pubsub commands/connection commands/introspection commands/replication commands/cluster
                           commands/server commands/debug commands/reports commands/sentinel)
 
-skein_layer(net SEES base resp cluster/bus LIBS uring)
+skein_layer(tls SEES base LIBS ssl crypto)
+skein_layer(net SEES base resp tls cluster/bus LIBS uring)
 skein_layer(disk SELDOM SEES base)
 
 # The node that acts, a subject a folder; what joins them is in `server` itself.
@@ -71,9 +72,9 @@ skein_layer(server/append_only SEES base resp config stats keyspace persist appe
             FOLDERS life)
 skein_layer(server/checking SELDOM SEES base keyspace persist append_only command dispatch commands disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
-skein_layer(server/cluster SEES base config keyspace listening cluster/node dispatch services net disk server/process)
+skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
-skein_layer(server SEES base doctor resp config stats keyspace persist command listening dispatch scripting services commands net disk server/log server/process server/clients
+skein_layer(server SEES base doctor resp config stats keyspace persist command listening dispatch scripting services commands tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
             FOLDERS node life owners reports)
 

@@ -3,11 +3,12 @@
 #
 #   scripts/conformance.sh                    all files of tests/conformance/files.txt
 #   scripts/conformance.sh unit/type/list ... these files alone
+#   scripts/conformance.sh --tls ...          the same over TLS; unit/tls always is
 #
 # What cannot pass, with its reason, stands in tests/conformance/exclusions.txt. How many tests pass in a file must not
 # become fewer (tests/conformance/passed.txt; SKEIN_WRITE_PASSED=1 writes it anew), and none may fail but those of
 # tests/conformance/failing.txt. SKEIN_SERVER may be another server.
-# Needs apt's sources, tcl and stock redis-cli.
+# Needs apt's sources, tcl with its TLS, openssl and stock redis-cli.
 # shellcheck disable=SC2317  # functions that the inner shells call
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -46,6 +47,19 @@ for tool in redis-cli redis-benchmark redis-check-rdb redis-check-aof; do
   ln -sf "$(command -v "$tool")" "$suite/src/$tool"
 done
 
+over_tls=
+if [ "${1:-}" = --tls ]; then
+  over_tls=yes
+  shift
+fi
+dpkg-query --show --showformat='${db:Status-Status}' tcl-tls 2>/dev/null | grep -qx installed || apt-get -qq -y install tcl-tls
+# The suite's certificates are valid for a year. Its script would search for a prime, which takes minutes.
+if ! openssl x509 -in "$suite/tests/tls/redis.crt" -noout -checkend 86400 >/dev/null 2>&1; then
+  mkdir -p "$suite/tests/tls"
+  openssl genpkey -genparam -algorithm DH -pkeyopt group:ffdhe2048 -out "$suite/tests/tls/redis.dh"
+  (cd "$suite" && bash utils/gen-test-certs.sh) >"$folder/certificates.log" 2>&1
+fi
+
 files=("$@")
 [ ${#files[@]} -gt 0 ] || mapfile -t files < <(sed 's/#.*//; /^[[:space:]]*$/d' "$root/tests/conformance/files.txt")
 # Its runner takes names alone.
@@ -76,6 +90,7 @@ run_file() {
   local -a words=(tests/test_helper.tcl --single "$file" --clients 1 --durable --baseport $((21111 + 2000 * slot))
                   --skipfile "$folder/exclusions")
   case $file in cluster/* | sentinel/*) words=("tests/${file%/*}/run.tcl" --single "${file#*/}") ;; esac
+  if [ -n "$over_tls" ] || [ "$file" = unit/tls ]; then words+=(--tls); fi
   (cd "$own" && in_own_network setsid timeout -k 5 "$limit" tclsh "${words[@]}") >"$log" 2>&1 </dev/null &
   local session=$!
   wait "$session" || code=$?
@@ -88,8 +103,10 @@ run_file() {
     sort -u >"$own/failed"
   failed=$(wc -l <"$own/failed")
   skipped=$(grep -c '^\[skip\]' <<<"$plain" || true)
-  echo "$file $passed" >>"$folder/passed.txt"
-  before=$(sed -n "s|^$file ||p" "$passed_file" 2>/dev/null || true)
+  # The suite itself has other tests over TLS in some files, which then have a number of their own.
+  echo "$file${over_tls:+/tls} $passed" >>"$folder/passed.txt"
+  before=$(sed -n "s|^$file${over_tls:+/tls} ||p" "$passed_file" 2>/dev/null || true)
+  before=${before:-$(sed -n "s|^$file ||p" "$passed_file" 2>/dev/null || true)}
   if [ "$passed" -lt "${before:-0}" ]; then mark=" FEWER THAN $before"; touch "$folder/fewer"; fi
   sed "s|^|$file: |" "$own/failed" >>"$folder/failing.txt"
   if sed "s|^|$file: |" "$own/failed" | grep -qvxFf "$root/tests/conformance/failing.txt"; then
@@ -102,7 +119,7 @@ run_file() {
   sed 's/^/    /' "$own/failed"
 }
 export -f run_file in_own_network
-export folder limit passed_file root
+export folder limit over_tls passed_file root
 
 # The last one is the cluster's and the Sentinels' tests'.
 slots=${SKEIN_CONFORMANCE_JOBS:-$(nproc)}

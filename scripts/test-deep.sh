@@ -3,7 +3,7 @@
 # the simulator and of the comparison with redis-server, redis's own tests, other versions of Redis and Valkey,
 # and the README's two commands on a fresh Debian 12. Takes hours on two cores; each part can be asked for alone.
 #
-#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [families] [fresh]
+#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [families] [encryption] [fresh]
 #
 # Servers and their clients mostly wait: their parts go one after the other, and beside them, with the processor time that they
 # leave, what only computes. Each part writes to build/deep/. What has passed on the committed sources as they are, documents
@@ -121,7 +121,7 @@ deep_trials() {
 deep_conformance() {
   build release --target skein-server
   # Its longest files take eight minutes beside other work.
-  SKEIN_CONFORMANCE_SECONDS=${SKEIN_CONFORMANCE_SECONDS:-900} SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh
+  SKEIN_CONFORMANCE_SECONDS=${SKEIN_CONFORMANCE_SECONDS:-900} SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
 }
 
 deep_hostile() {
@@ -136,6 +136,14 @@ deep_scripts() {
   SKEIN_SCRIPTS=100000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/scripts/compared_scripts_test.py
   SKEIN_SLOW_SCRIPT_SECONDS=20 /usr/bin/python3 tests/integration/scripts/slow_scripts_test.py InACluster
   /usr/bin/python3 tests/integration/scripts/applications_test.py
+}
+
+# Redis's own tests over TLS, and as many strangers as is promised.
+deep_encryption() {
+  build release --target skein-server
+  SKEIN_FORGED_PACKETS=20000 /usr/bin/python3 tests/integration/encryption/bus_secret_test.py Strangers
+  SKEIN_TLS_PEERS=2000 /usr/bin/python3 tests/integration/encryption/hostile_tls_test.py
+  deep_conformance --tls
 }
 
 # Skein beside other versions of Redis and Valkey. The tests of one that cannot be had are skipped, and it is named last.
@@ -191,7 +199,7 @@ deep_fresh() {
 }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan trials conformance differential hostile scripts families)
+serving=(fresh asan tsan trials conformance differential hostile scripts families encryption)
 
 # What a part tests and how much, as one word; empty where something is not committed.
 sources() {
@@ -200,14 +208,14 @@ sources() {
   case $1 in
     tidy | sim | fuzz | conformance) others+=(-e $'\ttests/integration/.*[.]py$') ;;
   esac
-  [ "$1" = conformance ] || others+=(-e $'\ttests/conformance/')
+  [ "$1" = conformance ] || [ "$1" = encryption ] || others+=(-e $'\ttests/conformance/')
   # Nor does one of these build the simulator.
   case $1 in
-    tsan | fuzz | trials | conformance | differential | hostile | scripts | families) others+=(-e $'\ttests/sim/') ;;
+    tsan | fuzz | trials | conformance | differential | hostile | scripts | families | encryption) others+=(-e $'\ttests/sim/') ;;
   esac
   # Or the fuzz targets and the tests without a process.
   case $1 in
-    sim | trials | conformance | differential | hostile | scripts | families) others+=(-e $'\ttests/fuzz/[^/]*$' -e $'\ttests/\\(unit\\|command\\)/.*_test[.]cc$') ;;
+    sim | trials | conformance | differential | hostile | scripts | families | encryption) others+=(-e $'\ttests/fuzz/[^/]*$' -e $'\ttests/\\(unit\\|command\\)/.*_test[.]cc$') ;;
   esac
   [ -z "$(git status --porcelain)" ] || return 0
   { echo "${SKEIN_FUZZ_SECONDS:-60} ${SKEIN_DEEP_SEEDS:-1000}"; git ls-tree -r HEAD; } |

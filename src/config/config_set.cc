@@ -72,11 +72,7 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
     const std::string before = config.text(*item.row);
     if (auto result = config.set(*item.row, item.value); !result)
       return refuse(item, result.error().message());
-    // A value that would stop the next start must not get in through CONFIG SET.
-    if (item.row->standing == Standing::kRefused && !config.is_default(*item.row)) {
-      return refuse(item, "Unable to update TLS configuration. Check server logs.");
-    }
-    if (config.text(*item.row) != before) change.add(item.row);
+    if (item.row->is(kNamesFile) || config.text(*item.row) != before) change.add(item.row);
   }
   return change;
 }
@@ -89,8 +85,12 @@ SetRefusal failed_to_apply(const Directive& row, std::string reason) {
 
 std::vector<std::size_t> sensitive_positions(std::span<const std::string_view> names_and_values) {
   std::vector<std::size_t> positions;
-  for (std::size_t i = 0; i + 1 < names_and_values.size(); i += 2) {
+  for (std::size_t i = 0; i < names_and_values.size(); i += 2) {
     const Directive* row = find_directive(names_and_values[i]);
+    // The second of two secrets, whose quotes were forgotten.
+    if (row == nullptr && i >= 2 && find_directive(names_and_values[i - 2]) == &directive("cluster-secret"))
+      positions.push_back(i);
+    if (i + 1 == names_and_values.size()) break;
     // A word that is nearly the name of a directive was meant as that directive.
     if (row == nullptr) row = find_directive(nearest_directive(names_and_values[i]));
     if (row != nullptr && row->is(kSensitive)) positions.push_back(i + 1);

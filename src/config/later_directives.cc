@@ -47,7 +47,7 @@ constexpr LaterDirective kLater[] = {
     tuning("key-memory-histograms", "Redis 8.6", "no"),
     tuning("stream-idmp-duration", "Redis 8.6", "100"),
     tuning("stream-idmp-maxsize", "Redis 8.6", "100"),
-    feature("tls-auth-clients-user", "Redis 8.6 and Valkey 9.0", "off", "TLS does not act yet"),
+    feature("tls-auth-clients-user", "Redis 8.6 and Valkey 9.0", "off", "a certificate logs nobody in"),
     tuning("array-slice-size", "Redis 8.8", "4096"),
     tuning("array-sparse-kmax", "Redis 8.8", "10"),
     tuning("array-sparse-kmin", "Redis 8.8", "5"),
@@ -88,7 +88,6 @@ constexpr LaterDirective kLater[] = {
     tuning("slot-migration-max-failover-repl-bytes", "Valkey 9.0", "0"),
     tuning("cluster-config-save-behavior", "Valkey 9.1", "sync"),
     tuning("hash-seed", "Valkey 9.1", ""),
-    tuning("tls-auto-reload-interval", "Valkey 9.1", "0"),
 };
 
 }  // namespace

@@ -11,6 +11,7 @@ inline constexpr std::string_view kDisklessLoadWords[] = {"disabled", "on-empty-
 inline constexpr std::string_view kPropagationWords[] = {"ignore", "panic", "panic-on-replicas"};
 inline constexpr std::string_view kEndpointWords[] = {"ip", "hostname", "unknown-endpoint"};
 inline constexpr std::string_view kTlsAuthWords[] = {"no", "yes", "optional"};
+inline constexpr std::string_view kSecretModeWords[] = {"accept", "require"};
 
 // A smaller backlog than 16 KiB would not hold what is written while a replica reconnects.
 inline constexpr NumberField kBacklogField{[](const Settings& s) {
@@ -91,7 +92,7 @@ inline constexpr std::array kClusterRows{
     text<&S::cluster_announce_ip>("cluster-announce-ip", "").checked(check_host).acts(),
     text<&S::cluster_announce_hostname>("cluster-announce-hostname", "").checked(check_hostname).acts(),
     integer<&S::cluster_announce_port>("cluster-announce-port", "0", 0, kPortMax).acts(),
-    integer<&S::cluster_announce_tls_port>("cluster-announce-tls-port", "0", 0, kPortMax),
+    integer<&S::cluster_announce_tls_port>("cluster-announce-tls-port", "0", 0, kPortMax).acts(),
     integer<&S::cluster_announce_bus_port>("cluster-announce-bus-port", "0", 0, kPortMax).acts(),
     choice<&S::cluster_preferred_endpoint_type>("cluster-preferred-endpoint-type", "ip", kEndpointWords)
         .acts(),
@@ -118,6 +119,18 @@ inline constexpr std::array kClusterRows{
     boolean<&S::notify_cluster_wide>("notify-cluster-wide", "no")
         .acts()
         .noted("not redis's: what notify-keyspace-events tells is heard on each node of the cluster"),
+    special("cluster-secret", "", kClusterSecretField)
+        .trait(kManyWords | kSensitive | kNoComment)
+        .acts(SettingAction::kBusSecret)
+        .noted(
+            "not redis's: signs the packets of the bus; of two secrets the first signs, and both are taken"),
+    text<&S::cluster_secret_file>("cluster-secret-file", "")
+        .trait(kNamesFile)
+        .acts(SettingAction::kBusSecret)
+        .noted("not redis's: a file with the words of cluster-secret"),
+    choice<&S::cluster_secret_mode>("cluster-secret-mode", "require", kSecretModeWords)
+        .acts()
+        .noted("not redis's: accept takes unsigned packets too, while a cluster is being moved to a secret"),
 };
 
 // The words after "sentinel" are counted from the second part of the name on.
@@ -151,29 +164,40 @@ inline constexpr std::array kSentinelRows{
     file_only("sentinel known-sentinel", 3).noted("state: <name> <ip> <port> [id]").acts(),
 };
 
-inline constexpr std::string_view kNoTls = "TLS does not act yet";
+constexpr Row of_certificates(Row row) { return row.acts(SettingAction::kCertificates); }
 
 inline constexpr std::array kTlsRows{
-    integer<&S::tls_port>("tls-port", "0", 0, kPortMax).refused(kNoTls),
-    boolean<&S::tls_cluster>("tls-cluster", "no").refused(kNoTls),
-    boolean<&S::tls_replication>("tls-replication", "no").refused(kNoTls),
-    choice<&S::tls_auth_clients>("tls-auth-clients", "yes", kTlsAuthWords).refused(kNoTls),
-    text<&S::tls_cert_file>("tls-cert-file", "").refused(kNoTls),
-    text<&S::tls_key_file>("tls-key-file", "").refused(kNoTls),
-    text<&S::tls_key_file_pass>("tls-key-file-pass", "").trait(kSensitive).refused(kNoTls),
-    text<&S::tls_client_cert_file>("tls-client-cert-file", "").refused(kNoTls),
-    text<&S::tls_client_key_file>("tls-client-key-file", "").refused(kNoTls),
-    text<&S::tls_client_key_file_pass>("tls-client-key-file-pass", "").trait(kSensitive).refused(kNoTls),
-    text<&S::tls_dh_params_file>("tls-dh-params-file", "").refused(kNoTls),
-    text<&S::tls_ca_cert_file>("tls-ca-cert-file", "").refused(kNoTls),
-    text<&S::tls_ca_cert_dir>("tls-ca-cert-dir", "").refused(kNoTls),
-    text<&S::tls_protocols>("tls-protocols", "").refused(kNoTls),
-    text<&S::tls_ciphers>("tls-ciphers", "").refused(kNoTls),
-    text<&S::tls_ciphersuites>("tls-ciphersuites", "").refused(kNoTls),
-    boolean<&S::tls_prefer_server_ciphers>("tls-prefer-server-ciphers", "no").refused(kNoTls),
-    boolean<&S::tls_session_caching>("tls-session-caching", "yes").refused(kNoTls),
-    integer<&S::tls_session_cache_size>("tls-session-cache-size", "20480", 0, kIntMax).refused(kNoTls),
-    integer<&S::tls_session_cache_timeout>("tls-session-cache-timeout", "300", 0, kIntMax).refused(kNoTls),
+    integer<&S::tls_port>("tls-port", "0", 0, kPortMax).acts(SettingAction::kListen),
+    boolean<&S::tls_share_port>("tls-share-port", "no")
+        .acts(SettingAction::kListen)
+        .noted("not redis's: tls-port may equal port, which then takes clients with and without TLS"),
+    of_certificates(boolean<&S::tls_cluster>("tls-cluster", "no")),
+    boolean<&S::tls_cluster_accept_plain>("tls-cluster-accept-plain", "no")
+        .acts()
+        .noted("not redis's: the bus takes links without TLS as well, while a cluster is being moved"),
+    of_certificates(boolean<&S::tls_replication>("tls-replication", "no")),
+    of_certificates(choice<&S::tls_auth_clients>("tls-auth-clients", "yes", kTlsAuthWords)),
+    of_certificates(boolean<&S::tls_verify_host>("tls-verify-host", "no"))
+        .noted("not redis's: the certificate of a server that is called must name the host that was called"),
+    of_certificates(text<&S::tls_cert_file>("tls-cert-file", "")).trait(kNamesFile),
+    of_certificates(text<&S::tls_key_file>("tls-key-file", "")).trait(kNamesFile),
+    of_certificates(text<&S::tls_key_file_pass>("tls-key-file-pass", "")).trait(kSensitive),
+    of_certificates(text<&S::tls_client_cert_file>("tls-client-cert-file", "")).trait(kNamesFile),
+    of_certificates(text<&S::tls_client_key_file>("tls-client-key-file", "")).trait(kNamesFile),
+    of_certificates(text<&S::tls_client_key_file_pass>("tls-client-key-file-pass", "")).trait(kSensitive),
+    of_certificates(text<&S::tls_dh_params_file>("tls-dh-params-file", "")).trait(kNamesFile),
+    of_certificates(text<&S::tls_ca_cert_file>("tls-ca-cert-file", "")).trait(kNamesFile),
+    of_certificates(text<&S::tls_ca_cert_dir>("tls-ca-cert-dir", "")).trait(kNamesFile),
+    of_certificates(text<&S::tls_protocols>("tls-protocols", "")),
+    of_certificates(text<&S::tls_ciphers>("tls-ciphers", "")),
+    of_certificates(text<&S::tls_ciphersuites>("tls-ciphersuites", "")),
+    of_certificates(boolean<&S::tls_prefer_server_ciphers>("tls-prefer-server-ciphers", "no")),
+    of_certificates(boolean<&S::tls_session_caching>("tls-session-caching", "yes")),
+    of_certificates(integer<&S::tls_session_cache_size>("tls-session-cache-size", "20480", 0, kIntMax)),
+    of_certificates(integer<&S::tls_session_cache_timeout>("tls-session-cache-timeout", "300", 0, kIntMax)),
+    integer<&S::tls_auto_reload_interval>("tls-auto-reload-interval", "10", 0, kIntMax)
+        .acts()
+        .noted("Valkey's, where it is 0: seconds between two looks for renewed certificates"),
 };
 
 }  // namespace skein

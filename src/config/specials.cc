@@ -2,6 +2,7 @@
 
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
+#include <skein/config/bus_secrets.h>
 
 #include <array>
 #include <climits>
@@ -278,5 +279,21 @@ Result<void> read_cluster_databases(Settings& /*settings*/, std::span<const std:
 
 // Redis would refuse a file with this line.
 std::vector<FileLine> cluster_databases_lines(const Settings& /*settings*/) { return {}; }
+
+std::string print_cluster_secret(const Settings& settings) { return join_words(settings.cluster_secret); }
+
+Result<void> read_cluster_secret(Settings& settings, std::span<const std::string> words, bool /*adding*/) {
+  auto secrets = parse_bus_secrets(join_words({words.begin(), words.end()}));
+  if (!secrets) return secrets.error();
+  settings.cluster_secret = std::move(*secrets);
+  return {};
+}
+
+std::vector<FileLine> cluster_secret_lines(const Settings& settings) {
+  if (settings.cluster_secret.empty()) return {};
+  std::vector<std::string> words;
+  for (const auto& secret : settings.cluster_secret) words.push_back(file_word(secret));
+  return {{join_words(words)}};
+}
 
 }  // namespace skein

@@ -51,4 +51,10 @@ std::vector<FileLine> cluster_databases_lines(const Settings& settings);
 inline constexpr SpecialField kClusterDatabasesField{print_cluster_databases, read_cluster_databases,
                                                      cluster_databases_lines};
 
+std::string print_cluster_secret(const Settings& settings);
+Result<void> read_cluster_secret(Settings& settings, std::span<const std::string> words, bool adding);
+std::vector<FileLine> cluster_secret_lines(const Settings& settings);
+inline constexpr SpecialField kClusterSecretField{print_cluster_secret, read_cluster_secret,
+                                                  cluster_secret_lines, "\"\""};
+
 }  // namespace skein

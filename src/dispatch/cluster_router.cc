@@ -65,6 +65,17 @@ std::optional<std::string> ClusterRouter::refuse_transaction(const Transaction& 
   return judge(session);
 }
 
+bool ClusterRouter::is_tls_only(std::string_view host, std::uint64_t port) const {
+  if (!topology_) return false;
+  bool found = false;
+  topology_->for_each_node([&](NodeIndex, const Node& node) {
+    const NodeAddress& address = node.address;
+    found = found || (address.port_of(PortKind::kTls) == port && address.port_of(PortKind::kPlain) != port &&
+                      (address.ip == host || node.hostname == host));
+  });
+  return found;
+}
+
 bool ClusterRouter::is_moving(Slot slot) const {
   return topology_ && !(topology_->migrating_to(slot).is_none() && topology_->importing_from(slot).is_none());
 }
@@ -120,9 +131,8 @@ std::optional<std::string> ClusterRouter::judge(const Session& session) {
                          .allow_shard_channels_when_down = settings_.cluster_allow_pubsubshard_when_down};
   const Route route = judge_route(query_, *topology_, facts, [this] { return count_keys(); });
   const auto redirect = [&](std::string_view word) {
-    constexpr bool kClientUsesTls = false;
     const auto target = format_target(topology_->node(route.target),
-                                      settings_.cluster_preferred_endpoint_type, kClientUsesTls);
+                                      settings_.cluster_preferred_endpoint_type, session.uses_tls);
     // As if the slot had no owner: a client asks again, and by then where it is may be known.
     return target ? fmt::format("{} {} {}", word, query_.slot.value, *target)
                   : std::string(errors::kSlotUnbound);

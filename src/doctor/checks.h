@@ -27,5 +27,7 @@ struct Check {
 [[nodiscard]] std::span<const Check> client_checks();
 // checks_replication.cc: a primary's replicas, a replica's primary.
 [[nodiscard]] std::span<const Check> replication_checks();
+// checks_encryption.cc: certificates, the secret of the bus.
+[[nodiscard]] std::span<const Check> encryption_checks();
 
 }  // namespace skein::doctor

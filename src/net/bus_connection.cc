@@ -1,14 +1,19 @@
 #include "bus_connection.h"
 
+#include <sys/random.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include <asio/post.hpp>
 
+#include <skein/base/assert.h>
 #include <skein/base/clock.h>
 #include <skein/base/host_text.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/net/socket_options.h>
+#include <skein/tls/session.h>
 
 namespace skein {
 
@@ -19,7 +24,7 @@ constexpr int kReadsPerTurn = 8;
 // How much is given to the system at once. Urgent packets wait for no more than this.
 constexpr std::size_t kPacketsPerWrite = 16;
 constexpr std::size_t kBytesPerWrite = 128 * 1024;
-constexpr milliseconds kLookupPause{1000};
+constexpr milliseconds kPause{1000};
 // A link that has taken no bytes for so long stands still.
 constexpr milliseconds kMoment{500};
 // A buffer that grew for one large packet is not kept.
@@ -27,16 +32,28 @@ constexpr std::size_t kKeptBuffer = 16 * 1024;
 
 }  // namespace
 
+LinkGuard::Nonce draw_nonce() {
+  LinkGuard::Nonce nonce;
+  while (::getrandom(nonce.data(), nonce.size(), 0) != std::ssize(nonce)) SKEIN_ASSERT(errno == EINTR);
+  return nonce;
+}
+
 BusLink::BusLink(Bus& bus, BusKey key, LoopStream stream, bool accepted, MonoTime now)
-    : bus_(&bus), key_(key), stream_(std::move(stream)), accepted_(accepted), since_(now) {}
+    : bus_(&bus),
+      key_(key),
+      stream_(std::move(stream)),
+      accepted_(accepted),
+      since_(now),
+      guard_(!accepted, draw_nonce()) {}
 
 void BusLink::connect(const std::string& host, std::uint16_t port) {
   const BusSettings& settings = bus_->settings_;
   // Others say where members are, and may say anything.
   if (!is_host(host)) return fail_later();
   fail_after(settings.connect_timeout);
-  dialer_ = std::make_shared<Dialer>(stream_.executor(), Dialer::Sources{settings.source_address,
-                                                                         settings.loopback_source_address});
+  dialer_ = std::make_shared<Dialer>(stream_.executor(),
+                                     DialWay{settings.source_address, settings.loopback_source_address,
+                                             settings.calls_with_tls});
   dialer_->start(host, port,
                  [self = shared_from_this(), host](DialEnd end, LoopStream stream, const std::string& why) {
                    self->dialled(host, end, std::move(stream), why);
@@ -47,13 +64,12 @@ void BusLink::dialled(const std::string& host, DialEnd end, LoopStream stream, c
   if (is_dropped()) return;
   dialer_.reset();
   if (end == DialEnd::kNameUnknown) {
-    // The owner opens another link when told that one is down: the pause keeps an unknown name from being
-    // looked up all the time.
-    fail_after(std::min<milliseconds>(kLookupPause, bus_->settings_.connect_timeout));
+    fail_after_pause();
     return bus_->name_was_unknown(host, why);
   }
   bus_->name_was_found(host);
-  if (end == DialEnd::kNoConnection) return fail();
+  if (end == DialEnd::kNoHandshake) return fail_after_pause();
+  if (end == DialEnd::kNoConnection || stream.is_plain() == bus_->settings_.calls_with_tls) return fail();
   stream_ = std::move(stream);
   connecting_.reset();
   begin();
@@ -65,6 +81,13 @@ void BusLink::fail_after(milliseconds span) {
   connecting_->async_wait([self = shared_from_this()](const asio::error_code& ended) {
     if (!ended && !self->is_dropped() && !self->up_) self->fail();
   });
+}
+
+// The owner opens another link when told that one is down: the pause keeps a lookup or a handshake that fails
+// from being repeated all the time.
+void BusLink::fail_after_pause() {
+  up_ = false;
+  fail_after(std::min<milliseconds>(kPause, bus_->settings_.connect_timeout));
 }
 
 void BusLink::begin() {
@@ -79,6 +102,19 @@ void BusLink::begin() {
   up_ = true;
   read_later();
   write();
+}
+
+void BusLink::follow_settings() {
+  if (!up_ || failing_) return;
+  const BusSettings& settings = bus_->settings_;
+  const bool fits_tls =
+      accepted_ ? settings.takes_plain || !is_plain() : settings.calls_with_tls != is_plain();
+  if (!fits_tls || (secrets().empty() && guard_.is_engaged())) {
+    bus_->trouble_later(key_, BusTrouble::kOldWay);
+    return fail_later();
+  }
+  // A challenge may be due, or packets need not wait for one any more.
+  if (!secrets().empty()) write_late();
 }
 
 void BusLink::fail_later() {
@@ -98,6 +134,7 @@ void BusLink::drop() {
     (void)hold(0);
     owe(0);
     owe_messages(0);
+    bus_->signers_.on_link_closed(signer_);
   }
   bus_ = nullptr;
   connecting_.reset();
@@ -127,6 +164,7 @@ void BusLink::read() {
     const std::size_t got = stream_.read(buffer, error);
     if (error == asio::error::interrupted) continue;
     if (would_block(error)) break;
+    if (error && !accepted_ && is_tls_error(error)) return fail_after_pause();
     if (error) return fail();
     if (!take_input({buffer.data(), got})) return;
     if (got < buffer.size()) break;
@@ -136,13 +174,13 @@ void BusLink::read() {
   if (!is_strangers() || bus_->may_read_stranger(key_)) read_later();
 }
 
-bool BusLink::take_input(std::string_view bytes) {
+bool BusLink::take_input(std::span<char> bytes) {
   if (partial_.empty()) {
     const auto used = hand_over(bytes);
     if (!used) return false;
-    partial_.assign(bytes.substr(*used));
+    partial_.assign(bytes.data() + *used, bytes.size() - *used);
   } else {
-    partial_.append(bytes);
+    partial_.append(bytes.data(), bytes.size());
     const auto used = hand_over(partial_);
     if (!used) return false;
     partial_.erase(0, *used);
@@ -175,13 +213,20 @@ void BusLink::end_with(BusTrouble trouble) {
   if (!is_dropped()) fail();
 }
 
-std::optional<std::size_t> BusLink::hand_over(std::string_view bytes) {
+std::optional<std::size_t> BusLink::hand_over(std::span<char> received) {
+  const std::string_view bytes(received.data(), received.size());
   std::size_t used = 0;
   while (used < bytes.size()) {
     if (skip_ > 0) {
       const std::size_t passed = std::min(skip_, bytes.size() - used);
       skip_ -= passed;
       used += passed;
+      continue;
+    }
+    if (begins_challenge(bytes.substr(used))) [[unlikely]] {
+      if (bytes.size() - used < kChallengeBytes) break;
+      if (!take_challenge(bytes.substr(used, kChallengeBytes))) return std::nullopt;
+      used += kChallengeBytes;
       continue;
     }
     // By a link that this node has opened come answers alone.
@@ -192,16 +237,54 @@ std::optional<std::size_t> BusLink::hand_over(std::string_view bytes) {
       end_with(frame.kind == Frame::Kind::kTooLarge ? BusTrouble::kTooLarge : BusTrouble::kNoPackets);
       return std::nullopt;
     }
+    // A signed packet is judged even where nobody wants it: it may have been changed to look so.
+    if (guard_.peer_signs() && bytes.size() - used < frame.bytes) break;
     if (is_strangers()) ++bus_->strangers_packets_;
-    if (frame.kind == Frame::Kind::kSkip) {
+    if (frame.kind == Frame::Kind::kSkip && !guard_.peer_signs()) {
+      guard_.on_skipped();
       skip_ = frame.bytes;
       continue;
     }
-    bus_->owner_.on_bus_packet(key_, remote_ip_, local_ip_, bytes.substr(used, frame.bytes));
-    if (is_dropped()) return std::nullopt;
+    if (!take_packet(received.subspan(used, frame.bytes), frame.kind == Frame::Kind::kComplete))
+      return std::nullopt;
     used += frame.bytes;
   }
   return used;
+}
+
+bool BusLink::take_challenge(std::string_view bytes) {
+  const auto dropped = guard_.on_challenge(bytes, secrets());
+  if (!dropped) {
+    end_with(secrets().empty() ? BusTrouble::kSecretAsked : BusTrouble::kNoPackets);
+    return false;
+  }
+  for (const Bytes& packet : dropped->urgent) owe(unsent_ + packet->size());
+  for (const Bytes& packet : dropped->messages) owe_messages(unsent_messages_ + packet->size());
+  urgent_.insert(urgent_.begin(), dropped->urgent.begin(), dropped->urgent.end());
+  others_.insert(others_.begin(), dropped->messages.begin(), dropped->messages.end());
+  write_late();
+  return true;
+}
+
+bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
+  const std::string_view bytes(packet.data(), packet.size());
+  const NodeId sender = secrets().empty() ? NodeId{} : sender_of(bytes);
+  const MonoTime now = secrets().empty() ? MonoTime{} : read_boot_clock();
+  const bool must_be_signed =
+      !sender.is_none() && bus_->signers_.must_sign(sender, now, bus_->settings_.strangers_patience);
+  const GuardVerdict verdict = guard_.on_packet(packet, must_be_signed, secrets());
+  // Messages may have waited for this proof.
+  if (guard_.has_challenge_due() || (verdict == GuardVerdict::kSigned && !others_.empty())) write_late();
+  if (verdict == GuardVerdict::kSigned) {
+    bus_->signers_.on_signed(signer_, sender, guard_.peers_standing(), now);
+  } else if (verdict != GuardVerdict::kUnproven) {
+    ++bus_->packets_refused_;
+    if (verdict == GuardVerdict::kDropped) return true;
+    end_with(verdict == GuardVerdict::kUnsigned ? BusTrouble::kUnsigned : BusTrouble::kWrongSecret);
+    return false;
+  }
+  if (is_wanted) bus_->owner_.on_bus_packet(key_, remote_ip_, local_ip_, bytes);
+  return !is_dropped();
 }
 
 void BusLink::owe(std::uint64_t bytes) {
@@ -277,18 +360,25 @@ void BusLink::before_wait() {
 }
 
 void BusLink::write() {
-  std::vector<std::string_view> pieces;
+  if (auto challenge = guard_.take_challenge(secrets())) {
+    owe(unsent_ + challenge->size());
+    in_flight_.push_back({std::make_shared<const std::string>(std::move(*challenge)), false});
+  }
   std::size_t size = 0;
   while (in_flight_.size() < kPacketsPerWrite && size < kBytesPerWrite) {
     const bool is_message = urgent_.empty();
     auto& queue = is_message ? others_ : urgent_;
-    if (queue.empty()) break;
+    if (queue.empty() || !guard_.may_send(!is_message, secrets())) break;
     size += queue.front()->size();
-    pieces.emplace_back(*queue.front());
-    in_flight_.push_back({std::move(queue.front()), is_message});
+    in_flight_.push_back({queue.front(), is_message, guard_.seal(queue.front(), !is_message, secrets())});
     queue.pop_front();
   }
   if (in_flight_.empty()) return;
+  std::vector<std::string_view> pieces;
+  for (const InFlight& packet : in_flight_) {
+    if (!packet.front.empty()) pieces.emplace_back(packet.front);
+    pieces.push_back(std::string_view(*packet.bytes).substr(packet.front.size()));
+  }
   const bool done =
       stream_.send_now(std::move(pieces),
                        [self = shared_from_this()](const asio::error_code& error) { self->written(error); });

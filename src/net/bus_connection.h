@@ -7,6 +7,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,8 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   // It may be read again.
   void resume() { read_later(); }
   void end_with(BusTrouble trouble);
+  void follow_settings();
+  [[nodiscard]] bool is_plain() const { return up_ && stream_.is_plain(); }
 
   [[nodiscard]] Bus::LinkFigures figures() const;
   [[nodiscard]] std::uint64_t memory() const;
@@ -50,17 +53,22 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
  private:
   void dialled(const std::string& host, DialEnd end, LoopStream stream, const std::string& why);
   void fail_after(milliseconds span);
+  void fail_after_pause();
   // The bus is told from the event loop, never from inside one of its own calls.
   void fail_later();
   void fail();
   void read_later();
   void read();
   // False when the link has ended.
-  bool take_input(std::string_view bytes);
+  bool take_input(std::span<char> bytes);
   // Counts what is held of an unfinished packet. False when all links together hold too much.
   [[nodiscard]] bool hold(std::size_t bytes);
   // How many bytes were whole packets; nothing when the link has ended.
-  std::optional<std::size_t> hand_over(std::string_view bytes);
+  std::optional<std::size_t> hand_over(std::span<char> bytes);
+  // Both are false when the link has ended.
+  [[nodiscard]] bool take_challenge(std::string_view bytes);
+  [[nodiscard]] bool take_packet(std::span<char> packet, bool is_wanted);
+  [[nodiscard]] const BusSecrets& secrets() const { return bus_->secrets(); }
   void write();
   // Together with what else is sent before the loop waits.
   void write_late();
@@ -91,11 +99,14 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   std::size_t held_ = 0;  // its bytes, as the bus has counted them
   std::size_t skip_ = 0;  // so much of what comes next is of a packet nobody wants
   bool vouched_ = false;
+  LinkGuard guard_;
+  NodeId signer_;
   std::deque<Bytes> urgent_;
   std::deque<Bytes> others_;
   struct InFlight {
     Bytes bytes;
     bool is_message;
+    std::string front = {};  // leaves in place of as many of the bytes
   };
   std::vector<InFlight> in_flight_;
   // Bytes queued and in flight.
@@ -103,5 +114,8 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   std::uint64_t unsent_messages_ = 0;
   MonoTime last_sent_{};
 };
+
+// For a LinkGuard, from the system.
+[[nodiscard]] LinkGuard::Nonce draw_nonce();
 
 }  // namespace skein

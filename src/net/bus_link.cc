@@ -6,6 +6,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/net/tls.h>
 
 #include "bus_connection.h"
 
@@ -33,10 +34,13 @@ Bus::~Bus() { stop(); }
 
 Result<void> Bus::listen(const std::vector<std::string>& addresses, std::uint16_t port) {
   listeners_.set_mark(settings_.mark);
-  return listeners_.listen_tcp(addresses, port, settings_.backlog);
+  return listeners_.listen_tcp(addresses, {port}, settings_.backlog);
 }
 
-void Bus::set(BusSettings settings) { settings_ = std::move(settings); }
+void Bus::set(BusSettings settings) {
+  settings_ = std::move(settings);
+  for (const auto& [key, link] : links_) link->follow_settings();
+}
 
 void Bus::stop() {
   listeners_.close();
@@ -46,16 +50,29 @@ void Bus::stop() {
   *running_ = false;
 }
 
+void Bus::accept(Accepted accepted) {
+  Tls& tls = Tls::of(loop_.get_executor());
+  if (tls.context() == nullptr && settings_.takes_plain) return admit(std::move(accepted.stream));
+  tls.shake_hands(Tls::Lane::kBus, std::move(accepted.stream),
+                  {.may_be_plain = settings_.takes_plain, .most_waiting = settings_.max_strangers},
+                  [this, running = running_, peer = std::move(accepted.address)](Shaken shaken) {
+                    if (!*running) return;
+                    if (!shaken.why.empty()) owner_.on_bus_handshake_failed(peer, shaken.why);
+                    if (shaken.stream.is_open() && (settings_.takes_plain || !shaken.stream.is_plain()))
+                      admit(std::move(shaken.stream));
+                  });
+}
+
 // Whoever comes now is as likely to be wanted as whoever has said nothing yet: the oldest goes. A member
 // that had to go comes again, and is known by the first packet after this node has heard of it.
-void Bus::accept(Accepted accepted) {
+void Bus::admit(ByteStream stream) {
   end_strangers(settings_.max_strangers - std::min<std::size_t>(settings_.max_strangers, 1));
   if (links_.size() >= settings_.max_links && !strangers_.empty()) end_strangers(strangers_.size() - 1);
   // What is dropped here closes its socket.
   if (links_.size() >= settings_.max_links) return;
   const BusKey key = owner_.on_bus_accepted();
-  const auto link =
-      std::make_shared<BusLink>(*this, key, LoopStream(std::move(accepted.socket)), true, read_boot_clock());
+  const auto link = std::make_shared<BusLink>(*this, key, LoopStream(loop_.get_executor(), std::move(stream)),
+                                              true, read_boot_clock());
   links_.emplace(key, link);
   strangers_.insert(key);
   link->begin();
@@ -141,6 +158,11 @@ void Bus::name_was_unknown(const std::string& name, const std::string& why) {
 Bus::LinkFigures Bus::figures(BusKey key) const {
   const auto at = links_.find(key);
   return at == links_.end() ? LinkFigures{} : at->second->figures();
+}
+
+std::size_t Bus::plain_link_count() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(links_, [](const auto& link) { return link.second->is_plain(); }));
 }
 
 std::uint64_t Bus::memory() const {

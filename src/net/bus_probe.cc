@@ -4,12 +4,15 @@
 #include <ifaddrs.h>
 #include <netinet/in.h>
 
+#include <array>
 #include <string_view>
 
 #include <skein/base/clock.h>
 #include <skein/base/host_text.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/net/dialer.h>
+
+#include "bus_connection.h"
 
 namespace skein {
 
@@ -25,21 +28,62 @@ bool send_all(ByteStream& stream, std::string_view bytes, MonoTime deadline) {
   return true;
 }
 
-std::optional<std::string> read_packet(ByteStream& stream, MonoTime deadline) {
-  std::string received;
-  std::vector<char> buffer(16UL * 1024);
-  while (stream.wait_readable(deadline)) {
-    asio::error_code error;
-    const std::size_t got = stream.read(buffer, error);
-    if (would_block(error)) continue;
-    if (error || got == 0) break;
-    received.append(buffer.data(), got);
-    const Frame frame = judge_frame(received);
-    if (frame.kind == Frame::Kind::kComplete) return received.substr(0, frame.bytes);
-    if (frame.kind != Frame::Kind::kNeedMore) break;
+// One link that blocks. It has one packet to send, and ends with the first that it believes.
+class Probe {
+ public:
+  Probe(ByteStream stream, const BusSecrets& secrets, MonoTime deadline)
+      : stream_(std::move(stream)), secrets_(secrets), deadline_(deadline), guard_(true, draw_nonce()) {}
+
+  std::optional<std::string> ask(std::string packet) {
+    unsent_.push_back(std::make_shared<const std::string>(std::move(packet)));
+    while (send()) {
+      const bool is_challenge = !received_.empty() && begins_challenge(received_);
+      const Frame frame = judge_frame(received_);
+      if (is_challenge ? received_.size() < kChallengeBytes : frame.kind == Frame::Kind::kNeedMore) {
+        if (!receive()) break;
+      } else if (is_challenge) {
+        const auto dropped = guard_.on_challenge(received_, secrets_);
+        if (!dropped) break;
+        unsent_.insert(unsent_.end(), dropped->urgent.begin(), dropped->urgent.end());
+        received_.erase(0, kChallengeBytes);
+      } else {
+        if (frame.kind != Frame::Kind::kComplete) break;
+        received_.resize(frame.bytes);
+        const GuardVerdict verdict = guard_.on_packet(received_, false, secrets_);
+        if (verdict != GuardVerdict::kSigned && verdict != GuardVerdict::kUnproven) break;
+        return received_;
+      }
+    }
+    return std::nullopt;
   }
-  return std::nullopt;
-}
+
+ private:
+  bool send() {
+    std::string bytes = guard_.take_challenge(secrets_).value_or("");
+    if (!guard_.may_send(true, secrets_)) return send_all(stream_, bytes, deadline_);
+    for (const LinkGuard::Bytes& packet : std::exchange(unsent_, {})) {
+      const std::string front = guard_.seal(packet, true, secrets_);
+      bytes.append(front).append(*packet, front.size());
+    }
+    return send_all(stream_, bytes, deadline_);
+  }
+
+  bool receive() {
+    if (!stream_.wait_readable(deadline_)) return false;
+    std::array<char, 4096> buffer;
+    asio::error_code error;
+    const std::size_t got = stream_.read(buffer, error);
+    received_.append(buffer.data(), got);
+    return got != 0 || would_block(error);
+  }
+
+  ByteStream stream_;
+  const BusSecrets& secrets_;
+  MonoTime deadline_;
+  LinkGuard guard_;
+  std::vector<LinkGuard::Bytes> unsent_;
+  std::string received_;
+};
 
 void add_interfaces(int family, std::vector<std::string>& ips) {
   ifaddrs* interfaces = nullptr;
@@ -58,13 +102,15 @@ void add_interfaces(int family, std::vector<std::string>& ips) {
 
 }  // namespace
 
-std::optional<std::string> ask_bus(const BusQuestion& question) {
+std::optional<std::string> ask_bus(const asio::any_io_executor& executor, const BusSettings& settings,
+                                   const BusQuestion& question) {
   if (!is_host(question.host)) return std::nullopt;
   const MonoTime deadline = read_boot_clock() + question.timeout;
-  DialledNow dialled = dial_now(question.host, question.port, question.source_address, deadline);
-  if (dialled.end != DialEnd::kConnected || !send_all(dialled.stream, question.packet, deadline))
-    return std::nullopt;
-  return read_packet(dialled.stream, deadline);
+  DialledNow dialled =
+      dial_now(executor, question.host, question.port,
+               {.source = settings.source_address, .uses_tls = settings.calls_with_tls}, deadline);
+  if (dialled.end != DialEnd::kConnected) return std::nullopt;
+  return Probe(std::move(dialled.stream), *settings.secrets, deadline).ask(question.packet);
 }
 
 std::vector<std::string> listening_ips(const std::vector<std::string>& bind) {

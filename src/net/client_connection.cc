@@ -46,7 +46,7 @@ ClientConnection::ClientConnection(ClientNet& net, ByteStream stream)
 
 ClientConnection::~ClientConnection() {
   if (is_open() && net_ != nullptr) net_->unwatch(*this);
-  count(0, (asides_ != nullptr ? asides_->memory : 0) + owner_memory_);
+  count(0, (asides_ != nullptr ? asides_->memory : 0) + owner_memory_ + coding_memory_);
   drop_input();
 }
 
@@ -188,6 +188,7 @@ bool ClientConnection::set_aside(std::size_t at, std::size_t size) {
 std::size_t ClientConnection::receive(std::span<char> first, std::span<char> second, ReadResult& result) {
   asio::error_code error = kNoError;
   const std::size_t count = stream_.read(first, second, error);
+  count_coding();
   ++net_->reads;
   net_->bytes_in += count;
   if (count > 0) {
@@ -245,6 +246,16 @@ void ClientConnection::adopt_received(std::string_view bytes, bool may_have_more
     count += receive(window.subspan(count), {}, result);
   }
   adopt_window(window.data(), count);
+}
+
+bool ClientConnection::adopt_coded(std::string_view bytes, bool may_have_more) {
+  const std::span<char> window = net_->blocks().window(bytes.size()).first(bytes.size());
+  const std::size_t count = stream_.coding().decode(bytes, window);
+  count_coding();
+  net_->bytes_in += count;
+  sends_much_ = may_have_more;
+  if (count != 0) adopt_window(window.data(), count);
+  return count != 0;
 }
 
 // The argument's bytes go to where they stay, what follows them behind the rest of the input.
@@ -322,6 +333,7 @@ bool ClientConnection::flush(Output& output) {
   while (!writing_ && is_open() && !output.empty()) {
     asio::error_code error = kNoError;
     const std::size_t sent = write_pieces(output, error);
+    count_coding();
     ++net_->writes;
     net_->bytes_out += sent;
     output.consume(sent);
@@ -343,6 +355,7 @@ std::size_t ClientConnection::send(std::span<const std::string_view> pieces) {
   for (const std::string_view piece : pieces) size += piece.size();
   asio::error_code error = kNoError;
   const std::size_t sent = stream_.write(pieces, error);
+  count_coding();
   ++net_->writes;
   net_->bytes_out += sent;
   if (error && !would_block(error)) {

@@ -7,6 +7,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/assert.h>
+#include <skein/base/clock.h>
 
 #include "loop_front.h"
 #include "socket_batch.h"
@@ -67,7 +68,8 @@ void ClientNet::receive_together(std::span<const epoll_event> events) {
     std::size_t count = 0;
     for (; next < events.size() && count < parts.size(); ++next) {
       auto& connection = *static_cast<ClientConnection*>(events[next].data.ptr);
-      if (events[next].events != EPOLLIN || !connection.is_open() || !connection.may_be_read_together())
+      if (events[next].events != EPOLLIN || !connection.is_open() || !connection.is_plain() ||
+          !connection.may_be_read_together())
         continue;
       connections[count] = &connection;
       parts[count] = SocketBatch::part_of(connection.stream_, batch->room(count), SocketBatch::kRoom);
@@ -92,21 +94,36 @@ void ClientNet::send_together(std::span<const Owed> owed) {
   SocketBatch* const batch = batch_for(owed.size());
   if (batch == nullptr) return;
   std::array<SocketBatch::Part, SocketBatch::kMost> parts;
+  std::array<const Owed*, SocketBatch::kMost> sending;
   while (owed.size() >= kWorthABatch) {
     const std::span<const Owed> now = owed.first(std::min(owed.size(), parts.size()));
     owed = owed.subspan(now.size());
-    for (std::size_t i = 0; i < now.size(); ++i) {
-      now[i].output->for_each_piece(1, [&](std::string_view piece) {
-        parts[i] =
-            SocketBatch::part_of(now[i].connection->stream_, const_cast<char*>(piece.data()), piece.size());
-      });
+    std::size_t count = 0;
+    for (const Owed& each : now) {
+      std::string_view piece;
+      each.output->for_each_piece(1, [&](std::string_view only) { piece = only; });
+      const ByteStream& stream = each.connection->stream_;
+      if (!stream.is_plain()) [[unlikely]] {
+        coded_.resize(parts.size());
+        coded_[count].clear();
+        if (!stream.coding().is_idle() || !stream.coding().encode(piece, coded_[count])) continue;
+        piece = coded_[count];
+      }
+      sending[count] = &each;
+      parts[count++] = SocketBatch::part_of(stream, const_cast<char*>(piece.data()), piece.size());
     }
-    const bool may_go_on = batch->send({parts.data(), now.size()});
-    for (std::size_t i = 0; i < now.size(); ++i) {
-      if (parts[i].done <= 0) continue;
+    const bool may_go_on = batch->send({parts.data(), count});
+    for (std::size_t i = 0; i < count; ++i) {
+      ClientConnection& connection = *sending[i]->connection;
+      auto sent = static_cast<std::size_t>(std::max(parts[i].done, 0));
+      if (!connection.is_plain()) [[unlikely]] {
+        sent = connection.stream_.coding().on_sent(coded_[i], sent);
+        connection.count_coding();
+      }
+      if (sent == 0) continue;
       ++writes;
-      bytes_out += static_cast<std::size_t>(parts[i].done);
-      now[i].output->consume(static_cast<std::size_t>(parts[i].done));
+      bytes_out += sent;
+      sending[i]->output->consume(sent);
     }
     if (!may_go_on) return give_up_batches(patience_);
   }
@@ -117,23 +134,73 @@ void ClientNet::turn(std::span<const epoll_event> events) {
     for (ClientConnection* const connection : std::exchange(unwatchable_, {}))
       handler_.on_broken(*connection, false);
   }
+  const MonoTime began = on_read ? read_boot_clock() : MonoTime{};
   ready_.swap(listed_);
   if (events.size() >= kWorthABatch) receive_together(events);
   for (const epoll_event& event : events) {
     auto& connection = *static_cast<ClientConnection*>(event.data.ptr);
     if (connection.is_open()) collect(connection, event.events);
   }
-  if (!hidden_.empty()) [[unlikely]] {
-    for (ClientConnection* const connection : std::exchange(hidden_, {})) {
-      if (connection->is_open() && connection->reading_) collect_input(*connection);
-    }
-  }
+  if (!hidden_.empty()) [[unlikely]]
+    collect_coded();
+  if (began != MonoTime{} && on_read) [[unlikely]]
+    on_read(read_boot_clock() - began);
   std::erase_if(ready_, [](ClientConnection* connection) {
     connection->listed_ = false;
     return !connection->is_open();
   });
   if (!ready_.empty()) handler_.serve(ready_);
   ready_.clear();
+}
+
+// A client has a say in what its bytes cost to decode, so they are read in order and for a time; the others
+// are the first in the next turn.
+void ClientNet::collect_coded() {
+  constexpr std::size_t kBetweenLooks = 16;
+  constexpr milliseconds kTime{1};
+  const MonoTime end = hidden_.size() > kBetweenLooks ? read_boot_clock() + kTime : MonoTime{};
+  // Those that are read may come to stand at the end again.
+  for (std::size_t left = std::min(hidden_.size(), LoopFront::kPerTurn); left > 0 && !hidden_.empty();) {
+    std::array<ClientConnection*, kBetweenLooks> now;
+    const std::size_t count = std::min({left, hidden_.size(), now.size()});
+    for (std::size_t i = 0; i < count; ++i) {
+      now[i] = hidden_.front();
+      now[i]->hidden_ = false;
+      hidden_.pop_front();
+    }
+    receive_coded({now.data(), count});
+    left -= count;
+    if (left > 0 && read_boot_clock() >= end) return;
+  }
+}
+
+void ClientNet::receive_coded(std::span<ClientConnection*> connections) {
+  SocketBatch* const batch = batch_for(connections.size());
+  std::array<SocketBatch::Part, SocketBatch::kMost> parts;
+  std::size_t count = 0;
+  for (ClientConnection*& connection : connections) {
+    if (batch == nullptr || !connection->is_open() || !connection->may_be_read_together()) continue;
+    parts[count] = SocketBatch::part_of(connection->stream_, batch->room(count), SocketBatch::kRoom);
+    std::swap(connection, connections[count++]);
+  }
+  const bool may_go_on = count < kWorthABatch || batch->receive({parts.data(), count});
+  // All that was received has its place before a handler is told anything.
+  for (std::size_t i = 0; i < count; ++i) {
+    if (parts[i].done <= 0) continue;
+    ClientConnection& connection = *std::exchange(connections[i], nullptr);
+    const auto size = static_cast<std::size_t>(parts[i].done);
+    ++reads;
+    if (connection.adopt_coded({parts[i].data, size}, size == SocketBatch::kRoom)) {
+      if (!connection.listed_) ready_.push_back(&connection);
+      connection.listed_ = true;
+    } else if (connection.stream_.has_hidden_bytes()) {
+      read_in_next_turn(connection);
+    }
+  }
+  if (!may_go_on) give_up_batches(patience_);
+  for (ClientConnection* const connection : connections) {
+    if (connection != nullptr && connection->is_open() && connection->reading_) collect_input(*connection);
+  }
 }
 
 void ClientNet::collect(ClientConnection& connection, std::uint32_t what) {
@@ -144,7 +211,8 @@ void ClientNet::collect(ClientConnection& connection, std::uint32_t what) {
     if (!connection.is_open()) return;
   }
   if (connection.reading_) {
-    if ((what & (EPOLLIN | EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0) collect_input(connection);
+    if ((what & (EPOLLIN | EPOLLRDHUP | EPOLLHUP | EPOLLERR)) == 0) return;
+    connection.is_plain() ? collect_input(connection) : read_in_next_turn(connection);
   } else if ((what & (EPOLLHUP | EPOLLERR)) != 0) {
     handler_.on_broken(connection, false);
   } else if ((what & EPOLLRDHUP) != 0) {
@@ -165,7 +233,9 @@ void ClientNet::collect_input(ClientConnection& connection) {
       if (!connection.listed_) ready_.push_back(&connection);
       connection.listed_ = true;
       break;
-    case ClientConnection::ReadResult::kNothing: break;
+    case ClientConnection::ReadResult::kNothing:
+      if (connection.stream_.has_hidden_bytes()) read_in_next_turn(connection);
+      break;
     case ClientConnection::ReadResult::kEnded:
     case ClientConnection::ReadResult::kBroken:
       // Told once: the socket would stay ready until its owner closes it.
@@ -183,7 +253,9 @@ void ClientNet::make_ready(ClientConnection& connection) {
 }
 
 void ClientNet::read_in_next_turn(ClientConnection& connection) {
-  if (std::find(hidden_.begin(), hidden_.end(), &connection) == hidden_.end()) hidden_.push_back(&connection);
+  if (connection.hidden_) return;
+  connection.hidden_ = true;
+  hidden_.push_back(&connection);
 }
 
 void ClientNet::watch(ClientConnection& connection, bool known) {
@@ -205,7 +277,8 @@ void ClientNet::unwatch(ClientConnection& connection) {
   connection.stream_.watch_in((*front_)->set(), EPOLL_CTL_DEL, nullptr);
   (*front_)->forget(&connection);
   std::erase(listed_, &connection);
-  std::erase(hidden_, &connection);
+  if (connection.hidden_) std::erase(hidden_, &connection);
+  connection.hidden_ = false;
   std::erase(unwatchable_, &connection);
 }
 

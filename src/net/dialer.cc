@@ -12,6 +12,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/net/socket_options.h>
+#include <skein/net/tls.h>
 
 namespace skein {
 
@@ -66,27 +67,33 @@ DialledNow connect_now(const tcp::endpoint& there, const std::string& source, Mo
 
 }  // namespace
 
-DialledNow dial_now(const std::string& host, std::uint16_t port, const std::string& source,
-                    MonoTime deadline) {
+DialledNow dial_now(const asio::any_io_executor& executor, const std::string& host, std::uint16_t port,
+                    const DialWay& way, MonoTime deadline) {
   const auto places = look_up_now(host, port, deadline);
   if (!places) return {DialEnd::kTooLate, {}};
   if (places->empty()) return {DialEnd::kNameUnknown, {}};
   for (const tcp::endpoint& there : *places) {
-    DialledNow dialled = connect_now(there, source, deadline);
-    if (dialled.end != DialEnd::kNoConnection) return dialled;
+    DialledNow dialled = connect_now(there, way.source, deadline);
+    if (dialled.end == DialEnd::kNoConnection) continue;
+    if (dialled.end != DialEnd::kConnected || !way.uses_tls) return dialled;
+    Shaken shaken = Tls::of(executor).shake_hands_now(std::move(dialled.stream), host, deadline);
+    if (!shaken.stream.is_open())
+      Tls::of(executor).on_link_failed(LoopStream::End{host, port}.text(), shaken.why);
+    return {shaken.stream.is_open() ? DialEnd::kConnected : DialEnd::kNoHandshake, std::move(shaken.stream)};
   }
   return {};
 }
 
-Dialer::Dialer(asio::any_io_executor executor, Sources sources)
+Dialer::Dialer(asio::any_io_executor executor, DialWay way)
     : executor_(std::move(executor)),
-      sources_(std::move(sources)),
+      way_(std::move(way)),
       socket_(executor_),
       lookup_(executor_),
       haste_(executor_) {}
 
 void Dialer::start(const std::string& host, std::uint16_t port, Done done) {
   done_ = std::move(done);
+  host_ = host;
   asio::error_code no_address;
   const auto address = asio::ip::make_address(host, no_address);
   if (!no_address) return start({tcp::endpoint(address, port)}, std::move(done_));
@@ -109,8 +116,8 @@ bool Dialer::prepare(const tcp::endpoint& there, asio::error_code& error) {
   if (error) return false;
   SocketOptions(socket_.native_handle()).close_on_exec();
   SocketOptions(socket_.native_handle()).set_no_delay(true);
-  const bool within_machine = sources_.any.empty() && there.address().is_loopback();
-  bind_to(socket_, within_machine ? sources_.loopback : sources_.any, error);
+  const bool within_machine = way_.source.empty() && there.address().is_loopback();
+  bind_to(socket_, within_machine ? way_.loopback_source : way_.source, error);
   return !error;
 }
 
@@ -123,7 +130,7 @@ void Dialer::try_next() {
     if (!prepare(there, last_error_)) continue;
     socket_.async_connect(there, [self = shared_from_this(), turn = tried_](const asio::error_code& error) {
       if (!self->done_ || self->tried_ != turn) return;
-      if (!error) return self->end_with(DialEnd::kConnected, {});
+      if (!error) return self->on_connected();
       self->last_error_ = error;
       self->try_next();
     });
@@ -141,16 +148,41 @@ void Dialer::try_next() {
   });
 }
 
-void Dialer::end_with(DialEnd end, const std::string& why) {
+void Dialer::on_connected() {
+  asio::error_code ignored;
+  ByteStream stream(socket_.release(ignored));
+  if (!way_.uses_tls) return end_with(DialEnd::kConnected, {}, std::move(stream));
+  const tcp::endpoint there = places_[(tried_ - 1) % places_.size()];
+  if (host_.empty()) host_ = there.address().to_string();
+  ++tried_;  // the time of haste may have ended already
+  // Whoever calls has a bound of his own.
+  const HandshakeTerms terms{.host = host_, .most_waiting = SIZE_MAX};
+  handshake_ =
+      Tls::of(executor_).shake_hands(Tls::Lane::kCalls, std::move(stream), terms,
+                                     [self = shared_from_this(), port = there.port()](Shaken shaken) {
+                                       self->on_shaken(std::move(shaken), port);
+                                     });
+}
+
+void Dialer::on_shaken(Shaken shaken, std::uint16_t port) {
+  handshake_ = 0;
+  if (!done_) return;
+  if (shaken.stream.is_open()) return end_with(DialEnd::kConnected, {}, std::move(shaken.stream));
+  Tls::of(executor_).on_link_failed(LoopStream::End{host_, port}.text(), shaken.why);
+  end_with(DialEnd::kNoHandshake, "TLS handshake: " + shaken.why);
+}
+
+void Dialer::end_with(DialEnd end, const std::string& why, ByteStream stream) {
   haste_.cancel();
   const Done done = std::exchange(done_, nullptr);
-  done(end, end == DialEnd::kConnected ? LoopStream(std::move(socket_)) : LoopStream(executor_), why);
+  done(end, LoopStream(executor_, std::move(stream)), why);
 }
 
 void Dialer::cancel() {
   done_ = nullptr;
   haste_.cancel();
   lookup_.cancel();
+  if (handshake_ != 0) Tls::of(executor_).cancel(Tls::Lane::kCalls, std::exchange(handshake_, 0));
   asio::error_code ignored;
   socket_.close(ignored);
 }

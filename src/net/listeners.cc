@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
@@ -59,6 +60,7 @@ struct Listeners::Acceptor {
   asio::basic_socket_acceptor<Protocol> acceptor;
   asio::steady_timer pause;  // after running out of descriptors
   std::string unix_path;
+  std::uint16_t port = 0;
 };
 
 Listeners::Listeners(asio::io_context& loop, OnAccept on_accept, OnFailure on_failure)
@@ -66,18 +68,31 @@ Listeners::Listeners(asio::io_context& loop, OnAccept on_accept, OnFailure on_fa
 
 Listeners::~Listeners() { close(); }
 
-Result<void> Listeners::listen_tcp(const std::vector<std::string>& addresses, std::uint16_t port,
-                                   int backlog) {
-  std::vector<std::shared_ptr<Acceptor>> fresh;
-  // The old sockets would hold the addresses that stay; they come back if this fails.
-  for (const auto& old : tcp_) {
+Result<void> Listeners::listen_tcp(const std::vector<std::string>& addresses,
+                                   const std::set<std::uint16_t>& ports, int backlog) {
+  // The old sockets would hold the addresses that stay; the caller brings them back if this fails.
+  std::erase_if(tcp_, [&](const auto& old) {
+    if (addresses == tcp_addresses_ && ports.contains(old->port)) return false;
     asio::error_code ignored;
     old->acceptor.close(ignored);
-  }
-  tcp_.clear();
+    return true;
+  });
+  tcp_addresses_ = addresses;
   passed_over_.clear();
-  for (const auto& written : addresses) {
-    if (port == 0) break;
+  for (const std::uint16_t port : ports) {
+    if (port == 0 || std::ranges::any_of(tcp_, [&](const auto& each) { return each->port == port; }))
+      continue;
+    if (auto added = add_port(port, backlog); !added) {
+      failed_port_ = port;
+      return added;
+    }
+  }
+  return {};
+}
+
+Result<void> Listeners::add_port(std::uint16_t port, int backlog) {
+  std::vector<std::shared_ptr<Acceptor>> fresh;
+  for (const auto& written : tcp_addresses_) {
     const bool optional = written.starts_with('-');
     const std::string name = optional ? written.substr(1) : written;
     const bool any6 = name == "::*";
@@ -94,6 +109,7 @@ Result<void> Listeners::listen_tcp(const std::vector<std::string>& addresses, st
       if (!error && !found.empty()) resolved = found.begin()->endpoint().address();
     }
     auto acceptor = std::make_shared<Acceptor>(loop_);
+    acceptor->port = port;
     std::string_view step;
     const asio::ip::tcp::endpoint endpoint(resolved, port);
     if (!error) acceptor->acceptor.open(Protocol(endpoint.protocol().family(), IPPROTO_TCP), error);
@@ -121,12 +137,10 @@ Result<void> Listeners::listen_tcp(const std::vector<std::string>& addresses, st
     }
     fresh.push_back(std::move(acceptor));
   }
-  if (port != 0 && fresh.empty() && !addresses.empty()) {
+  if (fresh.empty() && !tcp_addresses_.empty()) {
     return Error("None of the addresses of 'bind' can be listened on");
   }
-  tcp_ = std::move(fresh);
-  tcp_addresses_ = addresses;
-  for (const auto& acceptor : tcp_) accept_next(acceptor);
+  for (const auto& acceptor : fresh) accept_next(tcp_.emplace_back(acceptor));
   return {};
 }
 
@@ -190,14 +204,17 @@ void Listeners::accept_next(const std::shared_ptr<Acceptor>& acceptor) {
     const auto remote = socket.remote_endpoint(ignored);
     const bool gone = static_cast<bool>(ignored);
     const auto local = socket.local_endpoint(ignored);
-    Accepted accepted{std::move(socket), "", "", false, !acceptor->unix_path.empty()};
+    asio::error_code unreleased;
+    // The socket leaves asio's own readiness set for the loop's front.
+    Accepted accepted{.stream = ByteStream(socket.release(unreleased)),
+                      .port = acceptor->port,
+                      .unix_socket = !acceptor->unix_path.empty()};
     if (accepted.unix_socket) {
       accepted.local = true;
       accepted.address = accepted.local_address = acceptor->unix_path + ":0";
     } else {
-      const int descriptor = accepted.socket.native_handle();
-      SocketOptions(descriptor).set_no_delay(true);
-      SocketOptions(descriptor).set_keep_alive(keepalive_);
+      accepted.stream.options().set_no_delay(true);
+      accepted.stream.options().set_keep_alive(keepalive_);
       accepted.address = gone ? "?:0" : endpoint_text(remote);
       accepted.local = !gone && is_loopback(remote);
       accepted.local_address = ignored ? "?:0" : endpoint_text(local);

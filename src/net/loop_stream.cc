@@ -12,6 +12,8 @@
 #include <asio/ip/tcp.hpp>
 #include <asio/post.hpp>
 
+#include <skein/net/tls.h>
+
 #include "loop_front.h"
 
 namespace skein {
@@ -145,6 +147,8 @@ void LoopStream::close() {
 std::size_t LoopStream::read(std::span<char> into, asio::error_code& error) {
   const std::size_t got = stream_.read(into, error);
   if (got == 0 && !error) error = asio::error::eof;
+  // With TLS 1.3 a caller hears only now that its certificate is refused.
+  if (got == 0 && is_tls_error(error)) Tls::of(executor_).on_link_failed(remote().text(), error.message());
   return got;
 }
 

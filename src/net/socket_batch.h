@@ -13,7 +13,6 @@
 
 #include <liburing.h>
 
-#include <skein/base/assert.h>
 #include <skein/net/stream.h>
 
 namespace skein {
@@ -34,7 +33,6 @@ class SocketBatch {
   };
 
   [[nodiscard]] static Part part_of(const ByteStream& stream, char* data, std::size_t size) {
-    SKEIN_ASSERT(stream.is_plain());
     return {stream.descriptor_, data, size};
   }
 

@@ -58,6 +58,7 @@ ByteStream& ByteStream::operator=(ByteStream&& other) noexcept {
 ByteStream::~ByteStream() { close(); }
 
 void ByteStream::close() {
+  if (coding_ != nullptr) coding_->end(*this);
   coding_.reset();
   if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
 }
@@ -101,6 +102,13 @@ std::size_t ByteStream::write_plain(std::span<const std::string_view> pieces, as
   }
   error = last_error();
   return 0;
+}
+
+ByteStream::Glance ByteStream::glance() const {
+  char first = 0;
+  const bool has_bytes = ::recv(descriptor_, &first, 1, MSG_PEEK) == 1;
+  pollfd end{.fd = descriptor_, .events = POLLRDHUP, .revents = 0};
+  return {has_bytes ? std::optional(first) : std::nullopt, ::poll(&end, 1, 0) == 1};
 }
 
 bool ByteStream::wait_readable(MonoTime deadline) const {

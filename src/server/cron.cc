@@ -19,6 +19,7 @@
 #include "life/role_changes.h"
 #include "life/shutdown.h"
 #include "node/active_expiry.h"
+#include "node/certificates.h"
 #include "node/forked_debugging.h"
 #include "node/gatekeeper.h"
 #include "node/lease_watch.h"
@@ -83,6 +84,7 @@ void Cron::once_a_second() {
   parts_.tick_clock.refine();
   parts_.settings_effects.apply_limits();
   parts_.log.tell_left_out();
+  parts_.certificates.on_cron(parts_.front.facts.now.mono);
   collect_orphans([this](pid_t child) {
     return parts_.snapshots.is_child(child) || parts_.debug_forks.is_child(child) ||
            (parts_.sentinel != nullptr && parts_.sentinel->runs_script(child));

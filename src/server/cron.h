@@ -15,6 +15,7 @@ namespace skein {
 
 class ActiveExpiry;
 class AppendOnly;
+class Certificates;
 class Config;
 class ForkedDebugging;
 class Front;
@@ -58,6 +59,7 @@ class Cron {
     Shutdown& shutdown;
     SettingEffects& settings_effects;
     const ForkedDebugging& debug_forks;
+    Certificates& certificates;
   };
   explicit Cron(Parts parts) : parts_(parts), timer_(parts.loop) {}
 

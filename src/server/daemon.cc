@@ -18,12 +18,12 @@ void introduce(const Settings& settings, std::string_view mode, Log& log) {
   const bool is_watched =
       settings.logfile.empty() && !settings.syslog_enabled && ::isatty(STDOUT_FILENO) == 1;
   if (!settings.always_show_logo && !is_watched) {
-    log.notice(fmt::format("Running mode={}, port={}.", mode, settings.port));
+    log.notice(fmt::format("Running mode={}, port={}.", mode, settings.main_port()));
     return;
   }
   log.notice(fmt::format("   .-~~~~-.     Skein {}, speaking as redis {}", SKEIN_VERSION, kRedisVersion));
   log.notice(fmt::format("  ( (@@@@) )    Running in {} mode", mode));
-  log.notice(fmt::format("   `-____-'~.   Port: {}", settings.port));
+  log.notice(fmt::format("   `-____-'~.   Port: {}", settings.main_port()));
   log.notice(fmt::format("             `~ PID: {}", ::getpid()));
 }
 
@@ -41,7 +41,8 @@ void leave_data([[maybe_unused]] Keyspace& keyspace) {
 
 Daemon::Daemon(LoadedConfig loaded, const ProcessFacts& process, ProcessEvents& events, Log& log)
     : rooms_(std::move(loaded), process, events, log, commands_of(process.command_line)),
-      signals_({rooms_.loop, rooms_.config, log, rooms_.turn, rooms_.shutdown, rooms_.departure}) {}
+      signals_({rooms_.loop, rooms_.config, log, rooms_.turn, rooms_.shutdown, rooms_.departure,
+                rooms_.settings_effects}) {}
 
 Result<void> Daemon::start() {
   const Settings& settings = rooms_.config.settings();
@@ -49,6 +50,10 @@ Result<void> Daemon::start() {
   rooms_.turn.begin();
   rooms_.tuning.start();
   Result<void> started = signals_.start();
+  if (started) {
+    started = rooms_.certificates.load();
+    if (!started) return started.error().within("Failed to configure TLS");
+  }
   if (started) started = rooms_.front.listen();
   if (started && settings.cluster_enabled) started = rooms_.add_cluster_member();
   if (started && is_sentinel) started = rooms_.add_sentinel();
@@ -78,7 +83,7 @@ int Daemon::run() {
 
 void Daemon::become_ready() {
   const Settings& settings = rooms_.config.settings();
-  if (settings.port != 0 && !settings.bind.empty()) rooms_.log.notice("Ready to accept connections");
+  if (settings.main_port() != 0 && !settings.bind.empty()) rooms_.log.notice("Ready to accept connections");
   if (!settings.unixsocket.empty())
     rooms_.log.notice(
         fmt::format("The server is now ready to accept connections at {}", settings.unixsocket));

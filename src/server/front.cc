@@ -33,15 +33,27 @@ constexpr std::string_view kProtectedMode =
     "option. 4) Setup a an authentication password for the default user. NOTE: You only need to do one of the above "
     "things in order for the server to start accepting connections from the outside.\r\n";
 
-// Clients' sockets leave asio's own readiness set for ClientNet's.
-ByteStream take_over(Accepted& accepted) {
-  asio::error_code ignored;
-  return ByteStream(accepted.socket.release(ignored));
+// Handshakes take the descriptors that clients leave, and a few always.
+constexpr std::size_t kFewestHandshakes = 8;
+constexpr std::size_t kMostHandshakes = 4096;
+
+ClientProof proof_of(TlsAuthClients setting) {
+  return setting == TlsAuthClients::kYes        ? ClientProof::kRequired
+         : setting == TlsAuthClients::kOptional ? ClientProof::kOptional
+                                                : ClientProof::kNone;
+}
+
+// `tls-port 6379` without `port 0` is a slip, which would let in clients without a certificate.
+Result<void> check_ports_apart(const Settings& settings) {
+  if (settings.tls_port == 0 || settings.tls_port != settings.port || settings.tls_share_port) return {};
+  return Error(fmt::format(
+      "port and tls-port are both {}: say 'port 0' for TLS alone, or 'tls-share-port yes' for clients with and without it",
+      settings.port));
 }
 
 void refuse(Accepted& accepted, std::string_view why) {
   asio::error_code ignored;
-  take_over(accepted).write(std::span(&why, 1), ignored);
+  accepted.stream.write(std::span(&why, 1), ignored);
 }
 
 }  // namespace
@@ -82,10 +94,15 @@ Front::Front(Parts parts, std::function<void()> pause_changed)
             parts_.logger.outsider("connections that cannot be taken", LogLevel::kWarning,
                                    fmt::format("Accepting client connection: accept: {}", why));
           }),
+      tls(Tls::of(parts.loop.get_executor())),
       parts_(parts),
       pause_changed_(std::move(pause_changed)),
       pause_timer_(parts.loop) {
   turns.tell_of_closing(*this);
+  tls.on_link_failed = [&log = parts.logger](std::string_view peer, std::string_view why) {
+    log.outsider("TLS links to other servers that fail", LogLevel::kWarning,
+                 fmt::format("No TLS link with {}: {}", peer, why));
+  };
 }
 
 void Front::on_closed(Session& session) {
@@ -100,22 +117,34 @@ std::size_t Front::bus_links() const {
 
 Result<void> Front::listen() {
   const Settings& settings = parts_.config.settings();
-  const bool listens = settings.port != 0 && !settings.bind.empty();
+  const bool listens = settings.main_port() != 0 && !settings.bind.empty();
   if (!listens && settings.unixsocket.empty()) return Error("Configured to not listen anywhere, exiting.");
+  if (auto apart = check_ports_apart(settings); !apart) return apart;
   listeners.set_mark(settings.socket_mark_id);
-  if (auto result = listeners.listen_tcp(settings.bind, settings.port, settings.tcp_backlog); !result) {
+  if (auto result = listen_as(settings); !result) {
     parts_.logger.warning("Warning: " + result.error().message());
-    return Error(fmt::format("Failed listening on port {} (TCP), aborting.", settings.port));
+    const std::uint16_t port = listeners.failed_port();
+    return Error(fmt::format("Failed listening on port {} ({}), aborting.", port,
+                             port == settings.port ? "TCP" : "TLS"));
   }
   if (settings.unixsocket.empty()) return {};
   return listeners.listen_unix(settings.unixsocket, settings.unixsocketperm, settings.tcp_backlog);
 }
 
+Result<void> Front::listen_as(const Settings& settings) {
+  if (auto apart = check_ports_apart(settings); !apart) return apart;
+  return listeners.listen_tcp(settings.bind, {settings.port, settings.tls_port}, settings.tcp_backlog);
+}
+
+void Front::stop_listening() {
+  listeners.close();
+  has_stopped_ = true;
+}
+
 Result<void> Front::listen_anew(const Settings& before) {
-  const Settings& settings = parts_.config.settings();
-  auto result = listeners.listen_tcp(settings.bind, settings.port, settings.tcp_backlog);
+  auto result = listen_as(parts_.config.settings());
   if (result) return result;
-  (void)listeners.listen_tcp(before.bind, before.port, before.tcp_backlog);
+  (void)listen_as(before);
   parts_.logger.warning("Warning: " + result.error().message());
   return result;
 }
@@ -134,6 +163,12 @@ void Front::apply_settings() {
   stats.events.set_threshold(threshold);
   const double micros = std::chrono::duration<double, std::micro>(threshold).count();
   facts.event_ticks = threshold.count() == 0 ? UINT64_MAX : ticks_of(micros);
+  turns.net().on_read = nullptr;
+  if (threshold.count() != 0 && settings.tls_port != 0) {
+    turns.net().on_read = [this](nanoseconds took) {
+      stats.events.add("tls-read", std::chrono::duration_cast<microseconds>(took), facts.now.wall);
+    };
+  }
   listeners.set_keepalive(settings.tcp_keepalive);
   key_notices.set(settings.notify_keyspace_events);
   tracking.set_limit(settings.tracking_table_max_keys);
@@ -150,6 +185,41 @@ void Front::on_cron(MonoTime now) {
 
 void Front::accept(Accepted accepted) {
   const Settings& settings = parts_.config.settings();
+  if (accepted.unix_socket || accepted.port != settings.tls_port) [[likely]]
+    return admit(std::move(accepted));
+  // Telling it why would take a handshake, which a full server is spared.
+  const bool is_full =
+      judge_room(turns.count(), bus_links(), settings.maxclients, accepted.local) != RoomVerdict::kRoom;
+  if (is_full && settings.port != settings.tls_port) {
+    ++connections_rejected_;
+    return parts_.logger.outsider(
+        "TLS clients beyond maxclients", LogLevel::kWarning,
+        fmt::format("Closing the TLS connection of {}: max number of clients reached", accepted.address));
+  }
+  const std::size_t places =
+      settings.maxclients - std::min<std::size_t>(settings.maxclients, turns.count() + bus_links());
+  const auto caller = std::make_shared<Accepted>(std::move(accepted));
+  tls.shake_hands(Tls::Lane::kClients, std::move(caller->stream),
+                  {.proof = proof_of(settings.tls_auth_clients),
+                   .may_be_plain = settings.port == settings.tls_port,
+                   .most_waiting = std::clamp(places, kFewestHandshakes, kMostHandshakes)},
+                  [this, caller](Shaken shaken) {
+                    if (!shaken.why.empty()) {
+                      parts_.logger.outsider(
+                          "TLS handshakes that fail", LogLevel::kWarning,
+                          fmt::format("Error accepting a client connection: {} (addr={} laddr={})",
+                                      shaken.why, caller->address, caller->local_address));
+                    }
+                    // The port may have been closed to plain clients meanwhile.
+                    const bool is_wanted = !shaken.stream.is_plain() || caller->port == parts_.config->port;
+                    if (!shaken.stream.is_open() || !is_wanted || has_stopped_) return;
+                    caller->stream = std::move(shaken.stream);
+                    admit(std::move(*caller));
+                  });
+}
+
+void Front::admit(Accepted accepted) {
+  const Settings& settings = parts_.config.settings();
   if (judge_room(turns.count(), bus_links(), settings.maxclients, accepted.local) != RoomVerdict::kRoom) {
     ++connections_rejected_;
     refuse(accepted, parts_.role.is_in_cluster() ? kTooManyWithCluster : kTooManyClients);
@@ -162,12 +232,13 @@ void Front::accept(Accepted accepted) {
     return;
   }
   ++connections_received_;
-  Client& client = turns.adopt(take_over(accepted));
+  Client& client = turns.adopt(std::move(accepted.stream));
   Session& session = client.session;
   session.address = std::move(accepted.address);
   session.local_address = std::move(accepted.local_address);
   session.local = accepted.local;
   session.unix_socket = accepted.unix_socket;
+  session.uses_tls = !client.connection.is_plain();
   session.descriptor = client.connection.shown_number();
   session.created = session.last_active = read_boot_clock();
   access.admit(session);
@@ -217,6 +288,10 @@ void Front::fill(InfoFacts& to) {
   const ClientNet& net = turns.net();
   to.connections_received = connections_received_;
   to.connections_rejected = connections_rejected_;
+  const Tls::Figures handshakes = tls.figures();
+  to.handshakes_waiting = handshakes.waiting;
+  to.handshakes_made = handshakes.made;
+  to.handshakes_failed = handshakes.failed;
   to.net_input_bytes = net.bytes_in;
   to.net_output_bytes = net.bytes_out;
   to.reads = net.reads;
@@ -235,6 +310,7 @@ void Front::reset_statistics() {
   rates_ = {};
   connections_received_ = connections_rejected_ = strangers_refused_ = 0;
   turns.reset_statistics();
+  tls.reset_statistics();
 }
 
 }  // namespace skein

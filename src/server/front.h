@@ -18,6 +18,7 @@
 #include <skein/listening/monitors.h>
 #include <skein/listening/tracking.h>
 #include <skein/net/listeners.h>
+#include <skein/net/tls.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gate_mask.h>
 #include <skein/server/clients/wait_clock.h>
@@ -52,6 +53,8 @@ class Front final : public ClientActions, private ClosingListener {
   [[nodiscard]] Result<void> listen();
   // As `listen`, after a change of settings; where that fails, the node listens again where it did before.
   [[nodiscard]] Result<void> listen_anew(const Settings& before);
+  // Also those whose handshake is under way are not let in any more.
+  void stop_listening();
   void apply_settings();
   void on_cron(MonoTime now);
 
@@ -89,9 +92,12 @@ class Front final : public ClientActions, private ClosingListener {
   ClientTurns turns;
   WaitClock wait_clock;
   Listeners listeners;
+  Tls& tls;
 
  private:
+  [[nodiscard]] Result<void> listen_as(const Settings& settings);
   void accept(Accepted accepted);
+  void admit(Accepted accepted);
   void end_pause();
   void on_closed(Session& session) override;
   // Links of the cluster bus take places, too.
@@ -101,6 +107,7 @@ class Front final : public ClientActions, private ClosingListener {
   std::function<void()> pause_changed_;
   asio::steady_timer pause_timer_;
   PauseKind pause_ = PauseKind::kNone;
+  bool has_stopped_ = false;
   Rates rates_;
   std::uint64_t connections_received_ = 0;
   std::uint64_t connections_rejected_ = 0;

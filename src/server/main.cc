@@ -87,7 +87,8 @@ std::string title_of(const Settings& settings, const ProcessFacts& process) {
   TitleFacts facts;
   facts.title = process.program;
   const std::string address = settings.bind.empty() ? "*" : settings.bind.front();
-  facts.listen_addr = settings.port != 0 ? fmt::format("{}:{}", address, settings.port) : settings.unixsocket;
+  facts.listen_addr =
+      settings.main_port() != 0 ? fmt::format("{}:{}", address, settings.main_port()) : settings.unixsocket;
   facts.server_mode = process.command_line.sentinel ? "[sentinel]"
                       : settings.cluster_enabled    ? "[cluster]"
                                                     : "";

@@ -28,6 +28,7 @@
 #include "life/role_changes.h"
 #include "life/shutdown.h"
 #include "node/active_expiry.h"
+#include "node/certificates.h"
 #include "node/forked_debugging.h"
 #include "node/gatekeeper.h"
 #include "node/lazy_free.h"
@@ -79,6 +80,7 @@ struct Rooms {
   LeaseWatch lease;
   LazyFree lazy_free;
   ProcessTuning tuning;
+  Certificates certificates;
   ActiveExpiry expiry;
   NodeTurn turn;
   Gatekeeper gatekeeper;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -23,6 +24,7 @@
 #include "config_files.h"
 #include "front.h"
 #include "life/role_changes.h"
+#include "node/certificates.h"
 #include "node/gatekeeper.h"
 #include "node/memory_limit.h"
 #include "node/process_tuning.h"
@@ -90,13 +92,13 @@ void SettingEffects::warn_of_memory_limit() {
                                                                       : "keys are evicted"));
 }
 
-// `bind` and `port` act together, when the first of them is reached.
+// `bind` and the ports act together, when the first of them is reached.
 Result<void> SettingEffects::listen_anew(const Directive& directive, const SettingsChange& change) {
   const auto changed = change.changed();
   const auto first = std::find_if(changed.begin(), changed.end(),
                                   [](const Directive* d) { return d->action == SettingAction::kListen; });
   if (*first != &directive || parts_.front.listen_anew(change.before())) return {};
-  const bool is_port = directive.kind == ValueKind::kInteger;
+  const bool is_port = directive.kind != ValueKind::kSpecial;
   return Error(is_port ? "Unable to listen on this port. Check server logs."
                        : "Failed to bind to specified addresses.");
 }
@@ -113,6 +115,7 @@ Result<void> SettingEffects::apply_client_limit() {
 Result<void> SettingEffects::apply(const Directive& directive, const SettingsChange& change) {
   switch (directive.action) {
     case SettingAction::kNone:
+    case SettingAction::kCertificates:       // with all others of its kind
     case SettingAction::kLookAtDump: break;  // once, when all have been applied
     case SettingAction::kListen: return listen_anew(directive, change);
     case SettingAction::kEnterDirectory: {
@@ -136,15 +139,48 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
     case SettingAction::kAllocatorThread: parts_.tuning.apply_allocator_thread(); break;
     case SettingAction::kOldestPeer: return parts_.replication.replicas().judge_oldest_peer();
     case SettingAction::kWatchdog: parts_.tuning.apply_watchdog(); break;
+    case SettingAction::kBusSecret:
+      if (parts_.role.is_in_cluster()) return parts_.role.cluster().read_secrets();
+      break;
   }
   return {};
 }
 
+ConfigActions::ApplyFailure SettingEffects::refuse_certificates(const SettingsChange& change,
+                                                                const std::string& why) {
+  parts_.log.warning("Failed to configure TLS: " + why);
+  const auto changed = change.changed();
+  const auto first =
+      std::ranges::find_if(changed, [](const Directive* row) { return row->name.starts_with("tls-"); });
+  return ApplyFailure{first != changed.end() ? *first : &directive("tls-port"),
+                      fmt::format("Unable to update TLS configuration. Check server logs. ({})", why)};
+}
+
+void SettingEffects::read_files_again() {
+  parts_.certificates.on_hangup();
+  if (!parts_.role.is_in_cluster() || parts_.config->cluster_secret_file.empty()) return;
+  if (auto read = parts_.role.cluster().read_secrets(); !read)
+    return parts_.log.warning("The secrets of the bus stay as they are: " + read.error().message());
+  parts_.role.cluster().apply_settings();
+}
+
 std::optional<ConfigActions::ApplyFailure> SettingEffects::apply_config(const SettingsChange& change) {
+  // Certificates are read first and serve last: where the change is taken back, the former files may be gone.
+  const bool is_taken_back = std::exchange(has_failed_, true);
+  const bool turns_tls = parts_.config->uses_tls() != (parts_.certificates.context() != nullptr);
+  std::optional<Certificates::Found> certificates;
+  if (!is_taken_back && (turns_tls || change.asks_for(SettingAction::kCertificates))) {
+    auto found = parts_.certificates.prepare();
+    if (!found) return refuse_certificates(change, found.error().message());
+    certificates = std::move(*found);
+  }
+  has_failed_ = !is_taken_back;
   for (const Directive* directive : change.changed()) {
     if (auto result = apply(*directive, change); !result)
       return ApplyFailure{directive, result.error().message()};
   }
+  has_failed_ = false;
+  if (certificates) parts_.certificates.use(std::move(*certificates));
   apply_limits();
   if (change.asks_for(SettingAction::kEnterDirectory) || change.asks_for(SettingAction::kLookAtDump))
     parts_.snapshots.look_at_place();

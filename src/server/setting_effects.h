@@ -7,6 +7,7 @@
 namespace skein {
 
 class AppendOnly;
+class Certificates;
 class Front;
 class Gatekeeper;
 class Keyspace;
@@ -45,6 +46,7 @@ class SettingEffects final : public ConfigActions {
     ProcessTuning& tuning;
     Gatekeeper& gatekeeper;
     RoleChanges& role_changes;
+    Certificates& certificates;
   };
   explicit SettingEffects(Parts parts) : parts_(parts) {}
 
@@ -55,17 +57,21 @@ class SettingEffects final : public ConfigActions {
   // The text of the configuration file, with the `user` lines that give the next start the users of this
   // moment.
   [[nodiscard]] std::string with_users(std::string_view text) const;
+  // HUP: certificates and the secrets of the bus. Those that cannot be taken are logged, and the former stay.
+  void read_files_again();
   // Facts and limits that follow from settings and cost nothing to set again.
   void apply_limits();
 
  private:
   [[nodiscard]] Result<void> apply(const Directive& directive, const SettingsChange& change);
   [[nodiscard]] Result<void> listen_anew(const Directive& directive, const SettingsChange& change);
+  [[nodiscard]] ApplyFailure refuse_certificates(const SettingsChange& change, const std::string& why);
   [[nodiscard]] Result<void> apply_directory();
   [[nodiscard]] Result<void> apply_client_limit();
   void warn_of_memory_limit();
 
   Parts parts_;
+  bool has_failed_ = false;  // the last change, so that the next one takes it back
 };
 
 }  // namespace skein

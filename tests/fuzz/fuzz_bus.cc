@@ -54,7 +54,7 @@ void check_same(const Packet& a, const Packet& b) {
   expect(a.type == b.type && a.sender == b.sender && a.replica_of == b.replica_of, "the same sender");
   expect(a.current_epoch == b.current_epoch && a.config_epoch == b.config_epoch, "the same epochs");
   expect(a.offset == b.offset && a.slots == b.slots && a.flags == b.flags, "the same state");
-  expect(a.ip == b.ip && a.port == b.port && a.plain_port == b.plain_port && a.bus_port == b.bus_port,
+  expect(a.ip == b.ip && a.port == b.port && a.other_port == b.other_port && a.bus_port == b.bus_port,
          "the same address");
   expect(a.state_ok == b.state_ok && a.paused == b.paused && a.forced == b.forced &&
              a.understands_extensions == b.understands_extensions,
@@ -64,7 +64,7 @@ void check_same(const Packet& a, const Packet& b) {
     const auto one = a.gossip(i);
     const auto other = b.gossip(i);
     expect(one.id == other.id && one.ip == other.ip && one.port == other.port &&
-               one.bus_port == other.bus_port && one.plain_port == other.plain_port &&
+               one.bus_port == other.bus_port && one.other_port == other.other_port &&
                one.flags == other.flags && one.ping_sent_seconds == other.ping_sent_seconds &&
                one.pong_received_seconds == other.pong_received_seconds,
            "the same gossip");

@@ -108,6 +108,12 @@ waiting_test(scripts/libraries_test 180)
 waiting_test(users/users_test 120)
 waiting_test(users/compared_users_test 120)
 
+# Encryption.
+waiting_test(encryption/tls_test 180)
+waiting_test(encryption/tls_nodes_test 300)
+waiting_test(encryption/bus_secret_test 300)
+integration_test(encryption/hostile_tls_test 180)
+
 # Failover and moving slots.
 waiting_test(replicas/failover_command_test 120)
 waiting_test(failover/lease_test 240)

@@ -84,7 +84,7 @@ plant(cluster/node/packets.cc
   if (sim::planted.believe_unknown_sender && arrival.sender.is_none() && is_heartbeat(packet->type)) {
     Node stranger;
     stranger.id = packet->sender;
-    stranger.address = arrival.sender_address();
+    stranger.address = arrival.sender_address(settings_);
     stranger.flags = NodeFlag::kPrimary;
     if (const auto index = uses_.rows.add(std::move(stranger), now.mono)) {
       arrival.sender = *index;

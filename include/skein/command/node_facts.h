@@ -31,6 +31,10 @@ class Router {
                                                                       const Session& session) = 0;
   // Whether some keys of the slot may be here and others elsewhere.
   [[nodiscard]] virtual bool is_moving(Slot slot) const = 0;
+  // Whether a member is there whose port speaks TLS alone.
+  [[nodiscard]] virtual bool is_tls_only(std::string_view /*host*/, std::uint64_t /*port*/) const {
+    return false;
+  }
 };
 
 struct NodeFacts {

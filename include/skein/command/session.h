@@ -201,6 +201,7 @@ class Session {
   int descriptor = -1;  // as CLIENT LIST shows it
   bool local = false;   // over loopback or a unix socket
   bool unix_socket = false;
+  bool uses_tls = false;
   bool readonly = false;       // READONLY: may read from a replica
   bool asking = false;         // ASKING: may use a slot that is only just arriving
   bool asked_again = false;    // by the command under way

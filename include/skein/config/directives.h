@@ -57,6 +57,8 @@ enum class SettingAction : std::uint8_t {
   kAllocatorThread,
   kWatchdog,
   kOldestPeer,
+  kCertificates,
+  kBusSecret,
 };
 
 enum DirectiveTrait : std::uint16_t {
@@ -69,6 +71,7 @@ enum DirectiveTrait : std::uint16_t {
   kRepeats = 64,        // several lines add up
   kEmptyIsValue = 128,  // an empty text is written by CONFIG REWRITE; otherwise it means "not set"
   kNoComment = 256,     // what begins with '#' in its line is a word, too
+  kNamesFile = 512,     // CONFIG SET to the value that it has acts too: the file may have changed
 };
 
 // How a number-like member (bool, integer, span of time, enumeration) is reached.

@@ -39,6 +39,7 @@ enum class SanitizePayload { kNo, kYes, kClients };
 enum class Permit { kNo, kYes, kLocal };
 enum class PropagationErrors { kIgnore, kPanic, kPanicOnReplicas };
 enum class TlsAuthClients { kNo, kYes, kOptional };
+enum class ClusterSecretMode { kAccept, kRequire };
 
 [[nodiscard]] constexpr bool counts_frequency(MaxmemoryPolicy policy) {
   return policy == MaxmemoryPolicy::kVolatileLfu || policy == MaxmemoryPolicy::kAllkeysLfu;
@@ -304,9 +305,12 @@ struct ClusterSettings {
   std::uint64_t cluster_link_sendbuf_limit{};
   bool cluster_handover_on_shutdown{};  // our own
   bool notify_cluster_wide{};           // our own
+  // Our own. The first secret signs, and a second one is taken from others as well.
+  std::vector<std::string> cluster_secret;
+  std::string cluster_secret_file;
+  ClusterSecretMode cluster_secret_mode{};
 };
 
-// TLS is known, and refused at start until it acts.
 struct TlsSettings {
   std::uint16_t tls_port{};
   int tls_session_cache_size{};
@@ -328,6 +332,13 @@ struct TlsSettings {
   std::string tls_protocols;
   std::string tls_ciphers;
   std::string tls_ciphersuites;
+  seconds tls_auto_reload_interval{};  // Valkey's; 0: never
+  bool tls_cluster_accept_plain{};     // our own
+  bool tls_share_port{};               // our own
+  bool tls_verify_host{};              // our own
+
+  // Certificates are loaded only then.
+  [[nodiscard]] bool uses_tls() const { return tls_port != 0 || tls_cluster || tls_replication; }
 };
 
 // A class that needs one subject takes a reference to that struct alone.
@@ -345,6 +356,12 @@ struct Settings : NetworkSettings,
                   TlsSettings {
   // Of the files and payloads that are for nobody in particular.
   [[nodiscard]] RdbAudience rdb_audience() const { return {oldest_peer(), rdb_format}; }
+  // The port by which this server is named to people, and in the names of its files.
+  [[nodiscard]] std::uint16_t main_port() const { return port != 0 ? port : tls_port; }
+  // The port that replicas and Sentinels are told.
+  [[nodiscard]] std::uint16_t replication_port() const {
+    return tls_replication && tls_port != 0 ? tls_port : main_port();
+  }
 };
 
 }  // namespace skein

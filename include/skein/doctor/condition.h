@@ -98,6 +98,31 @@ struct NodeCondition {
   std::optional<LostPrimary> lost_primary;
   std::uint64_t lacking_writes = 0;  // of the primary's, which have failed here
 
+  // TLS.
+  struct Certificate {
+    std::string file;
+    seconds begins_in{};  // below zero where it has begun
+    seconds ends_in{};
+  };
+  std::vector<Certificate> certificates;
+  std::string certificate_not_for_calls;       // its file, where this node calls others with it
+  std::string certificate_trouble;             // why the files on the disk are not the ones that serve
+  std::optional<std::size_t> plain_bus_links;  // set while they are taken in spite of tls-cluster
+
+  // The secret of the bus. A member that does not sign has neither.
+  struct BusSecret {
+    struct Member {
+      std::string name;
+      bool has_first = false;  // of this node's
+      bool has_second = false;
+      bool signs_with_first = false;
+    };
+    bool is_required = false;
+    bool has_second = false;
+    std::vector<Member> members;
+  };
+  std::optional<BusSecret> bus_secret;
+
   bool cluster_state_unsaved = false;  // cluster-config-file cannot be written
 };
 

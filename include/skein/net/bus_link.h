@@ -20,6 +20,7 @@
 
 #include <skein/base/result.h>
 #include <skein/base/time.h>
+#include <skein/cluster/bus/signers.h>
 #include <skein/net/listeners.h>
 
 namespace skein {
@@ -32,7 +33,11 @@ enum class BusTrouble : std::uint8_t {
   kTooLarge,    // it announces a packet larger than it may send, or all links together hold too much
   kOverLimit,   // too much waits to be sent: the other end does not read
   kCrowdedOut,  // a stranger's, the oldest of too many
-  kNoMember     // a stranger's, and no member has spoken by it for too long
+  kNoMember,    // a stranger's, and no member has spoken by it for too long
+  kUnsigned,    // a packet had to be signed with the secret
+  kWrongSecret,
+  kSecretAsked,  // and this node has none
+  kOldWay        // it does not fit the settings of TLS or of the secret any more
 };
 
 // Whom a bus tells what happens: always from the event loop, never from inside a call of the
@@ -47,6 +52,8 @@ class BusOwner {
   virtual void on_bus_packet(BusKey link, std::string_view remote_ip, std::string_view local_ip,
                              std::string_view bytes) = 0;
   virtual void on_bus_trouble(BusKey link, BusTrouble trouble) = 0;
+  // Of somebody who has connected from the address `peer`.
+  virtual void on_bus_handshake_failed(std::string_view peer, std::string_view why) = 0;
   // Somebody could not be accepted, as there are no descriptors left; told at each try.
   virtual void on_bus_accept_failed(std::string_view why) = 0;
   // The name a link was to be opened to cannot be looked up. Told once until it can be again.
@@ -66,6 +73,10 @@ struct BusSettings {
   std::size_t max_strangers = 128;         // links nobody has vouched for; of more the oldest go
   std::size_t max_links = SIZE_MAX;        // of all: clients need descriptors, too
   milliseconds strangers_patience{15000};  // so long a link may stay a stranger's
+  // A link with TLS is taken whenever the loop has certificates (tls.h).
+  bool calls_with_tls = false;
+  bool takes_plain = true;
+  std::shared_ptr<const BusSecrets> secrets = std::make_shared<BusSecrets>();
 };
 
 class BusLink;
@@ -100,6 +111,7 @@ class Bus {
 
   // Addresses as `bind` writes them.
   Result<void> listen(const std::vector<std::string>& addresses, std::uint16_t port);
+  // Links that would not be made so any more go down.
   void set(BusSettings settings);
   // Nothing is reported any more.
   void stop();
@@ -133,11 +145,17 @@ class Bus {
   [[nodiscard]] std::size_t stranger_count() const { return strangers_.size(); }
   [[nodiscard]] std::uint64_t links_over_limit() const { return over_limit_; }
   [[nodiscard]] std::uint64_t messages_dropped() const { return messages_dropped_; }
+  [[nodiscard]] std::size_t plain_link_count() const;
+  [[nodiscard]] const BusSecrets& secrets() const { return *settings_.secrets; }
+  [[nodiscard]] const Signers& signers() const { return signers_; }
+  // For lack of the secret.
+  [[nodiscard]] std::uint64_t packets_refused() const { return packets_refused_; }
 
  private:
   friend class BusLink;
 
   void accept(Accepted accepted);
+  void admit(ByteStream stream);
   void lost(BusKey link);
   void end_strangers(std::size_t beyond);
   void trouble_later(BusKey link, BusTrouble trouble);
@@ -156,6 +174,8 @@ class Bus {
   std::unordered_map<BusKey, std::shared_ptr<BusLink>> links_;
   std::uint64_t over_limit_ = 0;
   std::uint64_t messages_dropped_ = 0;
+  std::uint64_t packets_refused_ = 0;
+  Signers signers_;
   std::uint64_t held_of_strangers_ = 0;
   std::uint64_t held_of_members_ = 0;
   std::uint64_t unsent_ = 0;  // by all links, but for messages

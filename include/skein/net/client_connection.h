@@ -12,6 +12,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <skein/net/read_blocks.h>
@@ -69,9 +70,9 @@ class ClientConnection {
   [[nodiscard]] bool is_unwatchable() const { return is_unwatchable_; }
   // Bytes received and not consumed, all in all.
   [[nodiscard]] std::size_t unread() const;
-  // Memory that holds them, and what the owner has beside it because of them.
+  // Memory that holds them, what the owner has beside it because of them, and the coding's.
   [[nodiscard]] std::size_t input_memory() const {
-    return own_capacity_ + (asides_ != nullptr ? asides_->memory : 0) + owner_memory_;
+    return own_capacity_ + (asides_ != nullptr ? asides_->memory : 0) + owner_memory_ + coding_memory_;
   }
   void set_owner_memory(std::size_t bytes);
   [[nodiscard]] std::size_t owner_memory() const { return owner_memory_; }
@@ -114,11 +115,13 @@ class ClientConnection {
   // Nothing waits here, and it is not known to say much at a time.
   [[nodiscard]] bool may_be_read_together() const {
     return reading_ && !sends_much_ && block_ == nullptr && end_ == begin_ && asides_ == nullptr &&
-           is_plain();
+           (is_plain() || stream_.coding().is_idle());
   }
   // Takes over bytes from the client that were received into memory where they cannot stay. `may_have_more`:
   // there was no room for more.
   void adopt_received(std::string_view bytes, bool may_have_more);
+  // The same of bytes that the coding has to open. Whether there is input.
+  [[nodiscard]] bool adopt_coded(std::string_view bytes, bool may_have_more);
   ReadResult read_aside();
   std::size_t receive(std::span<char> first, std::span<char> second, ReadResult& result);
   std::size_t write_pieces(const Output& output, asio::error_code& error);
@@ -133,6 +136,12 @@ class ClientConnection {
   [[nodiscard]] bool set_aside(std::size_t at, std::size_t size);
   // In the sum that the net keeps.
   void count(std::size_t more, std::size_t less);
+  void count_coding() {
+    if (is_plain()) [[likely]]
+      return;
+    const auto now = static_cast<std::uint32_t>(stream_.coding_memory());
+    count(now, std::exchange(coding_memory_, now));
+  }
 
   ClientNet* net_;  // null while it changes hands
   ByteStream stream_;
@@ -145,8 +154,10 @@ class ClientConnection {
   bool lacks_memory_ : 1 = false;
   bool is_unwatchable_ : 1 = false;
   bool listed_ : 1 = false;  // in ClientNet's list for the next turn
+  bool hidden_ : 1 = false;  // in its queue of those with a coding that are to be read
   Watched watched_ = Watched::kNothing;
-  char* data_ = nullptr;  // in a shared block, or of its own
+  std::uint32_t coding_memory_ = 0;  // as it was last counted
+  char* data_ = nullptr;             // in a shared block, or of its own
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   std::size_t own_capacity_ = 0;  // 0: data_ is not its own

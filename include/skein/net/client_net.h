@@ -9,8 +9,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include <asio/executor_work_guard.hpp>
@@ -58,13 +61,16 @@ class ClientNet {
   // Fewer sockets than that are quicker called for each by itself.
   static constexpr std::size_t kWorthABatch = 3;
   struct Owed {
-    ClientConnection* connection;  // plain
-    Output* output;                // not empty, and one piece
+    ClientConnection* connection;
+    Output* output;  // not empty, and one piece
   };
   // Sends what it can of each, or nothing: what is left is for ClientConnection::flush, errors as well.
   void send_together(std::span<const Owed> owed);
   // Calls for each socket from now on, as where the system allows nothing else.
   void call_for_each() { give_up_batches(UINT64_MAX); }
+
+  // Where set, it is told how long each turn took to read its clients, which with TLS they have a say in.
+  std::function<void(nanoseconds)> on_read;
 
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
@@ -83,6 +89,8 @@ class ClientNet {
   SocketBatch* batch_for(std::size_t sockets);
   void give_up_batches(std::uint64_t turns);
   void receive_together(std::span<const epoll_event> events);
+  void collect_coded();
+  void receive_coded(std::span<ClientConnection*> connections);
   void collect(ClientConnection& connection, std::uint32_t what);
   void collect_input(ClientConnection& connection);
 
@@ -98,7 +106,9 @@ class ClientNet {
   std::size_t input_memory_ = 0;
   std::vector<ClientConnection*> listed_;  // for the next turn
   std::vector<ClientConnection*> ready_;   // of the turn under way
-  std::vector<ClientConnection*> hidden_;  // have bytes that no event will tell of
+  // Have a coding, and bytes in their socket or such that no event will tell of.
+  std::deque<ClientConnection*> hidden_;
+  std::vector<std::string> coded_;  // for each part of a batch that is sent
   // The readiness set has refused them, so they would never be served: the next turn calls them broken.
   std::vector<ClientConnection*> unwatchable_;
 };

@@ -21,24 +21,29 @@
 
 namespace skein {
 
+struct Shaken;
+
+struct DialWay {
+  // The addresses to call from; empty: the system's choice. The second one within this machine.
+  std::string source;
+  std::string loopback_source = {};
+  bool uses_tls = false;  // with the loop's certificates (tls.h)
+};
+
 enum class DialEnd : std::uint8_t {
   kConnected,
   kNameUnknown,  // no lookup has found it
   kNoConnection,
+  kNoHandshake,
   kTooLate  // of dial_now alone: the time is over
 };
 
 class Dialer : public std::enable_shared_from_this<Dialer> {
  public:
-  // The addresses to call from; empty: the system's choice. The second one within this machine.
-  struct Sources {
-    std::string any;
-    std::string loopback;
-  };
   // `why` is the last error's text unless it has connected; then the stream is open.
   using Done = std::function<void(DialEnd end, LoopStream stream, const std::string& why)>;
 
-  Dialer(asio::any_io_executor executor, Sources sources);
+  Dialer(asio::any_io_executor executor, DialWay way);
   void start(const std::string& host, std::uint16_t port, Done done);
   // The same for where a name has led to.
   void start(std::vector<asio::ip::tcp::endpoint> places, Done done);
@@ -48,16 +53,20 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   void try_next();
   // False when the socket cannot even begin.
   bool prepare(const asio::ip::tcp::endpoint& there, asio::error_code& error);
-  void end_with(DialEnd end, const std::string& why);
+  void on_connected();
+  void on_shaken(Shaken shaken, std::uint16_t port);
+  void end_with(DialEnd end, const std::string& why, ByteStream stream = {});
 
   asio::any_io_executor executor_;
-  Sources sources_;
+  DialWay way_;
+  std::string host_;
   LoopStream::Socket socket_;
   NameLookup lookup_;
   std::vector<asio::ip::tcp::endpoint> places_;
   std::size_t tried_ = 0;  // of the places, twice: in haste, and with all the time there is
   asio::steady_timer haste_;
   asio::error_code last_error_;
+  std::uint64_t handshake_ = 0;  // its number, while it is under way
   Done done_;
 };
 
@@ -66,7 +75,7 @@ struct DialledNow {
   DialEnd end = DialEnd::kNoConnection;
   ByteStream stream;
 };
-[[nodiscard]] DialledNow dial_now(const std::string& host, std::uint16_t port, const std::string& source,
-                                  MonoTime deadline);
+[[nodiscard]] DialledNow dial_now(const asio::any_io_executor& executor, const std::string& host,
+                                  std::uint16_t port, const DialWay& way, MonoTime deadline);
 
 }  // namespace skein

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,15 +12,17 @@
 
 #include <skein/base/result.h>
 #include <skein/net/socket_file.h>
+#include <skein/net/stream.h>
 
 namespace skein {
 
 // A connection that has been accepted.
 struct Accepted {
-  asio::generic::stream_protocol::socket socket;
+  ByteStream stream;
   std::string address;  // "ip:port" of the client, "path:0" for a unix socket
   std::string local_address;
-  bool local = false;  // over loopback or a unix socket
+  std::uint16_t port = 0;  // that was listened on; 0 of a unix socket
+  bool local = false;      // over loopback or a unix socket
   bool unix_socket = false;
 };
 
@@ -35,8 +38,10 @@ class Listeners {
 
   // Listens on every address, or on none: an address with "-" in front may be missing, a
   // missing kind of network (no IPv6 here) is passed over; "*" and "::*" are all addresses.
-  // `port` 0 listens nowhere. Replaces what was listened on before once it has succeeded.
-  Result<void> listen_tcp(const std::vector<std::string>& addresses, std::uint16_t port, int backlog);
+  // A port 0 listens nowhere. Replaces what was listened on before; with the same addresses a port that stays
+  // is not touched, so that nobody who connects meanwhile is refused.
+  Result<void> listen_tcp(const std::vector<std::string>& addresses, const std::set<std::uint16_t>& ports,
+                          int backlog);
   // A socket file that nobody listens on any more is replaced. `permissions` 0 leaves the umask's.
   Result<void> listen_unix(const std::string& path, unsigned permissions, int backlog);
   void close();
@@ -47,6 +52,8 @@ class Listeners {
   // Of sockets listened on from now on, and of those they accept.
   void set_mark(std::uint32_t mark) { mark_ = mark; }
 
+  // The one at which the last listen_tcp has failed.
+  [[nodiscard]] std::uint16_t failed_port() const { return failed_port_; }
   // Why addresses of the last listen_tcp that may be missing are: a sentence each.
   [[nodiscard]] const std::vector<std::string>& passed_over() const { return passed_over_; }
   // Addresses listened on, as configured.
@@ -54,6 +61,7 @@ class Listeners {
 
  private:
   struct Acceptor;
+  Result<void> add_port(std::uint16_t port, int backlog);
   void accept_next(const std::shared_ptr<Acceptor>& acceptor);
 
   asio::io_context& loop_;
@@ -61,6 +69,7 @@ class Listeners {
   OnFailure on_failure_;
   std::chrono::seconds keepalive_{300};
   std::uint32_t mark_ = 0;
+  std::uint16_t failed_port_ = 0;
   std::vector<std::string> tcp_addresses_;
   std::vector<std::string> passed_over_;
   std::vector<std::shared_ptr<Acceptor>> tcp_;

@@ -51,6 +51,7 @@ class LoopStream {
   [[nodiscard]] SocketOptions options() const { return stream_.options(); }
   [[nodiscard]] int shown_number() const { return stream_.shown_number(); }
   [[nodiscard]] bool is_open() const { return stream_.is_open(); }
+  [[nodiscard]] bool is_plain() const { return stream_.is_plain(); }
   // For who waits without the loop.
   [[nodiscard]] const ByteStream& stream() const { return stream_; }
 

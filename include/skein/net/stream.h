@@ -5,7 +5,9 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include <asio/error_code.hpp>
@@ -28,9 +30,23 @@ class ByteStream {
    public:
     virtual ~Coding() = default;
     virtual std::size_t read(ByteStream& stream, std::span<char> into, asio::error_code& error) = 0;
+    // A writer offers again what was not taken, as it would to a socket: a coding may have worked on it.
     virtual std::size_t write(ByteStream& stream, std::span<const std::string_view> pieces,
                               asio::error_code& error) = 0;
     [[nodiscard]] virtual bool has_hidden_bytes() const = 0;
+    // Of the bytes that it keeps.
+    [[nodiscard]] virtual std::size_t memory() const { return 0; }
+    // For a SocketBatch, which moves the bytes itself. Only while the coding is idle, which one without these
+    // functions never is.
+    [[nodiscard]] virtual bool is_idle() const { return false; }
+    // As `read`, of bytes that were received. An end or an error is told by the next `read`.
+    virtual std::size_t decode(std::string_view /*received*/, std::span<char> /*into*/) { return 0; }
+    // Appends to `coded`, and `on_sent` must follow. False, and nothing is done, where `write` has to do it.
+    virtual bool encode(std::string_view /*piece*/, std::string& /*coded*/) { return false; }
+    // How many bytes of the piece count as written.
+    virtual std::size_t on_sent(std::string_view /*coded*/, std::size_t /*sent*/) { return 0; }
+    // The socket is closed next.
+    virtual void end(ByteStream& /*stream*/) {}
   };
 
   // 144 lent values, the most of one send, are 289 pieces with the lengths between them. A second send for
@@ -66,8 +82,17 @@ class ByteStream {
   [[nodiscard]] bool is_plain() const { return coding_ == nullptr; }
   // A read would give bytes that have left the socket already, so that no event will tell of them.
   [[nodiscard]] bool has_hidden_bytes() const { return !is_plain() && coding_->has_hidden_bytes(); }
+  [[nodiscard]] Coding& coding() const { return *coding_; }
+  [[nodiscard]] std::size_t coding_memory() const { return is_plain() ? 0 : coding_->memory(); }
   std::size_t read_plain(std::span<char> first, std::span<char> second, asio::error_code& error);
   std::size_t write_plain(std::span<const std::string_view> pieces, asio::error_code& error);
+
+  // Of the socket itself, and nothing is taken out of it.
+  struct Glance {
+    std::optional<char> first;  // of the bytes that wait
+    bool has_ended = false;     // behind them
+  };
+  [[nodiscard]] Glance glance() const;
 
   [[nodiscard]] SocketOptions options() const { return SocketOptions(descriptor_); }
   // epoll_ctl for this stream's socket; false where the system refuses.
@@ -78,7 +103,7 @@ class ByteStream {
 
  private:
   friend class LoopStream;   // has the loop watch the socket, and asks for its addresses
-  friend class SocketBatch;  // moves the bytes of plain streams
+  friend class SocketBatch;  // moves the bytes of many streams
 
   int descriptor_ = -1;
   std::unique_ptr<Coding> coding_;

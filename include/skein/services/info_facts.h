@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <skein/base/time.h>
@@ -70,6 +71,22 @@ struct InfoFacts {
   std::uint64_t unexpected_errors = 0;
   std::int64_t resigned_seconds =
       0;  // for so long yet a primary that has asked for a failover refuses writes
+  // TLS; no certificates where it is off.
+  struct Certificate {
+    std::string_view use;  // "server", "client" or "ca"
+    std::string serial;
+    std::int64_t expires_in_seconds = 0;
+  };
+  std::vector<Certificate> certificates;
+  std::uint64_t handshakes_waiting = 0;
+  std::uint64_t handshakes_made = 0;
+  std::uint64_t handshakes_failed = 0;
+  // The secret of the bus; nothing where there is none.
+  struct BusSecret {
+    std::uint64_t signers = 0;
+    std::uint64_t packets_refused = 0;
+  };
+  std::optional<BusSecret> bus_secret;
   // CPU, seconds.
   double cpu_system = 0;
   double cpu_user = 0;

@@ -85,7 +85,7 @@ std::optional<PacketFault> check_header(const wire::Header& wire_header, Packet&
 
   const auto host = parse_host(wire::text(wire_header.ip));
   packet.port = static_cast<std::uint16_t>(wire::number(wire_header.port));
-  packet.plain_port = static_cast<std::uint16_t>(wire::number(wire_header.plain_port));
+  packet.other_port = static_cast<std::uint16_t>(wire::number(wire_header.other_port));
   packet.bus_port = static_cast<std::uint16_t>(wire::number(wire_header.bus_port));
   if (!host || packet.bus_port == 0) return PacketFault::kAddress;
   packet.ip = *host;
@@ -327,6 +327,7 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   packet.marked = wire::text(header.mark) == wire::kSkeinMark;
   const auto own_flags = static_cast<std::uint8_t>(packet.marked ? header.own_flags[0] : 0);
   packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
+  packet.port_is_tls = (own_flags & wire::kPortIsTls) != 0;
   packet.disk_fails = (own_flags & wire::kDiskFails) != 0;
   if (packet.marked ? !is_checksum_right(bytes, header) : has_damaged_mark(header))
     return PacketFault::kChecksum;
@@ -354,7 +355,7 @@ GossipEntry Packet::gossip(std::size_t index) const {
   result.ip = parse_host(wire::text(entry.ip)).value_or(std::string_view());
   result.port = u16(entry.port);
   result.bus_port = u16(entry.bus_port);
-  result.plain_port = u16(entry.plain_port);
+  result.other_port = u16(entry.other_port);
   result.flags = NodeFlags::from_wire(u16(entry.flags));
   return result;
 }

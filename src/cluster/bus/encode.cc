@@ -31,7 +31,7 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   wire::set_number(header.version, wire::kVersion);
   wire::set_number(header.type, static_cast<std::uint16_t>(from.type));
   wire::set_number(header.port, from.port);
-  wire::set_number(header.plain_port, from.plain_port);
+  wire::set_number(header.other_port, from.other_port);
   wire::set_number(header.bus_port, from.bus_port);
   wire::set_number(header.current_epoch, from.current_epoch.value);
   wire::set_number(header.config_epoch, from.config_epoch.value);
@@ -49,8 +49,9 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   if (from.forced) flags |= wire::kForceAck;
   if (from.understands_extensions) flags |= wire::kExtensionData;
   header.message_flags[0] = static_cast<char>(flags);
-  header.own_flags[0] = static_cast<char>((from.hears_key_events ? wire::kHearsKeyEvents : 0) |
-                                          (from.disk_fails ? wire::kDiskFails : 0));
+  header.own_flags[0] =
+      static_cast<char>((from.hears_key_events ? wire::kHearsKeyEvents : 0) |
+                        (from.disk_fails ? wire::kDiskFails : 0) | (from.port_is_tls ? wire::kPortIsTls : 0));
   return bytes;
 }
 
@@ -74,7 +75,7 @@ void append_gossip(std::string& bytes, const GossipEntry& from) {
   wire::set_number(entry.port, from.port);
   wire::set_number(entry.bus_port, from.bus_port);
   wire::set_number(entry.flags, from.flags.wire());
-  wire::set_number(entry.plain_port, from.plain_port);
+  wire::set_number(entry.other_port, from.other_port);
   append(bytes, entry);
 }
 

@@ -15,6 +15,13 @@ namespace skein::wire {
 template <std::size_t N>
 using Bytes = std::array<char, N>;
 
+// Zeros but on the way between two nodes that have a secret (link_guard.h).
+struct Seal {
+  Bytes<1> flags;
+  std::array<Bytes<2>, 2> secrets;  // the numbers of the sender's, the one that has signed first; 0: none
+  Bytes<16> tag;
+};
+
 struct Header {
   Bytes<4> signature;
   Bytes<4> total_length;
@@ -30,11 +37,11 @@ struct Header {
   Bytes<40> replica_of;
   Bytes<46> ip;
   Bytes<2> extensions;
-  Bytes<4> mark;  // the first nine of thirty reserved bytes are Skein's
+  Bytes<4> mark;  // from here on thirty bytes that Redis has reserved
   Bytes<4> checksum;
   Bytes<1> own_flags;
-  Bytes<21> reserved;
-  Bytes<2> plain_port;
+  Seal seal;
+  Bytes<2> other_port;
   Bytes<2> bus_port;
   Bytes<2> flags;
   Bytes<1> state;
@@ -58,7 +65,8 @@ static_assert(offsetof(Header, extensions) == 2214);
 static_assert(offsetof(Header, mark) == 2216);
 static_assert(offsetof(Header, checksum) == 2220);
 static_assert(offsetof(Header, own_flags) == 2224);
-static_assert(offsetof(Header, plain_port) == 2246);
+static_assert(offsetof(Header, seal) == 2225);
+static_assert(offsetof(Header, other_port) == 2246);
 static_assert(offsetof(Header, bus_port) == 2248);
 static_assert(offsetof(Header, flags) == 2250);
 static_assert(offsetof(Header, state) == 2252);
@@ -72,7 +80,7 @@ struct Gossip {
   Bytes<2> port;
   Bytes<2> bus_port;
   Bytes<2> flags;
-  Bytes<2> plain_port;
+  Bytes<2> other_port;
   Bytes<2> reserved;
 };
 static_assert(sizeof(Gossip) == 104);
@@ -82,7 +90,15 @@ static_assert(offsetof(Gossip, ip) == 48);
 static_assert(offsetof(Gossip, port) == 94);
 static_assert(offsetof(Gossip, bus_port) == 96);
 static_assert(offsetof(Gossip, flags) == 98);
-static_assert(offsetof(Gossip, plain_port) == 100);
+static_assert(offsetof(Gossip, other_port) == 100);
+
+// No packet: it asks the other end of a link to sign.
+struct Challenge {
+  Bytes<4> signature;
+  Bytes<4> taken;  // unsigned packets before the first that was dropped; kTakesAll where none is
+  Bytes<16> nonce;
+};
+static_assert(sizeof(Challenge) == 24);
 
 struct ExtensionHead {
   Bytes<4> length;  // of head and value, a multiple of eight
@@ -163,6 +179,8 @@ static_assert(sizeof(ModuleHead) == 13);
 
 inline constexpr std::string_view kSignature = "RCmb";
 inline constexpr std::string_view kSkeinMark = "SkCR";
+inline constexpr std::string_view kChallengeSignature = "SkA1";
+inline constexpr std::uint32_t kTakesAll = 0xffffffff;
 inline constexpr std::uint16_t kVersion = 1;
 
 // Skein's own have numbers far above those that Redis and Valkey give out in turn.
@@ -190,6 +208,12 @@ inline constexpr std::uint16_t kReadsLightHeaders = 1u << 11;
 // Bits of Skein's own flags.
 inline constexpr std::uint8_t kHearsKeyEvents = 1;
 inline constexpr std::uint8_t kDiskFails = 2;
+inline constexpr std::uint8_t kPortIsTls = 4;
+inline constexpr std::uint8_t kOffersToSign = 8;  // link_guard.h
+
+// Bits of Seal's flags.
+inline constexpr std::uint8_t kIsSigned = 1;
+inline constexpr std::uint8_t kRequiresSecret = 2;
 
 // Bits of HeldData's flags.
 inline constexpr std::uint8_t kDataIsLost = 1;

@@ -333,13 +333,15 @@ Result<std::int64_t> Commands::count_failure_reports(std::string_view id, Now no
       count_fail_reports(health(*named), topology_, now.mono, settings_.node_timeout));
 }
 
-Result<std::vector<std::string>> Commands::replicas(std::string_view id, Now now) const {
+Result<std::vector<std::string>> Commands::replicas(std::string_view id, Now now,
+                                                    bool client_uses_tls) const {
   const auto named = find_named(id, "Unknown node");
   if (!named) return named.error();
   if (topology_.node(*named).is_replica()) return refusal("The specified node is not a master");
   std::vector<std::string> lines;
   for (const NodeIndex index : topology_.replicas_of(*named)) {
-    lines.push_back(format_node_line(topology_, index, {}, uses_.views.line_facts(index, now), false));
+    lines.push_back(format_node_line(topology_, index, {}, uses_.views.line_facts(index, now),
+                                     port_kind(client_uses_tls)));
   }
   return lines;
 }

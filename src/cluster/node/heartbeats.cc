@@ -114,7 +114,7 @@ GossipEntry Heartbeats::gossip_about(NodeIndex index, Now now) const {
           .ip = node.address.ip,
           .port = node.address.port,
           .bus_port = node.address.bus_port,
-          .plain_port = node.address.plain_port,
+          .other_port = node.address.other_port,
           .flags = node.flags};
 }
 
@@ -150,7 +150,8 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   if (shown != kSelf) header.replica_of = topology_.node(shown).id;
   header.ip = uses_.own_address.announced_host();
   header.port = node.address.port;
-  header.plain_port = node.address.plain_port;
+  header.other_port = node.address.other_port;
+  header.port_is_tls = node.address.port_is_tls;
   header.bus_port = node.address.bus_port;
   header.flags = node.flags;
   header.state_ok = shared_.state == ClusterState::kOk;

@@ -19,6 +19,14 @@ Node fresh_self(Random& random) {
 Knowledge begin(NodeSettings settings, const std::optional<SavedState>& saved, Random random,
                 const SlotKeys& keys) {
   Topology topology = saved ? saved->topology : Topology(fresh_self(random));
+  // nodes.conf does not say of which kind a member's only port is; until its first PING it is like this
+  // node's.
+  if (saved && settings.is_base_tls()) {
+    saved->topology.for_each_node([&](NodeIndex index, const Node& node) {
+      if (node.address.other_port == 0)
+        topology.edit(index, [](Node& edited) { edited.address.port_is_tls = true; });
+    });
+  }
   return {std::move(settings), random, keys, std::move(topology)};
 }
 

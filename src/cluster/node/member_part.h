@@ -66,9 +66,10 @@ struct Arrival {
   Now now;
 
   // The address that the sender announces, or else calls from.
-  [[nodiscard]] NodeAddress sender_address() const {
-    return {std::string(packet.ip.empty() ? origin.remote_ip : packet.ip), packet.port, packet.plain_port,
-            packet.bus_port};
+  // Only a Skein says of which kind its base port is; that of others is of the kind of the bus.
+  [[nodiscard]] NodeAddress sender_address(const NodeSettings& settings) const {
+    return {std::string(packet.ip.empty() ? origin.remote_ip : packet.ip), packet.port, packet.other_port,
+            packet.bus_port, packet.marked ? packet.port_is_tls : settings.tls_cluster};
   }
 };
 

@@ -129,8 +129,9 @@ void ClusterNode::save_config(Now now) {
 Result<std::int64_t> ClusterNode::count_failure_reports(std::string_view id, Now now) {
   return member_->commands.count_failure_reports(id, now);
 }
-Result<std::vector<std::string>> ClusterNode::replicas(std::string_view id, Now now) const {
-  return member_->commands.replicas(id, now);
+Result<std::vector<std::string>> ClusterNode::replicas(std::string_view id, Now now,
+                                                       bool client_uses_tls) const {
+  return member_->commands.replicas(id, now, client_uses_tls);
 }
 
 std::string ClusterNode::nodes_text(Now now, bool client_uses_tls) const {

@@ -60,7 +60,7 @@ std::optional<Epoch> parse_epoch(std::string_view text) {
   return Epoch{*number};
 }
 
-// The host name, then name=value pairs of later versions, which say nothing this one needs.
+// The host name, then name=value pairs of later versions, of which this one needs the TLS port.
 Result<void> parse_names(std::string_view text, Node& node) {
   const auto end = std::min(text.find(','), text.size());
   node.hostname = text.substr(0, end);
@@ -71,6 +71,8 @@ Result<void> parse_names(std::string_view text, Node& node) {
     const auto equals = pair.find('=');
     if (equals == std::string_view::npos || equals == 0)
       return Error(fmt::format("malformed pair '{}'", pair));
+    if (pair.substr(0, equals) == "tls-port")
+      node.address.other_port = parse_port(pair.substr(equals + 1)).value_or(0);
     at = next;
   }
   return {};
@@ -94,7 +96,9 @@ Result<void> parse_address(std::string_view text, Node& node) {
   const auto bus_port = at == std::string_view::npos ? parse_port(std::to_string(*port + kBusPortAbove))
                                                      : parse_port(text.substr(at + 1));
   if (!bus_port) return malformed();
-  node.address = {std::string(ip), *port, 0, *bus_port};
+  const std::uint16_t tls_port = node.address.other_port;
+  node.address = {std::string(ip), *port, tls_port, *bus_port};
+  if (*port == 0 && tls_port != 0) node.address = {std::string(ip), tls_port, 0, *bus_port, true};
   return {};
 }
 

@@ -30,7 +30,7 @@ std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings) 
   header.type = MessageType::kPing;
   header.sender = *NodeId::parse(random.hex(NodeId::kSize));
   header.port = ports.port;
-  header.plain_port = ports.plain_port;
+  header.other_port = ports.other_port;
   header.bus_port = ports.bus_port;
   header.flags = NodeFlag::kPrimary | NodeFlag::kMyself;
   return encode_heartbeat(header, {}, {}, settings.mark_packets);

@@ -53,7 +53,7 @@ std::optional<std::string> format_target(const Node& node, EndpointType type, bo
   if (!node.address.is_known()) return std::nullopt;
   std::string target(preferred_endpoint(node, type));
   target += ':';
-  target += std::to_string(client_port(node, client_uses_tls));
+  target += std::to_string(node.address.port_for(port_kind(client_uses_tls)));
   return target;
 }
 

@@ -272,8 +272,4 @@ std::string_view preferred_endpoint(const Node& node, EndpointType type) {
   return "";
 }
 
-std::uint16_t client_port(const Node& node, bool client_uses_tls) {
-  return !client_uses_tls && node.address.plain_port != 0 ? node.address.plain_port : node.address.port;
-}
-
 }  // namespace skein

@@ -72,10 +72,12 @@ void links(Call& call, ClusterNode& member) {
 
 void myid(Call& call, ClusterNode& member) { call.reply.bulk(member.id().view()); }
 
-void nodes(Call& call, ClusterNode& member) { call.reply.verbatim("txt", member.nodes_text(call.now)); }
+void nodes(Call& call, ClusterNode& member) {
+  call.reply.verbatim("txt", member.nodes_text(call.now, call.session.uses_tls));
+}
 
 void replicas(Call& call, ClusterNode& member) {
-  const auto lines = member.replicas(call.arg(2), call.now);
+  const auto lines = member.replicas(call.arg(2), call.now, call.session.uses_tls);
   if (!lines) {
     call.reply.error(lines.error().message());
     return;
@@ -156,7 +158,7 @@ void write_slots_node(ReplyWriter& reply, const SlotsNode& node) {
 }
 
 void slots(Call& call, ClusterNode& member) {
-  const auto entries = member.slots_view();
+  const auto entries = member.slots_view(call.session.uses_tls);
   call.reply.array(entries.size());
   for (const SlotsEntry& entry : entries) {
     call.reply.array(2 + entry.nodes.size());

@@ -74,7 +74,7 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   to.field("process_id", facts.process_id);
   to.field("process_supervised", facts.supervised);
   to.field("run_id", facts.run_id);
-  to.field("tcp_port", settings.port);
+  to.field("tcp_port", settings.main_port());
   to.field("server_time_usec", facts.wall_micros);
   to.field("uptime_in_seconds", facts.uptime_seconds);
   to.field("uptime_in_days", facts.uptime_seconds / (24 * 3600));
@@ -87,6 +87,10 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   if (facts.shutdown_in_millis) to.field("shutdown_in_milliseconds", *facts.shutdown_in_millis);
   for (std::size_t i = 0; i < facts.listeners.size(); ++i)
     to.field(fmt::format("listener{}", i), facts.listeners[i]);
+  for (const InfoFacts::Certificate& certificate : facts.certificates) {
+    to.field(fmt::format("tls_{}_cert_serial", certificate.use), certificate.serial);
+    to.field(fmt::format("tls_{}_cert_expires_in_seconds", certificate.use), certificate.expires_in_seconds);
+  }
 }
 
 void write_clients_section(const InfoSource& from, InfoText& to) {

@@ -109,6 +109,15 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.decimals("instantaneous_input_repl_kbps", replication.input_kbps);
   to.decimals("instantaneous_output_repl_kbps", replication.output_kbps);
   to.field("rejected_connections", facts.connections_rejected);
+  if (!facts.certificates.empty()) {
+    to.field("tls_handshakes_waiting", facts.handshakes_waiting);
+    to.field("tls_handshakes_made", facts.handshakes_made);
+    to.field("tls_handshakes_failed", facts.handshakes_failed);
+  }
+  if (facts.bus_secret) {
+    to.field("cluster_secret_signers", facts.bus_secret->signers);
+    to.field("cluster_secret_packets_refused", facts.bus_secret->packets_refused);
+  }
   to.field("sync_full", replication.full_syncs);
   to.field("sync_partial_ok", replication.partial_syncs);
   to.field("sync_partial_err", replication.partial_refusals);

@@ -8,7 +8,7 @@ void ClientOutputs::expect_flush(Client& client) {
   if (client.life == Client::Life::kClosed || client.held_for != 0 || client.session.is_replica()) return;
   Output& output = client.session.output();
   if (output.empty() || !output.is_one_piece() || output.has_loans() || output.has_passed_bound()) return;
-  if (client.connection.is_open() && client.connection.is_plain() && !client.connection.waits_to_send())
+  if (client.connection.is_open() && !client.connection.waits_to_send())
     expected_.push_back({&client.connection, &output});
 }
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/cluster/node/doctor.h>
 #include <skein/cluster/node/slot_changes.h>
 #include <skein/server/process/process.h>
 
@@ -34,6 +35,10 @@ std::string_view describe(BusTrouble trouble) {
       return "the other end does not read, and more waits for it than it may be owed";
     case BusTrouble::kCrowdedOut: return "no member has spoken by it, and there are many newer ones";
     case BusTrouble::kNoMember: return "no member has spoken by it within the node timeout";
+    case BusTrouble::kUnsigned: return "a packet is not signed with cluster-secret";
+    case BusTrouble::kWrongSecret: return "a packet is signed with another cluster-secret, or is forged";
+    case BusTrouble::kSecretAsked: return "the other end asks for a cluster-secret, and this node has none";
+    case BusTrouble::kOldWay: return "the settings of TLS or of the secret have changed";
   }
   return "";
 }
@@ -69,14 +74,18 @@ Result<std::unique_ptr<ClusterRunner>> ClusterRunner::start(asio::io_context& lo
                                                             Keyspace& keyspace, JobThread& jobs,
                                                             ClusterOwner& owner) {
   if (auto usable = check_cluster_ports(config.settings()); !usable) return usable.error();
+  auto secrets = read_bus_secrets(config.settings());
+  if (!secrets) return secrets.error();
   auto loaded = NodesFile::load(config->cluster_config_file);
   if (!loaded) return loaded.error();
   if (loaded->saved) {
-    if (auto alone = check_no_twin(*loaded->saved, config.settings(), loaded->file->path()); !alone)
+    const BusSettings bus = bus_settings(config.settings(), descriptor_limit(), *secrets);
+    if (auto alone = check_no_twin(loop, *loaded->saved, config.settings(), bus, loaded->file->path());
+        !alone)
       return alone.error();
   }
   std::unique_ptr<ClusterRunner> runner(
-      new ClusterRunner(loop, config, keyspace, jobs, owner, std::move(*loaded)));
+      new ClusterRunner(loop, config, keyspace, jobs, owner, std::move(*loaded), std::move(*secrets)));
   if (auto listening = runner->bus_.listen(config->bind, runner->bus_port_); !listening) {
     return listening.error().within("cluster bus");
   }
@@ -88,7 +97,8 @@ Result<std::unique_ptr<ClusterRunner>> ClusterRunner::start(asio::io_context& lo
 }
 
 ClusterRunner::ClusterRunner(asio::io_context& loop, const Config& config, Keyspace& keyspace,
-                             JobThread& jobs, ClusterOwner& owner, NodesFile::Loaded loaded)
+                             JobThread& jobs, ClusterOwner& owner, NodesFile::Loaded loaded,
+                             std::vector<std::string> secrets)
     : config_(config),
       keyspace_(keyspace),
       jobs_(jobs),
@@ -96,10 +106,11 @@ ClusterRunner::ClusterRunner(asio::io_context& loop, const Config& config, Keysp
       file_(std::move(loaded.file)),
       bus_port_(bus_port(config.settings())),
       bound_ips_(bound_ips(config->bind)),
+      secrets_(std::move(secrets)),
       router_(keyspace, config.settings()),
       node_(std::make_unique<ClusterNode>(member_settings(), std::move(loaded.saved), Random::from_system(),
                                           static_cast<const SlotKeys&>(*this), read_clocks())),
-      bus_(loop, *this, bus_settings(config.settings(), descriptor_limit())),
+      bus_(loop, *this, bus_settings(config.settings(), descriptor_limit(), secrets_)),
       timer_(loop),
       wake_timer_(loop) {}
 
@@ -115,9 +126,35 @@ void ClusterRunner::stop() {
 }
 
 void ClusterRunner::apply_settings() {
-  bus_.set(bus_settings(config_.settings(), descriptor_limit()));
+  bus_.set(bus_settings(config_.settings(), descriptor_limit(), secrets_));
   node_->on_settings(member_settings(), read_clocks());
   carry_out_effects(false);
+}
+
+Result<void> ClusterRunner::read_secrets() {
+  auto secrets = read_bus_secrets(config_.settings());
+  if (!secrets) return secrets.error();
+  if (*secrets != secrets_)
+    owner_.log(EventLevel::kNotice,
+               fmt::format("The secrets of the bus have changed: {} now", secrets->size()));
+  secrets_ = std::move(*secrets);
+  return {};
+}
+
+std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const {
+  if (bus_.secrets().empty()) return std::nullopt;
+  const SecretStanding& own = bus_.secrets().standing();
+  NodeCondition::BusSecret secret{.is_required = own.is_required, .has_second = own.numbers[1] != 0};
+  const Topology& topology = node_->topology();
+  topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == kSelf || node.in_handshake()) return;
+    const SecretStanding* const theirs = bus_.signers().standing_of(node.id);
+    secret.members.push_back({.name = name_node(node),
+                              .has_first = theirs != nullptr && theirs->has(own.numbers[0]),
+                              .has_second = theirs != nullptr && theirs->has(own.numbers[1]),
+                              .signs_with_first = theirs != nullptr && theirs->numbers[0] == own.numbers[0]});
+  });
+  return secret;
 }
 
 Result<void> ClusterRunner::follow_directory() {
@@ -247,6 +284,11 @@ void ClusterRunner::on_bus_packet(BusKey link, std::string_view remote_ip, std::
   carry_out_effects(false);
 }
 
+void ClusterRunner::on_bus_handshake_failed(std::string_view peer, std::string_view why) {
+  owner_.log_outsider("TLS handshakes of the bus that fail", EventLevel::kWarning,
+                      fmt::format("No cluster bus link with {}: {}", peer, why));
+}
+
 void ClusterRunner::on_bus_accept_failed(std::string_view why) {
   owner_.log_outsider("bus links that cannot be taken", EventLevel::kWarning,
                       fmt::format("Accepting cluster bus link: accept: {}", why));
@@ -255,8 +297,12 @@ void ClusterRunner::on_bus_accept_failed(std::string_view why) {
 // Anybody who finds the port can cause this, as often as he likes.
 void ClusterRunner::on_bus_trouble(BusKey link, BusTrouble trouble) {
   const bool is_members = link_of(link).is_inbound() ? bus_.is_vouched_for(link) : true;
-  const EventLevel level =
-      trouble == BusTrouble::kOverLimit && is_members ? EventLevel::kWarning : EventLevel::kVerbose;
+  const bool is_of_secret = trouble == BusTrouble::kUnsigned || trouble == BusTrouble::kWrongSecret ||
+                            trouble == BusTrouble::kSecretAsked;
+  const EventLevel level = (trouble == BusTrouble::kOverLimit || is_of_secret) && is_members
+                               ? EventLevel::kWarning
+                           : is_of_secret ? EventLevel::kNotice
+                                          : EventLevel::kVerbose;
   const std::string_view why = describe(trouble);
   owner_.log_outsider(why, level, fmt::format("Closing cluster bus link {}: {}", link, why));
 }

@@ -8,7 +8,9 @@
 #include <skein/base/random.h>
 #include <skein/cluster/node/saved_state.h>
 #include <skein/cluster/node/twin_probe.h>
+#include <skein/config/bus_secrets.h>
 #include <skein/config/settings.h>
+#include <skein/disk/file_reader.h>
 #include <skein/net/bus_probe.h>
 
 namespace skein {
@@ -24,6 +26,8 @@ std::string loopback_address(const std::vector<std::string>& bind) {
   return address.starts_with("127.") ? address : "";
 }
 
+std::uint16_t base_port(const Settings& s) { return node_settings(s, 0).base_port(); }
+
 milliseconds capped(milliseconds span) { return std::chrono::duration_cast<milliseconds>(as_timeout(span)); }
 
 }  // namespace
@@ -34,6 +38,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.tls_port = s.tls_port;
   node.bus_port = listening_at;
   node.tls_cluster = s.tls_cluster;
+  node.tls_replication = s.tls_replication;
   node.announce_ip = s.cluster_announce_ip;
   node.announce_hostname = s.cluster_announce_hostname;
   node.announce_port = s.cluster_announce_port;
@@ -53,7 +58,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
 // Links leave a quarter of the descriptors to clients. Nodes that join send from links of strangers, so there
 // must be some of them; but they take from what is kept beside the places of clients, which is little where
 // descriptors are few.
-BusSettings bus_settings(const Settings& s, std::uint64_t descriptors) {
+BusSettings bus_settings(const Settings& s, std::uint64_t descriptors, std::span<const std::string> secrets) {
   constexpr std::uint64_t kShareOfStrangers = 64;
   const milliseconds timeout = capped(s.cluster_node_timeout);
   return {.backlog = s.tcp_backlog,
@@ -65,7 +70,31 @@ BusSettings bus_settings(const Settings& s, std::uint64_t descriptors) {
           .keepalive = 2 * timeout,
           .max_strangers = std::clamp<std::uint64_t>(descriptors / kShareOfStrangers, 16, 128),
           .max_links = std::max<std::uint64_t>(descriptors / 4 * 3, 32),
-          .strangers_patience = std::max(timeout, milliseconds{1000})};
+          .strangers_patience = std::max(timeout, milliseconds{1000}),
+          .calls_with_tls = s.tls_cluster,
+          .takes_plain = !s.tls_cluster || s.tls_cluster_accept_plain,
+          .secrets =
+              std::make_shared<BusSecrets>(secrets, s.cluster_secret_mode == ClusterSecretMode::kRequire)};
+}
+
+Result<std::vector<std::string>> read_bus_secrets(const Settings& s) {
+  constexpr std::size_t kLongestFile = 4096;
+  if (s.cluster_secret_file.empty()) return s.cluster_secret;
+  if (!s.cluster_secret.empty())
+    return Error("cluster-secret and cluster-secret-file are both set, and only one may be");
+  const std::string name = "cluster-secret-file " + s.cluster_secret_file;
+  const auto file = FileReader::open(s.cluster_secret_file);
+  if (!file) return file.error().within("cluster-secret-file");
+  if (file->size() > kLongestFile) return Error("it is longer than 4 KiB").within(name);
+  std::string text(file->size(), '\0');
+  const auto got = file->read_at(0, text);
+  if (!got) return got.error().within(name);
+  text.resize(*got);
+  auto secrets = parse_bus_secrets(text);
+  if (!secrets) return secrets.error().within(name);
+  // A file that is being written must not open the bus.
+  if (secrets->empty()) return Error("there is no secret in it").within(name);
+  return secrets;
 }
 
 std::vector<std::string> bound_ips(const std::vector<std::string>& bind) {
@@ -82,29 +111,30 @@ std::vector<std::string> bound_ips(const std::vector<std::string>& bind) {
 }
 
 std::uint16_t bus_port(const Settings& s) {
-  return s.cluster_port != 0 ? s.cluster_port : static_cast<std::uint16_t>(s.port + kBusPortAbove);
+  return s.cluster_port != 0 ? s.cluster_port : static_cast<std::uint16_t>(base_port(s) + kBusPortAbove);
 }
 
 Result<void> check_cluster_ports(const Settings& s) {
-  if (s.port == 0) return Error("cluster mode needs a port for clients: port is 0");
+  if (s.main_port() == 0) return Error("cluster mode needs a port for clients: port is 0");
   if (s.bind.empty()) return Error("No bind address is configured, but it is required for the Cluster bus.");
-  if (s.cluster_port == 0 && s.port + kBusPortAbove > 65535) {
+  if (s.cluster_port == 0 && base_port(s) + kBusPortAbove > 65535) {
     return Error(
         fmt::format("port {} is too high for cluster mode: the bus listens on port + {}, which must be at "
                     "most 65535, unless cluster-port names another",
-                    s.port, kBusPortAbove));
+                    base_port(s), kBusPortAbove));
   }
   return {};
 }
 
-Result<void> check_no_twin(const SavedState& saved, const Settings& settings, const std::string& file) {
+Result<void> check_no_twin(asio::io_context& loop, const SavedState& saved, const Settings& settings,
+                           const BusSettings& bus, const std::string& file) {
   const NodeSettings own = node_settings(settings, bus_port(settings));
   const auto there = choose_twin_address(saved, own, listening_ips(settings.bind));
   if (!there) return {};
   Random random = Random::from_system();
-  const auto answer = ask_bus({.host = there->ip,
+  const auto answer = ask_bus(loop.get_executor(), bus,
+                              {.host = there->ip,
                                .port = there->bus_port,
-                               .source_address = settings.bind_source_addr,
                                .packet = encode_ping_of_nobody(random, own),
                                .timeout = kTwinTimeout});
   if (!answer || judge_twin_answer(*answer, saved.topology.self().id) != TwinVerdict::kOwnIdAnswers)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,10 @@ struct Settings;
 // `listening_at`: where the bus listens, which a later change of `port` does not move.
 [[nodiscard]] NodeSettings node_settings(const Settings& settings, std::uint16_t listening_at);
 // `descriptors`: how many this process may have open.
-[[nodiscard]] BusSettings bus_settings(const Settings& settings, std::uint64_t descriptors);
+[[nodiscard]] BusSettings bus_settings(const Settings& settings, std::uint64_t descriptors,
+                                       std::span<const std::string> secrets);
+// Of `cluster-secret`, or of its file.
+[[nodiscard]] Result<std::vector<std::string>> read_bus_secrets(const Settings& settings);
 // The only addresses that listening on `bind` means; none where it means all of some network. One that may be
 // missing
 // ("-10.0.0.5") stands at the end.
@@ -29,7 +33,8 @@ struct Settings;
 
 // Refuses to start when another node answers under the identity in `file`: the file was
 // copied. Asks only when the saved address is not this node's own; blocks for two seconds at most.
-[[nodiscard]] Result<void> check_no_twin(const SavedState& saved, const Settings& settings,
+[[nodiscard]] Result<void> check_no_twin(asio::io_context& loop, const SavedState& saved,
+                                         const Settings& settings, const BusSettings& bus,
                                          const std::string& file);
 
 }  // namespace skein

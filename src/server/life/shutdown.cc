@@ -174,15 +174,14 @@ void Shutdown::on_handover_ended(const HandoverEnded& outcome) {
 void Shutdown::ask_to_take_over(const HandoverEnded::AskAsClient& whom) {
   const std::string name = fmt::format("{}:{}", whom.ip, whom.port);
   parts_.log.notice(fmt::format("Asking {} to take over", name));
-  takeover_request_ = TakeoverRequest::send(parts_.loop,
-                                            {.host = whom.ip,
-                                             .port = whom.port,
-                                             .source = parts_.config->bind_source_addr,
-                                             .user = parts_.config->masteruser,
-                                             .password = parts_.config->masterauth},
-                                            [this, name](const std::string& why) {
-                                              on_not_handed_over(fmt::format("{}: {}", name, why));
-                                            });
+  takeover_request_ = TakeoverRequest::send(
+      parts_.loop,
+      {.host = whom.ip,
+       .port = whom.port,
+       .way = {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication},
+       .user = parts_.config->masteruser,
+       .password = parts_.config->masterauth},
+      [this, name](const std::string& why) { on_not_handed_over(fmt::format("{}: {}", name, why)); });
 }
 
 // The other members are to remember this node as a primary that has gone: nothing is said any more. Writers
@@ -304,7 +303,7 @@ void Shutdown::finish() {
 }
 
 void Shutdown::stop_serving() {
-  parts_.front.listeners.close();
+  parts_.front.stop_listening();
   parts_.replication.stop();
   parts_.front.turns.close_all();
   if (parts_.role.is_in_cluster()) parts_.role.cluster().stop();

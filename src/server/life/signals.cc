@@ -12,6 +12,7 @@
 #include <skein/server/process/stop_signals.h>
 
 #include "departure.h"
+#include "setting_effects.h"
 #include "shutdown.h"
 
 namespace skein {
@@ -29,6 +30,7 @@ void Signals::wait_for_signal() {
     if (error) return;
     if (signal_ == SIGHUP) {
       reopen_log();
+      read_files_again();
     } else {
       on_stop_signal(signal_);
     }
@@ -67,6 +69,11 @@ void Signals::on_stop_signal(int signal) {
   } else {
     serve_on();
   }
+}
+
+void Signals::read_files_again() {
+  if (parts_.turn.is_held()) return parts_.turn.postpone([this] { read_files_again(); });
+  parts_.settings_effects.read_files_again();
 }
 
 void Signals::reopen_log() {

@@ -10,6 +10,7 @@ namespace skein {
 
 class Config;
 class Log;
+class SettingEffects;
 class Shutdown;
 class Turn;
 struct Departure;
@@ -23,6 +24,7 @@ class Signals {
     Turn& turn;
     Shutdown& shutdown;
     const Departure& departure;
+    SettingEffects& settings_effects;
   };
   explicit Signals(Parts parts) : parts_(parts), signals_(parts.loop) {}
 
@@ -32,6 +34,7 @@ class Signals {
   void wait_for_signal();
   void on_stop_signal(int signal);
   void reopen_log();
+  void read_files_again();
 
   Parts parts_;
   asio::posix::stream_descriptor signals_;

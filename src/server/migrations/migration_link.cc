@@ -14,7 +14,8 @@ namespace {
 
 // Nobody listens: redis finds that out when it writes, and says so.
 MigrationLink::Step step_of(DialEnd end) {
-  return end == DialEnd::kNoConnection ? MigrationLink::Step::kWriting : MigrationLink::Step::kFinding;
+  return end == DialEnd::kNoConnection || end == DialEnd::kNoHandshake ? MigrationLink::Step::kWriting
+                                                                       : MigrationLink::Step::kFinding;
 }
 
 }  // namespace
@@ -26,14 +27,14 @@ std::uint16_t MigrationLink::port_number() const {
   return static_cast<std::uint16_t>(parse_uint64(port_).value_or(0));
 }
 
-void MigrationLink::connect(User& user, const std::string& source) {
+void MigrationLink::connect(User& user, const DialWay& way) {
   user_ = &user;
   // It would be taken for this host.
   if (host_.empty()) {
     fail_later(Step::kFinding);
     return;
   }
-  dialer_ = std::make_shared<Dialer>(stream_.executor(), Dialer::Sources{.any = source, .loopback = {}});
+  dialer_ = std::make_shared<Dialer>(stream_.executor(), way);
   dialer_->start(host_, port_number(),
                  [self = shared_from_this()](DialEnd end, LoopStream stream, const std::string&) {
                    self->dialer_.reset();
@@ -117,9 +118,9 @@ void MigrationLink::take_input() {
   if (user_ != nullptr && !reading_) read();
 }
 
-std::optional<MigrationLink::Step> MigrationLink::connect_now(const std::string& source, MonoTime deadline) {
+std::optional<MigrationLink::Step> MigrationLink::connect_now(const DialWay& way, MonoTime deadline) {
   if (host_.empty()) return Step::kFinding;
-  DialledNow dialled = dial_now(host_, port_number(), source, deadline);
+  DialledNow dialled = dial_now(stream_.executor(), host_, port_number(), way, deadline);
   if (dialled.end != DialEnd::kConnected) return step_of(dialled.end);
   stream_ = LoopStream(stream_.executor(), std::move(dialled.stream));
   return std::nullopt;

@@ -7,6 +7,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/base/text.h>
 #include <skein/config/config.h>
 #include <skein/server/clients/gate_mask.h>
 
@@ -98,9 +99,18 @@ void Migrations::begin(Flight& flight) {
     flight.link->use(flight);
     send(flight);
   } else {
-    flight.link->connect(flight, parts_.config->bind_source_addr);
+    flight.link->connect(flight, way_to(flight.what));
   }
   arm_timer(give_up_at(flight));
+}
+
+// A tool that asks over TLS is told TLS ports, and names these, whatever the bus speaks.
+DialWay Migrations::way_to(const Migration& migration) const {
+  const Settings& settings = parts_.config.settings();
+  const Router* const router = settings.uses_tls() ? parts_.facts.router : nullptr;
+  const bool must =
+      router != nullptr && router->is_tls_only(migration.host, parse_uint64(migration.port).value_or(0));
+  return {.source = settings.bind_source_addr, .uses_tls = settings.tls_cluster || must};
 }
 
 void Migrations::send(Flight& flight) {
@@ -261,7 +271,7 @@ std::size_t Migrations::cached_connections() const {
 
 std::shared_ptr<MigrationLink> Migrations::link_to(const Migration& migration) {
   const auto at = std::find_if(idle_.rbegin(), idle_.rend(), [&](const auto& link) {
-    return link->leads_to(migration.host, migration.port);
+    return link->leads_to(migration.host, migration.port) && link->uses_tls() == way_to(migration).uses_tls;
   });
   if (at == idle_.rend()) return std::make_shared<MigrationLink>(parts_.loop, migration.host, migration.port);
   auto link = std::move(*at);
@@ -338,7 +348,7 @@ Migrated Migrations::bring_over(const Migration& migration) {
   for (bool may_retry = true;; may_retry = false) {
     const auto link = link_to(migration);
     std::optional<Step> failed;
-    if (!link->is_up()) failed = link->connect_now(settings.bind_source_addr, deadline);
+    if (!link->is_up()) failed = link->connect_now(way_to(migration), deadline);
     MigrationExchange exchange(migration, link->selected_db);
     if (!failed) failed = link->send_now(exchange.head(), migration.requests, deadline);
     auto state = MigrationExchange::State::kGoesOn;

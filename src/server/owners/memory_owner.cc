@@ -26,7 +26,8 @@ bool MemoryOwner::may_evict() const {
 std::size_t MemoryOwner::uncounted() const {
   const std::size_t bus = parts_.role.is_in_cluster() ? parts_.role.cluster().buffered() : 0;
   return parts_.front.turns.unsent() + parts_.front.turns.unexecuted() +
-         parts_.replication.memory_beyond_backlog() + bus + parts_.scripts.engines_memory();
+         parts_.replication.memory_beyond_backlog() + bus + parts_.scripts.engines_memory() +
+         parts_.front.tls.figures().memory;
 }
 
 bool MemoryOwner::frees_pending() const { return parts_.lazy_free.frees_tables(); }

@@ -23,7 +23,7 @@ std::shared_ptr<TakeoverRequest> TakeoverRequest::send(asio::io_context& loop, c
                                                        std::function<void(const std::string&)> refused) {
   std::shared_ptr<TakeoverRequest> request(new TakeoverRequest(target, std::move(refused)));
   request->socket_ = std::make_shared<PrimarySocket>(loop, *request);
-  request->socket_->connect(target.host, target.port, target.source, seconds{0});
+  request->socket_->connect(target.host, target.port, target.way, seconds{0});
   return request;
 }
 

@@ -17,6 +17,7 @@
 
 #include "front.h"
 #include "life/departure.h"
+#include "node/certificates.h"
 #include "node/memory_limit.h"
 #include "node/role.h"
 
@@ -35,12 +36,13 @@ milliseconds at_least_none(nanoseconds span) {
 
 NodeCondition ConditionSource::condition() {
   NodeCondition node;
-  node.port = parts_.config->port;
+  node.port = parts_.config->main_port();
   node.is_replica = parts_.role.is_replica();
   node.in_cluster = parts_.role.is_in_cluster();
   note_files(node);
   note_clients(node);
   note_replication(node);
+  note_encryption(node);
   return node;
 }
 
@@ -89,6 +91,28 @@ void ConditionSource::note_clients(NodeCondition& node) {
     node.ends_within = at_least_none(parts_.departure.ending.deadline() - now);
   if (parts_.departure.refused_at && now - *parts_.departure.refused_at < kRefusalIsNews)
     node.end_refused_before = at_least_none(now - *parts_.departure.refused_at);
+}
+
+void ConditionSource::note_encryption(NodeCondition& node) const {
+  const Settings& settings = parts_.config.settings();
+  if (parts_.role.is_in_cluster()) {
+    const ClusterRunner& cluster = parts_.role.cluster();
+    node.bus_secret = cluster.secret_condition();
+    if (settings.tls_cluster && settings.tls_cluster_accept_plain)
+      node.plain_bus_links = cluster.bus().plain_link_count();
+  }
+  const TlsContext* const context = parts_.certificates.context();
+  if (context == nullptr) return;
+  const auto note = [&, now = read_wall_clock()](const CertificateFacts& certificate) {
+    node.certificates.push_back({certificate.file, std::chrono::ceil<seconds>(certificate.valid_from - now),
+                                 std::chrono::floor<seconds>(certificate.valid_until - now)});
+  };
+  note(context->server_certificate());
+  note(context->client_certificate());
+  if (const auto& authority = context->authority()) note(*authority);
+  if (!context->client_certificate().may_call && (settings.tls_cluster || settings.tls_replication))
+    node.certificate_not_for_calls = context->client_certificate().file;
+  node.certificate_trouble = parts_.certificates.trouble();
 }
 
 void ConditionSource::note_replication(NodeCondition& node) {

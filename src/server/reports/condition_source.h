@@ -6,6 +6,7 @@
 namespace skein {
 
 class AppendOnly;
+class Certificates;
 class Config;
 class Front;
 class Loading;
@@ -31,6 +32,7 @@ class ConditionSource {
     SentinelHandover& sentinels;
     const Departure& departure;
     LongCalls& long_calls;
+    const Certificates& certificates;
   };
   explicit ConditionSource(Parts parts) : parts_(parts) {}
 
@@ -40,6 +42,7 @@ class ConditionSource {
   void note_files(NodeCondition& node);
   void note_clients(NodeCondition& node);
   void note_replication(NodeCondition& node);
+  void note_encryption(NodeCondition& node) const;
 
   Parts parts_;
 };

@@ -23,6 +23,7 @@
 #include "front.h"
 #include "life/departure.h"
 #include "node/active_expiry.h"
+#include "node/certificates.h"
 #include "node/lazy_free.h"
 #include "node/memory_limit.h"
 #include "node/role.h"
@@ -75,6 +76,7 @@ InfoFacts InfoSource::facts() {
   fill_server(facts);
   fill_memory(facts);
   fill_work(facts);
+  fill_encryption(facts);
   fill_processor_time(facts);
   return facts;
 }
@@ -102,7 +104,10 @@ void InfoSource::fill_server(InfoFacts& facts) {
   facts.wall_micros = read_wall_micros();
   facts.hz = parts_.cron.hz();
   for (const auto& address : parts_.front.listeners.tcp_addresses()) {
-    facts.listeners.push_back(fmt::format("name=tcp,bind={},port={}", address, settings.port));
+    if (settings.port != 0 || settings.tls_port == 0)
+      facts.listeners.push_back(fmt::format("name=tcp,bind={},port={}", address, settings.port));
+    if (settings.tls_port != 0)
+      facts.listeners.push_back(fmt::format("name=tls,bind={},port={}", address, settings.tls_port));
   }
   if (!settings.unixsocket.empty())
     facts.listeners.push_back(fmt::format("name=unix,bind={}", settings.unixsocket));
@@ -140,6 +145,22 @@ void InfoSource::fill_memory(InfoFacts& facts) {
       static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   facts.lazyfree_pending = parts_.lazy_free.pending();
   facts.lazyfreed = parts_.lazy_free.freed();
+}
+
+void InfoSource::fill_encryption(InfoFacts& facts) const {
+  if (parts_.role.is_in_cluster()) {
+    const Bus& bus = parts_.role.cluster().bus();
+    if (!bus.secrets().empty()) facts.bus_secret = {bus.signers().size(), bus.packets_refused()};
+  }
+  const TlsContext* const context = parts_.certificates.context();
+  if (context == nullptr) return;
+  const auto note = [&, now = read_wall_clock()](std::string_view use, const CertificateFacts& certificate) {
+    const seconds left = std::chrono::floor<seconds>(certificate.valid_until - now);
+    facts.certificates.push_back({use, certificate.serial, std::max<std::int64_t>(left.count(), 0)});
+  };
+  note("server", context->server_certificate());
+  note("client", context->client_certificate());
+  if (const auto& authority = context->authority()) note("ca", *authority);
 }
 
 void InfoSource::fill_work(InfoFacts& facts) {

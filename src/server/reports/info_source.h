@@ -10,6 +10,7 @@
 namespace skein {
 
 class ActiveExpiry;
+class Certificates;
 class Config;
 class Cron;
 class Front;
@@ -43,6 +44,7 @@ class InfoSource {
     ActiveExpiry& expiry;
     Cron& cron;
     const Departure& departure;
+    const Certificates& certificates;
   };
   explicit InfoSource(Parts parts);
 
@@ -60,6 +62,7 @@ class InfoSource {
   void fill_server(InfoFacts& facts);
   void fill_memory(InfoFacts& facts);
   void fill_work(InfoFacts& facts);
+  void fill_encryption(InfoFacts& facts) const;
 
   Parts parts_;
   MonoTime started_;

@@ -15,10 +15,10 @@ constexpr std::size_t kLongestReply = 1024UL * 1024;
 
 }  // namespace
 
-SentinelConnection::SentinelConnection(const asio::any_io_executor& executor, Dialer::Sources sources,
-                                       Hooks hooks, std::size_t most_parts)
+SentinelConnection::SentinelConnection(const asio::any_io_executor& executor, DialWay way, Hooks hooks,
+                                       std::size_t most_parts)
     : hooks_(std::move(hooks)),
-      dialer_(std::make_shared<Dialer>(executor, std::move(sources))),
+      dialer_(std::make_shared<Dialer>(executor, std::move(way))),
       stream_(executor),
       reader_(kLongestReply, most_parts) {}
 

@@ -21,7 +21,7 @@ constexpr seconds kCountsFor{60};
 
 // Servers may share a `dir`.
 std::string Resignation::place() const {
-  return (fs::path(settings_.dir) / fmt::format(".resigned-{}", settings_.port)).string();
+  return (fs::path(settings_.dir) / fmt::format(".resigned-{}", settings_.main_port())).string();
 }
 
 void Resignation::sign(const sentinel::Address& heir) {

@@ -36,10 +36,9 @@ void SentinelHandover::ask_next() {
   log_.notice(fmt::format("Asking the Sentinel at {}:{} for a failover of '{}'", hello.host, hello.port,
                           hello.shard));
   wish_.emplace(hello.shard, primary_);
-  Dialer::Sources sources;
-  sources.any = sources.loopback = settings_.bind_source_addr;
   connection_ = std::make_shared<SentinelConnection>(
-      loop_.get_executor(), std::move(sources),
+      loop_.get_executor(),
+      DialWay{.source = settings_.bind_source_addr, .uses_tls = settings_.tls_replication},
       SentinelConnection::Hooks{.on_reply = [this](const Reply& reply) { take(wish_->on_reply(reply)); },
                                 .on_closed = [this] { pass_over("the connection has failed"); }},
       kMostParts);

@@ -31,7 +31,7 @@ SentinelRunner::SentinelRunner(asio::io_context& loop, const Settings& settings,
       log_(logger),
       hooks_(std::move(hooks)),
       store_(std::make_unique<SentinelStateStore>(std::move(config_file),
-                                                  fmt::format("sentinel-{}.state", settings.port),
+                                                  fmt::format("sentinel-{}.state", settings.main_port()),
                                                   hooks_.with_users)),
       sentinel_(Random::from_system(), read_clocks()),
       timer_(loop) {}
@@ -60,7 +60,7 @@ Result<void> SentinelRunner::read(std::vector<ForeignLine> lines) {
 }
 
 Result<void> SentinelRunner::start() {
-  auto effects = sentinel_.start(settings_.port, read_clocks());
+  auto effects = sentinel_.start(settings_.replication_port(), read_clocks());
   if (auto saved = save_state(); !saved) return saved;
   carry_out(std::move(effects));
   tick_later();
@@ -155,10 +155,9 @@ Result<void> SentinelRunner::save_state() {
 
 void SentinelRunner::open(const sentinel::Open& open) {
   const Key key{open.link, open.channel};
-  Dialer::Sources sources;
-  sources.any = sources.loopback = settings_.bind_source_addr;
   const auto connection = std::make_shared<SentinelConnection>(
-      loop_.get_executor(), std::move(sources),
+      loop_.get_executor(),
+      DialWay{.source = settings_.bind_source_addr, .uses_tls = settings_.tls_replication},
       SentinelConnection::Hooks{.on_reply =
                                     [this, key](const Reply& reply) {
                                       carry_out(

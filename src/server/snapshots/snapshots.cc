@@ -335,7 +335,7 @@ class Snapshots::State {
     made.sync_on_the_way = settings.rdb_save_incremental_fsync;
     if (settings.set_proc_title && !title.empty()) {
       made.title = fmt::format("{} {}:{}{}", title, settings.bind.empty() ? "*" : settings.bind.front(),
-                               settings.port, settings.cluster_enabled ? " [cluster]" : "");
+                               settings.main_port(), settings.cluster_enabled ? " [cluster]" : "");
     }
     return made;
   }

@@ -1,14 +1,18 @@
 // A session of ioredis with a cluster: node ioredis_session.js <host:port> [password].
+// With $TLS_FILES, "certificate key authority", it speaks TLS.
 // Prints "ok" at its end; client_libs_test.py runs it.
 const assert = require('assert');
+const fs = require('fs');
 const Redis = require('ioredis');
 
 const [address, password] = process.argv.slice(2);
 const [host, port] = address.split(':');
 
+const [cert, key, ca] = (process.env.TLS_FILES || '').split(' ').filter(Boolean).map((path) => fs.readFileSync(path));
+
 async function session() {
   const cluster = new Redis.Cluster([{host, port: Number(port)}], {
-    redisOptions: {password: password || undefined},
+    redisOptions: {password: password || undefined, tls: cert && {cert, key, ca}},
     slotsRefreshTimeout: 30000,
   });
   cluster.on('error', (error) => { throw error; });

@@ -2,7 +2,6 @@
 """A cluster in odd moments: on its way back to redis-server, at new addresses, new, holding back, with a full disk."""
 
 import concurrent.futures
-import json
 import os
 import pathlib
 import shutil
@@ -16,15 +15,11 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from heir_test import has_slots, key_of  # noqa: E402
 from testbed import Cluster, Server, free_port, reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id, told  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.mounts import after, needs_mounts  # noqa: E402
 from testbed.replication import wait_caught_up, wait_link_up  # noqa: E402
 
 OURS, STOCK = server_binary(), reference_binary()
-
-
-def findings(server):
-    """By name."""
-    return {found["name"]: found for found in json.loads(told(server, "DOCTOR", "JSON"))["findings"]}
 
 
 class ClusterTest(unittest.TestCase):

@@ -81,10 +81,10 @@ class Configuration(ProcessTest):
         self.assertEqual("#not", self.config("masterauth"))
 
     @beyond_redis
-    def test_protection_that_does_not_act_yet_stops_the_start(self):
+    def test_tls_without_a_certificate_stops_the_start(self):
         for line in ("tls-port 6390", "tls-cluster yes"):
             with self.subTest(line):
-                self.assertIn(line.split()[0], self.refused(self.conf(line + "\n")))
+                self.assertIn("No tls-cert-file configured", self.refused(self.conf(line + "\n")))
 
     def test_renamed_commands(self):
         self.ready(self.spawn(self.conf("rename-command GET FETCH\nrename-command FLUSHALL \"\"\n")))

@@ -4,7 +4,6 @@
 redis-server 7.0 is the old replica. Newer ones are sockets that introduce themselves as those do.
 """
 
-import json
 import os
 import socket
 import sys
@@ -14,6 +13,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import wait_until  # noqa: E402
 from testbed.common_data import LIBRARY, assert_holds, fill_server, moment, read_all  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.psync import BareReplica  # noqa: E402
 from testbed.replication import follow, server_of, syncs, wait_caught_up, wait_link_up  # noqa: E402
 from testbed.resp import Closed, parse_reply, request_bytes  # noqa: E402
@@ -32,10 +32,6 @@ def reply(server, *words):
 
 def oldest_peer(server):
     return server.ask("CONFIG", "GET", "oldest-peer")[1][1].decode()
-
-
-def findings(server):
-    return {found["name"]: found for found in json.loads(server.ask("CLUSTER", "DOCTOR", "JSON"))["findings"]}
 
 
 def version_of(payload):

@@ -98,7 +98,8 @@ class Closed(Exception):
 class Connection:
     """One client: sends what it is told and gives back replies as the bytes they are."""
 
-    def __init__(self, port=None, host="127.0.0.1", path=None, timeout=None):
+    def __init__(self, port=None, host="127.0.0.1", path=None, timeout=None, tls=None):
+        """`tls` is an ssl.SSLContext."""
         timeout = patience(20) if timeout is None else timeout
         if path:
             self.socket = socket.socket(socket.AF_UNIX)
@@ -107,6 +108,8 @@ class Connection:
         else:
             self.socket = socket.create_connection((host, port), timeout=timeout)
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            if tls:
+                self.socket = tls.wrap_socket(self.socket)
         self.data = bytearray()
 
     def send(self, data):

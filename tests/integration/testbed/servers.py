@@ -38,6 +38,7 @@ class Server:
         self.host = host
         self.port = port or free_port((host,))
         self.password = password
+        self.tls = None  # the ssl.SSLContext of those who ask it
         self._owns_folder = folder is None
         self.folder = pathlib.Path(folder or tempfile.mkdtemp(prefix="skein-test-"))
         self.prefix = list(prefix)
@@ -86,7 +87,7 @@ class Server:
         if self.process.poll() is not None:
             raise AssertionError(f"{self.binary} ended with {self.process.returncode}:\n{self.log()}")
         try:
-            with Connection(self.port, self.host, timeout=2) as connection:
+            with Connection(self.port, self.host, timeout=2, tls=self.tls) as connection:
                 reply = connection.request("PING")
                 return not reply.startswith(b"-LOADING") and reply
         except Closed:
@@ -94,7 +95,7 @@ class Server:
 
     def connect(self, timeout=None):
         """A client, let in by password where there is one."""
-        connection = Connection(self.port, self.host, timeout=timeout)
+        connection = Connection(self.port, self.host, timeout=timeout, tls=self.tls)
         if self.password:
             connection.ask("AUTH", self.password)
         return connection

@@ -18,6 +18,7 @@ class ClusterWriter:
     def __init__(self, servers, prefix):
         self._entries = [(server.host, server.port) for server in servers]
         self._prefix = prefix
+        self._tls = servers[0].tls
         self._connections = {}
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
@@ -90,7 +91,8 @@ class ClusterWriter:
     def _send(self, address, key, value, asking):
         connection = self._connections.get(address)
         if connection is None:
-            connection = self._connections[address] = Connection(address[1], address[0], timeout=self.REPLY_TIMEOUT)
+            connection = self._connections[address] = Connection(address[1], address[0], timeout=self.REPLY_TIMEOUT,
+                                                                 tls=self._tls)
         if asking:
             connection.request("ASKING")
         return connection.request("SET", key, value)

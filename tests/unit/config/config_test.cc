@@ -171,14 +171,11 @@ TEST(ConfigSet, ProtectedAndLoading) {
   EXPECT_EQ(std::get<SetRefusal>(set_all(config, odd, {})).kind, SetRefusal::Kind::kSyntax);
 }
 
-// A directive that would stop the next start cannot be set while running either.
-TEST(ConfigSet, RefusedDirectives) {
+TEST(ConfigSet, AFileThatIsNamedAgainIsReadAgain) {
   Config config;
-  EXPECT_EQ(reply(config, {"tls-cert-file", "/x"}),
-            "-ERR CONFIG SET failed (possibly related to argument 'tls-cert-file') - Unable to update TLS "
-            "configuration. Check server logs.");
-  EXPECT_EQ(config->tls_cert_file, "");
-  EXPECT_EQ(reply(config, {"tls-port", "0"}), "+OK");
+  const std::vector<std::string_view> words{"tls-cert-file", "", "tls-ciphers", ""};
+  const auto outcome = set_all(config, words, {});
+  EXPECT_THAT(std::get<SettingsChange>(outcome).changed(), testing::ElementsAre(&directive("tls-cert-file")));
 }
 
 TEST(ConfigSet, SensitiveValues) {
@@ -187,6 +184,8 @@ TEST(ConfigSet, SensitiveValues) {
   const std::vector<std::string_view> others{"tls-key-file-pass", "x", "nosuch", "x", "requirepasss", "x"};
   EXPECT_EQ(sensitive_positions(others), (std::vector<std::size_t>{1, 5}))
       << "what is nearly one was meant as one";
+  const std::vector<std::string_view> unquoted{"cluster-secret", "old", "new"};
+  EXPECT_EQ(sensitive_positions(unquoted), (std::vector<std::size_t>{1, 2}));
 }
 
 TEST(ConfigGet, NamesGlobsAliasesAndCase) {

@@ -20,13 +20,20 @@ inline std::string fixture(const std::string& name) {
 inline constexpr std::string_view kOwnDirectives[] = {"acl-filter-keys",
                                                       "cluster-databases",
                                                       "cluster-handover-on-shutdown",
+                                                      "cluster-secret",
+                                                      "cluster-secret-file",
+                                                      "cluster-secret-mode",
                                                       "lua-eval-cache-limit",
                                                       "lua-memory-limit",
                                                       "notify-cluster-wide",
                                                       "oldest-peer",
                                                       "rdb-format",
                                                       "rdb-skip-unsupported",
-                                                      "sentinel-handover-on-shutdown"};
+                                                      "sentinel-handover-on-shutdown",
+                                                      "tls-auto-reload-interval",
+                                                      "tls-cluster-accept-plain",
+                                                      "tls-share-port",
+                                                      "tls-verify-host"};
 
 // Without the lines that begin with '#'.
 inline std::vector<std::string> fixture_lines(const std::string& name) {

@@ -202,12 +202,15 @@ TEST(Parse, Errors) {
             "a.conf:4: port: argument couldn't be parsed into an integer: \"abc\"");
 }
 
-TEST(Parse, RefusesToBeLessProtectedThanSaid) {
-  for (const std::string text : {"tls-port 6380\n", "tls-cluster yes\n", "tls-auth-clients no\n"}) {
-    EXPECT_THAT(refusal("timeout 1\n" + text), HasSubstr("a.conf:2: ")) << text;
-    EXPECT_THAT(refusal(text), HasSubstr("less protected")) << text;
+TEST(Parse, ASecretThatIsRefusedIsNotRepeated) {
+  const std::string good = "hunter2-hunter2-hunter2 ";
+  for (const std::string& words :
+       {std::string("hunter2"), good + "hunter2", good + good + good, good + "# new"}) {
+    const std::string told = refusal("cluster-secret " + words + "\n");
+    EXPECT_THAT(told, HasSubstr("a.conf:1: cluster-secret")) << words;
+    EXPECT_THAT(told, testing::Not(HasSubstr("hunter2")));
   }
-  EXPECT_TRUE(parsed("aclfile \"\"\ntls-port 0\ntls-auth-clients yes\n").warnings.empty());
+  EXPECT_EQ(parsed("cluster-secret " + good + good + "\n").config->cluster_secret.size(), 2U);
 }
 
 TEST(Parse, DoesNotWarnOfWhatIsTheCaseAnyway) {

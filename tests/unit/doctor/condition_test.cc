@@ -50,6 +50,26 @@ const std::vector<Sick>& all_that_is_known() {
       {"kPrimaryLinkDown", [](NodeCondition& node) { node.lost_primary.emplace(); }},
       {"kWritesLacking", [](NodeCondition& node) { node.lacking_writes = 1; }},
       {"kReplicasNotInSync", [](NodeCondition& node) { node.replicas = 2; }},
+      {"kCertificateInvalid",
+       [](NodeCondition& node) {
+         node.certificates = {{"a", -9s, -1s}};
+       }},
+      {"kCertificateInvalid",
+       [](NodeCondition& node) {
+         node.certificates = {{"a", 9s, 99s}};
+       }},
+      {"kCertificateEnds",
+       [](NodeCondition& node) {
+         node.certificates = {{"a", -21h, 3h}};
+       }},
+      {"kCertificateCannotCall", [](NodeCondition& node) { node.certificate_not_for_calls = "a"; }},
+      {"kCertificatesNotTaken", [](NodeCondition& node) { node.certificate_trouble = "cut off"; }},
+      {"kPlainBusAccepted", [](NodeCondition& node) { node.plain_bus_links = 0; }},
+      {"kSecretNotShared",
+       [](NodeCondition& node) { node.bus_secret = {.is_required = true, .members = {{"a"}}}; }},
+      {"kSecretNotRequired", [](NodeCondition& node) { node.bus_secret.emplace(); }},
+      {"kSecretInRotation",
+       [](NodeCondition& node) { node.bus_secret = {.is_required = true, .has_second = true}; }},
       // In a cluster the member tells of the link.
       {"kStaleReadsRefused",
        [](NodeCondition& node) {

@@ -79,6 +79,7 @@ class Recorder : public BusOwner {
     happened.push_back("trouble " + std::to_string(link));
     troubles.push_back(trouble);
   }
+  void on_bus_handshake_failed(std::string_view /*peer*/, std::string_view /*why*/) override {}
   void on_bus_accept_failed(std::string_view why) override {
     happened.push_back("not accepted: " + std::string(why));
   }

@@ -129,7 +129,8 @@ TEST_F(BusTest, AProbeGetsOneAnswer) {
   std::optional<std::string> answer;
   std::atomic<bool> done = false;
   std::thread asker([&] {
-    answer = ask_bus({.host = "127.0.0.1", .port = port, .packet = *ping(), .timeout = 5000ms});
+    answer = ask_bus(loop.get_executor(), {},
+                     {.host = "127.0.0.1", .port = port, .packet = *ping(), .timeout = 5000ms});
     done = true;
   });
   EXPECT_TRUE(until([&] { return done.load(); }));
@@ -142,8 +143,10 @@ TEST(BusProbe, SilenceIsNoAnswer) {
   asio::io_context loop;
   tcp::acceptor deaf(loop, {asio::ip::make_address_v4("127.0.0.1"), 0});
   EXPECT_FALSE(ask_bus(
+      loop.get_executor(), {},
       {.host = "127.0.0.1", .port = deaf.local_endpoint().port(), .packet = *ping(), .timeout = 50ms}));
-  EXPECT_FALSE(ask_bus({.host = "127.0.0.1", .port = free_port(), .packet = *ping(), .timeout = 5000ms}));
+  EXPECT_FALSE(ask_bus(loop.get_executor(), {},
+                       {.host = "127.0.0.1", .port = free_port(), .packet = *ping(), .timeout = 5000ms}));
 }
 
 TEST(BusProbe, AddressesOfABind) {

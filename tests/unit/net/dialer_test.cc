@@ -37,7 +37,7 @@ class DialerTest : public testing::Test {
     loop.restart();
   }
   void dial(std::vector<tcp::endpoint> places) {
-    dialled = std::make_shared<Dialer>(loop.get_executor(), Dialer::Sources{});
+    dialled = std::make_shared<Dialer>(loop.get_executor(), DialWay{});
     dialled->start(std::move(places), [this](DialEnd how, LoopStream stream, const std::string&) {
       end = how;
       if (how == DialEnd::kConnected) reached = stream.remote().port;

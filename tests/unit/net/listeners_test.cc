@@ -32,7 +32,7 @@ TEST(Listeners, OutOfDescriptorsIsToldAndGoesOnWhenThereAreSome) {
         why = reason;
       });
   const std::uint16_t port = free_port();
-  ASSERT_TRUE(listeners.listen_tcp({"127.0.0.1"}, port, 16));
+  ASSERT_TRUE(listeners.listen_tcp({"127.0.0.1"}, {port}, 16));
   const int client = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;

@@ -183,7 +183,7 @@ class DialNow : public testing::Test {
 };
 
 TEST_F(DialNow, ConnectsFromTheAddressItIsGiven) {
-  const DialledNow dialled = dial_now("127.0.0.1", port(), "127.0.0.9", soon());
+  const DialledNow dialled = dial_now(loop_.get_executor(), "127.0.0.1", port(), {"127.0.0.9"}, soon());
   ASSERT_EQ(dialled.end, DialEnd::kConnected);
   const tcp::socket there = acceptor_.accept();
   EXPECT_EQ(there.remote_endpoint().address().to_string(), "127.0.0.9");
@@ -193,7 +193,7 @@ TEST_F(DialNow, ConnectsFromTheAddressItIsGiven) {
 TEST_F(DialNow, SaysThatNobodyListens) {
   const std::uint16_t gone = port();
   acceptor_.close();
-  EXPECT_EQ(dial_now("127.0.0.1", gone, {}, soon()).end, DialEnd::kNoConnection);
+  EXPECT_EQ(dial_now(loop_.get_executor(), "127.0.0.1", gone, {}, soon()).end, DialEnd::kNoConnection);
 }
 
 TEST_F(DialNow, WaitsNoLongerThanItMay) {
@@ -204,7 +204,7 @@ TEST_F(DialNow, WaitsNoLongerThanItMay) {
   }
   loop_.run_for(milliseconds{50});
   const MonoTime begun = read_boot_clock();
-  EXPECT_EQ(dial_now("127.0.0.1", port(), {}, soon()).end, DialEnd::kTooLate);
+  EXPECT_EQ(dial_now(loop_.get_executor(), "127.0.0.1", port(), {}, soon()).end, DialEnd::kTooLate);
   EXPECT_LT(read_boot_clock() - begun, seconds{5});
 }
 

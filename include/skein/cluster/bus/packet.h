@@ -75,7 +75,7 @@ struct GossipEntry {
   std::string_view ip;  // or the name it announces; empty when unknown or no host at all
   std::uint16_t port = 0;
   std::uint16_t bus_port = 0;
-  std::uint16_t plain_port = 0;
+  std::uint16_t other_port = 0;
   NodeFlags flags;
 };
 
@@ -160,7 +160,7 @@ struct PacketHeader {
   NodeId replica_of;       // none for a primary
   std::string_view ip;     // or the name it announces; empty: the address the packet came from
   std::uint16_t port = 0;
-  std::uint16_t plain_port = 0;
+  std::uint16_t other_port = 0;
   std::uint16_t bus_port = 0;
   NodeFlags flags;
   bool state_ok = false;
@@ -169,7 +169,8 @@ struct PacketHeader {
   bool understands_extensions = false;
   // Clients of the sender listen to what happens to keys. Of marked packets alone.
   bool hears_key_events = false;
-  bool disk_fails = false;  // as a primary the sender would refuse writes. Of marked packets alone
+  bool port_is_tls = false;  // and `other_port` is without TLS. Of marked packets alone
+  bool disk_fails = false;   // as a primary the sender would refuse writes. Of marked packets alone
 };
 
 // A view: it lives as long as the bytes it was decoded from.

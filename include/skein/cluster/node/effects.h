@@ -120,7 +120,7 @@ struct HandoverEnded {
   struct AskAsClient {
     NodeId replica;
     std::string ip;
-    std::uint16_t port = 0;  // of clients, without TLS where it has both
+    std::uint16_t port = 0;  // of clients, of the kind that replicas call
   };
   bool handed_over = false;
   std::string why;  // when it failed
@@ -132,7 +132,7 @@ struct HandoverEnded {
 struct AskToTakeOver {
   NodeId replica;
   std::string ip;
-  std::uint16_t port = 0;  // of clients, without TLS where it has both
+  std::uint16_t port = 0;  // of clients, of the kind that replicas call
 };
 
 // Call on_wake then: the next tick may be too late by most of its length. It takes the place of what

@@ -107,8 +107,8 @@ class ClusterNode {
   Result<void> failover(Args options, Now now);
   void save_config(Now now);
   [[nodiscard]] Result<std::int64_t> count_failure_reports(std::string_view id, Now now);
-  [[nodiscard]] Result<std::vector<std::string>> replicas(std::string_view id,
-                                                          Now now) const;  // lines of CLUSTER NODES
+  [[nodiscard]] Result<std::vector<std::string>> replicas(
+      std::string_view id, Now now, bool client_uses_tls = false) const;  // lines of CLUSTER NODES
 
   // This node is about to end: its most advanced replica is to take over first. Ends with
   // HandoverEnded, at once when there is nobody to hand over to.

@@ -15,7 +15,8 @@ struct NodeSettings {
   std::uint16_t port = 6379;  // of clients, without TLS; 0 when there is none
   std::uint16_t tls_port = 0;
   std::uint16_t bus_port = 0;  // cluster-port; 0 means the client port + 10000
-  bool tls_cluster = false;    // then tls_port is the base port
+  bool tls_cluster = false;
+  bool tls_replication = false;
   // The only addresses it can be reached at; empty where it listens on all of them.
   std::vector<std::string> bound_ips;
 
@@ -38,7 +39,11 @@ struct NodeSettings {
   // Marks outgoing packets with a checksum that Skein nodes verify and redis ignores.
   bool mark_packets = true;
 
-  // The port that is announced as the base one, the plain one beside it, and the bus's.
+  // Other programs take the base port for one of the kind that the bus is of.
+  [[nodiscard]] bool is_base_tls() const { return tls_port != 0 && (tls_cluster || port == 0); }
+  [[nodiscard]] std::uint16_t base_port() const { return is_base_tls() ? tls_port : port; }
+  [[nodiscard]] PortKind replication_port_kind() const { return port_kind(tls_replication); }
+  // The port that is announced as the base one, the one of the other kind, and the bus's.
   [[nodiscard]] NodeAddress announced_ports() const;
 };
 

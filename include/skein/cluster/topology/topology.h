@@ -38,11 +38,28 @@ inline constexpr std::size_t kMaxNodes = 16384;
 // The bus listens this far above the port of clients where nothing else is said.
 inline constexpr int kBusPortAbove = 10000;
 
+// Which of a node's two ports for clients is meant.
+enum class PortKind : std::uint8_t { kBase, kPlain, kTls };
+[[nodiscard]] constexpr PortKind port_kind(bool uses_tls) {
+  return uses_tls ? PortKind::kTls : PortKind::kPlain;
+}
+
 struct NodeAddress {
   std::string ip;          // or the name it announces instead (cluster-announce-ip); empty while unknown
-  std::uint16_t port = 0;  // of clients; the TLS port where TLS is the base
-  std::uint16_t plain_port = 0;  // of clients without TLS where `port` is the TLS port, else 0
+  std::uint16_t port = 0;  // of clients: the base one, which nodes.conf keeps
+  std::uint16_t other_port =
+      0;  // of clients with TLS where `port` is without, and the other way round; 0: none
   std::uint16_t bus_port = 0;
+  bool port_is_tls = false;
+
+  // 0 where the node has none of that kind.
+  [[nodiscard]] std::uint16_t port_of(PortKind kind) const {
+    return kind == PortKind::kBase || kind == port_kind(port_is_tls) ? port : other_port;
+  }
+  // The base port where the node has none of that kind.
+  [[nodiscard]] std::uint16_t port_for(PortKind kind) const {
+    return port_of(kind) != 0 ? port_of(kind) : port;
+  }
   // Clients can be sent there.
   [[nodiscard]] bool is_known() const { return !ip.empty() && port != 0; }
   friend bool operator==(const NodeAddress&, const NodeAddress&) = default;
@@ -187,7 +204,5 @@ class Topology {
 
 // The host a MOVED or ASK names: `?` for a missing host name, empty for an unknown endpoint.
 [[nodiscard]] std::string_view preferred_endpoint(const Node& node, EndpointType type);
-// The port a client should be told: the plain one for a client without TLS where both exist.
-[[nodiscard]] std::uint16_t client_port(const Node& node, bool client_uses_tls);
 
 }  // namespace skein

@@ -17,6 +17,7 @@
 #include <skein/cluster/node/node.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/cluster_router.h>
+#include <skein/doctor/condition.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/listening/key_notices.h>
 #include <skein/net/bus_link.h>
@@ -78,6 +79,11 @@ class ClusterRunner final : public ClusterActions,
   [[nodiscard]] bool is_told_by_primary() const { return is_replica() && node_->primary_tells_key_events(); }
   // After CONFIG SET of cluster-*, port, tcp-backlog or bind-source-addr.
   void apply_settings();
+  // From the settings, or from the file that they name. They act with the next `apply_settings`.
+  [[nodiscard]] Result<void> read_secrets();
+  [[nodiscard]] const Bus& bus() const { return bus_; }
+  // Nothing without a secret.
+  [[nodiscard]] std::optional<NodeCondition::BusSecret> secret_condition() const;
   // The working directory is another one now, and with it what a relative cluster-config-file means: it is
   // made and locked there, with everything, when this returns without an error.
   Result<void> follow_directory();
@@ -112,7 +118,7 @@ class ClusterRunner final : public ClusterActions,
   struct Save;
 
   ClusterRunner(asio::io_context& loop, const Config& config, Keyspace& keyspace, JobThread& jobs,
-                ClusterOwner& owner, NodesFile::Loaded loaded);
+                ClusterOwner& owner, NodesFile::Loaded loaded, std::vector<std::string> secrets);
 
   BusKey on_bus_accepted() override;
   void on_bus_up(BusKey link) override;
@@ -120,6 +126,7 @@ class ClusterRunner final : public ClusterActions,
   void on_bus_packet(BusKey link, std::string_view remote_ip, std::string_view local_ip,
                      std::string_view bytes) override;
   void on_bus_trouble(BusKey link, BusTrouble trouble) override;
+  void on_bus_handshake_failed(std::string_view peer, std::string_view why) override;
   void on_bus_accept_failed(std::string_view why) override;
   void on_bus_name_unknown(std::string_view name, std::string_view why) override;
 
@@ -164,6 +171,7 @@ class ClusterRunner final : public ClusterActions,
   std::shared_ptr<NodesFile> file_;  // shared with a save under way
   std::uint16_t bus_port_;
   std::vector<std::string> bound_ips_;  // of the bus: a later change of `bind` does not move it
+  std::vector<std::string> secrets_;
   ClusterRouter router_;
   std::unique_ptr<ClusterNode> node_;
   Bus bus_;

@@ -36,10 +36,11 @@ class MigrationLink : public std::enable_shared_from_this<MigrationLink> {
   [[nodiscard]] bool leads_to(std::string_view host, std::string_view port) const {
     return host == host_ && port == port_;
   }
+  [[nodiscard]] bool uses_tls() const { return !stream_.is_plain(); }
   [[nodiscard]] bool is_up() const { return stream_.is_open(); }
 
   // By the event loop, for one user at a time. `release` leaves the connection as it is, for the next one.
-  void connect(User& user, const std::string& source);
+  void connect(User& user, const DialWay& way);
   void use(User& user) { user_ = &user; }
   // Both texts must live until they have been sent or the link is closed. Answers are read as they come.
   void send(std::string_view head, std::string_view requests);
@@ -49,7 +50,7 @@ class MigrationLink : public std::enable_shared_from_this<MigrationLink> {
 
   // Without the event loop, until `deadline`: the step that failed, or nothing. `read` gives a part of what
   // came.
-  [[nodiscard]] std::optional<Step> connect_now(const std::string& source, MonoTime deadline);
+  [[nodiscard]] std::optional<Step> connect_now(const DialWay& way, MonoTime deadline);
   [[nodiscard]] std::optional<Step> send_now(std::string_view head, std::string_view requests,
                                              MonoTime deadline);
   [[nodiscard]] std::string_view read_now(MonoTime deadline);

@@ -68,6 +68,7 @@ class Migrations final : public MigrationActions, private ClosingListener {
   [[nodiscard]] bool writers_wait() const;
 
   [[nodiscard]] std::shared_ptr<MigrationLink> link_to(const Migration& migration);
+  [[nodiscard]] DialWay way_to(const Migration& migration) const;
   void keep(std::shared_ptr<MigrationLink> link);
 
   void arm_timer(MonoTime when);

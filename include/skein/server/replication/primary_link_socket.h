@@ -28,7 +28,7 @@ class PrimarySocket : public std::enable_shared_from_this<PrimarySocket> {
 
   PrimarySocket(asio::io_context& loop, Owner& owner) : stream_(loop.get_executor()), owner_(&owner) {}
 
-  void connect(const std::string& host, std::uint16_t port, const std::string& source, seconds keepalive);
+  void connect(const std::string& host, std::uint16_t port, const DialWay& way, seconds keepalive);
   // One read at a time, into memory that stays until it is told or the socket is dropped.
   void read(std::span<char> into);
   void send(std::string_view bytes);

@@ -19,7 +19,7 @@ class TakeoverRequest final : public std::enable_shared_from_this<TakeoverReques
   struct Target {
     std::string host;
     std::uint16_t port = 0;
-    std::string source;    // bind-source-addr
+    DialWay way;
     std::string user;      // masteruser
     std::string password;  // masterauth; empty: none is sent
     // FORCE: this node has nothing that the replica would have to wait for.

@@ -23,7 +23,7 @@ class SentinelConnection : public std::enable_shared_from_this<SentinelConnectio
     std::function<void()> on_closed;  // once, unless it is closed from here
   };
   // `most_parts` of a reply: SENTINEL MASTER tells some 25 facts, by name.
-  SentinelConnection(const asio::any_io_executor& executor, Dialer::Sources sources, Hooks hooks,
+  SentinelConnection(const asio::any_io_executor& executor, DialWay way, Hooks hooks,
                      std::size_t most_parts = 128);
 
   void open(const std::string& host, std::uint16_t port);

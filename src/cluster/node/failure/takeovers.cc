@@ -182,7 +182,7 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
     const NodeAddress& address = topology_.node(index).address;
     ReplOffset offset = health(index).offset;
     for (const AcknowledgedOffset& known : acknowledged) {
-      const bool same_port = known.port == address.port || known.port == address.plain_port;
+      const bool same_port = known.port == address.port || known.port == address.other_port;
       if (!same_port || known.ip != address.ip) continue;
       // Without our data set what its packets say is a place in another history.
       offset = known.offset.value == 0 ? known.offset : std::max(offset, known.offset);
@@ -207,7 +207,7 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
     case HandoverVerdict::kAskAsClient: {
       const Node& node = topology_.node(choice.replica);
       is_leaving_ = true;
-      const std::uint16_t port = node.address.plain_port != 0 ? node.address.plain_port : node.address.port;
+      const std::uint16_t port = node.address.port_for(settings_.replication_port_kind());
       uses_.decisions.decide(
           EventLevel::kNotice, name_of(choice.verdict),
           fmt::format("Handing over to replica {}, which is no Skein and is asked as a client asks it",

@@ -22,7 +22,7 @@ void Addresses::update_address(const Arrival& arrival) {
   // Only a packet that comes by the sender's link to this node shows where it is; this node's link to it
   // goes where the table says.
   if (!arrival.origin.link.is_inbound()) return;
-  adopt_address(arrival.sender, arrival.sender_address(), arrival.now.mono);
+  adopt_address(arrival.sender, arrival.sender_address(settings_), arrival.now.mono);
 }
 
 void Addresses::learn_address_from(const GossipEntry& entry, NodeIndex index, MonoTime now) {
@@ -33,7 +33,8 @@ void Addresses::learn_address_from(const GossipEntry& entry, NodeIndex index, Mo
   if (entry.flags.has_any(NodeFlag::kNoAddress | NodeFlag::kHandshake | NodeFlag::kPfail | NodeFlag::kFail))
     return;
   if (entry.ip.empty() || entry.bus_port == 0) return;
-  const NodeAddress address{std::string(entry.ip), entry.port, entry.plain_port, entry.bus_port};
+  const NodeAddress address{std::string(entry.ip), entry.port, entry.other_port, entry.bus_port,
+                            settings_.tls_cluster};
   // Other members may not have found out yet that another node is there.
   const NodeLinks& link = links(index);
   if (same_place(address, link.not_at) && now - link.not_at_since < settings_.node_timeout) return;
@@ -44,6 +45,11 @@ void Addresses::adopt_address(NodeIndex index, const NodeAddress& address, MonoT
   if (topology_.node(index).address == address || !is_host(address.ip) ||
       uses_.own_address.is_own_place(address))
     return;
+  // nodes.conf has the base port alone, so this is what each member's first PING after a start tells.
+  if (const NodeAddress& known = topology_.node(index).address;
+      same_place(address, known) && address.port == known.port) {
+    return uses_.rows.set_address(index, address);
+  }
   // Nodes of several hosts that all seem to be at one address (behind NAT, without announcing their own)
   // would be found and lost as fast as the network goes.
   const bool just_refuted =

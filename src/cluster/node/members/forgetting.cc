@@ -49,7 +49,7 @@ void Forgetting::learn_again(const Arrival& arrival) {
   if (!arrival.origin.link.is_inbound() || packet.type != MessageType::kPing) return;
   Node node;
   node.id = packet.sender;
-  node.address = arrival.sender_address();
+  node.address = arrival.sender_address(settings_);
   if (!uses_.bans.lets_back(node.id, node.address, arrival.now.mono)) return;
   node.flags.set(packet.flags.has(NodeFlag::kPrimary) ? NodeFlag::kPrimary : NodeFlag::kReplica);
   (void)uses_.newcomers.add_hearsay(std::move(node), arrival.now.mono);

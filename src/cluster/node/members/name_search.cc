@@ -77,7 +77,7 @@ void NameSearch::on_packet(const Arrival& arrival) {
   outbox_.push(CloseLink{search->link});
   searches_.erase(search);
   if (is_found && !links(arrival.sender).out_is_up)
-    uses_.addresses.adopt_address(arrival.sender, arrival.sender_address(), arrival.now.mono);
+    uses_.addresses.adopt_address(arrival.sender, arrival.sender_address(settings_), arrival.now.mono);
 }
 
 }  // namespace skein::member

@@ -50,7 +50,7 @@ bool Newcomers::is_handshake_under_way(const NodeAddress& address) const {
 // The node at the sender's address is asked at once: the place may be another's soon.
 void Newcomers::start_handshake_with_sender(const Arrival& arrival) {
   Node node;
-  node.address = arrival.sender_address();
+  node.address = arrival.sender_address(settings_);
   if (!is_host(node.address.ip) || is_handshake_under_way(node.address)) return;
   auto origin = handshake_origin(arrival.origin.remote_ip, node.address.ip);
   if (const auto oldest = uses_.places.choose_to_end(origin)) uses_.removal.remove_node(*oldest);
@@ -75,7 +75,7 @@ bool Newcomers::finish_handshake(Arrival& arrival) {
         fmt::format("Handshake: we already know node {}, updating the address if needed.",
                     arrival.packet.sender.view()));
     if (arrival.sender_is_settled)
-      uses_.addresses.adopt_address(arrival.sender, arrival.sender_address(), arrival.now.mono);
+      uses_.addresses.adopt_address(arrival.sender, arrival.sender_address(settings_), arrival.now.mono);
     uses_.removal.remove_node(met);
     return false;
   }
@@ -119,7 +119,7 @@ bool Newcomers::on_gossip_about_unknown(const Arrival& arrival, const GossipEntr
   if (entry.id.is_none() || (primary && replica) || uses_.bans.has(entry.id, arrival.now.mono)) return true;
   Node node;
   node.id = entry.id;
-  node.address = {std::string(entry.ip), entry.port, entry.plain_port, entry.bus_port};
+  node.address = {std::string(entry.ip), entry.port, entry.other_port, entry.bus_port, settings_.tls_cluster};
   // The named node's failure is for this node to find out, or for FAIL to tell.
   if (primary) node.flags.set(NodeFlag::kPrimary);
   if (replica) node.flags.set(NodeFlag::kReplica);

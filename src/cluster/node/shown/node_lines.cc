@@ -34,7 +34,7 @@ std::vector<SlotRanges> all_slot_ranges(const Topology& topology) {
 }
 
 std::string format_node_line(const Topology& topology, NodeIndex index, const SlotRanges& ranges,
-                             const LineFacts& facts, bool client_uses_tls) {
+                             const LineFacts& facts, PortKind shown_port) {
   const Node& node = topology.node(index);
   std::string line;
   line.reserve(kUsualLine);
@@ -44,7 +44,7 @@ std::string format_node_line(const Topology& topology, NodeIndex index, const Sl
     line.append(digits.data(), digits.size());
   };
   line.append(node.id.view()).append(" ").append(node.address.ip).append(":");
-  number(client_port(node, client_uses_tls));
+  number(node.address.port_for(shown_port));
   line += '@';
   number(node.address.bus_port);
   if (!node.hostname.empty()) line.append(",").append(node.hostname);
@@ -81,14 +81,14 @@ std::string format_node_line(const Topology& topology, NodeIndex index, const Sl
 
 std::string format_node_lines(const Topology& topology,
                               const std::function<std::optional<LineFacts>(NodeIndex)>& facts,
-                              bool client_uses_tls) {
+                              PortKind shown_port) {
   const auto ranges = all_slot_ranges(topology);
   std::string text;
   text.reserve(topology.node_count() * kUsualLine);
   topology.for_each_node([&](NodeIndex index, const Node&) {
     const auto shown = facts(index);
     if (!shown) return;
-    text += format_node_line(topology, index, ranges[index.value], *shown, client_uses_tls);
+    text += format_node_line(topology, index, ranges[index.value], *shown, shown_port);
     text += '\n';
   });
   return text;
@@ -96,7 +96,7 @@ std::string format_node_lines(const Topology& topology,
 
 std::string UnsavedState::text() const {
   const auto line_of = [this](NodeIndex index) { return lines[index.value]; };
-  std::string text = format_node_lines(state.topology, line_of, true);
+  std::string text = format_node_lines(state.topology, line_of, PortKind::kBase);
   text += fmt::format("vars currentEpoch {} lastVoteEpoch {}", state.current_epoch.value,
                       state.last_vote_epoch.value);
   if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);

@@ -20,11 +20,11 @@ using SlotRanges = std::vector<std::pair<Slot, Slot>>;
 // One line, without its end. `ranges` are the node's own.
 [[nodiscard]] std::string format_node_line(const Topology& topology, NodeIndex index,
                                            const SlotRanges& ranges, const LineFacts& facts,
-                                           bool client_uses_tls);
+                                           PortKind shown_port);
 
 // A line for each node of which `facts` tells something.
 [[nodiscard]] std::string format_node_lines(const Topology& topology,
                                             const std::function<std::optional<LineFacts>(NodeIndex)>& facts,
-                                            bool client_uses_tls);
+                                            PortKind shown_port);
 
 }  // namespace skein

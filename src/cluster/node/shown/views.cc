@@ -25,7 +25,7 @@ LineFacts Views::line_facts(NodeIndex index, Now now) const {
 
 std::string Views::nodes_text(Now now, bool client_uses_tls) const {
   return format_node_lines(
-      topology_, [&](NodeIndex index) { return line_facts(index, now); }, client_uses_tls);
+      topology_, [&](NodeIndex index) { return line_facts(index, now); }, port_kind(client_uses_tls));
 }
 
 ReplOffset Views::shown_offset(NodeIndex index) const {
@@ -40,7 +40,7 @@ bool Views::is_shown(NodeIndex index) const {
 SlotsNode Views::slots_node(NodeIndex index, bool client_uses_tls) const {
   const Node& node = topology_.node(index);
   const EndpointType type = settings_.endpoint_type;
-  SlotsNode shown{.port = client_port(node, client_uses_tls), .id = node.id};
+  SlotsNode shown{.port = node.address.port_for(port_kind(client_uses_tls)), .id = node.id};
   if (type != EndpointType::kUnknownEndpoint) shown.endpoint = std::string(preferred_endpoint(node, type));
   if (type != EndpointType::kIp) shown.metadata.emplace_back("ip", node.address.ip);
   if (type != EndpointType::kHostname && !node.hostname.empty())
@@ -79,8 +79,8 @@ ShardNode Views::shard_node(NodeIndex index) const {
   const Node& node = topology_.node(index);
   ShardNode shown;
   shown.id = node.id;
-  shown.port = settings_.tls_cluster ? node.address.plain_port : node.address.port;
-  shown.tls_port = settings_.tls_cluster ? node.address.port : 0;
+  shown.port = node.address.port_of(PortKind::kPlain);
+  shown.tls_port = node.address.port_of(PortKind::kTls);
   shown.ip = node.address.ip;
   if (settings_.endpoint_type != EndpointType::kUnknownEndpoint) {
     shown.endpoint = std::string(preferred_endpoint(node, settings_.endpoint_type));

@@ -22,11 +22,12 @@ void Following::refresh_replication() {
   const Node& primary = topology_.node(source);
   // A primary without an address is followed once it has one.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
+  const std::uint16_t port = primary.address.port_for(settings_.replication_port_kind());
   if (replicating_ && replicating_->primary == primary.id && replicating_->ip == primary.address.ip &&
-      replicating_->port == primary.address.port) {
+      replicating_->port == port) {
     return;
   }
-  replicating_ = ReplicateFrom{primary.id, primary.address.ip, primary.address.port};
+  replicating_ = ReplicateFrom{primary.id, primary.address.ip, port};
   source_is_untold_ = true;
   data_age_.on_new_link();
   outbox_.push(*replicating_);

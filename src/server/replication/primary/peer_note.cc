@@ -15,7 +15,8 @@ namespace skein {
 
 // Servers may share a `dir`.
 std::string PeerNote::place() const {
-  return (std::filesystem::path(settings_.dir) / fmt::format(".oldest-peer-{}", settings_.port)).string();
+  return (std::filesystem::path(settings_.dir) / fmt::format(".oldest-peer-{}", settings_.main_port()))
+      .string();
 }
 
 void PeerNote::load() {

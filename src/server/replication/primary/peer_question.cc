@@ -17,8 +17,8 @@ constexpr std::size_t kLongestPeerAnswer = 1024;
 
 }  // namespace
 
-PeerQuestion::PeerQuestion(const asio::any_io_executor& executor, const std::string& source)
-    : dialer_(std::make_shared<Dialer>(executor, Dialer::Sources{.any = source, .loopback = {}})),
+PeerQuestion::PeerQuestion(const asio::any_io_executor& executor, const DialWay& way)
+    : dialer_(std::make_shared<Dialer>(executor, way)),
       stream_(executor),
       timer_(executor),
       question_(peer_question()) {}

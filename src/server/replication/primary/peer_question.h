@@ -20,8 +20,7 @@ class PeerQuestion : public std::enable_shared_from_this<PeerQuestion> {
  public:
   using Done = std::function<void(std::optional<PeerAge>)>;
 
-  // `source` is the address to call from; empty: the system's choice.
-  PeerQuestion(const asio::any_io_executor& executor, const std::string& source);
+  PeerQuestion(const asio::any_io_executor& executor, const DialWay& way);
   void ask(const asio::ip::tcp::endpoint& place, Done done);
   void cancel();
 

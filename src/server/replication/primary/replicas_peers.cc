@@ -80,8 +80,9 @@ bool Replicas::State::ask_port(Follower& follower) {
   const auto is_asked = [](const auto& other) { return other->question != nullptr; };
   if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kQuestionsAtOnce)
     return false;
-  follower.question =
-      std::make_shared<PeerQuestion>(parts_.loop.get_executor(), parts_.config->bind_source_addr);
+  follower.question = std::make_shared<PeerQuestion>(parts_.loop.get_executor(),
+                                                     DialWay{.source = parts_.config->bind_source_addr,
+                                                             .uses_tls = follower.session.uses_tls});
   follower.question->ask(*place, [this, &follower](std::optional<PeerAge> age) {
     follower.question.reset();
     if (age) {

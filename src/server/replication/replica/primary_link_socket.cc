@@ -9,9 +9,9 @@
 
 namespace skein {
 
-void PrimarySocket::connect(const std::string& host, std::uint16_t port, const std::string& source,
+void PrimarySocket::connect(const std::string& host, std::uint16_t port, const DialWay& way,
                             seconds keepalive) {
-  dialer_ = std::make_shared<Dialer>(stream_.executor(), Dialer::Sources{.any = source, .loopback = {}});
+  dialer_ = std::make_shared<Dialer>(stream_.executor(), way);
   dialer_->start(host, port,
                  [self = shared_from_this(), keepalive](DialEnd end, LoopStream stream,
                                                         const std::string& why) {

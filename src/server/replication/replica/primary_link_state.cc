@@ -47,10 +47,23 @@ PrimaryLinkMachine::Settings PrimaryLink::State::settings_of_link() const {
   const Settings& settings = parts_.config.settings();
   return {.user = settings.masteruser,
           .password = settings.masterauth,
-          .listening_port =
-              settings.replica_announce_port != 0 ? settings.replica_announce_port : settings.port,
+          .listening_port = settings.replica_announce_port != 0 ? settings.replica_announce_port
+                                                                : settings.replication_port(),
           .announced_ip = settings.replica_announce_ip,
           .timeout = as_timeout(settings.repl_timeout)};
+}
+
+// Outside a cluster the port is the operator's to name, so the link stays until he has.
+void PrimaryLink::State::apply_settings() {
+  link_.set(settings_of_link());
+  const Settings& settings = parts_.config.settings();
+  if (!settings.cluster_enabled || socket_ == nullptr) return;
+  if (!socket_->stream().is_open() || socket_->stream().is_plain() != settings.tls_replication) return;
+  asio::post(parts_.loop, [weak = weak_from_this(), socket = socket_] {
+    const auto self = weak.lock();
+    if (self == nullptr || self->shut_ || self->socket_ != socket) return;
+    self->handle(self->link_.on_lost("tls-replication has changed", read_boot_clock()));
+  });
 }
 
 std::optional<PrimaryLinkMachine::Place> PrimaryLink::State::place() const {
@@ -209,7 +222,8 @@ void PrimaryLink::State::carry_out(const PrimaryLinkMachine::Effects& effects) {
 void PrimaryLink::State::carry_out(const link_effect::Connect&) {
   socket_ = std::make_shared<PrimarySocket>(parts_.loop, *this);
   const Settings& settings = parts_.config.settings();
-  socket_->connect(host_, port_, settings.bind_source_addr, settings.tcp_keepalive);
+  socket_->connect(host_, port_, {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication},
+                   settings.tcp_keepalive);
 }
 
 void PrimaryLink::State::carry_out(const link_effect::Close&) {

@@ -34,7 +34,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   void on_file_kept(std::optional<ReplOffset> until);
   void on_cron(Now now);
   void keep_alive(MonoTime now);
-  void apply_settings() { link_.set(settings_of_link()); }
+  void apply_settings();
   [[nodiscard]] milliseconds silence(MonoTime now) const;
   [[nodiscard]] bool is_data_lost() const { return data_lost_; }
   void fill(ReplicationFacts::Primary& facts, Now now) const;

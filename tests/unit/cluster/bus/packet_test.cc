@@ -82,7 +82,7 @@ PacketHeader header_of(MessageType type, const SlotBitmap& slots) {
   header.slots = slots.wire();
   header.ip = "10.1.2.3";
   header.port = 7000;
-  header.plain_port = 6000;
+  header.other_port = 6000;
   header.bus_port = 17000;
   header.flags = NodeFlag::kPrimary | NodeFlag::kMyself;
   header.state_ok = true;
@@ -99,7 +99,7 @@ std::string ping_bytes(bool mark = true) {
   entry.ip = "::1";
   entry.port = 7001;
   entry.bus_port = 17001;
-  entry.plain_port = 6001;
+  entry.other_port = 6001;
   entry.flags = NodeFlag::kReplica;
   const ForgottenNode gone{id_of('f'), 60};
   return encode_heartbeat(header_of(MessageType::kPing, slots), {&entry, 1},
@@ -155,7 +155,7 @@ TEST(Packet, HeartbeatThereAndBack) {
   EXPECT_TRUE(packet.replica_of.is_none());
   EXPECT_EQ(packet.ip, "10.1.2.3");
   EXPECT_EQ(packet.port, 7000);
-  EXPECT_EQ(packet.plain_port, 6000);
+  EXPECT_EQ(packet.other_port, 6000);
   EXPECT_EQ(packet.bus_port, 17000);
   EXPECT_TRUE(packet.state_ok);
   EXPECT_EQ(packet.hostname, "host.example");
@@ -165,7 +165,7 @@ TEST(Packet, HeartbeatThereAndBack) {
   EXPECT_EQ(entry.ip, "::1");
   EXPECT_EQ(entry.port, 7001);
   EXPECT_EQ(entry.bus_port, 17001);
-  EXPECT_EQ(entry.plain_port, 6001);
+  EXPECT_EQ(entry.other_port, 6001);
   EXPECT_EQ(entry.flags, NodeFlags(NodeFlag::kReplica));
   std::vector<NodeId> forgotten;
   packet.for_each_forgotten([&](const ForgottenNode& node) {

@@ -180,10 +180,19 @@ TEST(Topology, EndpointsAsConfigured) {
   EXPECT_EQ(preferred_endpoint(node, EndpointType::kIp), "10.0.0.1");
   EXPECT_EQ(preferred_endpoint(node, EndpointType::kHostname), "?");
   EXPECT_EQ(preferred_endpoint(node, EndpointType::kUnknownEndpoint), "");
-  EXPECT_EQ(client_port(node, true), 7000);
-  EXPECT_EQ(client_port(node, false), 6000);
-  node.address.plain_port = 0;
-  EXPECT_EQ(client_port(node, false), 7000);
+}
+
+TEST(Topology, EachIsToldThePortOfHisKindOrElseTheBaseOne) {
+  NodeAddress address{"10.0.0.1", 7000, 6000, 17000};
+  EXPECT_EQ(address.port_for(PortKind::kPlain), 7000);
+  EXPECT_EQ(address.port_for(PortKind::kTls), 6000);
+  address.port_is_tls = true;
+  EXPECT_EQ(address.port_for(PortKind::kPlain), 6000);
+  EXPECT_EQ(address.port_for(PortKind::kTls), 7000);
+  EXPECT_EQ(address.port_for(PortKind::kBase), 7000);
+  address.other_port = 0;
+  EXPECT_EQ(address.port_of(PortKind::kPlain), 0);
+  EXPECT_EQ(address.port_for(PortKind::kPlain), 7000);
 }
 
 TEST(SlotBitmap, LowBitFirst) {

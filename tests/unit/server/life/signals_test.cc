@@ -22,8 +22,8 @@ class Signalled : public DrivenNode {
     ASSERT_TRUE(start({{"save", "3600 1"}, {"shutdown-timeout", "1000"}}));
     // The stage is the process's, and other tests have ended their nodes.
     serve_on();
-    signals_.emplace(
-        Signals::Parts{node_->loop, node_->config, log_, node_->turn, node_->shutdown, node_->departure});
+    signals_.emplace(Signals::Parts{node_->loop, node_->config, log_, node_->turn, node_->shutdown,
+                                    node_->departure, node_->settings_effects});
     ASSERT_TRUE(signals_->start());
     ASSERT_EQ(say("SET a 1"), kOk);
   }

@@ -136,7 +136,7 @@ void Caution::offer_place(std::span<const FormerReplica> known, Now now) {
   offered_to_ = node.id;
   uses_.takeover.offer_place(heir->index, now);
   if (tells) return;
-  const std::uint16_t port = node.address.plain_port != 0 ? node.address.plain_port : node.address.port;
+  const std::uint16_t port = node.address.port_for(settings_.replication_port_kind());
   outbox_.push(AskToTakeOver{node.id, node.address.ip, port});
 }
 

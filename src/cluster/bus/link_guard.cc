@@ -1,0 +1,183 @@
+#include <skein/cluster/bus/link_guard.h>
+
+#include <algorithm>
+
+#include <skein/base/assert.h>
+#include <skein/base/checksums.h>
+#include <skein/base/secrets.h>
+#include <skein/cluster/bus/packet.h>
+
+#include "wire_format.h"
+
+namespace skein {
+
+namespace {
+
+static_assert(sizeof(wire::Challenge) == kChallengeBytes);
+
+// Of what may be under way when a challenge comes. A link has a ping or two; messages are shared by all
+// links.
+constexpr std::size_t kKeptUrgent = 64 * 1024;
+constexpr std::size_t kKeptMessages = 4 * 1024 * 1024;
+// An offer copies its packet.
+constexpr std::size_t kLongestOffer = 1024 * 1024;
+
+wire::Header& header_in(std::span<char> packet) { return *reinterpret_cast<wire::Header*>(packet.data()); }
+
+bool is_marked(std::string_view packet) {
+  return wire::text(wire::view<wire::Header>(packet).mark) == wire::kSkeinMark;
+}
+
+std::uint16_t number_of(const Hmac& key) {
+  const Hmac::Sum sum = key.of({"number"});
+  return std::max<std::uint16_t>(static_cast<std::uint16_t>(wire::number(wire::Bytes<2>{sum[0], sum[1]})), 1);
+}
+
+SecretStanding standing_in(const wire::Seal& seal) {
+  return {.numbers = {static_cast<std::uint16_t>(wire::number(seal.secrets[0])),
+                      static_cast<std::uint16_t>(wire::number(seal.secrets[1]))},
+          .is_required = (wire::number(seal.flags) & wire::kRequiresSecret) != 0};
+}
+
+}  // namespace
+
+BusSecrets::BusSecrets(std::span<const std::string> secrets, bool is_required) {
+  SKEIN_ASSERT(secrets.size() <= standing_.numbers.size());
+  for (std::size_t i = 0; i < secrets.size(); ++i)
+    standing_.numbers[i] = number_of(keys_.emplace_back(secrets[i]));
+  standing_.is_required = is_required && !secrets.empty();
+}
+
+bool begins_challenge(std::string_view received) {
+  return wire::kChallengeSignature.starts_with(received.substr(0, wire::kChallengeSignature.size()));
+}
+
+void LinkGuard::want_challenge(bool drops_unsigned) {
+  if (challenge_ == Challenge::kSent) return;
+  challenge_ = Challenge::kDue;
+  is_dropping_ = is_dropping_ || drops_unsigned;
+}
+
+std::optional<std::string> LinkGuard::take_challenge(const BusSecrets& secrets) {
+  if (secrets.standing().is_required) want_challenge(true);
+  if (challenge_ != Challenge::kDue) return std::nullopt;
+  challenge_ = Challenge::kSent;
+  wire::Challenge challenge{.nonce = own_nonce_};
+  wire::set_text(challenge.signature, wire::kChallengeSignature);
+  wire::set_number(challenge.taken, is_dropping_ ? taken_ : wire::kTakesAll);
+  return std::string(reinterpret_cast<const char*>(&challenge), sizeof challenge);
+}
+
+void LinkGuard::Kept::add(std::uint32_t count, const Bytes& packet, std::size_t most_bytes) {
+  packets.emplace_back(count, packet);
+  for (bytes += packet->size(); bytes > most_bytes; packets.pop_front())
+    bytes -= packets.front().second->size();
+}
+
+std::vector<LinkGuard::Bytes> LinkGuard::Kept::take_from(std::uint64_t first) {
+  std::vector<Bytes> taken;
+  Kept all = std::exchange(*this, {});
+  for (auto& [count, packet] : all.packets) {
+    if (count >= first) taken.push_back(std::move(packet));
+  }
+  return taken;
+}
+
+std::optional<LinkGuard::Dropped> LinkGuard::on_challenge(std::string_view bytes, const BusSecrets& secrets) {
+  if (secrets.empty() || peer_signs()) return std::nullopt;
+  const auto& challenge = wire::view<wire::Challenge>(bytes);
+  peers_nonce_ = challenge.nonce;
+  want_challenge(false);
+  const std::uint64_t taken = wire::number(challenge.taken);
+  return Dropped{kept_urgent_.take_from(taken), kept_messages_.take_from(taken)};
+}
+
+// The role keeps two nodes that were both called by a stranger from signing for each other.
+Hmac::Sum LinkGuard::tag_of(const Hmac& key, bool is_own, std::uint64_t count, std::string_view header,
+                            std::string_view body) const {
+  wire::Bytes<8> count_bytes;
+  wire::set_number(count_bytes, count);
+  const Nonce& receivers = is_own ? *peers_nonce_ : own_nonce_;
+  const Nonce& senders = is_own ? own_nonce_ : *peers_nonce_;
+  return key.of({is_own == has_called_ ? "caller" : "called", wire::text(receivers), wire::text(senders),
+                 wire::text(count_bytes), header, body});
+}
+
+std::string LinkGuard::seal(const Bytes& packet, bool is_urgent, const BusSecrets& secrets) {
+  if (secrets.empty()) {
+    ++unsigned_sent_;
+    has_offered_ = false;
+    return {};
+  }
+  if (!peer_signs()) {
+    if (peer_is_skein_.value_or(true))
+      (is_urgent ? kept_urgent_ : kept_messages_)
+          .add(unsigned_sent_, packet, is_urgent ? kKeptUrgent : kKeptMessages);
+    ++unsigned_sent_;
+    return offer(*packet);
+  }
+  std::string header = packet->substr(0, kHeaderBytes);
+  wire::Seal& seal = header_in(header).seal;
+  const SecretStanding& own = secrets.standing();
+  wire::set_number(seal.flags, wire::kIsSigned | (own.is_required ? wire::kRequiresSecret : 0));
+  for (std::size_t i = 0; i < own.numbers.size(); ++i) wire::set_number(seal.secrets[i], own.numbers[i]);
+  const Hmac::Sum sum = tag_of(secrets.keys_.front(), true, signed_sent_++, header,
+                               std::string_view(*packet).substr(kHeaderBytes));
+  std::copy_n(sum.begin(), seal.tag.size(), seal.tag.begin());
+  return header;
+}
+
+// One bit tells another Skein that a challenge would be understood. One without a secret passes over it.
+std::string LinkGuard::offer(const std::string& packet) {
+  const bool is_due = peer_is_skein_.value_or(false) && !has_offered_ && challenge_ == Challenge::kNone;
+  if (!is_due || packet.size() > kLongestOffer || !is_marked(packet)) return {};
+  has_offered_ = true;
+  std::string copy = packet;
+  wire::Header& header = header_in(copy);
+  header.own_flags[0] = static_cast<char>(header.own_flags[0] | wire::kOffersToSign);
+  header.checksum = {};
+  wire::set_number(header.checksum, crc32c(0, copy));
+  return copy;
+}
+
+GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, const BusSecrets& secrets) {
+  const std::string_view bytes(packet.data(), packet.size());
+  must_be_signed = must_be_signed || is_proven_ || secrets.standing().is_required;
+  wire::Seal& seal = header_in(packet).seal;
+  // Other programs may come to use these bytes, and they send no challenge.
+  if (!peer_signs()) return judge_unsigned(bytes, must_be_signed, secrets);
+  if ((wire::number(seal.flags) & wire::kIsSigned) == 0) {
+    // The peer has asked first, and our challenge has not reached it yet.
+    return is_proven_ ? GuardVerdict::kUnsigned : judge_unsigned(bytes, must_be_signed, secrets);
+  }
+  const SecretStanding standing = standing_in(seal);
+  const auto tag = std::exchange(seal.tag, {});
+  bool is_right = false;
+  for (std::size_t i = 0; i < secrets.keys_.size() && !is_right; ++i) {
+    if (secrets.standing().numbers[i] != standing.numbers[0]) continue;
+    const Hmac::Sum sum = tag_of(secrets.keys_[i], false, signed_received_, bytes, {});
+    is_right = is_same_secret({sum.data(), tag.size()}, wire::text(tag));
+  }
+  ++signed_received_;
+  seal = {};
+  // Where unsigned packets are taken, a forger would leave the tag out.
+  if (!is_right) return must_be_signed ? GuardVerdict::kWrongSecret : GuardVerdict::kUnproven;
+  is_proven_ = true;
+  peers_standing_ = standing;
+  return GuardVerdict::kSigned;
+}
+
+GuardVerdict LinkGuard::judge_unsigned(std::string_view packet, bool must_be_signed,
+                                       const BusSecrets& secrets) {
+  if (must_be_signed) want_challenge(true);
+  if (is_dropping_) return GuardVerdict::kDropped;
+  if (must_be_signed) return GuardVerdict::kUnsigned;
+  ++taken_;
+  peer_is_skein_ = is_marked(packet);
+  if (!*peer_is_skein_) kept_urgent_ = kept_messages_ = {};
+  const bool offers = (wire::number(wire::view<wire::Header>(packet).own_flags) & wire::kOffersToSign) != 0;
+  if (*peer_is_skein_ && offers && !secrets.empty()) want_challenge(false);
+  return GuardVerdict::kUnproven;
+}
+
+}  // namespace skein

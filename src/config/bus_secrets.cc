@@ -1,0 +1,28 @@
+#include <skein/config/bus_secrets.h>
+
+#include <algorithm>
+
+namespace skein {
+
+Result<std::vector<std::string>> parse_bus_secrets(std::string_view text) {
+  // Whoever has recorded one packet can try secrets at home, as fast as he can compute.
+  constexpr std::size_t kShortest = 16;
+  constexpr std::string_view kBetween = " \t\r\n";
+  // Some editors begin a file with it, and the nodes would then differ in what nobody sees.
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  std::vector<std::string> secrets;
+  for (std::size_t at = text.find_first_not_of(kBetween); at != std::string_view::npos;
+       at = text.find_first_not_of(kBetween, at)) {
+    const std::string_view word = text.substr(at, text.find_first_of(kBetween, at) - at);
+    at += word.size();
+    if (secrets.size() == 2) return Error("at most two secrets stand at once, and none has a blank in it");
+    const bool is_printable = std::ranges::all_of(word, [](char c) { return c > ' ' && c < 0x7f; });
+    if (word.size() < kShortest || !is_printable)
+      return Error("a secret is at least 16 printable ASCII characters; 'openssl rand -hex 32' makes one");
+    secrets.emplace_back(word);
+  }
+  return secrets;
+}
+
+}  // namespace skein

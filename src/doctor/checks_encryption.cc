@@ -1,0 +1,140 @@
+// Certificates that peers will refuse, and how far the cluster is with its secret.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks.h"
+
+namespace skein::doctor {
+
+namespace {
+
+using Certificate = NodeCondition::Certificate;
+using Member = NodeCondition::BusSecret::Member;
+
+// Tools renew a certificate when a third of its time is left; at a sixth they have failed.
+bool ends_soon(const Certificate& certificate) {
+  constexpr std::chrono::days kTimeEnough{30};
+  return certificate.ends_in <
+         std::min<seconds>(kTimeEnough, (certificate.ends_in - certificate.begins_in) / 6);
+}
+
+constexpr const char* kRenew =
+    "put a valid certificate and its key in the place of these files; they are taken within "
+    "tls-auto-reload-interval, or at once by kill -HUP";
+
+std::optional<Complaint> certificate_invalid(const NodeCondition& node) {
+  for (const Certificate& certificate : node.certificates) {
+    if (certificate.ends_in.count() < 0) {
+      return Complaint{fmt::format("the certificate in {} has expired, and new connections fail",
+                                   certificate.file),
+                       kRenew};
+    }
+    if (certificate.begins_in.count() > 0) {
+      return Complaint{
+          fmt::format("the certificate in {} is not valid yet, for {} s more by this machine's clock",
+                      certificate.file, certificate.begins_in.count()),
+          kRenew};
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<Complaint> certificate_ends(const NodeCondition& node) {
+  for (const Certificate& certificate : node.certificates) {
+    if (certificate.ends_in.count() < 0 || !ends_soon(certificate)) continue;
+    return Complaint{fmt::format("the certificate in {} expires in {} hours", certificate.file,
+                                 std::chrono::ceil<std::chrono::hours>(certificate.ends_in).count()),
+                     kRenew};
+  }
+  return std::nullopt;
+}
+
+std::optional<Complaint> certificate_cannot_call(const NodeCondition& node) {
+  if (node.certificate_not_for_calls.empty()) return std::nullopt;
+  return Complaint{
+      fmt::format(
+          "the certificate in {} is not meant for clients, and this node shows it when it calls others",
+          node.certificate_not_for_calls),
+      "CONFIG SET tls-client-cert-file and tls-client-key-file to one whose extended key usage has clientAuth"};
+}
+
+std::optional<Complaint> certificates_not_taken(const NodeCondition& node) {
+  if (node.certificate_trouble.empty()) return std::nullopt;
+  return Complaint{fmt::format("the TLS files on the disk are not taken, and a restart may fail: {}",
+                               node.certificate_trouble),
+                   "mend that file; the former certificates serve until then"};
+}
+
+std::optional<Complaint> plain_bus_accepted(const NodeCondition& node) {
+  if (!node.plain_bus_links) return std::nullopt;
+  return Complaint{
+      fmt::format("tls-cluster is yes, but the bus takes links without TLS from anybody; it has {} now",
+                  *node.plain_bus_links),
+      *node.plain_bus_links == 0
+          ? "CONFIG SET tls-cluster-accept-plain no, which is safe now"
+          : "CONFIG SET tls-cluster yes on the other nodes, then tls-cluster-accept-plain no on all"};
+}
+
+// Empty where there is none.
+std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant)(const Member&)) {
+  constexpr std::size_t kNamed = 5;
+  std::string names;
+  std::size_t count = 0;
+  for (const Member& member : secret.members) {
+    if (is_meant(member) && count++ < kNamed) names += (names.empty() ? "" : ", ") + member.name;
+  }
+  return count > kNamed ? fmt::format("{} and {} more", names, count - kNamed) : names;
+}
+
+bool lacks_first(const Member& member) { return !member.has_first; }
+
+std::optional<Complaint> secret_not_shared(const NodeCondition& node) {
+  const std::string names = node.bus_secret ? name_members(*node.bus_secret, lacks_first) : "";
+  if (names.empty()) return std::nullopt;
+  return Complaint{
+      fmt::format("the secret of the bus is not known to be shared by {}{}", names,
+                  node.bus_secret->is_required ? ", and nothing is heard without it" : ""),
+      "give each the same cluster-secret. A node that is down, and one that is no Skein, cannot show it"};
+}
+
+std::optional<Complaint> secret_not_required(const NodeCondition& node) {
+  if (!node.bus_secret || node.bus_secret->is_required) return std::nullopt;
+  const bool is_safe = name_members(*node.bus_secret, lacks_first).empty();
+  return Complaint{
+      "cluster-secret-mode is accept: anybody can still join, and only the names of nodes that sign are protected",
+      is_safe ? "CONFIG SET cluster-secret-mode require, which is safe now"
+              : "CONFIG SET cluster-secret-mode require, but not before all members share the secret"};
+}
+
+// A node cannot know which of its two secrets is the new one, so both next steps are judged.
+std::optional<Complaint> secret_in_rotation(const NodeCondition& node) {
+  if (!node.bus_secret || !node.bus_secret->has_second) return std::nullopt;
+  const auto verdict = [&](bool (*hinders)(const Member&), std::string_view until) {
+    const std::string names = name_members(*node.bus_secret, hinders);
+    return names.empty() ? "safe now" : fmt::format("not safe until {} {}", until, names);
+  };
+  return Complaint{
+      "two secrets stand, as during a rotation",
+      fmt::format(
+          "if the second is the new one, put it first, which is {}; if it is the old one, remove it, which is {}",
+          verdict([](const Member& member) { return !member.has_second; }, "it is known to"),
+          verdict([](const Member& member) { return !member.signs_with_first; }, "the first is used by"))};
+}
+
+constexpr Check kEncryptionChecks[] = {
+    {"kCertificateInvalid", Severity::kCritical, certificate_invalid},
+    {"kCertificateEnds", Severity::kWarning, certificate_ends},
+    {"kCertificateCannotCall", Severity::kCritical, certificate_cannot_call},
+    {"kCertificatesNotTaken", Severity::kWarning, certificates_not_taken},
+    {"kPlainBusAccepted", Severity::kWarning, plain_bus_accepted},
+    {"kSecretNotShared", Severity::kWarning, secret_not_shared},
+    {"kSecretNotRequired", Severity::kWarning, secret_not_required},
+    {"kSecretInRotation", Severity::kNotice, secret_in_rotation},
+};
+
+}  // namespace
+
+std::span<const Check> encryption_checks() { return kEncryptionChecks; }
+
+}  // namespace skein::doctor

@@ -1,0 +1,73 @@
+#include <skein/net/tls.h>
+
+#include <utility>
+
+#include <asio/post.hpp>
+
+#include "tls_handshake.h"
+#include "tls_handshake_thread.h"
+
+namespace skein {
+
+namespace {
+constexpr const char* kNoCertificates = "no certificates are loaded";
+}  // namespace
+
+asio::execution_context::id Tls::id;
+
+Tls& Tls::of(const asio::any_io_executor& executor) {
+  Tls& tls = asio::use_service<Tls>(asio::query(executor, asio::execution::context));
+  if (!tls.executor_) tls.executor_ = executor;
+  return tls;
+}
+
+Tls::Tls(asio::execution_context& loop) : service(loop) {}
+Tls::~Tls() = default;
+
+// Callbacks that are let go may cancel: the lanes are out of reach by then.
+void Tls::shutdown() { const auto ending = std::exchange(lanes_, {}); }
+
+std::uint64_t Tls::shake_hands(Lane lane, ByteStream stream, HandshakeTerms terms, Done done) {
+  std::unique_ptr<HandshakeThread>& thread = lanes_.at(static_cast<std::size_t>(lane));
+  if (thread == nullptr && context_ != nullptr) thread = HandshakeThread::start(executor_);
+  if (thread == nullptr || context_ == nullptr) {
+    const char* const why = context_ == nullptr ? kNoCertificates : "there are no descriptors left";
+    asio::post(executor_, [done = std::move(done), why] { done({.why = why}); });
+    return 0;
+  }
+  const std::size_t most = terms.most_waiting;
+  return thread->add(Handshake(std::move(stream), context_, std::move(terms)), most, std::move(done));
+}
+
+void Tls::cancel(Lane lane, std::uint64_t number) {
+  if (const auto& thread = lanes_.at(static_cast<std::size_t>(lane))) thread->cancel(number);
+}
+
+Shaken Tls::shake_hands_now(ByteStream stream, const std::string& host, MonoTime deadline) const {
+  if (context_ == nullptr) return {.why = kNoCertificates};
+  Handshake handshake(std::move(stream), context_, {.host = host});
+  for (auto needs = handshake.step(); needs != Handshake::Needs::kNothing; needs = handshake.step()) {
+    const ByteStream& socket = handshake.stream();
+    if (needs == Handshake::Needs::kInput ? socket.wait_readable(deadline) : socket.wait_writable(deadline))
+      continue;
+    handshake.break_off("the time is over");
+    break;
+  }
+  return handshake.take_outcome();
+}
+
+Tls::Figures Tls::figures() const {
+  Figures sum;
+  for (const auto& lane : lanes_) {
+    if (lane != nullptr) lane->add_figures(sum);
+  }
+  return sum;
+}
+
+void Tls::reset_statistics() {
+  for (const auto& lane : lanes_) {
+    if (lane != nullptr) lane->reset_statistics();
+  }
+}
+
+}  // namespace skein

@@ -1,0 +1,200 @@
+#include "tls_coding.h"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+
+#include <asio/error.hpp>
+
+#include <skein/base/clock.h>
+
+namespace skein {
+
+namespace {
+
+constexpr std::size_t kReceivedAtOnce = 64 * 1024;
+// A record costs half a microsecond however short it is, and 64 KiB may be 2,800 of them.
+constexpr int kRecordsPerRead = 32;
+// Each send costs the kernel a round through its stack; what is sealed in vain waits with the connection.
+constexpr std::size_t kSealedAtOnce = 4 * kRecordContent;
+constexpr std::size_t kWrittenAtOnce = 1024 * 1024;
+// Records without data are key updates mostly, each worth twenty of the others. Honest peers send one after
+// gigabytes, and a server a few tickets at first. One a second is borne, so many at once, and one behind so
+// many bytes.
+constexpr seconds kEmptyRecordsAtOnce{8};
+constexpr std::size_t kBytesForEmptyRecord = 1024 * 1024;
+
+// Shared by the connections of a thread, and used within one call only.
+struct Scratch {
+  std::array<char, kLongestRecord + kReceivedAtOnce> received;
+  std::array<char, kRecordContent> gathered;
+  std::string sealed;
+};
+
+Scratch& scratch() {
+  thread_local const auto memory = std::make_unique<Scratch>();
+  return *memory;
+}
+
+void free_text(std::string& text) { std::string().swap(text); }
+
+// A writer's pieces, cut into the contents of records.
+class Contents {
+ public:
+  Contents(std::span<const std::string_view> pieces, std::size_t skipped) : pieces_(pieces) {
+    while (skipped > 0) skipped -= take(skipped).size();
+  }
+
+  // Empty behind the last. A piece that fills a record, or is the last, is not copied.
+  std::string_view next(std::span<char, kRecordContent> room) {
+    std::string_view piece = take(room.size());
+    if (piece.size() == room.size() || pieces_.empty()) return piece;
+    std::size_t size = 0;
+    for (; !piece.empty(); piece = take(room.size() - size))
+      size += piece.copy(room.data() + size, piece.size());
+    return {room.data(), size};
+  }
+
+ private:
+  std::string_view take(std::size_t most) {
+    while (current_.empty() && !pieces_.empty()) {
+      current_ = pieces_.front();
+      pieces_ = pieces_.subspan(1);
+    }
+    const std::string_view taken = current_.substr(0, most);
+    current_.remove_prefix(taken.size());
+    return taken;
+  }
+
+  std::string_view current_;
+  std::span<const std::string_view> pieces_;  // behind the current one
+};
+
+}  // namespace
+
+bool TlsCoding::has_hidden_bytes() const {
+  return session_->has_rest_of_record() || has_ended_ || failure_ || whole_record(kept()) != 0;
+}
+
+std::size_t TlsCoding::read(ByteStream& stream, std::span<char> into, asio::error_code& error) {
+  std::size_t got = 0;
+  if (has_hidden_bytes()) {
+    std::string_view sealed = kept();
+    got = open_records(sealed, into);
+    kept_from_ = kept_.size() - sealed.size();
+  } else {
+    char* const room = scratch().received.data();
+    const std::size_t before = kept().copy(room, kLongestRecord);
+    const std::size_t wanted = std::clamp(into.size(), kLongestRecord, kReceivedAtOnce);
+    const std::size_t came = stream.read_plain({room + before, wanted}, {}, error);
+    if (came == 0) return 0;
+    got = decode({room, before + came}, into);
+  }
+  if (kept_from_ != 0 && kept_from_ == kept_.size()) {
+    free_text(kept_);
+    kept_from_ = 0;
+  }
+  error = kNoError;
+  if (got == 0 && !has_ended_) error = failure_ ? failure_ : asio::error::would_block;
+  return got;
+}
+
+std::size_t TlsCoding::decode(std::string_view received, std::span<char> into) {
+  const std::size_t got = open_records(received, into);
+  if (!received.empty() || !kept_.empty()) std::string(received).swap(kept_);
+  kept_from_ = 0;
+  return got;
+}
+
+bool TlsCoding::encode(std::string_view piece, std::string& coded) {
+  if (piece.size() > kRecordContent || session_->seal(piece, coded)) return false;
+  sealed_ahead_ = piece.size();
+  return true;
+}
+
+std::size_t TlsCoding::on_sent(std::string_view coded, std::size_t sent) {
+  if (sent < coded.size()) unsent_ = coded.substr(sent);
+  return count_written(sent);
+}
+
+std::size_t TlsCoding::open_records(std::string_view& sealed, std::span<char> into) {
+  std::size_t got = 0;
+  for (int i = 0; i < kRecordsPerRead && got < into.size() && !has_ended_ && !failure_; ++i) {
+    const std::size_t size = session_->has_rest_of_record() ? 0 : whole_record(sealed);
+    if (size == 0 && !session_->has_rest_of_record()) break;
+    const TlsSession::Opened opened = session_->open(sealed.substr(0, size), into.subspan(got), unsent_);
+    sealed.remove_prefix(size);
+    got += opened.bytes;
+    opened_lately_ += opened.bytes;
+    if (opened.bytes != 0) [[likely]]
+      continue;
+    has_ended_ = opened.is_end;
+    failure_ = opened.error;
+    if (!has_ended_ && !failure_) note_empty_record();
+    break;
+  }
+  return got;
+}
+
+// This also bounds the alerts that OpenSSL answers with by itself.
+void TlsCoding::note_empty_record() {
+  if (std::exchange(opened_lately_, 0) >= kBytesForEmptyRecord) return;
+  const MonoTime now = read_boot_clock();
+  empty_records_until_ = std::max(empty_records_until_, now) + seconds{1};
+  const bool is_owed_much = unsent_.size() > 2 * kSealedAtOnce;
+  if (empty_records_until_ - now > kEmptyRecordsAtOnce || is_owed_much)
+    failure_ = std::make_error_code(std::errc::protocol_error);
+}
+
+std::size_t TlsCoding::send_unsent(ByteStream& stream, asio::error_code& error) {
+  const std::string_view all = unsent_;
+  const std::size_t sent = stream.write_plain({&all, 1}, error);
+  sent == all.size() ? free_text(unsent_) : void(unsent_.erase(0, sent));
+  return sent;
+}
+
+// The writer keeps its last byte until the socket has everything: it would close the stream otherwise.
+std::size_t TlsCoding::count_written(std::size_t most) {
+  const std::size_t held_back = unsent_.empty() || sealed_ahead_ == 0 ? 0 : 1;
+  const std::size_t written = std::min(most, sealed_ahead_ - held_back);
+  sealed_ahead_ -= written;
+  return written;
+}
+
+std::size_t TlsCoding::write(ByteStream& stream, std::span<const std::string_view> pieces,
+                             asio::error_code& error) {
+  std::size_t offered = 0;
+  for (const std::string_view piece : pieces) offered += piece.size();
+  error = kNoError;
+  std::size_t sent = unsent_.empty() ? 0 : send_unsent(stream, error);
+  std::size_t written = count_written(unsent_.empty() ? offered : std::min(offered, sent));
+  Contents contents(pieces, written);
+  Scratch& memory = scratch();
+  while (unsent_.empty() && written < std::min(offered, kWrittenAtOnce)) {
+    memory.sealed.clear();
+    while (sealed_ahead_ < kSealedAtOnce && written + sealed_ahead_ < offered) {
+      const std::string_view content = contents.next(memory.gathered);
+      if (const std::error_code failed = session_->seal(content, memory.sealed)) {
+        error = failed;
+        return 0;
+      }
+      sealed_ahead_ += content.size();
+    }
+    const std::string_view sealed = memory.sealed;
+    sent = stream.write_plain({&sealed, 1}, error);
+    written += on_sent(sealed, sent);
+  }
+  if (error && !would_block(error)) return 0;
+  error = written == 0 && offered != 0 ? asio::error::would_block : kNoError;
+  return written;
+}
+
+// Without this record clients take the end for an attack. It is not waited for.
+void TlsCoding::end(ByteStream& stream) {
+  if (sealed_ahead_ != 0) return;
+  session_->say_end(unsent_);
+  asio::error_code ignored;
+  if (!unsent_.empty()) send_unsent(stream, ignored);
+}
+
+}  // namespace skein

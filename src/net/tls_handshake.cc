@@ -1,0 +1,92 @@
+#include "tls_handshake.h"
+
+#include <array>
+
+#include "tls_coding.h"
+
+namespace skein {
+
+namespace {
+
+// A chain of certificates is some 5 KiB.
+constexpr std::size_t kLongestHandshake = 64 * 1024;
+
+}  // namespace
+
+Handshake::Needs Handshake::step() {
+  const bool has_input = is_computed_ || (is_caller() && !has_begun()) || (is_greeted() && receive());
+  if (has_input && !is_computed_) compute();
+  if (!has_ended_ && send() && is_computed_) succeed();
+  if (has_ended_) return Needs::kNothing;
+  return unsent_.empty() ? Needs::kInput : Needs::kRoom;
+}
+
+bool Handshake::is_greeted() {
+  if (has_begun()) return true;
+  const ByteStream::Glance glance = stream_.glance();
+  if (glance.first && *glance.first != kHelloByte) {
+    terms_.may_be_plain ? succeed() : fail("it does not speak TLS, and this port nothing else");
+    return false;
+  }
+  // In a crowd many have given up before it is their turn, and computing for these keeps the crowd alive.
+  if (glance.has_ended) fail({});
+  return glance.first && !has_ended_;
+}
+
+bool Handshake::receive() {
+  std::array<char, kLongestRecord> room;
+  asio::error_code error;
+  const std::size_t came = stream_.read(room, error);
+  if (came == 0 && !would_block(error))
+    fail(error ? error.message() : "the other end has closed the connection");
+  received_.append(room.data(), came);
+  received_in_all_ += came;
+  return came != 0;
+}
+
+void Handshake::compute() {
+  if (!has_begun())
+    session_ =
+        is_caller() ? TlsSession::call(*context_, terms_.host) : TlsSession::accept(*context_, terms_.proof);
+  if (!has_begun()) return fail("OpenSSL cannot begin a session");
+  std::string_view rest = received_;
+  const Result<bool> done = session_->shake_hands(rest, unsent_);
+  if (!done) return fail(done.error().message());
+  std::string(rest).swap(received_);
+  is_computed_ = *done;
+  if (!is_computed_ && received_in_all_ > kLongestHandshake) fail("the handshake is longer than 64 KiB");
+}
+
+bool Handshake::send() {
+  if (unsent_.empty()) return true;
+  const std::string_view all = unsent_;
+  asio::error_code error;
+  unsent_.erase(0, stream_.write({&all, 1}, error));
+  if (error && !would_block(error)) {
+    unsent_.clear();
+    fail(error.message());
+  }
+  return unsent_.empty() && !has_ended_;
+}
+
+void Handshake::break_off(std::string_view why) {
+  const bool is_plain = !has_begun() && terms_.may_be_plain && stream_.glance().first != kHelloByte;
+  is_plain ? succeed() : fail(std::string(why));
+}
+
+void Handshake::fail(std::string why) {
+  if (std::exchange(has_ended_, true)) return;
+  const std::string_view last_words = unsent_;
+  asio::error_code ignored;
+  if (!last_words.empty()) stream_.write({&last_words, 1}, ignored);
+  stream_.close();
+  outcome_.why = std::move(why);
+}
+
+void Handshake::succeed() {
+  has_ended_ = true;
+  if (has_begun()) stream_.code_with(std::make_unique<TlsCoding>(std::move(session_), received_));
+  outcome_.stream = std::move(stream_);
+}
+
+}  // namespace skein

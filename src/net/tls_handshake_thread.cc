@@ -1,0 +1,178 @@
+#include "tls_handshake_thread.h"
+
+#include <pthread.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <array>
+
+#include <asio/post.hpp>
+
+#include <skein/base/clock.h>
+#include <skein/base/quiet_thread.h>
+
+namespace skein {
+
+namespace {
+
+constexpr HandshakeQueue::Number kBell = 0;
+// So many new connections are taken in at once; then the loop looks for other work.
+constexpr std::size_t kToldAtOnce = 32;
+// OpenSSL's buffers and state between two steps.
+constexpr std::size_t kMemoryOfBegun = 56 * 1024;
+
+}  // namespace
+
+HandshakeThread::HandshakeThread(asio::any_io_executor executor)
+    : executor_(std::move(executor)),
+      set_(::epoll_create1(EPOLL_CLOEXEC)),
+      bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+
+std::unique_ptr<HandshakeThread> HandshakeThread::start(const asio::any_io_executor& executor) {
+  std::unique_ptr<HandshakeThread> made(new HandshakeThread(executor));
+  epoll_event event{.events = EPOLLIN, .data = {.u64 = kBell}};
+  if (::epoll_ctl(made->set_, EPOLL_CTL_ADD, made->bell_, &event) != 0) return nullptr;
+  made->thread_ = start_quiet_thread([thread = made.get()] { thread->run(); });
+  return made;
+}
+
+HandshakeThread::~HandshakeThread() {
+  if (thread_.joinable()) {
+    {
+      const std::lock_guard hold(mutex_);
+      is_ending_ = true;
+    }
+    wake();
+    thread_.join();
+  }
+  for (const int descriptor : {set_, bell_}) {
+    if (descriptor >= 0) ::close(descriptor);
+  }
+}
+
+std::uint64_t HandshakeThread::add(Handshake handshake, std::size_t most_waiting, Tls::Done done) {
+  told_.emplace(++last_number_, std::move(done));
+  {
+    const std::lock_guard hold(mutex_);
+    given_.push_back({last_number_, std::move(handshake), most_waiting});
+  }
+  wake();
+  return last_number_;
+}
+
+void HandshakeThread::cancel(std::uint64_t number) {
+  if (!told_.contains(number)) return;
+  {
+    const std::lock_guard hold(mutex_);
+    cancelled_.push_back(number);
+  }
+  wake();
+}
+
+void HandshakeThread::wake() const { ::eventfd_write(bell_, 1); }
+
+void HandshakeThread::add_figures(Tls::Figures& sum) const {
+  sum.waiting += told_.size();
+  sum.made += made_;
+  sum.failed += failed_;
+  sum.memory += begun_.load(std::memory_order_relaxed) * kMemoryOfBegun;
+}
+
+// The loop lets go of what is posted, without running it, before this object ends.
+void HandshakeThread::tell_later() {
+  asio::post(executor_, [this] { tell(); });
+}
+
+void HandshakeThread::tell() {
+  std::vector<std::pair<Number, Shaken>> outcomes;
+  {
+    const std::lock_guard hold(mutex_);
+    for (; !finished_.empty() && outcomes.size() < kToldAtOnce; finished_.pop_front())
+      outcomes.push_back(std::move(finished_.front()));
+    if (!finished_.empty()) tell_later();
+  }
+  for (auto& [number, outcome] : outcomes) {
+    made_ += outcome.stream.is_plain() ? 0 : 1;
+    failed_ += outcome.why.empty() ? 0 : 1;
+    told_.extract(number).mapped()(std::move(outcome));
+  }
+}
+
+void HandshakeThread::run() {
+  pthread_setname_np(pthread_self(), "skein-tls");
+  std::array<epoll_event, 64> events;
+  for (;;) {
+    const auto rest = queue_.rest(read_boot_clock());
+    const int ready =
+        ::epoll_wait(set_, events.data(), events.size(), rest ? static_cast<int>(rest->count()) : -1);
+    for (const epoll_event& event : std::span(events).first(static_cast<std::size_t>(std::max(ready, 0)))) {
+      const Number number = event.data.u64;
+      if (number == kBell && !take_given()) return;
+      const auto at = handshakes_.find(number);
+      if (at == handshakes_.end()) continue;
+      const bool is_hello = !at->second.has_begun() && at->second.stream().glance().first == kHelloByte;
+      is_hello ? queue_.on_hello(number, read_boot_clock()) : step(number);
+    }
+    const MonoTime now = read_boot_clock();
+    while (const auto late = queue_.choose_late(now)) break_off(*late, "it has taken too long");
+    if (const auto next = queue_.choose_hello(now)) step(*next);
+    begun_.store(queue_.begun(), std::memory_order_relaxed);
+  }
+}
+
+bool HandshakeThread::take_given() {
+  eventfd_t rung = 0;
+  ::eventfd_read(bell_, &rung);
+  std::vector<Given> given;
+  std::vector<Number> cancelled;
+  {
+    const std::lock_guard hold(mutex_);
+    if (is_ending_) return false;
+    given.swap(given_);
+    cancelled.swap(cancelled_);
+  }
+  for (Given& each : given) {
+    while (const auto oldest = queue_.choose_crowded_out(each.most_waiting))
+      break_off(*oldest, "too many newer connections wait for their handshake");
+    const bool is_caller = each.handshake.is_caller();
+    handshakes_.emplace(each.number, std::move(each.handshake));
+    queue_.add(each.number, read_boot_clock());
+    watch(each.number, EPOLL_CTL_ADD, is_caller ? EPOLLOUT : EPOLLIN);
+  }
+  for (const Number number : cancelled) {
+    if (handshakes_.contains(number)) break_off(number, {});
+  }
+  return true;
+}
+
+void HandshakeThread::step(Number number) {
+  Handshake& handshake = handshakes_.at(number);
+  const Handshake::Needs needs = handshake.step();
+  if (needs == Handshake::Needs::kNothing) return finish(number);
+  if (handshake.has_begun()) queue_.on_begun(number, read_boot_clock());
+  watch(number, EPOLL_CTL_MOD, needs == Handshake::Needs::kInput ? EPOLLIN : EPOLLOUT);
+}
+
+// Each event is told once: a hello that waits for its turn stays in its socket.
+void HandshakeThread::watch(Number number, int operation, std::uint32_t events) {
+  epoll_event event{.events = events | EPOLLONESHOT, .data = {.u64 = number}};
+  if (!handshakes_.at(number).stream().watch_in(set_, operation, &event))
+    break_off(number, "the system watches no more sockets");
+}
+
+void HandshakeThread::break_off(Number number, std::string_view why) {
+  handshakes_.at(number).break_off(why);
+  finish(number);
+}
+
+void HandshakeThread::finish(Number number) {
+  Shaken outcome = handshakes_.extract(number).mapped().take_outcome();
+  queue_.remove(number);
+  if (outcome.stream.is_open()) outcome.stream.watch_in(set_, EPOLL_CTL_DEL, nullptr);
+  const std::lock_guard hold(mutex_);
+  if (finished_.empty()) tell_later();
+  finished_.emplace_back(number, std::move(outcome));
+}
+
+}  // namespace skein

@@ -1,0 +1,155 @@
+#include "certificates.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/config/config.h>
+#include <skein/net/tls.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/job_thread.h>
+
+namespace skein {
+
+namespace {
+
+TlsOptions options_of(const TlsSettings& s) {
+  return {.server = {s.tls_cert_file, s.tls_key_file, s.tls_key_file_pass},
+          .client = {s.tls_client_cert_file, s.tls_client_key_file, s.tls_client_key_file_pass},
+          .authorities_file = s.tls_ca_cert_file,
+          .authorities_folder = s.tls_ca_cert_dir,
+          .needs_authorities =
+              s.tls_cluster || s.tls_replication || s.tls_auth_clients != TlsAuthClients::kNo,
+          .dh_parameters_file = s.tls_dh_params_file,
+          .protocols = s.tls_protocols,
+          .ciphers = s.tls_ciphers,
+          .ciphersuites = s.tls_ciphersuites,
+          .prefers_server_ciphers = s.tls_prefer_server_ciphers,
+          .verifies_host = s.tls_verify_host,
+          .caches_sessions = s.tls_session_caching,
+          .session_cache_size = s.tls_session_cache_size,
+          .session_timeout = s.tls_session_cache_timeout};
+}
+
+std::string date_text(UnixMillis time) {
+  return fmt::format("{:%Y-%m-%d %H:%M} UTC", fmt::gmtime(time.value / 1000));
+}
+
+// Empty where it is valid now.
+std::string fault_of_dates(const CertificateFacts& certificate) {
+  const UnixMillis now = read_wall_clock();
+  if (now > certificate.valid_until)
+    return fmt::format("{}: the certificate has expired on {}", certificate.file,
+                       date_text(certificate.valid_until));
+  if (now < certificate.valid_from) {
+    return fmt::format("{}: the certificate is not valid before {}", certificate.file,
+                       date_text(certificate.valid_from));
+  }
+  return {};
+}
+
+bool is_same(const CertificateFacts& one, const CertificateFacts& other) {
+  return one.serial == other.serial && one.subject == other.subject && one.valid_until == other.valid_until;
+}
+
+}  // namespace
+
+Certificates::Found Certificates::look(const TlsOptions& options, const std::string& known_digest) {
+  const auto files = TlsFiles::read(options);
+  if (!files) return {.trouble = files.error().message()};
+  Found found{.digest = files->digest()};
+  if (found.digest == known_digest) return found;
+  auto made = TlsContext::make(options, *files);
+  if (made) {
+    found.context = std::move(*made);
+  } else {
+    found.trouble = made.error().message();
+  }
+  return found;
+}
+
+// A first certificate is taken whatever its dates: clients that do not judge it, and the plain port, would be
+// without a server otherwise.
+void Certificates::judge_dates(Found& found) const {
+  for (const auto which : {&TlsContext::server_certificate, &TlsContext::client_certificate}) {
+    if (found.context == nullptr || context_ == nullptr) return;
+    const CertificateFacts& next = (*found.context.*which)();
+    if (is_same(next, (*context_.*which)())) continue;
+    found.trouble = fault_of_dates(next);
+    if (!found.trouble.empty()) found.context.reset();
+  }
+}
+
+void Certificates::use(Found found) {
+  ++loads_;
+  last_look_ = read_boot_clock();
+  context_ = std::move(found.context);
+  digest_ = std::move(found.digest);
+  trouble_.clear();
+  Tls::of(parts_.loop.get_executor()).use(context_);
+  if (context_ != nullptr) tell_of(*context_);
+}
+
+void Certificates::tell_of(const TlsContext& context) {
+  const CertificateFacts& server = context.server_certificate();
+  const CertificateFacts& client = context.client_certificate();
+  parts_.log.notice(fmt::format("TLS certificate of '{}' loaded: serial {}, valid until {}", server.subject,
+                                server.serial, date_text(server.valid_until)));
+  if (const std::string fault = fault_of_dates(server); !fault.empty()) parts_.log.warning(fault);
+  if (const std::string fault = fault_of_dates(client); !fault.empty() && !is_same(server, client))
+    parts_.log.warning(fault);
+  if (!client.may_call && (parts_.config->tls_cluster || parts_.config->tls_replication)) {
+    parts_.log.warning(
+        fmt::format("{}: the certificate is not meant for clients, so other nodes will refuse it. Give "
+                    "tls-client-cert-file one that is",
+                    client.file));
+  }
+}
+
+Result<Certificates::Found> Certificates::prepare() const {
+  if (!parts_.config->uses_tls()) return Found{};
+  Found found = look(options_of(parts_.config.settings()), {});
+  judge_dates(found);
+  if (found.context == nullptr) return Error(found.trouble);
+  return found;
+}
+
+Result<void> Certificates::load() {
+  auto found = prepare();
+  if (!found) return found.error();
+  use(std::move(*found));
+  return {};
+}
+
+void Certificates::on_hangup() {
+  if (auto loaded = load(); !loaded) on_looked({.trouble = loaded.error().message()});
+}
+
+// On the helper thread: the disk may be slow, and a bundle of authorities takes 50 ms.
+void Certificates::on_cron(MonoTime now) {
+  const seconds interval = parts_.config->tls_auto_reload_interval;
+  if (context_ == nullptr || interval.count() == 0 || is_looking_ || now - last_look_ < interval) return;
+  is_looking_ = true;
+  last_look_ = now;
+  const auto found = std::make_shared<Found>();
+  parts_.jobs.submit([found, options = options_of(parts_.config.settings()),
+                      known = digest_] { *found = look(options, known); },
+                     [this, found, loads = loads_] {
+                       is_looking_ = false;
+                       if (loads == loads_) on_looked(std::move(*found));
+                     });
+}
+
+// Certificate and key are replaced one after the other, so a pair that does not fit is told once and tried
+// again.
+void Certificates::on_looked(Found found) {
+  judge_dates(found);
+  if (found.context != nullptr) return use(std::move(found));
+  if (found.trouble == trouble_) return;
+  trouble_ = std::move(found.trouble);
+  if (!trouble_.empty())
+    parts_.log.warning(
+        fmt::format("The TLS files are not taken, and the former ones serve on: {}", trouble_));
+}
+
+}  // namespace skein

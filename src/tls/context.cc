@@ -1,0 +1,181 @@
+#include <skein/tls/context.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include <skein/base/text.h>
+
+#include "pem.h"
+
+namespace skein {
+
+namespace {
+
+struct Protocol {
+  std::string_view name;
+  std::uint64_t forbidding_option;
+};
+constexpr Protocol kProtocols[] = {{"TLSv1", SSL_OP_NO_TLSv1},
+                                   {"TLSv1.1", SSL_OP_NO_TLSv1_1},
+                                   {"TLSv1.2", SSL_OP_NO_TLSv1_2},
+                                   {"TLSv1.3", SSL_OP_NO_TLSv1_3}};
+
+// As the options that forbid the others.
+Result<std::uint64_t> parse_protocols(const std::string& text) {
+  std::uint64_t forbidden = SSL_OP_NO_SSL_MASK;
+  std::istringstream words(text.empty() ? "TLSv1.2 TLSv1.3" : text);
+  for (std::string word; words >> word;) {
+    const auto* const found = std::ranges::find_if(kProtocols, [&](const Protocol& protocol) {
+      return equals_ignore_case(protocol.name, word);
+    });
+    if (found == std::end(kProtocols)) {
+      return Error(fmt::format("tls-protocols: '{}' is none of TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3", word));
+    }
+    forbidden &= ~found->forbidding_option;
+  }
+  if (forbidden == SSL_OP_NO_SSL_MASK) return Error("tls-protocols: it names none");
+  return forbidden;
+}
+
+Result<void> set_rules(SSL_CTX* context, const TlsOptions& options) {
+  const auto forbidden = parse_protocols(options.protocols);
+  if (!forbidden) return forbidden.error();
+  SSL_CTX_set_options(context, *forbidden | SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION);
+  if (options.prefers_server_ciphers) SSL_CTX_set_options(context, SSL_OP_CIPHER_SERVER_PREFERENCE);
+  // An idle connection keeps no buffers, which are 34 KiB.
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
+  if (!options.ciphers.empty() && SSL_CTX_set_cipher_list(context, options.ciphers.c_str()) != 1)
+    return Error(fmt::format("tls-ciphers {}: {}", options.ciphers, pem::take_error()));
+  if (!options.ciphersuites.empty() && SSL_CTX_set_ciphersuites(context, options.ciphersuites.c_str()) != 1)
+    return Error(fmt::format("tls-ciphersuites {}: {}", options.ciphersuites, pem::take_error()));
+  return {};
+}
+
+void set_session_cache(SSL_CTX* context, const TlsOptions& options) {
+  SSL_CTX_set_session_cache_mode(context,
+                                 options.caches_sessions ? SSL_SESS_CACHE_SERVER : SSL_SESS_CACHE_OFF);
+  SSL_CTX_sess_set_cache_size(context, options.session_cache_size);
+  SSL_CTX_set_timeout(context, options.session_timeout.count());
+  // For each ticket OpenSSL parses the client's certificate anew, which costs as much as judging it.
+  SSL_CTX_set_num_tickets(context, options.caches_sessions ? 1 : 0);
+  if (!options.caches_sessions) SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+}
+
+Result<void> set_dh_parameters(SSL_CTX* context, const TlsFile& file) {
+  if (file.name.empty()) {
+    SSL_CTX_set_dh_auto(context, 1);
+    return {};
+  }
+  auto parameters = pem::parse_dh_parameters(file);
+  if (!parameters) return parameters.error();
+  if (SSL_CTX_set0_tmp_dh_pkey(context, parameters->get()) != 1) return file.error(pem::take_error());
+  [[maybe_unused]] const EVP_PKEY* const kept_by_context = parameters->release();
+  return {};
+}
+
+// Of those in the file, the one that is valid longest.
+Result<std::optional<CertificateFacts>> add_authorities(X509_STORE* store, const TlsFile& file,
+                                                        const std::string& folder) {
+  std::error_code why;
+  if (!folder.empty()) {
+    const std::filesystem::directory_iterator listing(folder, why);
+    // OpenSSL looks into it at each handshake, and `dir` may be another by then.
+    if (why || X509_STORE_load_path(store, std::filesystem::absolute(folder, why).c_str()) != 1)
+      return Error(fmt::format("tls-ca-cert-dir {}: {}", folder, why ? why.message() : pem::take_error()));
+  }
+  std::optional<CertificateFacts> longest;
+  if (file.name.empty()) return longest;
+  const auto certificates = pem::parse_certificates(file);
+  if (!certificates) return certificates.error();
+  for (const pem::Certificate& certificate : *certificates) {
+    if (X509_STORE_add_cert(store, certificate.get()) != 1) return file.error(pem::take_error());
+    CertificateFacts facts = pem::facts_of(*certificate, file);
+    if (!longest || facts.valid_until.value > longest->valid_until.value) longest = std::move(facts);
+  }
+  return longest;
+}
+
+// The authorities must be there already.
+Result<CertificateFacts> set_identity(SSL_CTX* context, const TlsFile& certificate_file,
+                                      const TlsFile& key_file, const std::string& password) {
+  const auto chain = pem::parse_certificates(certificate_file);
+  if (!chain) return chain.error();
+  const auto key = pem::parse_key(key_file, password);
+  if (!key) return key.error();
+  X509& own = *chain->front();
+  if (X509_check_private_key(&own, key->get()) != 1) {
+    ERR_clear_error();
+    return key_file.error("it is not the key of " + certificate_file.name);
+  }
+  if (SSL_CTX_use_certificate(context, &own) != 1) return certificate_file.error(pem::take_error());
+  if (SSL_CTX_use_PrivateKey(context, key->get()) != 1) return key_file.error(pem::take_error());
+  for (std::size_t i = 1; i < chain->size(); ++i) {
+    if (SSL_CTX_add1_chain_cert(context, (*chain)[i].get()) != 1)
+      return certificate_file.error(pem::take_error());
+  }
+  // Of a lone certificate OpenSSL would build and verify the chain at each handshake. Peers have the root.
+  if (chain->size() == 1) {
+    SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_NO_ROOT | SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR);
+    ERR_clear_error();
+  }
+  SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+  return pem::facts_of(own, certificate_file);
+}
+
+Result<void> check_named(const TlsOptions& options) {
+  if (options.server.certificate_file.empty()) return Error("No tls-cert-file configured!");
+  if (options.server.key_file.empty()) return Error("No tls-key-file configured!");
+  if (options.client.certificate_file.empty() != options.client.key_file.empty())
+    return Error("tls-client-cert-file and tls-client-key-file go together, and only one is configured");
+  if (options.needs_authorities && options.authorities_file.empty() && options.authorities_folder.empty()) {
+    return Error(
+        "Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or "
+        "tls-auth-clients are enabled!");
+  }
+  return {};
+}
+
+}  // namespace
+
+void TlsContext::Free::operator()(ssl_ctx_st* context) const { SSL_CTX_free(context); }
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::make(const TlsOptions& options, const TlsFiles& files) {
+  if (auto named = check_named(options); !named) return named.error();
+  std::shared_ptr<TlsContext> made(new TlsContext);
+  made->accepting_.reset(SSL_CTX_new(TLS_server_method()));
+  made->calling_.reset(SSL_CTX_new(TLS_client_method()));
+  SSL_CTX* const accepting = made->accepting_.get();
+  SSL_CTX* const calling = made->calling_.get();
+  if (accepting == nullptr || calling == nullptr) return Error(pem::take_error());
+  for (SSL_CTX* const context : {accepting, calling}) {
+    if (auto set = set_rules(context, options); !set) return set.error();
+  }
+  set_session_cache(accepting, options);
+  if (auto set = set_dh_parameters(accepting, files.dh_parameters); !set) return set.error();
+
+  X509_STORE* const store = SSL_CTX_get_cert_store(accepting);
+  auto authority = add_authorities(store, files.authorities, options.authorities_folder);
+  if (!authority) return authority.error();
+  SSL_CTX_set1_cert_store(calling, store);
+
+  auto server = set_identity(accepting, files.certificate, files.key, options.server.key_password);
+  if (!server) return server.error();
+  auto client =
+      options.client.certificate_file.empty()
+          ? set_identity(calling, files.certificate, files.key, options.server.key_password)
+          : set_identity(calling, files.client_certificate, files.client_key, options.client.key_password);
+  if (!client) return client.error();
+
+  made->verifies_host_ = options.verifies_host;
+  made->authority_ = std::move(*authority);
+  made->server_certificate_ = std::move(*server);
+  made->client_certificate_ = std::move(*client);
+  return std::shared_ptr<const TlsContext>(std::move(made));
+}
+
+}  // namespace skein

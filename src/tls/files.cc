@@ -1,0 +1,64 @@
+#include <skein/tls/files.h>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include <fmt/format.h>
+
+#include <skein/base/sha256.h>
+
+namespace skein {
+
+namespace {
+
+// All public authorities together are a quarter of a megabyte.
+constexpr std::size_t kLargestFile = 16 * 1024 * 1024;
+
+Result<void> read_into(TlsFile& file, std::string_view directive, const std::string& path) {
+  if (path.empty()) return {};
+  file.name = fmt::format("{} {}", directive, path);
+  // Opening a named pipe that nobody writes to would never return.
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (descriptor < 0) return file.error(std::strerror(errno));
+  ::fcntl(descriptor, F_SETFL, 0);
+  std::array<char, 16 * 1024> piece;
+  ssize_t got = 0;
+  while (file.content.size() <= kLargestFile && (got = ::read(descriptor, piece.data(), piece.size())) != 0) {
+    if (got < 0 && errno != EINTR) break;
+    if (got > 0) file.content.append(piece.data(), static_cast<std::size_t>(got));
+  }
+  const int failure = errno;
+  ::close(descriptor);
+  if (got != 0) return file.error(got < 0 ? std::strerror(failure) : "it is larger than 16 MiB");
+  return {};
+}
+
+}  // namespace
+
+Result<TlsFiles> TlsFiles::read(const TlsOptions& options) {
+  TlsFiles files;
+  for (const Result<void>& result :
+       {read_into(files.certificate, "tls-cert-file", options.server.certificate_file),
+        read_into(files.key, "tls-key-file", options.server.key_file),
+        read_into(files.client_certificate, "tls-client-cert-file", options.client.certificate_file),
+        read_into(files.client_key, "tls-client-key-file", options.client.key_file),
+        read_into(files.authorities, "tls-ca-cert-file", options.authorities_file),
+        read_into(files.dh_parameters, "tls-dh-params-file", options.dh_parameters_file)}) {
+    if (!result) return result.error();
+  }
+  return files;
+}
+
+std::string TlsFiles::digest() const {
+  std::string sums;
+  for (const TlsFile* file :
+       {&certificate, &key, &client_certificate, &client_key, &authorities, &dh_parameters})
+    sums += sha256_hex(file->content);
+  return sha256_hex(sums);
+}
+
+}  // namespace skein

@@ -1,0 +1,192 @@
+#include <skein/tls/session.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include <skein/base/host_text.h>
+
+#include "pem.h"
+
+namespace skein {
+
+namespace {
+
+constexpr std::size_t kRecordHead = 5;
+
+// The values are OpenSSL's reasons.
+class TlsErrors final : public std::error_category {
+ public:
+  [[nodiscard]] const char* name() const noexcept override { return "tls"; }
+  [[nodiscard]] std::string message(int reason) const override {
+    const char* const text = ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, reason));
+    return fmt::format("TLS: {}", text != nullptr ? text : "protocol error");
+  }
+};
+
+std::error_code error_of(int reason) {
+  static const TlsErrors kErrors;
+  return {reason, kErrors};
+}
+
+std::error_code take_error_code() {
+  const unsigned long last = ERR_peek_last_error();
+  ERR_clear_error();
+  return error_of(ERR_GET_LIB(last) == ERR_LIB_SSL ? ERR_GET_REASON(last) : SSL_R_UNEXPECTED_RECORD);
+}
+
+std::size_t record_size(std::string_view head) {
+  return kRecordHead + static_cast<unsigned char>(head[3]) * std::size_t{256} +
+         static_cast<unsigned char>(head[4]);
+}
+
+}  // namespace
+
+bool is_tls_error(const std::error_code& error) { return error.category() == error_of(0).category(); }
+
+std::size_t whole_record(std::string_view received) {
+  if (received.size() < kRecordHead) return 0;
+  const std::size_t size = record_size(received);
+  if (size > kLongestRecord) return kRecordHead;
+  return size <= received.size() ? size : 0;
+}
+
+struct TlsSession::Callbacks {
+  static TlsSession& session_of(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(bio)); }
+
+  static int read(BIO* bio, char* into, std::size_t room, std::size_t* count) {
+    std::string_view& input = session_of(bio).input_;
+    *count = input.copy(into, room);
+    input.remove_prefix(*count);
+    *count == 0 ? BIO_set_retry_read(bio) : BIO_clear_retry_flags(bio);
+    return *count != 0 ? 1 : 0;
+  }
+  static int write(BIO* bio, const char* bytes, std::size_t size, std::size_t* count) {
+    session_of(bio).output_->append(bytes, size);
+    *count = size;
+    return 1;
+  }
+  static long control(BIO* /*bio*/, int what, long /*number*/, void* /*pointer*/) {
+    return what == BIO_CTRL_FLUSH ? 1 : 0;
+  }
+  static BIO_METHOD* method() {
+    static BIO_METHOD* const kMethod = [] {
+      BIO_METHOD* const made = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "skein");
+      BIO_meth_set_read_ex(made, read);
+      BIO_meth_set_write_ex(made, write);
+      BIO_meth_set_ctrl(made, control);
+      return made;
+    }();
+    return kMethod;
+  }
+
+  // OpenSSL's own error says neither which certificate it was nor what was wrong with it.
+  static int note_verdict(int is_good, X509_STORE_CTX* check) {
+    if (is_good != 0) return is_good;
+    const auto* ssl =
+        static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    std::string* const refusal = session_of(SSL_get_rbio(ssl)).refusal_;
+    const X509* const certificate = X509_STORE_CTX_get_current_cert(check);
+    if (refusal == nullptr || certificate == nullptr) return 0;
+    *refusal = fmt::format("certificate verify failed: {} (certificate of '{}', issued by '{}')",
+                           X509_verify_cert_error_string(X509_STORE_CTX_get_error(check)),
+                           pem::name_text(X509_get_subject_name(certificate)),
+                           pem::name_text(X509_get_issuer_name(certificate)));
+    return 0;
+  }
+};
+
+std::unique_ptr<TlsSession> TlsSession::make(ssl_ctx_st* context) {
+  std::unique_ptr<TlsSession> session(new TlsSession(SSL_new(context)));
+  BIO* const bio = session->ssl_ != nullptr ? BIO_new(Callbacks::method()) : nullptr;
+  if (bio == nullptr) return nullptr;
+  BIO_set_data(bio, session.get());
+  BIO_set_init(bio, 1);
+  SSL_set_bio(session->ssl_, bio, bio);
+  return session;
+}
+
+std::unique_ptr<TlsSession> TlsSession::accept(const TlsContext& context, ClientProof proof) {
+  auto session = make(context.accepting_.get());
+  if (session == nullptr) return nullptr;
+  const int mode = proof == ClientProof::kNone       ? SSL_VERIFY_NONE
+                   : proof == ClientProof::kOptional ? SSL_VERIFY_PEER
+                                                     : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+  SSL_set_verify(session->ssl_, mode, Callbacks::note_verdict);
+  // A session that was begun without a certificate must not be resumed where one is asked for, as at the bus.
+  const auto kind = static_cast<unsigned char>(proof);
+  SSL_set_session_id_context(session->ssl_, &kind, 1);
+  SSL_set_accept_state(session->ssl_);
+  return session;
+}
+
+std::unique_ptr<TlsSession> TlsSession::call(const TlsContext& context, const std::string& host) {
+  auto session = make(context.calling_.get());
+  if (session == nullptr) return nullptr;
+  SSL* const ssl = session->ssl_;
+  SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::note_verdict);
+  if (!is_ip_address(host)) SSL_set_tlsext_host_name(ssl, host.c_str());
+  if (context.verifies_host_ && (host.empty() || SSL_set1_host(ssl, host.c_str()) != 1)) return nullptr;
+  SSL_set_connect_state(ssl);
+  return session;
+}
+
+TlsSession::~TlsSession() { SSL_free(ssl_); }
+
+Result<bool> TlsSession::shake_hands(std::string_view& received, std::string& to_send) {
+  std::string refusal;
+  input_ = received;
+  output_ = &to_send;
+  refusal_ = &refusal;
+  ERR_clear_error();
+  const int done = SSL_do_handshake(ssl_);
+  refusal_ = nullptr;
+  received = std::exchange(input_, {});
+  if (done == 1) return true;
+  if (SSL_get_error(ssl_, done) == SSL_ERROR_WANT_READ) return false;
+  has_failed_ = true;
+  const std::string why = pem::take_error();
+  return Error(refusal.empty() ? why : refusal);
+}
+
+// SSL_get_error is not asked: it needs the thread's errors cleared before each call, which costs a tenth of a
+// short record.
+TlsSession::Opened TlsSession::open(std::string_view record, std::span<char> into, std::string& to_send) {
+  if (!record.empty() && record_size(record) > kLongestRecord) {
+    has_failed_ = true;
+    return {.error = error_of(SSL_R_ENCRYPTED_LENGTH_TOO_LONG)};
+  }
+  input_ = record;
+  output_ = &to_send;
+  std::size_t bytes = 0;
+  const int done = SSL_read_ex(ssl_, into.data(), into.size(), &bytes);
+  input_ = {};
+  has_rest_ = done == 1 && bytes == into.size() && SSL_pending(ssl_) > 0;
+  if (done == 1) [[likely]]
+    return {.bytes = bytes};
+  if (SSL_want_read(ssl_) && ERR_peek_error() == 0) return {};
+  if (ERR_peek_error() == 0 && (SSL_get_shutdown(ssl_) & SSL_RECEIVED_SHUTDOWN) != 0) return {.is_end = true};
+  has_failed_ = true;
+  return {.error = take_error_code()};
+}
+
+std::error_code TlsSession::seal(std::string_view plain, std::string& to_send) {
+  output_ = &to_send;
+  std::size_t taken = 0;
+  if (!has_failed_ && SSL_write_ex(ssl_, plain.data(), plain.size(), &taken) == 1) [[likely]]
+    return {};
+  has_failed_ = true;
+  return take_error_code();
+}
+
+void TlsSession::say_end(std::string& to_send) {
+  if (has_failed_) return;
+  output_ = &to_send;
+  if (SSL_shutdown(ssl_) < 0) ERR_clear_error();
+}
+
+}  // namespace skein

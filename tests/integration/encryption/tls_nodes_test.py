@@ -1,0 +1,188 @@
+#!/usr/bin/python3
+"""TLS between servers, beside redis-server: replicas, Sentinels, clusters, and a cluster that is moved to it and back."""
+
+import contextlib
+import logging
+import os
+import pathlib
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from redis.cluster import RedisCluster  # noqa: E402
+
+from testbed import Cluster, Connection, bus, free_port, redis_cli, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.packages import node_packages  # noqa: E402
+from testbed.sentinels import Sentinel, all_say  # noqa: E402
+from testbed.steady import unharmed  # noqa: E402
+from testbed.tls import Authority, TlsCluster, home, tls_server, usual  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
+
+logging.getLogger("redis.cluster").disabled = True  # it logs each MOVED that it follows
+SKEIN, REDIS = server_binary(), reference_binary()
+
+
+def is_linked(replica):
+    return replica.info("replication").get("master_link_status") == "up"
+
+
+def plain_bus_answers(server):
+    with bus.BusSocket(server) as stranger, contextlib.suppress(ConnectionResetError):
+        stranger.send(bus.packet(bus.PING, "a" * 40))
+        return stranger.receive() is not None
+    return False
+
+
+class Replicas(unittest.TestCase):
+    def start(self, binary=SKEIN, **options):
+        server = tls_server(binary, tls_replication="yes", repl_diskless_sync_delay=0, enable_debug_command="yes", **options)
+        self.addCleanup(server.stop)
+        return server.start()
+
+    def test_full_sync_and_stream_in_each_direction(self):
+        for kinds, diskless in (((SKEIN, SKEIN), "yes"), ((SKEIN, REDIS), "no"), ((SKEIN, REDIS), "yes"), ((REDIS, SKEIN), "yes")):
+            with self.subTest((kinds, diskless)):
+                primary, replica = self.start(kinds[0], repl_diskless_sync=diskless), self.start(kinds[1])
+                for number in range(20):
+                    primary.ask("SET", f"before:{number}", os.urandom(500_000))
+                replica.ask("REPLICAOF", primary.host, primary.port)
+                wait_until(lambda each=replica: is_linked(each), 20, "the link")
+                with primary.connect() as client:
+                    for number in range(300):
+                        client.ask("SET", f"after:{number}", os.urandom(number * number))
+                    self.assertEqual(1, client.ask("WAIT", 1, int(patience(10_000))))
+                self.assertEqual(primary.ask("DEBUG", "DIGEST"), replica.ask("DEBUG", "DIGEST"))
+                self.assertIn(f"port={replica.port},", primary.info("replication")["slave0"])
+
+    def test_a_replica_says_why_it_has_no_link(self):
+        for of_primary, of_replica, told in (
+                ({}, {"identity": home().issue().trusting(Authority("elsewhere")), "tls_auth_clients": "no"}, "issued by 'CN=home'"),
+                ({}, dict(zip(("tls_client_cert_file", "tls_client_key_file"), Authority("elsewhere").issue().directives.values())),
+                 "alert unknown ca"),
+                ({"identity": home().issue(hosts="IP:192.0.2.1")}, {"tls_verify_host": "yes"}, "IP address mismatch")):
+            with self.subTest(told):
+                primary = self.start(**of_primary)
+                replica = self.start(replicaof=[primary.host, primary.port], **of_replica)
+                wait_until(lambda each=replica, text=told: text in each.log(), 15, told)
+                self.assertFalse(is_linked(replica))
+
+    def test_names_are_judged_on_request_only(self):
+        for hosts, verifies in (("IP:192.0.2.1", "no"), ("IP:127.0.0.1", "yes")):
+            primary = self.start(identity=home().issue(hosts=hosts))
+            replica = self.start(replicaof=[primary.host, primary.port], tls_verify_host=verifies)
+            wait_until(lambda each=replica: is_linked(each), 20, "the link")
+
+    def test_sentinels_of_both_kinds_fail_over(self):
+        primary = self.start()
+        replica = self.start(replicaof=[primary.host, primary.port])
+        wait_until(lambda: is_linked(replica), 20, "the link")
+        sentinels = []
+        for binary in (SKEIN, SKEIN, REDIS):
+            port = free_port()
+            lines = [f"{name} {value}" for name, value in usual().directives.items()]
+            lines += ["port 0", f"tls-port {port}", "tls-replication yes", f"sentinel monitor shop 127.0.0.1 {primary.port} 2",
+                      "sentinel down-after-milliseconds shop 3000", "sentinel failover-timeout shop 5000"]
+            sentinels.append(Sentinel(binary, "\n".join(lines) + "\n", port=port))
+            sentinels[-1].tls = usual().context()
+            self.addCleanup(sentinels[-1].stop)
+            sentinels[-1].start()
+        wait_until(lambda: all_say(sentinels, num_other_sentinels="2", num_slaves="1"), 30, "all to know each other")
+        primary.kill()
+        wait_until(lambda: all_say(sentinels, port=str(replica.port)), 60, "the failover")
+        self.assertEqual("master", replica.info("replication")["role"])
+
+
+class BesideRedis(unittest.TestCase):
+    def test_a_cluster_of_both(self):
+        with TlsCluster([SKEIN, REDIS, SKEIN, REDIS, SKEIN, REDIS]) as cluster:
+            cluster.create()
+            cluster.wait_replicated()
+            first, second = cluster.servers[:2]
+            script = pathlib.Path(__file__).resolve().parents[1] / "clients" / "ioredis_session.js"
+            files = " ".join(str(path) for path in usual().directives.values())
+            done = subprocess.run(["node", str(script), first.address], text=True, capture_output=True, check=False,
+                                  env=os.environ | {"NODE_PATH": str(node_packages()), "TLS_FILES": files}, timeout=patience(90))
+            self.assertEqual("ok\n", done.stdout, done.stderr)
+            client = RedisCluster(first.host, first.port, ssl=True, ssl_certfile=usual().certificate, ssl_keyfile=usual().key,
+                                  ssl_ca_certs=usual().trusted)
+            self.addCleanup(client.close)
+            for number in range(2000):
+                client.set(f"k{number}", number)
+            for source, target in ((first, second), (second, first)):
+                cluster.cli("--cluster", "reshard", first.address, "--cluster-from", own_id(source), "--cluster-to",
+                            own_id(target), "--cluster-slots", 60, "--cluster-yes")
+                cluster.wait_agreed()
+            self.assertFalse(plain_bus_answers(first))
+            gone, written = own_id(first), int(first.info("replication")["master_repl_offset"])
+            replica = next(server for server in cluster.servers if nodes(first)[own_id(server)]["master"] == gone)
+            wait_until(lambda: int(replica.info("replication")["master_repl_offset"]) >= written, 15, "the replica to have all")
+            first.kill()
+            wait_until(lambda: not nodes(second)[gone]["slots"], 60, "the failover")
+            first.start()
+            cluster.wait_agreed()
+            cluster.wait_replicated()
+            self.assertEqual([b"%d" % number for number in range(2000)], [client.get(f"k{number}") for number in range(2000)])
+
+
+class Moving(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster(**usual().directives)
+        self.addCleanup(self.cluster.stop)
+        self.cluster.start().create()
+        self.cluster.wait_replicated()
+        self.servers = self.cluster.servers
+
+    def test_each_client_is_told_the_ports_of_its_kind(self):
+        tls_ports = [free_port() for _ in self.servers]
+        for server, port in zip(self.servers, tls_ports):
+            server.ask("CONFIG", "SET", "tls-port", port)
+        first = self.servers[0]
+        with first.connect() as plain, Connection(tls_ports[0], tls=usual().context()) as encrypted:
+            for client, ports in ((encrypted, tls_ports), (plain, [server.port for server in self.servers])):
+                wait_until(lambda c=client, p=ports: all(f":{port}@" in c.ask_text("CLUSTER", "NODES") for port in p), 20, "NODES")
+                self.assertTrue(all(b":%d\r\n" % port in client.request("CLUSTER", "SLOTS") for port in ports[:3]))
+                self.assertEqual(b"-MOVED 12182 127.0.0.1:%d\r\n" % ports[2], client.request("GET", "foo"))
+            self.assertIn(b"$4\r\nport\r\n:%d\r\n$8\r\ntls-port\r\n:%d\r\n" % (self.servers[1].port, tls_ports[1]),
+                          plain.request("CLUSTER", "SHARDS"))
+        # The bus is plain, and MIGRATE is named a TLS port, in a transaction too.
+        first.ask("MSET", "{b}1", "x", "{b}2", "y")
+        self.servers[1].ask("CLUSTER", "SETSLOT", 3300, "IMPORTING", own_id(first))
+        with first.connect() as client:
+            client.ask("MULTI")
+            client.ask("MIGRATE", "127.0.0.1", tls_ports[1], "{b}1", 0, 5000)
+            self.assertEqual([("+", b"OK")], client.ask("EXEC"))
+        self.assertEqual(b"OK", first.ask("MIGRATE", "127.0.0.1", tls_ports[1], "{b}2", 0, 5000))
+        self.assertEqual(2, self.servers[1].ask("CLUSTER", "COUNTKEYSINSLOT", 3300))
+
+    def move(self, write_on, *words):
+        for server in self.servers:
+            server.ask("CONFIG", "SET", *(server.port if word == "own" else word for word in words))
+            write_on()
+        self.cluster.wait_replicated()
+
+    def test_to_tls_and_back_under_writers(self):
+        syncs = [server.info("stats")["sync_full"] for server in self.servers]
+        with unharmed(self, self.cluster) as write_on:
+            self.move(write_on, "tls-port", "own", "tls-share-port", "yes", "tls-cluster-accept-plain", "yes")
+            self.move(write_on, "tls-cluster", "yes", "tls-replication", "yes")
+            wait_until(lambda: all("safe now" in findings(server)["kPlainBusAccepted"]["cure"] for server in self.servers),
+                       20, "the last plain link to go")
+            self.move(write_on, "tls-cluster-accept-plain", "no")
+            self.assertFalse(plain_bus_answers(self.servers[0]))
+            wait_until(lambda: all(row["link"] == "connected" for server in self.servers for row in nodes(server).values()),
+                       20, "all links")
+            self.assertEqual("OK\n", redis_cli(*usual().cli_words, "-c", "-p", self.servers[0].port, "set", "foo", "v"))
+            self.move(write_on, "tls-cluster-accept-plain", "yes")
+            self.move(write_on, "tls-cluster", "no", "tls-replication", "no")
+            self.move(write_on, "tls-port", "0")
+            self.assertTrue(plain_bus_answers(self.servers[0]))
+        self.assertEqual(syncs, [server.info("stats")["sync_full"] for server in self.servers])
+        self.assertEqual(6, sum(int(server.info("stats")["sync_partial_ok"]) for server in self.servers))
+
+
+if __name__ == "__main__":
+    unittest.main()

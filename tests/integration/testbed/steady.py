@@ -1,0 +1,41 @@
+"""A cluster under writers, to which something is done that must not be felt."""
+
+import contextlib
+
+from .clusters import view
+from .waiting import wait_until
+from .writers import ClusterWriter
+
+
+def roles(server):
+    return {node: (master, epoch) for node, (_, _, master, epoch, _) in view(server).items()}
+
+
+@contextlib.contextmanager
+def unharmed(case, cluster):
+    """Gives a function that waits for further writes. In the end none was refused or lost, and nobody has failed over."""
+    before = roles(cluster.servers[0])
+    writers = [ClusterWriter(cluster.servers, f"steady{number}").start() for number in range(2)]
+
+    def write_on():
+        counts = [len(writer.acknowledged) + 50 for writer in writers]
+        wait_until(lambda: all(len(writer.acknowledged) > count for writer, count in zip(writers, counts)), 15, "writes")
+
+    try:
+        write_on()
+        yield write_on
+        write_on()
+    finally:
+        for writer in writers:
+            writer.stop()
+    case.assertEqual([(0, 0)] * 2, [(writer.refused, writer.unknown) for writer in writers])
+    case.assertEqual(before, roles(cluster.servers[0]))
+    cluster.wait_agreed()
+    written = sum(len(writer.acknowledged) for writer in writers)
+    for role in ("master", "slave"):
+        holders = [server for server in cluster.servers if server.info("replication")["role"] == role]
+        wait_until(lambda each=holders: sum(count_keys(server) for server in each) == written, 15, f"each {role}'s keys")
+
+
+def count_keys(server):
+    return len(server.ask("KEYS", "steady*"))
