@@ -1,6 +1,7 @@
 #include <skein/tls/session.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -42,6 +43,31 @@ std::error_code take_error_code() {
 std::size_t record_size(std::string_view head) {
   return kRecordHead + static_cast<unsigned char>(head[3]) * std::size_t{256} +
          static_cast<unsigned char>(head[4]);
+}
+
+// A key of no type keeps no numbers.
+void empty_key(EVP_PKEY* key) {
+  if (key != nullptr) EVP_PKEY_set_type(key, EVP_PKEY_NONE);
+}
+
+// An SSL keeps the chains and keys of its handshake, a third of its memory, though nothing reads them again:
+// renegotiation is off, and a resumed session is not verified anew.
+void drop_handshake(SSL& ssl) {
+  for (STACK_OF(X509)* const chain : {SSL_get_peer_cert_chain(&ssl), SSL_get0_verified_chain(&ssl)}) {
+    while (sk_X509_num(chain) > 0) X509_free(sk_X509_pop(chain));
+  }
+  std::array<EVP_PKEY*, 2> exchanged{};
+  SSL_get_tmp_key(&ssl, &exchanged[0]);
+  SSL_get_peer_tmp_key(&ssl, &exchanged[1]);
+  for (EVP_PKEY* const key : exchanged) {
+    empty_key(key);
+    EVP_PKEY_free(key);
+  }
+  // The session of an older version is in the cache, which threads share.
+  const X509* const peer = SSL_get0_peer_certificate(&ssl);
+  if (peer != nullptr && SSL_version(&ssl) >= TLS1_3_VERSION && SSL_is_server(&ssl) == 1)
+    empty_key(X509_get0_pubkey(peer));
+  ERR_clear_error();
 }
 
 }  // namespace
@@ -146,7 +172,10 @@ Result<bool> TlsSession::shake_hands(std::string_view& received, std::string& to
   const int done = SSL_do_handshake(ssl_);
   refusal_ = nullptr;
   received = std::exchange(input_, {});
-  if (done == 1) return true;
+  if (done == 1) {
+    drop_handshake(*ssl_);
+    return true;
+  }
   if (SSL_get_error(ssl_, done) == SSL_ERROR_WANT_READ) return false;
   has_failed_ = true;
   const std::string why = pem::take_error();

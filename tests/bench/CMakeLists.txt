@@ -1,7 +1,7 @@
 # What measures Skein: a load generator, clients that listen, a probe and the least that a server can cost, for the
 # scripts, which run beside redis-server by hand, and one Google Benchmark program for each *_bench.cc.
 add_executable(skein-loadgen loadgen.cc)
-target_link_libraries(skein-loadgen PRIVATE skein_flags)
+target_link_libraries(skein-loadgen PRIVATE skein_flags ssl crypto)
 add_executable(skein-listeners listeners.cc)
 target_link_libraries(skein-listeners PRIVATE skein_flags)
 add_executable(skein-probe probe.cc)

@@ -11,12 +11,14 @@
 #include <sys/epoll.h>
 
 #include <chrono>
+#include <optional>
 #include <random>
 #include <utility>
 #include <vector>
 
 #include "server_cpu.h"
 #include "tcp_client.h"
+#include "tls_client.h"
 
 namespace skein::bench {
 namespace {
@@ -31,6 +33,7 @@ struct Options {
   std::string host = "127.0.0.1";
   std::uint16_t port = 6379;
   std::string password;
+  std::string identity;  // for TLS
   unsigned connections = 50;
   unsigned pipeline = 1;
   std::uint64_t operations = 0;
@@ -192,6 +195,7 @@ std::size_t element_length(std::string_view bytes, std::uint64_t& elements, Tall
 
 struct Connection {
   int fd = -1;
+  std::optional<TlsClient> tls;
   unsigned awaited = 0;
   bool waits_for_room = false;
   std::string own_requests;
@@ -240,6 +244,7 @@ class Load {
  private:
   void open(Connection& connection) {
     connection.fd = connect_to(options_.host, options_.port);
+    if (!options_.identity.empty()) connection.tls.emplace(connection.fd, options_.identity);
     if (!options_.password.empty()) {
       send_all(connection.fd, fmt::format("AUTH {}\r\n", options_.password));
       char reply[64];
@@ -269,8 +274,9 @@ class Load {
 
   // A batch nearly always fits the socket's buffer; the rest waits for room.
   void flush(Connection& connection) {
-    const ssize_t sent =
-        ::send(connection.fd, connection.unsent.data(), connection.unsent.size(), MSG_NOSIGNAL);
+    const ssize_t sent = connection.tls ? connection.tls->send(connection.unsent)
+                                        : ::send(connection.fd, connection.unsent.data(),
+                                                 connection.unsent.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno != EAGAIN) give_up("send");
     if (sent > 0) connection.unsent.remove_prefix(static_cast<std::size_t>(sent));
     if (connection.waits_for_room == connection.unsent.empty()) {
@@ -282,7 +288,9 @@ class Load {
   void receive(Connection& connection) {
     const std::size_t kept = connection.partial_reply.size();
     std::memcpy(buffer_.data(), connection.partial_reply.data(), kept);
-    const ssize_t got = ::recv(connection.fd, buffer_.data() + kept, buffer_.size() - kept, 0);
+    char* const room = buffer_.data() + kept;
+    const ssize_t got = connection.tls ? connection.tls->receive(room, buffer_.size() - kept)
+                                       : ::recv(connection.fd, room, buffer_.size() - kept, 0);
     if (got < 0 && errno == EAGAIN) return;
     if (got <= 0) {
       if (got == 0) errno = ECONNRESET;
@@ -312,6 +320,7 @@ class Load {
       --busy_;
       send_batch(connection);
     }
+    if (connection.tls && connection.tls->has_hidden_bytes()) receive(connection);
   }
 
   const Options& options_;
@@ -330,7 +339,7 @@ class Load {
       "skein-loadgen [-h host] [-p port] [-a password] [-c connections] [-P pipeline]\n"
       "              [-n operations | -t seconds] [-w warm-up operations | -W seconds] [-m get|set|mixed|prefill]\n"
       "              [-r keys] [-d value size] [-f first key] [-e expire seconds] [-s seed] [-i server pid]\n"
-      "              [-b a call that each connection begins with]...\n"
+      "              [-b a call that each connection begins with]... | [-T a file with certificate and key, for TLS]\n"
       "              [a call, with __rand_int__ for one of the keys' numbers]\n");
   std::exit(2);
 }
@@ -346,12 +355,13 @@ Mode parse_mode(std::string_view name) {
 Options parse_options(int argc, char** argv) {
   Options options;
   int letter = 0;
-  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:")) != -1) {
+  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:T:")) != -1) {
     const auto number = [] { return std::strtoull(optarg, nullptr, 10); };
     switch (letter) {
       case 'h': options.host = optarg; break;
       case 'p': options.port = static_cast<std::uint16_t>(number()); break;
       case 'a': options.password = optarg; break;
+      case 'T': options.identity = optarg; break;
       case 'c': options.connections = static_cast<unsigned>(number()); break;
       case 'P': options.pipeline = static_cast<unsigned>(number()); break;
       case 'n': options.operations = number(); break;
@@ -373,6 +383,7 @@ Options parse_options(int argc, char** argv) {
   if (!options.words.empty()) options.mode = Mode::kWords;
   if (options.mode == Mode::kPrefill) options.operations = options.keys;
   if (options.operations == 0 && options.seconds <= 0) usage();
+  if (!options.identity.empty() && !(options.password.empty() && options.beginning.empty())) usage();
   if (options.connections == 0 || options.pipeline == 0 || options.keys == 0) usage();
   return options;
 }

@@ -4,18 +4,20 @@
   tls.py                      all parts
   tls.py requests --sizes 16 20000 --pipelines 1 16 100
 
-The load is stock redis-benchmark's; processor time is that of all the server's threads. The exit code is 1 where a bound is missed.
+The load is skein-loadgen's; processor time is that of all the server's threads. The exit code is 1 where a bound is missed.
 """
 
 import argparse
 import contextlib
+import functools
+import itertools
 import pathlib
 import statistics
 import subprocess
 import sys
 import time
 
-from bench_servers import CLIENT_CORE, SERVER_CORE, reference_binary, skein_binary, wait_until
+from bench_servers import SERVER_CORE, load, reference_binary, skein_binary, start, wait_until
 from testbed import Connection
 from testbed.tls import Authority, tls_server, usual
 from testbed.tls_peers import RawPeer, allow_many_descriptors, connect_crowd, hello_of
@@ -41,12 +43,6 @@ def both(**options):
         yield ours, theirs
 
 
-def spend(server, work):
-    before = cpu_of(server)
-    work(server)
-    return cpu_of(server) - before
-
-
 def context_of(identity):
     """With P-256 for the keys of the connection, too, whatever the machine's openssl.cnf prefers."""
     context = identity.context()
@@ -54,62 +50,80 @@ def context_of(identity):
     return context
 
 
-def compare(name, servers, work, count, rounds, bound, idle=lambda server: None):
-    """`work` takes a server, and so does `idle`, whose cost is taken off. They take turns, and so does who begins."""
-    spent = {server: [] for server in servers}
+def compare(name, works, rounds, bound):
+    """Each of `works` tells its microseconds. They take turns, and so does who begins."""
+    spent = {who: [] for who in works}
     for turn in range(rounds):
-        for server in servers[::-1] if turn % 2 else servers:
-            spent[server].append((spend(server, work) - spend(server, idle)) / count / 1000)
-    ratio = statistics.median(ours / theirs for ours, theirs in zip(*spent.values()))
-    ours, theirs = (statistics.median(each) for each in spent.values())
-    print(f"{name:<36} skein {ours:8.2f} us  redis {theirs:8.2f} us  {ratio:.2f}" + (f"  (at most {bound})" if bound else ""), flush=True)
-    return bound is None or ratio <= bound
+        for who in reversed(works) if turn % 2 else works:
+            spent[who].append(works[who]())
+    ratios = {who: statistics.median(ours / theirs for ours, theirs in zip(each, spent["redis"])) for who, each in spent.items()}
+    cells = (f"{who} {statistics.median(each):8.2f} us" + ("" if who == "redis" else f" {ratios[who]:.2f}") for who, each in spent.items())
+    print(f"{name:<36}", "   ".join(cells), f"  (at most {bound})" if bound else "", flush=True)
+    return bound is None or ratios["skein"] <= bound
 
 
 def requests(options):
+    """Skein without TLS shows what would be left if encryption cost nothing."""
     is_met = True
-    with both() as servers:
-        for size in options.sizes:
-            for pipeline in options.pipelines:
-                count = 50_000 * min(pipeline, 16) // (1 + size // 4000)
-                for command in ("set", "get"):
-                    def work(server, words=("-t", command, "-d", size, "-P", pipeline, "-n", count)):
-                        words = ["taskset", "-c", CLIENT_CORE, "redis-benchmark", *usual().cli_words, "-p", server.port, "-c",
-                                 options.clients, "-r", 1000, "-q", *words]
-                        subprocess.run([str(word) for word in words], check=True, capture_output=True)
+    with both() as (ours, theirs), contextlib.ExitStack() as stack:
+        plain = start("skein")
+        stack.callback(plain.stop)
+        identity = ours.folder / "identity.pem"
+        identity.write_text(usual().certificate.read_text() + usual().key.read_text())
 
-                    is_met &= compare(f"{command.upper()} of {size} bytes at {pipeline}", servers, work, count, options.rounds,
-                                      REQUEST_BOUNDS.get(pipeline) if size == 16 else None,
-                                      idle=lambda server: work(server, ("-t", "get", "-n", options.clients)))
+        def ask(server, *words):
+            return load(server, *(["-T", identity] if server.tls else []), "-c", options.clients, *words)
+
+        def cost(server, *words):
+            result = ask(server, "-W", 0.7, "-t", 0.5, *words)
+            return result["cpu_ns"] / result["ops"] / 1000
+
+        servers = {"skein": ours, "redis": theirs, "skein without TLS": plain}
+        for size in options.sizes:
+            keys = ("-d", size, "-r", min(1_000_000, 200_000_000 // size))
+            for server in servers.values():
+                server.ask("FLUSHALL")
+                ask(server, "-m", "prefill", "-P", 16, *keys)
+            for pipeline, command in itertools.product(options.pipelines, ("get", "set")):
+                works = {who: functools.partial(cost, server, "-m", command, "-P", pipeline, *keys) for who, server in servers.items()}
+                is_met &= compare(f"{command.upper()} of {size} bytes at {pipeline}", works, options.rounds,
+                                  REQUEST_BOUNDS.get(pipeline) if size == 16 else None)
     return is_met
 
 
 def connections(options):
     count, context, is_met = 200, context_of(usual()), True
 
-    def work(server):
+    def cost(server):
+        before = cpu_of(server)
         for _ in range(count):
             with Connection(server.port, tls=context) as client:
                 client.request("PING")
+        return (cpu_of(server) - before) / count / 1000
 
     for proof in ("yes", "no"):
         with both(tls_auth_clients=proof) as servers:
-            is_met &= compare(f"new connection, tls-auth-clients {proof}", servers, work, count, options.rounds, 0.9)
+            works = {who: functools.partial(cost, server) for who, server in zip(("skein", "redis"), servers)}
+            is_met &= compare(f"new connection, tls-auth-clients {proof}", works, options.rounds, 0.9)
     return is_met
 
 
 def memory(_):
-    each = []
-    with both() as servers:
-        for server in servers:
-            with contextlib.ExitStack() as stack:
-                server.tls, before = context_of(usual()), resident(server)
-                for _ in range(PEERS):
-                    stack.enter_context(server.connect()).request("PING")
-                time.sleep(12)  # redis-server shrinks the buffers of idle clients, and both allocators give pages back
-                each.append((resident(server) - before) / PEERS)
-    print(f"{'idle connection, resident':<36} skein {each[0]:8.0f} B   redis {each[1]:8.0f} B   {each[0] / each[1]:.2f}  (at most 0.5)")
-    return each[0] <= each[1] / 2
+    """What each of the second half of the connections adds: the first one pays for code and caches, too."""
+    def add_half(servers, context, stack):
+        for server, _ in itertools.product(servers, range(PEERS // 2)):
+            stack.enter_context(Connection(server.port, tls=context)).request("PING")
+        time.sleep(12)  # redis-server shrinks the buffers of idle clients, and both allocators give pages back
+        return [resident(server) for server in servers]
+
+    is_met = True
+    for proof in ("yes", "no"):
+        with both(tls_auth_clients=proof) as servers, contextlib.ExitStack() as stack:
+            before, after = (add_half(servers, context_of(usual()), stack) for _ in range(2))
+            ours, theirs = ((late - early) / (PEERS // 2) for early, late in zip(before, after))
+        print(f"idle connection, tls-auth-clients {proof:<3} skein {ours:8.0f} B {ours / theirs:.2f}   redis {theirs:8.0f} B   (at most 0.5)", flush=True)
+        is_met &= ours <= theirs / 2
+    return is_met
 
 
 def hostile(_):

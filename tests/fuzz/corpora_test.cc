@@ -48,6 +48,7 @@ constexpr std::array kTargets{
     Target{"calls", fuzz_calls},
     Target{"primary_words", fuzz_primary_words},
     Target{"bus", fuzz_bus},
+    Target{"signed_link", fuzz_signed_link},
     Target{"nodes_conf", fuzz_nodes_conf},
     Target{"config", fuzz_config},
     Target{"text", fuzz_text},

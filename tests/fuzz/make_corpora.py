@@ -899,6 +899,20 @@ def append_only():
     put("manifest_quoted", b'file "a b\\x00.aof" seq 9223372036854775807 type i later yes\n')
 
 
+def signed_link():
+    put = lambda name, data: write("signed_link", name, b"s01d.." * 2 + data)
+    put("untouched", b"s02s03r\0\2d..r\0\3d..")
+    put("replayed", b"r\0\0d..")
+    put("swapped", b"s02s03d..r\0\2d..")
+    put("left_out", b"s02s03d..")
+    put("mirrored", b"m01m01m01d..")
+    put("unsigned", b"u02d..")
+    put("longer", b"s02l\0\1d..")
+    put("changed_and_back", b"s02\1\0\40\1\0\40d..s03\1\10\266d..")
+    put("second_challenge", b"cxxs02d..")
+    write("signed_link", "unsigned_first", b"u01d..s01d..")
+
+
 def sentinel():
     put = lambda name, data: write("sentinel", name, data)
     watched = "monitor shop 10.0.0.1 6379 2\ndown-after-milliseconds shop 1000\n\n"
@@ -925,6 +939,6 @@ def sentinel():
 
 
 if __name__ == "__main__":
-    for corpus in (resp, keys, calls, primary_words, bus, nodes_conf, config, text, rdb, restore, newer_versions, psync,
-                   append_only, sentinel, scripts):
+    for corpus in (resp, keys, calls, primary_words, bus, signed_link, nodes_conf, config, text, rdb, restore, newer_versions,
+                   psync, append_only, sentinel, scripts):
         corpus()

@@ -21,6 +21,7 @@ void fuzz_keys(Input input);           // calls, a line each, whose keys are loo
 void fuzz_calls(Input input);          // calls on data, a line each
 void fuzz_primary_words(Input input);  // the same as a primary says them
 void fuzz_bus(Input input);            // one packet of the cluster bus
+void fuzz_signed_link(Input input);    // what a stranger does to the packets of a link
 void fuzz_nodes_conf(Input input);     // a nodes.conf
 void fuzz_config(Input input);         // a configuration file
 void fuzz_text(Input input);           // patterns, quoting, numbers

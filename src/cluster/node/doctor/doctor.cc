@@ -139,12 +139,26 @@ std::string describe_slots(const SlotBitmap& slots) {
   });
 }
 
+namespace {
+
+// A cure names base ports, which speak TLS then. The operator's certificates are not known here.
+void ask_for_tls(std::string& cure) {
+  constexpr std::string_view kCli = "redis-cli ";
+  for (auto at = cure.find(kCli); at != std::string::npos; at = cure.find(kCli, at + 1))
+    cure.insert(at + kCli.size(), "--tls <certificates> ");
+}
+
+}  // namespace
+
 std::vector<Finding> examine_bus_ports(const Patient& patient) { return doctor::examine_ports(patient); }
 
 std::vector<Finding> examine(const Patient& patient) {
   auto all = doctor::examine_service(patient);
   for (auto* part : {doctor::examine_data, doctor::examine_reach}) {
     for (Finding& finding : part(patient)) all.push_back(std::move(finding));
+  }
+  if (patient.topology.self().address.port_is_tls) {
+    for (Finding& finding : all) ask_for_tls(finding.cure);
   }
   std::stable_sort(all.begin(), all.end(),
                    [](const Finding& a, const Finding& b) { return a.ailment < b.ailment; });

@@ -109,6 +109,13 @@ class Doctor : public testing::Test {
 
 TEST_F(Doctor, AHealthyClusterHasNoFindings) { EXPECT_THAT(names(), IsEmpty()); }
 
+TEST_F(Doctor, CuresAskForTlsWhereTheirPortsSpeakIt) {
+  share(kNoNode, 7, 7);
+  topology_.edit(kSelf, [](Node& node) { node.address.port_is_tls = true; });
+  EXPECT_THAT(found(Ailment::kSlotsWithoutOwner).cure,
+              HasSubstr("redis-cli --tls <certificates> --cluster fix 10.0.0.1:7000"));
+}
+
 TEST_F(Doctor, SlotsWithoutOwner) {
   share(kNoNode, 7, 7);
   share(kNoNode, 100, 199);
