@@ -8,7 +8,7 @@
 # What cannot pass, with its reason, stands in tests/conformance/exclusions.txt. How many tests pass in a file must not
 # become fewer (tests/conformance/passed.txt; SKEIN_WRITE_PASSED=1 writes it anew), and none may fail but those of
 # tests/conformance/failing.txt. SKEIN_SERVER may be another server.
-# Needs apt's sources, tcl with its TLS, openssl and stock redis-cli.
+# Needs apt's sources.
 # shellcheck disable=SC2317  # functions that the inner shells call
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -17,7 +17,6 @@ folder=$root/build/conformance
 limit=${SKEIN_CONFORMANCE_SECONDS:-300}  # for each file; SKEIN_CONFORMANCE_JOBS of them run at a time
 
 fetch() {
-  command -v tclsh >/dev/null || apt-get -qq -y install tcl
   mkdir -p "$folder/apt/lists/partial"
   local list
   for list in /etc/apt/sources.list.d/*.sources; do
@@ -30,6 +29,7 @@ fetch() {
     { tail -n 20 "$folder/fetch.log" >&2; return 1; }
 }
 
+scripts/install-deps.sh >/dev/null
 mkdir -p "$folder"  # a search in a folder that is not there fails
 suite=$(find "$folder" -maxdepth 1 -type d -name 'redis-7*' | head -n 1)
 if [ -z "$suite" ]; then
@@ -52,7 +52,6 @@ if [ "${1:-}" = --tls ]; then
   over_tls=yes
   shift
 fi
-dpkg-query --show --showformat='${db:Status-Status}' tcl-tls 2>/dev/null | grep -qx installed || apt-get -qq -y install tcl-tls
 # The suite's certificates are valid for a year. Its script would search for a prime, which takes minutes.
 if ! openssl x509 -in "$suite/tests/tls/redis.crt" -noout -checkend 86400 >/dev/null 2>&1; then
   mkdir -p "$suite/tests/tls"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What every change has to pass, in under 35 minutes on two cores: everything in a release build (asserts are on in it),
-# under ASan and UBSan all layers with their unit tests, the simulator and the fuzz corpora, and what the last commit
-# changed under clang-tidy.
+# a few of redis's own tests over TLS, under ASan and UBSan all layers with their unit tests, the simulator and the fuzz
+# corpora, and what the last commit changed under clang-tidy.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root"
@@ -38,6 +38,7 @@ beside=$!
 failed=0
 # Two more than there are cores: those that may run beside others mostly wait.
 ctest --test-dir build/release -j "$(($(nproc) + 2))" --output-on-failure || failed=1
+scripts/conformance.sh --tls unit/tls unit/auth unit/pubsub unit/type/incr || failed=1
 wait "$beside" || failed=1
 cat build/beside.log
 # Of the simulator a few seeds and all stories; what only counts or measures is the release build's.

@@ -1,5 +1,6 @@
 // Certificates that peers will refuse, and how far the cluster is with its secret.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -66,25 +67,55 @@ std::optional<Complaint> certificates_not_taken(const NodeCondition& node) {
                    "mend that file; the former certificates serve until then"};
 }
 
-std::optional<Complaint> plain_bus_accepted(const NodeCondition& node) {
-  if (!node.plain_bus_links) return std::nullopt;
-  return Complaint{
-      fmt::format("tls-cluster is yes, but the bus takes links without TLS from anybody; it has {} now",
-                  *node.plain_bus_links),
-      *node.plain_bus_links == 0
-          ? "CONFIG SET tls-cluster-accept-plain no, which is safe now"
-          : "CONFIG SET tls-cluster yes on the other nodes, then tls-cluster-accept-plain no on all"};
+// Empty where there is none.
+std::string name_some(std::span<const std::string> names) {
+  constexpr std::size_t kNamed = 5;
+  const std::string first = fmt::format("{}", fmt::join(names.first(std::min(names.size(), kNamed)), ", "));
+  return names.size() > kNamed ? fmt::format("{} and {} more", first, names.size() - kNamed) : first;
 }
 
-// Empty where there is none.
+std::optional<Complaint> plain_bus_accepted(const NodeCondition& node) {
+  if (!node.plain_bus) return std::nullopt;
+  const auto& [links, away] = *node.plain_bus;
+  return Complaint{
+      fmt::format("tls-cluster is yes, but the bus takes links without TLS from anybody; it has {} now",
+                  links),
+      links != 0 ? "CONFIG SET tls-cluster yes on the other nodes, then tls-cluster-accept-plain no on all"
+      : away.empty()
+          ? "CONFIG SET tls-cluster-accept-plain no, which is safe now"
+          : fmt::format(
+                "CONFIG SET tls-cluster-accept-plain no, but not before tls-cluster is yes on {}, which cannot be heard",
+                name_some(away))};
+}
+
+std::string name_refusals(const NodeCondition& node) {
+  std::vector<std::string> each;
+  for (const auto& [place, why] : node.refused_calls) each.push_back(fmt::format("{} ({})", place, why));
+  return name_some(each);
+}
+
+bool is_shut_out(const NodeCondition& node) { return 2 * node.refused_calls.size() > node.other_members; }
+
+std::optional<Complaint> shut_out(const NodeCondition& node) {
+  if (!is_shut_out(node)) return std::nullopt;
+  return Complaint{
+      "the bus ports that this node calls are reached, and refuse it: " + name_refusals(node),
+      "give this node the cluster-secret, tls-cluster and authority of the others, before any cure "
+      "that takes them for unreachable"};
+}
+
+std::optional<Complaint> call_refused(const NodeCondition& node) {
+  if (node.refused_calls.empty() || is_shut_out(node)) return std::nullopt;
+  return Complaint{"these bus ports are reached, but no link comes about: " + name_refusals(node),
+                   "give each of these nodes the cluster-secret, tls-cluster and authority of the others"};
+}
+
 std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant)(const Member&)) {
-  constexpr std::size_t kNamed = 5;
-  std::string names;
-  std::size_t count = 0;
+  std::vector<std::string> names;
   for (const Member& member : secret.members) {
-    if (is_meant(member) && count++ < kNamed) names += (names.empty() ? "" : ", ") + member.name;
+    if (is_meant(member)) names.push_back(member.name);
   }
-  return count > kNamed ? fmt::format("{} and {} more", names, count - kNamed) : names;
+  return name_some(names);
 }
 
 bool lacks_first(const Member& member) { return !member.has_first; }
@@ -127,6 +158,8 @@ constexpr Check kEncryptionChecks[] = {
     {"kCertificateEnds", Severity::kWarning, certificate_ends},
     {"kCertificateCannotCall", Severity::kCritical, certificate_cannot_call},
     {"kCertificatesNotTaken", Severity::kWarning, certificates_not_taken},
+    {"kShutOut", Severity::kCritical, shut_out},
+    {"kCallRefused", Severity::kWarning, call_refused},
     {"kPlainBusAccepted", Severity::kWarning, plain_bus_accepted},
     {"kSecretNotShared", Severity::kWarning, secret_not_shared},
     {"kSecretNotRequired", Severity::kWarning, secret_not_required},

@@ -51,9 +51,11 @@ void BusLink::connect(const std::string& host, std::uint16_t port) {
   // Others say where members are, and may say anything.
   if (!is_host(host)) return fail_later();
   fail_after(settings.connect_timeout);
+  place_ = LoopStream::End{host, port}.text();
+  was_asked_for_tls_ = bus_->tls_only_.erase(place_) != 0 && settings.may_call_with_tls;
   dialer_ = std::make_shared<Dialer>(stream_.executor(),
                                      DialWay{settings.source_address, settings.loopback_source_address,
-                                             settings.calls_with_tls});
+                                             settings.calls_with_tls || was_asked_for_tls_});
   dialer_->start(host, port,
                  [self = shared_from_this(), host](DialEnd end, LoopStream stream, const std::string& why) {
                    self->dialled(host, end, std::move(stream), why);
@@ -68,8 +70,11 @@ void BusLink::dialled(const std::string& host, DialEnd end, LoopStream stream, c
     return bus_->name_was_unknown(host, why);
   }
   bus_->name_was_found(host);
-  if (end == DialEnd::kNoHandshake) return fail_after_pause();
-  if (end == DialEnd::kNoConnection || stream.is_plain() == bus_->settings_.calls_with_tls) return fail();
+  if (end == DialEnd::kNoHandshake) {
+    note_refusal(why);
+    return fail_after_pause();
+  }
+  if (end == DialEnd::kNoConnection || !is_called_right(stream.is_plain())) return fail();
   stream_ = std::move(stream);
   connecting_.reset();
   begin();
@@ -104,13 +109,17 @@ void BusLink::begin() {
   write();
 }
 
+bool BusLink::is_called_right(bool plain) const {
+  const BusSettings& settings = bus_->settings_;
+  return plain != (settings.calls_with_tls || (was_asked_for_tls_ && settings.may_call_with_tls));
+}
+
 void BusLink::follow_settings() {
   if (!up_ || failing_) return;
   const BusSettings& settings = bus_->settings_;
-  const bool fits_tls =
-      accepted_ ? settings.takes_plain || !is_plain() : settings.calls_with_tls != is_plain();
+  const bool fits_tls = accepted_ ? settings.takes_plain || !is_plain() : is_called_right(is_plain());
   if (!fits_tls || (secrets().empty() && guard_.is_engaged())) {
-    bus_->trouble_later(key_, BusTrouble::kOldWay);
+    bus_->trouble_later(key_, peer(), BusTrouble::kOldWay);
     return fail_later();
   }
   // A challenge may be due, or packets need not wait for one any more.
@@ -127,6 +136,20 @@ void BusLink::fail() {
   Bus& bus = *bus_;
   drop();
   bus.lost(key_);
+}
+
+void BusLink::on_broken(const asio::error_code& error) {
+  if (!accepted_ && is_tls_error(error)) {
+    note_refusal(error.message());
+    return fail_after_pause();
+  }
+  if (accepted_ || is_answered_ || !guard_.is_engaged()) return fail();
+  end_with(guard_.peer_signs() ? BusTrouble::kSecretRefused : BusTrouble::kChallengeRefused);
+}
+
+// Only of calls: anybody can connect, and must not raise an alarm by that.
+void BusLink::note_refusal(std::string_view why) {
+  if (!accepted_) bus_->refusals_.on_refused(place_, why, read_boot_clock());
 }
 
 void BusLink::drop() {
@@ -164,8 +187,7 @@ void BusLink::read() {
     const std::size_t got = stream_.read(buffer, error);
     if (error == asio::error::interrupted) continue;
     if (would_block(error)) break;
-    if (error && !accepted_ && is_tls_error(error)) return fail_after_pause();
-    if (error) return fail();
+    if (error) return on_broken(error);
     if (!take_input({buffer.data(), got})) return;
     if (got < buffer.size()) break;
   }
@@ -209,7 +231,8 @@ bool BusLink::hold(std::size_t bytes) {
 }
 
 void BusLink::end_with(BusTrouble trouble) {
-  bus_->owner_.on_bus_trouble(key_, trouble);
+  if (is_refusal(trouble)) note_refusal(describe(trouble));
+  bus_->owner_.on_bus_trouble(key_, peer(), trouble);
   if (!is_dropped()) fail();
 }
 
@@ -228,6 +251,11 @@ std::optional<std::size_t> BusLink::hand_over(std::span<char> received) {
       if (!take_challenge(bytes.substr(used, kChallengeBytes))) return std::nullopt;
       used += kChallengeBytes;
       continue;
+    }
+    if (!accepted_ && !is_answered_ && is_plain() && bytes[used] == kAlertByte) [[unlikely]] {
+      bus_->tls_was_asked(place_);
+      end_with(BusTrouble::kTlsAsked);
+      return std::nullopt;
     }
     // By a link that this node has opened come answers alone.
     const Frame frame =
@@ -283,6 +311,7 @@ bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
     end_with(verdict == GuardVerdict::kUnsigned ? BusTrouble::kUnsigned : BusTrouble::kWrongSecret);
     return false;
   }
+  if (!std::exchange(is_answered_, true) && !accepted_) bus_->refusals_.on_answered(place_);
   if (is_wanted) bus_->owner_.on_bus_packet(key_, remote_ip_, local_ip_, bytes);
   return !is_dropped();
 }
@@ -339,7 +368,7 @@ void BusLink::send(Bytes bytes, bool urgent) {
       others_.clear();
       owe(0);
       owe_messages(0);
-      bus_->trouble_later(key_, BusTrouble::kOverLimit);
+      bus_->trouble_later(key_, peer(), BusTrouble::kOverLimit);
       return fail_later();
     }
   }

@@ -52,11 +52,16 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
 
  private:
   void dialled(const std::string& host, DialEnd end, LoopStream stream, const std::string& why);
+  [[nodiscard]] bool is_called_right(bool plain) const;
   void fail_after(milliseconds span);
   void fail_after_pause();
   // The bus is told from the event loop, never from inside one of its own calls.
   void fail_later();
   void fail();
+  // The other end has closed the link, or reading has failed.
+  void on_broken(const asio::error_code& error);
+  void note_refusal(std::string_view why);
+  [[nodiscard]] const std::string& peer() const { return accepted_ ? remote_ip_ : place_; }
   void read_later();
   void read();
   // False when the link has ended.
@@ -92,7 +97,10 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   std::shared_ptr<Dialer> dialer_;  // until it has connected
   bool up_ = false;
   bool failing_ = false;
-  bool is_late_ = false;  // the loop will call before_wait
+  bool is_late_ = false;            // the loop will call before_wait
+  std::string place_;               // host and port that were called
+  bool was_asked_for_tls_ = false;  // by an earlier link to them
+  bool is_answered_ = false;
   std::string remote_ip_;
   std::string local_ip_;
   std::string partial_;   // the beginning of a packet

@@ -20,6 +20,32 @@ constexpr std::size_t kMaxUnknownNames = 256;
 
 }  // namespace
 
+std::string_view describe(BusTrouble trouble) {
+  switch (trouble) {
+    case BusTrouble::kNoPackets: return "what came is no packet";
+    case BusTrouble::kTooLarge: return "it sends more than it may";
+    case BusTrouble::kOverLimit:
+      return "the other end does not read, and more waits for it than it may be owed";
+    case BusTrouble::kCrowdedOut: return "no member has spoken by it, and there are many newer ones";
+    case BusTrouble::kNoMember: return "no member has spoken by it within the node timeout";
+    case BusTrouble::kUnsigned: return "a packet is not signed with cluster-secret";
+    case BusTrouble::kWrongSecret: return "a packet is signed with another cluster-secret, or is forged";
+    case BusTrouble::kSecretAsked: return "the other end asks for a cluster-secret, and this node has none";
+    case BusTrouble::kSecretRefused: return "the other end does not take this node's cluster-secret";
+    case BusTrouble::kChallengeRefused:
+      return "the other end leaves when it is asked for the cluster-secret, as one does that has none";
+    case BusTrouble::kTlsAsked: return "the other end takes only TLS, and this node has tls-cluster no";
+    case BusTrouble::kOldWay: return "the settings of TLS or of the secret have changed";
+  }
+  return "";
+}
+
+bool is_refusal(BusTrouble trouble) {
+  return trouble == BusTrouble::kUnsigned || trouble == BusTrouble::kWrongSecret ||
+         trouble == BusTrouble::kSecretAsked || trouble == BusTrouble::kSecretRefused ||
+         trouble == BusTrouble::kChallengeRefused || trouble == BusTrouble::kTlsAsked;
+}
+
 Bus::Bus(asio::io_context& loop, BusOwner& owner, BusSettings settings)
     : loop_(loop),
       front_(LoopFront::of(loop)),
@@ -54,7 +80,9 @@ void Bus::accept(Accepted accepted) {
   Tls& tls = Tls::of(loop_.get_executor());
   if (tls.context() == nullptr && settings_.takes_plain) return admit(std::move(accepted.stream));
   tls.shake_hands(Tls::Lane::kBus, std::move(accepted.stream),
-                  {.may_be_plain = settings_.takes_plain, .most_waiting = settings_.max_strangers},
+                  {.may_be_plain = settings_.takes_plain,
+                   .alerts_plain = true,
+                   .most_waiting = settings_.max_strangers},
                   [this, running = running_, peer = std::move(accepted.address)](Shaken shaken) {
                     if (!*running) return;
                     if (!shaken.why.empty()) owner_.on_bus_handshake_failed(peer, shaken.why);
@@ -143,10 +171,14 @@ void Bus::lost(BusKey key) {
   owner_.on_bus_down(key);
 }
 
-void Bus::trouble_later(BusKey key, BusTrouble trouble) {
-  asio::post(loop_, [this, running = running_, key, trouble] {
-    if (*running) owner_.on_bus_trouble(key, trouble);
+void Bus::trouble_later(BusKey key, std::string peer, BusTrouble trouble) {
+  asio::post(loop_, [this, running = running_, key, peer = std::move(peer), trouble] {
+    if (*running) owner_.on_bus_trouble(key, peer, trouble);
   });
+}
+
+void Bus::tls_was_asked(const std::string& place) {
+  if (settings_.may_call_with_tls && tls_only_.size() < BusRefusals::kMostPlaces) tls_only_.insert(place);
 }
 
 void Bus::name_was_unknown(const std::string& name, const std::string& why) {

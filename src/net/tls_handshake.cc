@@ -25,7 +25,7 @@ bool Handshake::is_greeted() {
   if (has_begun()) return true;
   const ByteStream::Glance glance = stream_.glance();
   if (glance.first && *glance.first != kHelloByte) {
-    terms_.may_be_plain ? succeed() : fail("it does not speak TLS, and this port nothing else");
+    terms_.may_be_plain ? succeed() : refuse_plain();
     return false;
   }
   // In a crowd many have given up before it is their turn, and computing for these keeps the crowd alive.
@@ -33,12 +33,19 @@ bool Handshake::is_greeted() {
   return glance.first && !has_ended_;
 }
 
+void Handshake::refuse_plain() {
+  constexpr std::array<char, 7> kWrongProtocol{kAlertByte, 3, 3, 0, 2, 2, 70};
+  // Closing with unread bytes would reset the connection, which may overtake the alert.
+  if (terms_.alerts_plain && receive()) unsent_.assign(kWrongProtocol.begin(), kWrongProtocol.end());
+  fail("this port takes only TLS, and what came is plain");
+}
+
 bool Handshake::receive() {
   std::array<char, kLongestRecord> room;
   asio::error_code error;
   const std::size_t came = stream_.read(room, error);
   if (came == 0 && !would_block(error))
-    fail(error ? error.message() : "the other end has closed the connection");
+    fail(explained(error ? error.message() : "the other end has closed the connection"));
   received_.append(room.data(), came);
   received_in_all_ += came;
   return came != 0;
@@ -69,9 +76,15 @@ bool Handshake::send() {
   return unsent_.empty() && !has_ended_;
 }
 
+std::string Handshake::explained(std::string_view why) const {
+  const bool is_unanswered = !why.empty() && is_caller() && has_begun() && received_in_all_ == 0;
+  return std::string(why) +
+         (is_unanswered ? "; nothing has answered the hello, as at a port without TLS" : "");
+}
+
 void Handshake::break_off(std::string_view why) {
   const bool is_plain = !has_begun() && terms_.may_be_plain && stream_.glance().first != kHelloByte;
-  is_plain ? succeed() : fail(std::string(why));
+  is_plain ? succeed() : fail(explained(why));
 }
 
 void Handshake::fail(std::string why) {

@@ -33,6 +33,8 @@ class Handshake {
   [[nodiscard]] bool receive();
   [[nodiscard]] bool send();
   void compute();
+  void refuse_plain();
+  [[nodiscard]] std::string explained(std::string_view why) const;
   void fail(std::string why);
   void succeed();
 

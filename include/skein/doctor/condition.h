@@ -105,9 +105,21 @@ struct NodeCondition {
     seconds ends_in{};
   };
   std::vector<Certificate> certificates;
-  std::string certificate_not_for_calls;       // its file, where this node calls others with it
-  std::string certificate_trouble;             // why the files on the disk are not the ones that serve
-  std::optional<std::size_t> plain_bus_links;  // set while they are taken in spite of tls-cluster
+  std::string certificate_not_for_calls;  // its file, where this node calls others with it
+  std::string certificate_trouble;        // why the files on the disk are not the ones that serve
+  struct PlainBus {
+    std::size_t links = 0;
+    std::vector<std::string> members_away;
+  };
+  std::optional<PlainBus> plain_bus;  // set while it is taken in spite of tls-cluster
+
+  // Calls on the bus that end for a reason of TLS or of the secret.
+  struct RefusedCall {
+    std::string place;
+    std::string why;
+  };
+  std::vector<RefusedCall> refused_calls;
+  std::size_t other_members = 0;
 
   // The secret of the bus. A member that does not sign has neither.
   struct BusSecret {

@@ -21,6 +21,7 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/signers.h>
+#include <skein/net/bus_refusals.h>
 #include <skein/net/listeners.h>
 
 namespace skein {
@@ -37,8 +38,14 @@ enum class BusTrouble : std::uint8_t {
   kUnsigned,    // a packet had to be signed with the secret
   kWrongSecret,
   kSecretAsked,  // and this node has none
-  kOldWay        // it does not fit the settings of TLS or of the secret any more
+  kSecretRefused,
+  kChallengeRefused,
+  kTlsAsked,
+  kOldWay  // it does not fit the settings of TLS or of the secret any more
 };
+[[nodiscard]] std::string_view describe(BusTrouble trouble);
+// The two ends differ in TLS or in the secret.
+[[nodiscard]] bool is_refusal(BusTrouble trouble);
 
 // Whom a bus tells what happens: always from the event loop, never from inside a call of the
 // bus. In return links may be opened, closed and written to at any time.
@@ -51,7 +58,7 @@ class BusOwner {
   virtual void on_bus_down(BusKey link) = 0;  // any; not for those closed by `close`
   virtual void on_bus_packet(BusKey link, std::string_view remote_ip, std::string_view local_ip,
                              std::string_view bytes) = 0;
-  virtual void on_bus_trouble(BusKey link, BusTrouble trouble) = 0;
+  virtual void on_bus_trouble(BusKey link, std::string_view peer, BusTrouble trouble) = 0;
   // Of somebody who has connected from the address `peer`.
   virtual void on_bus_handshake_failed(std::string_view peer, std::string_view why) = 0;
   // Somebody could not be accepted, as there are no descriptors left; told at each try.
@@ -75,6 +82,9 @@ struct BusSettings {
   milliseconds strangers_patience{15000};  // so long a link may stay a stranger's
   // A link with TLS is taken whenever the loop has certificates (tls.h).
   bool calls_with_tls = false;
+  // Where it is asked for. A primary that has missed a step of the move to TLS would answer the others' pings
+  // and get no answer to its own: nobody would replace it, and its writers would wait.
+  bool may_call_with_tls = false;
   bool takes_plain = true;
   std::shared_ptr<const BusSecrets> secrets = std::make_shared<BusSecrets>();
 };
@@ -148,6 +158,7 @@ class Bus {
   [[nodiscard]] std::size_t plain_link_count() const;
   [[nodiscard]] const BusSecrets& secrets() const { return *settings_.secrets; }
   [[nodiscard]] const Signers& signers() const { return signers_; }
+  [[nodiscard]] const BusRefusals& refusals() const { return refusals_; }
   // For lack of the secret.
   [[nodiscard]] std::uint64_t packets_refused() const { return packets_refused_; }
 
@@ -158,7 +169,8 @@ class Bus {
   void admit(ByteStream stream);
   void lost(BusKey link);
   void end_strangers(std::size_t beyond);
-  void trouble_later(BusKey link, BusTrouble trouble);
+  void trouble_later(BusKey link, std::string peer, BusTrouble trouble);
+  void tls_was_asked(const std::string& place);
   void name_was_unknown(const std::string& name, const std::string& why);
   void name_was_found(const std::string& name) { unknown_names_.erase(name); }
   // Of unfinished packets, by links vouched for and by others.
@@ -176,6 +188,8 @@ class Bus {
   std::uint64_t messages_dropped_ = 0;
   std::uint64_t packets_refused_ = 0;
   Signers signers_;
+  BusRefusals refusals_;
+  std::set<std::string> tls_only_;  // places that have asked for it
   std::uint64_t held_of_strangers_ = 0;
   std::uint64_t held_of_members_ = 0;
   std::uint64_t unsent_ = 0;  // by all links, but for messages

@@ -26,6 +26,7 @@ struct HandshakeTerms {
   // Of a peer that has called.
   ClientProof proof = ClientProof::kRequired;
   bool may_be_plain = false;  // its first byte tells
+  bool alerts_plain = false;  // where it may not be, it is told so by an alert
   // So many handshakes of its lane may be unfinished; of more the oldest is ended.
   std::size_t most_waiting = 1024;
 };

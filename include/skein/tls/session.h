@@ -26,6 +26,7 @@ inline constexpr std::size_t kRecordContent = 16 * 1024;
 inline constexpr std::size_t kLongestRecord = 5 + kRecordContent + 2048;
 // A handshake begins with this byte, and neither a request nor a packet of the bus does.
 inline constexpr char kHelloByte = 0x16;
+inline constexpr char kAlertByte = 0x15;
 
 // The size of the first record when it is all there, else 0. What can become no record counts as one, for
 // TlsSession::open to refuse.

@@ -27,22 +27,6 @@ std::int64_t packet_type(std::string_view packet) {
   return static_cast<unsigned char>(packet[kPlace]) * 256 + static_cast<unsigned char>(packet[kPlace + 1]);
 }
 
-std::string_view describe(BusTrouble trouble) {
-  switch (trouble) {
-    case BusTrouble::kNoPackets: return "what came is no packet";
-    case BusTrouble::kTooLarge: return "it sends more than it may";
-    case BusTrouble::kOverLimit:
-      return "the other end does not read, and more waits for it than it may be owed";
-    case BusTrouble::kCrowdedOut: return "no member has spoken by it, and there are many newer ones";
-    case BusTrouble::kNoMember: return "no member has spoken by it within the node timeout";
-    case BusTrouble::kUnsigned: return "a packet is not signed with cluster-secret";
-    case BusTrouble::kWrongSecret: return "a packet is signed with another cluster-secret, or is forged";
-    case BusTrouble::kSecretAsked: return "the other end asks for a cluster-secret, and this node has none";
-    case BusTrouble::kOldWay: return "the settings of TLS or of the secret have changed";
-  }
-  return "";
-}
-
 bool changes_data_or_role(const Effect& effect) {
   return std::visit(
       []<typename Kind>(const Kind&) {
@@ -155,6 +139,19 @@ std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const 
                               .signs_with_first = theirs != nullptr && theirs->numbers[0] == own.numbers[0]});
   });
   return secret;
+}
+
+void ClusterRunner::note_links(NodeCondition& to) const {
+  for (auto& [place, why] : bus_.refusals().standing(read_boot_clock()))
+    to.refused_calls.push_back({std::move(place), std::move(why)});
+  std::vector<std::string> away;
+  node_->topology().for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == kSelf || node.in_handshake()) return;
+    ++to.other_members;
+    if (node.has_failed() || node.is_suspected()) away.push_back(name_node(node));
+  });
+  if (config_->tls_cluster && config_->tls_cluster_accept_plain)
+    to.plain_bus = {bus_.plain_link_count(), std::move(away)};
 }
 
 Result<void> ClusterRunner::follow_directory() {
@@ -295,16 +292,15 @@ void ClusterRunner::on_bus_accept_failed(std::string_view why) {
 }
 
 // Anybody who finds the port can cause this, as often as he likes.
-void ClusterRunner::on_bus_trouble(BusKey link, BusTrouble trouble) {
+void ClusterRunner::on_bus_trouble(BusKey link, std::string_view peer, BusTrouble trouble) {
   const bool is_members = link_of(link).is_inbound() ? bus_.is_vouched_for(link) : true;
-  const bool is_of_secret = trouble == BusTrouble::kUnsigned || trouble == BusTrouble::kWrongSecret ||
-                            trouble == BusTrouble::kSecretAsked;
-  const EventLevel level = (trouble == BusTrouble::kOverLimit || is_of_secret) && is_members
+  const EventLevel level = (trouble == BusTrouble::kOverLimit || is_refusal(trouble)) && is_members
                                ? EventLevel::kWarning
-                           : is_of_secret ? EventLevel::kNotice
-                                          : EventLevel::kVerbose;
+                           : is_refusal(trouble) ? EventLevel::kNotice
+                                                 : EventLevel::kVerbose;
   const std::string_view why = describe(trouble);
-  owner_.log_outsider(why, level, fmt::format("Closing cluster bus link {}: {}", link, why));
+  owner_.log_outsider(fmt::format("bus links that are closed ({})", why), level,
+                      fmt::format("Closing cluster bus link {} with {}: {}", link, peer, why));
 }
 
 void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view why) {

@@ -72,6 +72,7 @@ BusSettings bus_settings(const Settings& s, std::uint64_t descriptors, std::span
           .max_links = std::max<std::uint64_t>(descriptors / 4 * 3, 32),
           .strangers_patience = std::max(timeout, milliseconds{1000}),
           .calls_with_tls = s.tls_cluster,
+          .may_call_with_tls = s.tls_port == s.port,
           .takes_plain = !s.tls_cluster || s.tls_cluster_accept_plain,
           .secrets =
               std::make_shared<BusSecrets>(secrets, s.cluster_secret_mode == ClusterSecretMode::kRequire)};

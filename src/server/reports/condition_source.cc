@@ -98,8 +98,7 @@ void ConditionSource::note_encryption(NodeCondition& node) const {
   if (parts_.role.is_in_cluster()) {
     const ClusterRunner& cluster = parts_.role.cluster();
     node.bus_secret = cluster.secret_condition();
-    if (settings.tls_cluster && settings.tls_cluster_accept_plain)
-      node.plain_bus_links = cluster.bus().plain_link_count();
+    cluster.note_links(node);
   }
   const TlsContext* const context = parts_.certificates.context();
   if (context == nullptr) return;

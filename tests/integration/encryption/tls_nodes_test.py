@@ -7,13 +7,14 @@ import os
 import pathlib
 import subprocess
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from redis.cluster import RedisCluster  # noqa: E402
 
-from testbed import Cluster, Connection, bus, free_port, redis_cli, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, Connection, Server, bus, free_port, redis_cli, reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.packages import node_packages  # noqa: E402
@@ -128,6 +129,27 @@ class BesideRedis(unittest.TestCase):
             self.assertEqual([b"%d" % number for number in range(2000)], [client.get(f"k{number}") for number in range(2000)])
 
 
+class Mistakes(unittest.TestCase):
+    @staticmethod
+    def node(options):
+        port = free_port()
+        shared = {"tls_port": port, "tls_share_port": "yes"} if "tls_cluster" in options else {}
+        return Server(port=port, cluster_enabled="yes", **options, **shared)
+
+    def test_the_doctor_of_a_newcomer_says_why_it_is_refused(self):
+        secret = {"cluster_secret": "the-secret-of-the-bus"}
+        tls = usual().directives | {"tls_cluster": "yes"}
+        stranger = Authority("elsewhere").issue().trusting(home()).directives | {"tls_cluster": "yes"}
+        for ours, theirs, told in (({}, tls, "takes only TLS"), (tls, {}, "as at a port without TLS"), (stranger, tls, "unknown ca"),
+                                   ({}, secret, "this node has none"), (secret, {}, "as one does that has none"),
+                                   ({"cluster_secret": "a-mistyped-secret"}, secret, "does not take this node's cluster-secret")):
+            with self.subTest(told), self.node(ours) as newcomer, self.node(theirs) as member:
+                newcomer.ask("CLUSTER", "MEET", member.host, member.port)
+                wait_until(lambda text=told: text in findings(newcomer).get("kShutOut", {}).get("text", ""), 20, told)
+                self.assertEqual("kShutOut", next(iter(findings(newcomer))))
+                self.assertFalse({"kShutOut", "kCallRefused"} & set(findings(member)))
+
+
 class Moving(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(**usual().directives)
@@ -163,6 +185,23 @@ class Moving(unittest.TestCase):
             server.ask("CONFIG", "SET", *(server.port if word == "own" else word for word in words))
             write_on()
         self.cluster.wait_replicated()
+
+    def test_a_node_that_has_missed_a_step_calls_with_tls_when_it_is_asked(self):
+        self.move(lambda: None, "tls-port", "own", "tls-share-port", "yes", "tls-cluster-accept-plain", "yes")
+        late, away = self.servers[2], self.servers[5]
+        away.kill()
+        for server in self.servers[:5]:
+            server.ask("CONFIG", "SET", "tls-cluster", "yes")
+        wait_until(lambda: away.address in findings(late)["kPlainBusAccepted"]["cure"], 30, "the member that is away to be named")
+        for server in self.servers[:5]:
+            server.ask("CONFIG", "SET", "tls-cluster-accept-plain", "no")
+        late.ask("CONFIG", "SET", "tls-cluster", "no")
+        wait_until(lambda: "takes only TLS, and this node has tls-cluster no" in late.log(), 20, "the refusal")
+        changed = time.time() * 1000
+        wait_until(lambda: sum(int(line.split()[5]) > changed for line in late.ask_text("CLUSTER", "NODES").splitlines()) == 4,
+                   20, "the answers to its pings")
+        self.assertEqual(b"OK", late.ask("SET", "foo", "v"))
+        self.assertNotIn("kShutOut", findings(late))
 
     def test_to_tls_and_back_under_writers(self):
         syncs = [server.info("stats")["sync_full"] for server in self.servers]

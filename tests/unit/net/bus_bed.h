@@ -75,7 +75,7 @@ class Recorder : public BusOwner {
     remote_ip = remote;
     if (on_packet) on_packet(link);
   }
-  void on_bus_trouble(BusKey link, BusTrouble trouble) override {
+  void on_bus_trouble(BusKey link, std::string_view /*peer*/, BusTrouble trouble) override {
     happened.push_back("trouble " + std::to_string(link));
     troubles.push_back(trouble);
   }

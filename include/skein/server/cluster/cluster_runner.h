@@ -84,6 +84,7 @@ class ClusterRunner final : public ClusterActions,
   [[nodiscard]] const Bus& bus() const { return bus_; }
   // Nothing without a secret.
   [[nodiscard]] std::optional<NodeCondition::BusSecret> secret_condition() const;
+  void note_links(NodeCondition& to) const;
   // The working directory is another one now, and with it what a relative cluster-config-file means: it is
   // made and locked there, with everything, when this returns without an error.
   Result<void> follow_directory();
@@ -125,7 +126,7 @@ class ClusterRunner final : public ClusterActions,
   void on_bus_down(BusKey link) override;
   void on_bus_packet(BusKey link, std::string_view remote_ip, std::string_view local_ip,
                      std::string_view bytes) override;
-  void on_bus_trouble(BusKey link, BusTrouble trouble) override;
+  void on_bus_trouble(BusKey link, std::string_view peer, BusTrouble trouble) override;
   void on_bus_handshake_failed(std::string_view peer, std::string_view why) override;
   void on_bus_accept_failed(std::string_view why) override;
   void on_bus_name_unknown(std::string_view name, std::string_view why) override;
