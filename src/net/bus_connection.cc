@@ -25,6 +25,8 @@ constexpr int kReadsPerTurn = 8;
 constexpr std::size_t kPacketsPerWrite = 16;
 constexpr std::size_t kBytesPerWrite = 128 * 1024;
 constexpr milliseconds kPause{1000};
+// A handshake that fails later has met a process that stands still.
+constexpr seconds kRefusalWithin{5};
 // A link that has taken no bytes for so long stands still.
 constexpr milliseconds kMoment{500};
 // A buffer that grew for one large packet is not kept.
@@ -71,7 +73,7 @@ void BusLink::dialled(const std::string& host, DialEnd end, LoopStream stream, c
   }
   bus_->name_was_found(host);
   if (end == DialEnd::kNoHandshake) {
-    note_refusal(why);
+    if (read_boot_clock() - since_ < kRefusalWithin) note_refusal(why);
     return fail_after_pause();
   }
   if (end == DialEnd::kNoConnection || !is_called_right(stream.is_plain())) return fail();

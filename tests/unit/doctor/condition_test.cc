@@ -64,8 +64,15 @@ const std::vector<Sick>& all_that_is_known() {
        }},
       {"kCertificateCannotCall", [](NodeCondition& node) { node.certificate_not_for_calls = "a"; }},
       {"kCertificatesNotTaken", [](NodeCondition& node) { node.certificate_trouble = "cut off"; }},
-      {"kShutOut", [](NodeCondition& node) { node.refused_calls = {{"a:1", "why"}}; }},
-      {"kCallRefused", [](NodeCondition& node) { node.refused_calls = {{"a:1", "why"}}; node.other_members = 2; }},
+      {"kShutOut",
+       [](NodeCondition& node) {
+         node.refused_calls = {{"a:1", "why"}};
+       }},
+      {"kCallRefused",
+       [](NodeCondition& node) {
+         node.refused_calls = {{"a:1", "why"}};
+         node.other_members = 2;
+       }},
       {"kPlainBusAccepted", [](NodeCondition& node) { node.plain_bus.emplace(); }},
       {"kSecretNotShared",
        [](NodeCondition& node) { node.bus_secret = {.is_required = true, .members = {{"a"}}}; }},
