@@ -11,8 +11,10 @@ using namespace rewrite_step;
 
 RewriteMachine::Status RewriteMachine::status() const {
   const bool has_failed = !trouble().empty() || tries_.count > 1 || (tries_.count == 1 && is_due());
+  const bool awaits_quiet = in_use_ && in_use_->awaits_quiet;
   return {.phase = phase(),
-          .is_scheduled = is_scheduled_ || is_due() || (in_use_ && in_use_->awaits_quiet),
+          .is_scheduled = is_scheduled_ || is_due() || awaits_quiet,
+          .awaits_quiet = awaits_quiet,
           .is_changing_files = is_changing_files(),
           .is_being_replaced = lacks_base() && !has_failed,
           .failures = pace_.failures()};

@@ -50,6 +50,7 @@ class RewriteMachine {
   struct Status {
     Phase phase = Phase::kOff;
     bool is_scheduled = false;
+    bool awaits_quiet = false;       // is_scheduled, and only the appender's threads are in the way
     bool is_changing_files = false;  // Switching or Persisting: the disk may be ahead of manifest()
     bool is_being_replaced = false;  // a first base is on its way, and no try has failed
     std::uint64_t failures = 0;      // of rewrites, in a row

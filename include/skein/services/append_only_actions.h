@@ -14,7 +14,8 @@ namespace skein {
 struct AppendOnlyFacts {
   bool on = false;
   bool rewrite_scheduled = false;
-  bool is_ending_rewrite = false;  // the child has written its part, and the manifest does not say so yet
+  // The child waits for a sync to end; or it has written its part, and the manifest does not say so yet.
+  bool is_rewriting_without_child = false;
   std::uint64_t rewrites_failed_in_a_row = 0;
   std::string trouble;  // why it cannot be written; empty: it can
   std::uint64_t size = 0;

@@ -40,7 +40,7 @@ void write_loading(const PersistenceFacts& facts, std::int64_t now, InfoText& to
 
 void write_append_only(const PersistenceFacts& children, const AppendOnlyFacts& facts, InfoText& to) {
   to.field("aof_enabled", facts.on);
-  to.field("aof_rewrite_in_progress", children.rewriting || facts.is_ending_rewrite);
+  to.field("aof_rewrite_in_progress", children.rewriting || facts.is_rewriting_without_child);
   to.field("aof_rewrite_scheduled", facts.rewrite_scheduled);
   to.field("aof_last_rewrite_time_sec", children.last_rewrite_seconds);
   to.field("aof_current_rewrite_time_sec", children.rewriting_seconds);

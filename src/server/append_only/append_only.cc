@@ -149,7 +149,7 @@ AppendOnlyFacts AppendOnly::append_only_facts() {
   const FileAppender& stream = files.stream();
   return {.on = state_->is_on(),
           .rewrite_scheduled = status.is_scheduled,
-          .is_ending_rewrite = status.is_changing_files,
+          .is_rewriting_without_child = status.awaits_quiet || status.is_changing_files,
           .rewrites_failed_in_a_row = status.failures,
           .trouble = trouble(),
           .size = files.size(),

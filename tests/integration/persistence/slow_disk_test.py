@@ -51,6 +51,14 @@ class SlowDiskTest(unittest.TestCase):
         replica.start()
         wait_until(lambda: replica.ask("EXISTS", "new", "acknowledged") == 2, 30, "what was acknowledged")
 
+    def test_a_rewrite_that_waits_for_a_sync_is_in_progress(self):
+        server = self.server("everysec", 1, waits=False)
+        server.ask("SET", "key", "1")
+        wait_until(lambda: self.facts(server)[0], 30, "a sync")
+        server.ask("BGREWRITEAOF")
+        wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0", 60, "its end")
+        self.assertEqual("1", server.info("persistence")["aof_rewrites"])
+
     def test_a_full_sync_while_the_base_of_the_last_one_is_put_in_place(self):
         first, second = self.primary("old"), self.primary("new")
         for number in range(1000):

@@ -79,7 +79,7 @@ class DrivenNode : public RoomsTest {
   void await_files() {
     run_until([&] {
       const AppendOnlyFacts facts = node_->append_only.append_only_facts();
-      return !node_->snapshots.has_child() && !facts.is_ending_rewrite && !facts.syncing &&
+      return !node_->snapshots.has_child() && !facts.is_rewriting_without_child && !facts.syncing &&
              node_->jobs.pending() == 0;
     });
     run_ready();
