@@ -16,17 +16,22 @@ root=$PWD
 folder=$root/build/conformance
 limit=${SKEIN_CONFORMANCE_SECONDS:-300}  # for each file; SKEIN_CONFORMANCE_JOBS of them run at a time
 
+# One list at a time: apt refuses two that name one archive with different keys, and others have no sources.
 fetch() {
-  mkdir -p "$folder/apt/lists/partial"
-  local list
-  for list in /etc/apt/sources.list.d/*.sources; do
-    if [ -f "$list" ]; then sed 's/^Types:.*/Types: deb-src/' "$list" >"$folder/apt/$(basename "$list")"; fi
+  local list own
+  mkdir -p "$folder/apt/lists/partial" "$folder/apt/none"
+  : >"$folder/fetch.log"
+  for list in /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list /etc/apt/sources.list.d/*.{sources,list}; do
+    [ -f "$list" ] || continue
+    own=$folder/apt/own.${list##*.}
+    sed '/^deb-src /d; s/^deb /deb-src /; s/^Types:.*/Types: deb-src/' "$list" >"$own"
+    local -a options=(-qq -o "Dir::Etc::sourcelist=$own" -o "Dir::Etc::sourceparts=$folder/apt/none"
+                      -o "Dir::State::lists=$folder/apt/lists")
+    (cd "$folder" && apt-get "${options[@]}" update && apt-get "${options[@]}" source redis) >>"$folder/fetch.log" 2>&1 &&
+      return
   done
-  if [ -f /etc/apt/sources.list ]; then sed -n 's/^deb /deb-src /p' /etc/apt/sources.list >"$folder/apt/main.list"; fi
-  local -a options=(-qq -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$folder/apt"
-                    -o "Dir::State::lists=$folder/apt/lists")
-  (cd "$folder" && apt-get "${options[@]}" update && apt-get "${options[@]}" source redis) >"$folder/fetch.log" 2>&1 ||
-    { tail -n 20 "$folder/fetch.log" >&2; return 1; }
+  tail -n 20 "$folder/fetch.log" >&2
+  return 1
 }
 
 scripts/install-deps.sh >/dev/null

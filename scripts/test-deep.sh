@@ -208,7 +208,7 @@ sources() {
   case $1 in
     tidy | sim | fuzz | conformance) others+=(-e $'\ttests/integration/.*[.]py$') ;;
   esac
-  [[ $1 =~ ^(conformance|encryption|fresh)$ ]] || others+=(-e $'\ttests/conformance/')
+  [[ $1 =~ ^(conformance|encryption|fresh)$ ]] || others+=(-e $'\ttests/conformance/' -e $'\tscripts/conformance.sh$')
   # Nor does one of these build the simulator.
   case $1 in
     tsan | fuzz | trials | conformance | differential | hostile | scripts | families | encryption) others+=(-e $'\ttests/sim/') ;;
