@@ -5,7 +5,7 @@
 namespace skein {
 
 Result<std::vector<std::string>> parse_bus_secrets(std::string_view text) {
-  // Whoever has recorded one packet can try secrets at home, as fast as he can compute.
+  // A secret can be searched for offline, with one recorded packet.
   constexpr std::size_t kShortest = 16;
   constexpr std::string_view kBetween = " \t\r\n";
   // Some editors begin a file with it, and the nodes would then differ in what nobody sees.

@@ -159,7 +159,7 @@ void ClientNet::collect_coded() {
   constexpr std::size_t kBetweenLooks = 16;
   constexpr milliseconds kTime{1};
   const MonoTime end = hidden_.size() > kBetweenLooks ? read_boot_clock() + kTime : MonoTime{};
-  // Those that are read may come to stand at the end again.
+  // A connection that is read may come to stand at the end of `hidden_` again.
   for (std::size_t left = std::min(hidden_.size(), LoopFront::kPerTurn); left > 0 && !hidden_.empty();) {
     std::array<ClientConnection*, kBetweenLooks> now;
     const std::size_t count = std::min({left, hidden_.size(), now.size()});

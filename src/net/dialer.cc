@@ -155,7 +155,7 @@ void Dialer::on_connected() {
   const tcp::endpoint there = places_[(tried_ - 1) % places_.size()];
   if (host_.empty()) host_ = there.address().to_string();
   ++tried_;  // the time of haste may have ended already
-  // Whoever calls has a bound of his own.
+  // A Dialer's owner bounds the number of its calls itself.
   const HandshakeTerms terms{.host = host_, .most_waiting = SIZE_MAX};
   handshake_ =
       Tls::of(executor_).shake_hands(Tls::Lane::kCalls, std::move(stream), terms,

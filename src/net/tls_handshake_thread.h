@@ -26,7 +26,7 @@ class HandshakeThread {
   [[nodiscard]] static std::unique_ptr<HandshakeThread> start(const asio::any_io_executor& executor);
   HandshakeThread(const HandshakeThread&) = delete;
   HandshakeThread& operator=(const HandshakeThread&) = delete;
-  // Those that are unfinished are closed, and nobody is told.
+  // Handshakes that are unfinished are closed, and no Tls::Done is called.
   ~HandshakeThread();
 
   std::uint64_t add(Handshake handshake, std::size_t most_waiting, Tls::Done done);

@@ -78,7 +78,7 @@ Result<void> set_dh_parameters(SSL_CTX* context, const TlsFile& file) {
   return {};
 }
 
-// Of those in the file, the one that is valid longest.
+// The CertificateFacts are of the authority in `file` that is valid longest.
 Result<std::optional<CertificateFacts>> add_authorities(X509_STORE* store, const TlsFile& file,
                                                         const std::string& folder) {
   std::error_code why;

@@ -1,4 +1,4 @@
-// What a search for places asks for, read from the arguments of its call.
+// SearchWish: the area and options of a search for places, read from the arguments of its call.
 #pragma once
 
 #include <cstdint>

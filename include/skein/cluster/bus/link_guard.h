@@ -23,7 +23,7 @@
 
 namespace skein {
 
-// What a node says of its secrets with each packet that it signs.
+// A node's secrets, as each packet that it signs tells of them.
 struct SecretStanding {
   // Each secret has a number, by which nodes compare theirs. The first one signs; 0: none.
   std::array<std::uint16_t, 2> numbers{};

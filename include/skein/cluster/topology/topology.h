@@ -38,7 +38,7 @@ inline constexpr std::size_t kMaxNodes = 16384;
 // The bus listens this far above the port of clients where nothing else is said.
 inline constexpr int kBusPortAbove = 10000;
 
-// Which of a node's two ports for clients is meant.
+// A node has up to two ports for clients; the base port is one of them.
 enum class PortKind : std::uint8_t { kBase, kPlain, kTls };
 [[nodiscard]] constexpr PortKind port_kind(bool uses_tls) {
   return uses_tls ? PortKind::kTls : PortKind::kPlain;
