@@ -23,7 +23,7 @@ class ClientNet::Front final : public LoopFront::Owner {
   ~Front() { front_.serve(nullptr); }
   LoopFront* operator->() { return &front_; }
   [[nodiscard]] bool wants_turn() const override {
-    return !net_.listed_.empty() || !net_.hidden_.empty() || !net_.unwatchable_.empty();
+    return !net_.listed_.empty() || !net_.to_read_.empty() || !net_.unwatchable_.empty();
   }
   void turn(std::span<const epoll_event> events) override { net_.turn(events); }
 
@@ -141,7 +141,7 @@ void ClientNet::turn(std::span<const epoll_event> events) {
     auto& connection = *static_cast<ClientConnection*>(event.data.ptr);
     if (connection.is_open()) collect(connection, event.events);
   }
-  if (!hidden_.empty()) [[unlikely]]
+  if (!to_read_.empty()) [[unlikely]]
     collect_coded();
   if (began != MonoTime{} && on_read) [[unlikely]]
     on_read(read_boot_clock() - began);
@@ -158,15 +158,15 @@ void ClientNet::turn(std::span<const epoll_event> events) {
 void ClientNet::collect_coded() {
   constexpr std::size_t kBetweenLooks = 16;
   constexpr milliseconds kTime{1};
-  const MonoTime end = hidden_.size() > kBetweenLooks ? read_boot_clock() + kTime : MonoTime{};
-  // A connection that is read may come to stand at the end of `hidden_` again.
-  for (std::size_t left = std::min(hidden_.size(), LoopFront::kPerTurn); left > 0 && !hidden_.empty();) {
+  const MonoTime end = to_read_.size() > kBetweenLooks ? read_boot_clock() + kTime : MonoTime{};
+  // A connection that is read may come to stand at the end of `to_read_` again.
+  for (std::size_t left = std::min(to_read_.size(), LoopFront::kPerTurn); left > 0 && !to_read_.empty();) {
     std::array<ClientConnection*, kBetweenLooks> now;
-    const std::size_t count = std::min({left, hidden_.size(), now.size()});
+    const std::size_t count = std::min({left, to_read_.size(), now.size()});
     for (std::size_t i = 0; i < count; ++i) {
-      now[i] = hidden_.front();
-      now[i]->hidden_ = false;
-      hidden_.pop_front();
+      now[i] = to_read_.front();
+      now[i]->awaits_read_ = false;
+      to_read_.pop_front();
     }
     receive_coded({now.data(), count});
     left -= count;
@@ -253,9 +253,9 @@ void ClientNet::make_ready(ClientConnection& connection) {
 }
 
 void ClientNet::read_in_next_turn(ClientConnection& connection) {
-  if (connection.hidden_) return;
-  connection.hidden_ = true;
-  hidden_.push_back(&connection);
+  if (connection.awaits_read_) return;
+  connection.awaits_read_ = true;
+  to_read_.push_back(&connection);
 }
 
 void ClientNet::watch(ClientConnection& connection, bool known) {
@@ -277,8 +277,8 @@ void ClientNet::unwatch(ClientConnection& connection) {
   connection.stream_.watch_in((*front_)->set(), EPOLL_CTL_DEL, nullptr);
   (*front_)->forget(&connection);
   std::erase(listed_, &connection);
-  if (connection.hidden_) std::erase(hidden_, &connection);
-  connection.hidden_ = false;
+  if (connection.awaits_read_) std::erase(to_read_, &connection);
+  connection.awaits_read_ = false;
   std::erase(unwatchable_, &connection);
 }
 

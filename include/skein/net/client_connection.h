@@ -153,8 +153,8 @@ class ClientConnection {
   bool writing_ : 1 = false;  // waits until the socket takes more
   bool lacks_memory_ : 1 = false;
   bool is_unwatchable_ : 1 = false;
-  bool listed_ : 1 = false;  // in ClientNet's list for the next turn
-  bool hidden_ : 1 = false;  // in its queue of those with a coding that are to be read
+  bool listed_ : 1 = false;       // in ClientNet's list for the next turn
+  bool awaits_read_ : 1 = false;  // in its queue of those with a coding that are to be read
   Watched watched_ = Watched::kNothing;
   std::uint32_t coding_memory_ = 0;  // as it was last counted
   char* data_ = nullptr;             // in a shared block, or of its own

@@ -107,7 +107,7 @@ class ClientNet {
   std::vector<ClientConnection*> listed_;  // for the next turn
   std::vector<ClientConnection*> ready_;   // of the turn under way
   // Have a coding, and bytes in their socket or such that no event will tell of.
-  std::deque<ClientConnection*> hidden_;
+  std::deque<ClientConnection*> to_read_;
   std::vector<std::string> coded_;  // for each part of a batch that is sent
   // The readiness set has refused them, so they would never be served: the next turn calls them broken.
   std::vector<ClientConnection*> unwatchable_;
