@@ -29,7 +29,9 @@ bool read_redirect(Call& call, std::size_t position, TrackingSession& wish) {
   const auto id = call.integer(position);
   if (!id) return false;
   wish.redirect = static_cast<std::uint64_t>(*id);
-  if (*id > 0 && services_of(call).sessions.find(wish.redirect) != nullptr) return true;
+  // A session that CLIENT KILL has ended stays in the registry until the turn is over.
+  const Session* const target = *id > 0 ? services_of(call).sessions.find(wish.redirect) : nullptr;
+  if (target != nullptr && !target->is_gone()) return true;
   call.reply.error("ERR The client ID you want redirect to does not exist");
   return false;
 }

@@ -97,6 +97,14 @@ TEST_F(ClientTracking, GetredirTellsWhoIsToldInstead) {
   EXPECT_NE(run("CLIENT", "LIST").find(fmt::format(" redir={} ", id)), std::string::npos);
 }
 
+TEST_F(ClientTracking, AKilledClientIsToldNothingInsteadOfAnother) {
+  const std::string id = std::to_string(client().session.id());
+  EXPECT_EQ(reader.run("CLIENT", "KILL", "ID", id), integer(1));
+  EXPECT_EQ(reader.run("CLIENT", "TRACKING", "ON", "REDIRECT", id),
+            error("ERR The client ID you want redirect to does not exist"));
+  EXPECT_EQ(reader.run("CLIENT", "GETREDIR"), integer(-1));
+}
+
 TEST_F(ClientTracking, WhatCannotBeIsRefused) {
   const std::string other_mode =
       "ERR You can't switch {} mode before disabling tracking for this client, and then re-enabling it with a "
