@@ -16,7 +16,7 @@ struct Complaint {
 };
 
 struct Check {
-  std::string_view name;  // a heading of docs/doctor.md
+  std::string_view name;  // a heading of docs/reference/doctor.md
   Severity severity;
   std::optional<Complaint> (*look)(const NodeCondition&);
 };

@@ -1,5 +1,5 @@
-// The numbers of the RDB format; docs/rdb.md tells what they mean. Value types are in rdb_types.h, the
-// versions that are read in rdb_versions.h.
+// The numbers of the RDB format; docs/internals/files.md tells what they mean. Value types are in
+// rdb_types.h, the versions that are read in rdb_versions.h.
 #pragma once
 
 #include <cstddef>

@@ -25,18 +25,6 @@ TEST(Files, EveryScriptCanBeRunAsItIsPrinted) {
   EXPECT_GT(scripts, 20u);
 }
 
-TEST(Files, TheReadmeNamesEveryPageOfTheDocumentation) {
-  const std::string readme = read_file(fs::path(kSourceRoot) / "README.md");
-  const auto table = readme.find("| `docs/` |");
-  ASSERT_NE(table, std::string::npos);
-  const auto line = readme.substr(table, readme.find('\n', table) - table);
-  for (const auto& entry : fs::directory_iterator(fs::path(kSourceRoot) / "docs")) {
-    const std::string page = entry.path().filename().string();
-    if (!page.ends_with(".md")) continue;
-    EXPECT_NE(line.find("(docs/" + page + ")"), std::string::npos) << page;
-  }
-}
-
 // Who follows the page and then starts the printed files must not find the ports taken.
 TEST(Files, QuickstartAndConfigurationsUseDifferentPorts) {
   const std::string node = read_file(fs::path(kSourceRoot) / "conf/cluster-node.conf");

@@ -2,7 +2,7 @@
 // the server runs, and whether it has its effect yet.
 //
 // Everything else that is said about directives is derived from these rows: CONFIG GET
-// and SET, the file parser, CONFIG REWRITE and docs/configuration.md.
+// and SET, the file parser, CONFIG REWRITE and docs/reference/configuration.md.
 #pragma once
 
 #include <skein/base/result.h>
@@ -98,7 +98,7 @@ struct SpecialField {
 struct Directive {
   std::string_view name;
   std::string_view alias = {};
-  std::string_view group = {};  // the heading it stands under in docs/configuration.md
+  std::string_view group = {};  // the heading it stands under in docs/reference/configuration.md
   ValueKind kind = ValueKind::kString;
   std::string_view default_text = {};  // as CONFIG GET prints it
   std::int64_t lowest = 0;
@@ -126,7 +126,7 @@ struct Directive {
   [[nodiscard]] constexpr bool has_value() const { return kind != ValueKind::kFileOnly; }
 };
 
-// In the order of docs/configuration.md.
+// In the order of docs/reference/configuration.md.
 [[nodiscard]] std::span<const Directive> all_directives();
 
 // By name, alias or the name that later versions have for it, in any case; null when there is none.

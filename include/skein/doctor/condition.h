@@ -4,7 +4,8 @@
 // is pure. Faults of the cluster around the node are examined in skein/cluster/node/doctor.h.
 //
 // A new finding takes a fact here and a line where `server` fills them; in src/doctor/ a function that looks
-// at the fact, and its row in the table of that source; and a heading of the row's name in docs/doctor.md.
+// at the fact, and its row in the table of that source; and a heading of the row's name in
+// docs/reference/doctor.md.
 #pragma once
 
 #include <cstddef>

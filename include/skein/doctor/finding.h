@@ -18,7 +18,7 @@ enum class Severity { kCritical, kWarning, kNotice };
 [[nodiscard]] std::string_view severity_name(Severity severity);
 
 struct ToldFinding {
-  std::string name;  // a heading of docs/doctor.md
+  std::string name;  // a heading of docs/reference/doctor.md
   Severity severity = Severity::kWarning;
   std::string text;
   std::string cure;  // a command wherever there is one

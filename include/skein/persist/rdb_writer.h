@@ -1,5 +1,5 @@
 // Writes a data set as an RDB file: of version 10, as Redis 7.0 does, unless the data needs a later one or
-// the reader an earlier one (the format is described in docs/rdb.md).
+// the reader an earlier one (the format is described in docs/internals/files.md).
 //
 // Knows no files and no processes: it walks a keyspace that nobody changes meanwhile, in
 // practice a forked child's.

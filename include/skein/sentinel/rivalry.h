@@ -2,7 +2,7 @@
 //
 // Sentinels make a replica that says it is a primary a replica again: it may be what a failed failover left,
 // a former primary that returns, or one that was started without its `replicaof`. After a promotion by hand
-// that would throw away what clients have written since. docs/sentinel.md has the cases.
+// that would throw away what clients have written since. docs/internals/sentinel.md has the cases.
 #pragma once
 
 #include <memory>

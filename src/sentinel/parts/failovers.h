@@ -1,7 +1,7 @@
 // From a primary that is down to another one in its place, step by step.
 //
-// docs/sentinel.md has the steps drawn. Up to kWaitPromotion a failover can be given up; after that the
-// replica is a primary, and the rest follows it however long that takes.
+// docs/internals/sentinel.md has the steps drawn. Up to kWaitPromotion a failover can be given up; after that
+// the replica is a primary, and the rest follows it however long that takes.
 #pragma once
 
 #include "elections.h"

@@ -1,5 +1,5 @@
-// A replica is told of groups in other words than redis-server uses (docs/differences.md), so these tests
-// look at what it makes of them: the same pending entries, with their owners, times and counts.
+// A replica is told of groups in other words than redis-server uses (docs/reference/differences.md), so these
+// tests look at what it makes of them: the same pending entries, with their owners, times and counts.
 #include <string>
 
 #include "fixture.h"

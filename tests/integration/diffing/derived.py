@@ -23,7 +23,7 @@ NUMBER = one(small, small, b"100", b"-100", b"255", b"-129", integer)
 
 
 def number_to_set(random):
-    """Not the least of all, which redis saturates to a narrow field's greatest (docs/differences.md)."""
+    """Not the least of all, which redis saturates to a narrow field's greatest (docs/reference/differences.md)."""
     return [b"%d" % -2**62 if word == b"%d" % -2**63 else word for word in NUMBER(random)]
 
 

@@ -56,7 +56,7 @@ VALKEY_OPTIONS = re.compile(rb"(\S+( (NX|XX|GT|LT|XX GT|XX LT))?)?|((NX|XX) ?)?(
 
 
 def is_field_call_comparable(family, upper):
-    """docs/expiring-fields.md has what the families take differently."""
+    """docs/reference/expiring-fields.md has what the families take differently."""
     if family == "redis":
         if upper[0] == b"HSETEX":
             return not {b"NX", b"XX"} & set(upper)

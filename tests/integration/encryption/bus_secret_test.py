@@ -28,7 +28,7 @@ IP_BIND_ADDRESS_NO_PORT = 24
 
 
 class Link:
-    """A caller of the bus, as docs/encryption.md describes one."""
+    """A caller of the bus, as docs/internals/encryption.md describes one."""
 
     def __init__(self, server, source="127.0.0.1", nonce=None):
         self.socket = socket.socket()

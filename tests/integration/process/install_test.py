@@ -50,7 +50,8 @@ class Installed(unittest.TestCase):
 
     def test_everything_is_there_and_nothing_else(self):
         folders = {str(path.relative_to(self.prefix)) for path in self.prefix.rglob("*") if path.is_dir()}
-        self.assertEqual({"bin", "share", "share/skein", "share/doc", "share/doc/skein", "share/doc/skein/docs"}, folders)
+        manual = {f"share/doc/skein/docs{part}" for part in ("", "/guide", "/reference", "/internals")}
+        self.assertEqual({"bin", "share", "share/skein", "share/doc", "share/doc/skein"} | manual, folders)
         self.assertEqual({"skein-server", "skein-sentinel", "skein-check-aof", "skein-check-rdb"},
                          {path.name for path in (self.prefix / "bin").iterdir()})
         version = subprocess.run([self.prefix / "bin/skein-check-rdb", "--version"], capture_output=True, check=True)
@@ -58,8 +59,8 @@ class Installed(unittest.TestCase):
         share = self.prefix / "share"
         self.assertEqual({"skein.conf", "cluster-node.conf", "sentinel.conf"}, {path.name for path in (share / "skein").iterdir()})
         source = pathlib.Path(__file__).resolve().parents[3]
-        self.assertEqual({path.name for path in (source / "docs").glob("*.md")},
-                         {path.name for path in (share / "doc/skein/docs").iterdir()})
+        self.assertEqual({path.relative_to(source) for path in (source / "docs").rglob("*.md")},
+                         {path.relative_to(share / "doc/skein") for path in (share / "doc/skein/docs").rglob("*") if path.is_file()})
         for name in ("LICENSE", "README.md", "CHANGELOG.md"):
             self.assertEqual((source / name).read_bytes(), (share / "doc/skein" / name).read_bytes())
 

@@ -24,7 +24,7 @@ OPTIONS = {"enable_debug_command": "yes", "repl_diskless_sync_delay": 0, "repl_p
 
 
 def comparable(stream):
-    """Without the forms that are Skein's own (docs/differences.md): what consumer groups have handed out, the units that
+    """Without the forms that are Skein's own (docs/reference/differences.md): what consumer groups have handed out, the units that
     redis-server needs for that, the id at which a rough trim has stopped, and the -0 of the id that is added with one.
     every_write_test.py looks at what replicas make of them."""
     kept = []

@@ -119,7 +119,8 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyNumber key, Ke
     if (!later.is_saved || !later.slots.has(slot)) continue;
     const nanoseconds after = queue_.now() - later.at;
     if (after <= host.settings().node_timeout / kClockDrift) continue;
-    // Without the mark no voter confirms a primary, and time alone ends its doubt (docs/cluster.md).
+    // Without the mark no voter confirms a primary, and time alone ends its doubt
+    // (docs/internals/cluster.md).
     const bool is_unknowable =
         !host.settings().mark_packets && !later.winner->is_up() && !later.has_acknowledged;
     if (is_unknowable && after >= rejoin_delay(host.settings().node_timeout)) later.is_outwaited = true;

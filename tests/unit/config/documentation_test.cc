@@ -1,4 +1,4 @@
-// docs/configuration.md is generated from the directive table: this test compares it, and
+// docs/reference/configuration.md is generated from the directive table: this test compares it, and
 // writes it when SKEIN_WRITE_DOCS=1.
 #include <skein/config/directives.h>
 
@@ -121,7 +121,7 @@ std::string tables() {
 }
 
 TEST(Documentation, MatchesTheTable) {
-  const std::string path = std::string(kSourceRoot) + "/docs/configuration.md";
+  const std::string path = std::string(kSourceRoot) + "/docs/reference/configuration.md";
   std::string text;
   {
     std::ifstream file(path);
@@ -137,7 +137,7 @@ TEST(Documentation, MatchesTheTable) {
     return;
   }
   EXPECT_TRUE(text == wanted)
-      << "docs/configuration.md is not what the directive table says. Write it anew with\n"
+      << "docs/reference/configuration.md is not what the directive table says. Write it anew with\n"
       << "  SKEIN_WRITE_DOCS=1 build/release/bin/unit_config --gtest_filter='Documentation.*'";
 }
 

@@ -107,9 +107,9 @@ TEST(NodeCondition, AFullDiskTellsWhatAKillWouldLose) {
   EXPECT_THAT(format_report(node), HasSubstr("it lacks 2041 bytes that clients were told of"));
 }
 
-// The part of docs/doctor.md that has findings of this severity.
+// The part of docs/reference/doctor.md that has findings of this severity.
 std::string manual_of(Severity severity) {
-  std::ifstream file(std::string(kSourceRoot) + "/docs/doctor.md");
+  std::ifstream file(std::string(kSourceRoot) + "/docs/reference/doctor.md");
   const std::string manual{std::istreambuf_iterator<char>(file), {}};
   constexpr std::string_view kHeadings[] = {"\n## Critical\n", "\n## Warnings\n", "\n## Notices\n"};
   const auto from = manual.find(kHeadings[static_cast<std::size_t>(severity)]);

@@ -2,7 +2,7 @@
 //
 // Each end sends one challenge with a nonce. From then on the other end signs each packet: an HMAC over both
 // nonces, its role, the packet's count and all its bytes. So nothing can be forged, replayed, left out or
-// re-ordered, and no clock is needed. docs/encryption.md has the bytes.
+// re-ordered, and no clock is needed. docs/internals/encryption.md has the bytes.
 //
 // Knows no socket. A peer is challenged only where it has shown that it understands, or would be refused
 // anyway: what goes to others stays as it is.

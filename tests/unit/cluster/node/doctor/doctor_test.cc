@@ -419,9 +419,9 @@ TEST_F(Doctor, AVeryLowNodeTimeout) {
   EXPECT_THAT(found(Ailment::kNodeTimeoutLow).cure, HasSubstr("set-timeout 10.0.0.1:7000 2000"));
 }
 
-// docs/doctor.md says of each what it means and what cures it, under its severity.
+// docs/reference/doctor.md says of each what it means and what cures it, under its severity.
 TEST(DoctorDocs, HaveASectionForEachFinding) {
-  std::ifstream file(std::string(kSourceRoot) + "/docs/doctor.md");
+  std::ifstream file(std::string(kSourceRoot) + "/docs/reference/doctor.md");
   const std::string text{std::istreambuf_iterator<char>(file), {}};
   const auto section = [&](Severity severity) {
     constexpr std::string_view kHeadings[] = {"\n## Critical\n", "\n## Warnings\n", "\n## Notices\n"};

@@ -1,0 +1,55 @@
+#!/usr/bin/python3
+"""Whatever points to a page of the manual, or from one, leads somewhere."""
+
+import collections
+import pathlib
+import re
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+MANUAL = sorted((ROOT / "docs").rglob("*.md"))
+PAGES = [*MANUAL, *sorted(ROOT.glob("*.md")), *sorted((ROOT / "tests").rglob("*.md"))]
+
+
+def prose(page):
+    """The text without its blocks of code, where # begins a comment and ]( may be C++."""
+    return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
+
+
+def links(page):
+    """Pairs of file and anchor."""
+    for target in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", prose(page))):
+        if "://" not in target:
+            name, _, anchor = target.partition("#")
+            yield (page.parent / name).resolve() if name else page, anchor
+
+
+def anchors(page):
+    """As GitHub makes them of headings: the second of a name gets -1."""
+    seen = collections.Counter()
+    for heading in re.findall(r"^#+ (.*)$", prose(page), flags=re.MULTILINE):
+        name = re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+        yield f"{name}-{seen[name]}" if seen[name] else name
+        seen[name] += 1
+
+
+class Links(unittest.TestCase):
+    def test_each_leads_to_a_file_and_a_heading(self):
+        found = [(page, file, anchor) for page in PAGES for file, anchor in links(page)]
+        self.assertGreater(len(found), len(MANUAL))
+        self.assertEqual([], [f"{page.relative_to(ROOT)}: {file.name}#{anchor}" for page, file, anchor in found
+                              if not file.exists() or anchor and anchor not in anchors(file)])
+
+    def test_the_readme_leads_to_every_page(self):
+        self.assertEqual(set(), set(MANUAL) - {file for file, _ in links(ROOT / "README.md")})
+
+    def test_pages_that_sources_name_are_there(self):
+        sources = [path for folder in ("cmake", "conf", "include", "scripts", "src", "tests") for path in (ROOT / folder).rglob("*")
+                   if path.is_file() and "corpus" not in path.parts and path.suffix != ".pyc"]
+        named = {(path, name.decode()) for path in sources + PAGES for name in re.findall(rb"\bdocs/[\w/-]+\.md", path.read_bytes())}
+        self.assertTrue(named)
+        self.assertEqual([], [f"{path.relative_to(ROOT)}: {name}" for path, name in sorted(named) if not (ROOT / name).exists()])
+
+
+if __name__ == "__main__":
+    unittest.main()
