@@ -39,6 +39,16 @@ void DataWitness::broken(const Host& host, const std::string& what) {
 void DataWitness::on_started(const Host& host) {
   hosts_[host.node().id()] = &host;
   data_of_.erase(&host);  // what it found on its disk may be long out of date
+  overruled_.erase(&host);
+}
+
+void DataWitness::on_ordered(const Host& host) {
+  const Topology& topology = host.node().topology();
+  std::set<NodeId>& silent = silent_at_order_[&host] = {};
+  topology.for_each_node([&](NodeIndex, const Node& node) {
+    const bool is_sibling = node.is_replica() && node.primary == topology.self().primary;
+    if (is_sibling && (node.is_suspected() || node.has_failed())) silent.insert(node.id);
+  });
 }
 
 NodeId DataWitness::place_of(const NodeId& node) const {
@@ -77,6 +87,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     }
     places_[host.node().id()] = place;
   }
+  overruled_[&host] = kind == PromotionKind::kElected ? std::set<NodeId>{} : silent_at_order_[&host];
   const auto span = kTakeoverDoubt * host.settings().node_timeout;
   if (kind == PromotionKind::kTakenOver) last_takeover_ = queue_.now();
   // Who took a place without votes is a voter to some and unknown to others: two majorities.
@@ -152,7 +163,7 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   const auto from = hosts_.find(primary);
   if (from == hosts_.end() || before.total_keys() == 0 || !contents.empty()) return;
   const Host& source = *from->second;
-  if (!source.lost_its_data()) return;
+  if (!source.lost_its_data() || overruled_[&source].contains(replica.node().id())) return;
   const auto waited = queue_.now() - source.started_at();
   const bool is_soon = waited < 2 * source.settings().node_timeout + kMostCaution;
   if (!is_soon && !was_heard_holding_back(source, replica)) return;

@@ -9,7 +9,10 @@
 //  - A replica that stands by itself holds data of the place it stands for: of its primary, or of one who
 //    had that place before, whatever nodes it has followed and whichever of them it has reached. It has
 //    known so since its start.
-//  - A primary that lost its data does not empty a replica that has it and that it has heard lately.
+//  - A primary that lost its data does not empty a replica that has it and that it has heard lately. FORCE
+//  and
+//    TAKEOVER are excepted for the replicas that their receiver takes for dead: these may be gone for good,
+//    and an order that waited for them would never be carried out.
 //  - At the end replicas hold what their primaries hold, no key is with two primaries, and
 //    none that was at rest is lost.
 //
@@ -40,6 +43,8 @@ class DataWitness {
   DataWitness(const EventQueue& queue, Journal& journal) : queue_(queue), journal_(journal) {}
 
   void on_started(const Host& host);
+  // The host is about to be told FORCE or TAKEOVER.
+  void on_ordered(const Host& host);
   void on_promoted(const Host& host, PromotionKind kind);
   // What it holds is what its place holds: it serves as a primary, or is in sync with the one it follows.
   void on_holds_own(const Host& host);
@@ -118,6 +123,8 @@ class DataWitness {
   std::map<const Host*, WorldTime> last_held_back_;
   std::map<std::pair<NodeId, MachineId>, WorldTime> offers_;  // by the primary, the last one
   std::map<std::pair<const Host*, NodeId>, WorldTime> heard_holding_back_;
+  std::map<const Host*, std::set<NodeId>> silent_at_order_;  // the other replicas, at the last order
+  std::map<const Host*, std::set<NodeId>> overruled_;        // the same, once that order has promoted it
   std::map<Slot, const Host*> last_writer_;
   std::uint64_t acknowledged_ = 0;
   std::uint64_t lost_ = 0;
