@@ -1,4 +1,5 @@
-# What `cmake --install` puts where: the server, configurations to copy, the documentation and the license.
+# What `cmake --install` puts where: the server, configurations to copy, the documentation, the license,
+# and completion for bash.
 #
 # The configurations go beside the documentation and not into /etc: a later install must not undo what was
 # edited there.
@@ -13,5 +14,16 @@ foreach(name skein-check-aof skein-check-rdb skein-sentinel)
 endforeach()
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/conf/ DESTINATION ${CMAKE_INSTALL_DATADIR}/skein FILES_MATCHING PATTERN *.conf)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs FILES_MATCHING PATTERN *.md)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/packaging/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 FILES_MATCHING PATTERN *.1)
+
+# The directives are those of the reference, which a test holds to their rows.
+set(reference ${CMAKE_SOURCE_DIR}/docs/reference/configuration.md)
+file(STRINGS ${reference} DIRECTIVES REGEX "^\\| `[a-z0-9_-]+`")
+string(REGEX MATCHALL "(^|;)\\| `[a-z0-9_-]+" DIRECTIVES "${DIRECTIVES}")
+string(REGEX REPLACE ";*\\| `" " --" DIRECTIVES "${DIRECTIVES}")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${reference})
+configure_file(${CMAKE_SOURCE_DIR}/packaging/completion.bash ${CMAKE_BINARY_DIR}/completion.bash @ONLY)
+install(FILES ${CMAKE_BINARY_DIR}/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
+        RENAME skein-server)
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/LICENSE
         DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -16,7 +16,8 @@ skein_layer(cluster/topology SEES base)
 skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
 skein_layer(cluster/failover SEES base cluster/topology cluster/bus)
-skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/failover
+skein_layer(cluster/forming SELDOM SEES base cluster/topology)
+skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/failover cluster/forming
             FOLDERS members failure failure/lost_data slots shown doctor)
 skein_layer(cluster/router SEES base cluster/topology)
 skein_layer(command SEES base resp config keyspace FOLDERS users)
@@ -70,7 +71,7 @@ skein_layer(server/replication SEES base resp config stats keyspace persist repl
 skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication command dispatch services disk
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
-skein_layer(server/checking SELDOM SEES base keyspace persist append_only command dispatch commands disk server/append_only)
+skein_layer(server/checking SELDOM SEES base resp config keyspace persist append_only command dispatch commands disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
@@ -89,6 +90,7 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/main.cc)
   add_dependencies(skein-server skein_build_info)
   target_include_directories(skein-server PRIVATE ${CMAKE_SOURCE_DIR}/src/server)
   target_link_libraries(skein-server PRIVATE skein_server)
+  target_link_options(skein-server PRIVATE LINKER:-z,relro,-z,now)
   if(JEMALLOC_LIBRARY)
     target_link_libraries(skein-server PRIVATE ${JEMALLOC_LIBRARY})
   endif()

@@ -2,8 +2,9 @@
 # Installs what Skein needs on Debian 12. Running it again does nothing where everything is
 # there. Works as root or with sudo, and starts no service.
 #
-#   scripts/install-deps.sh        to build and to test
-#   scripts/install-deps.sh build  to build, and redis-cli to talk to what was built
+#   scripts/install-deps.sh          to build and to test
+#   scripts/install-deps.sh build    to build, and redis-cli to talk to what was built
+#   scripts/install-deps.sh package  the same, and to make Debian packages
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 
@@ -14,17 +15,18 @@ packages=(
 )
 case ${1:-all} in
   build) ;;
+  package) packages+=(build-essential debhelper) ;;
   all)
     packages+=(
       ccache clang clang-format clang-tidy libclang-rt-14-dev libgtest-dev libgmock-dev libbenchmark-dev
       redis-server redis-sentinel git iproute2 openssl procps python3 python3-redis util-linux pyflakes3 shellcheck
-      dpkg-dev tcl tcl-tls
+      build-essential debhelper lintian python3-yaml tcl tcl-tls
     )
     # By command: a node or npm that did not come from Debian does as well.
     command -v node >/dev/null || packages+=(nodejs)
     command -v npm >/dev/null || packages+=(npm)
     ;;
-  *) echo "usage: $0 [build|all]" >&2; exit 2 ;;
+  *) echo "usage: $0 [build|package|all]" >&2; exit 2 ;;
 esac
 
 missing=()

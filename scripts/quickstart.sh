@@ -75,6 +75,7 @@ start_one() {
   fi
   mkdir -p "$folder/$port"
   "$server" --port "$port" --bind "$host" --cluster-enabled yes --cluster-node-timeout 5000 --daemonize yes \
+    --cluster-seeds "${ports[@]/#/$host:}" \
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
 }
 
@@ -94,13 +95,6 @@ all_ok() {
   for port in "${ports[@]}"; do
     info_says "$port" cluster_state:ok || return 1
     [ "$(ask "$port" cluster nodes | grep -cE ' (myself,)?slave ')" = $((${#ports[@]} / 2)) ] || return 1
-  done
-}
-
-all_alone() {
-  local port
-  for port in "${ports[@]}"; do
-    info_says "$port" cluster_known_nodes:1 || return 1
   done
 }
 
@@ -147,9 +141,9 @@ for port in "${ports[@]}"; do start_one "$port"; done
 for port in "${ports[@]}"; do
   await answers "$port" || { echo "$host:$port does not answer; see $folder/$port/server.log" >&2; exit 1; }
 done
-if all_alone; then
-  redis-cli --cluster create "${ports[@]/#/$host:}" --cluster-replicas 1 --cluster-yes >"$folder/create.log" ||
-    { cat "$folder/create.log" >&2; exit 1; }
-fi
-await all_ok || { echo "The nodes do not agree; scripts/quickstart.sh stop, then start again." >&2; exit 1; }
+await all_ok || {
+  ask "${ports[0]}" cluster doctor >&2
+  echo "The nodes do not agree; scripts/quickstart.sh stop, then start again." >&2
+  exit 1
+}
 show

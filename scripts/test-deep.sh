@@ -3,7 +3,7 @@
 # the simulator and of the comparison with redis-server, redis's own tests, other versions of Redis and Valkey,
 # and the README's two commands on a fresh Debian 12. Takes hours on two cores; each part can be asked for alone.
 #
-#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [families] [encryption] [fresh]
+#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [families] [encryption] [packages] [fresh]
 #
 # Servers and their clients mostly wait: their parts go one after the other, and beside them, with the processor time that they
 # leave, what only computes. Each part writes to build/deep/. What has passed on the committed sources as they are, documents
@@ -151,12 +151,19 @@ deep_families() {
   local got test status=0
   build release --target skein-server
   got=$(scripts/get-families.sh)
-  for test in tests/integration/families/*_test.py; do
+  for test in tests/integration/families/*_test.py tests/integration/process/takeover_check_test.py; do
     echo "== $test"
     /usr/bin/python3 "$test" || { status=1; got+=$'\n'"FAILED: $test"; }
   done
   echo "$got"
   return $status
+}
+
+# The packages under a real systemd, the image by the steps of its Dockerfile, and a build on Debian 13.
+deep_packages() {
+  build release --target skein-server
+  /usr/bin/python3 tests/integration/packaging/system_test.py
+  SKEIN_IMAGE=build /usr/bin/python3 tests/integration/packaging/container_test.py
 }
 
 # The README's commands in a Debian 12 that has nothing but what they install. It gets this
@@ -183,6 +190,8 @@ deep_fresh() {
   fi
   mkdir -p "$fresh/skein" "$fresh/root/.cache/ccache" ~/.cache/ccache
   git archive HEAD | tar -x -C "$fresh/skein"
+  # shellcheck disable=SC2016  # Markdown's marks
+  sed -n '/^```sh/,/^```$/{/^```/!p}' docs/guide/start.md >"$fresh/start.sh"
   # A mount namespace of its own: the mounts go when the command ends, however it ends.
   # shellcheck disable=SC2016  # expanded by the shells inside
   unshare --mount --pid --fork --kill-child sh -euc '
@@ -191,15 +200,12 @@ deep_fresh() {
     mount --bind ~/.cache/ccache "$1/root/.cache/ccache"
     exec chroot "$1" sh -euc "
       cd /skein
-      scripts/quickstart.sh
-      redis-cli -c -p 7000 set hello world
-      scripts/quickstart.sh
-      scripts/quickstart.sh stop
+      bash -e /start.sh
       scripts/test.sh"' - "$fresh"
 }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan trials conformance differential hostile scripts families encryption)
+serving=(fresh asan tsan trials conformance differential hostile scripts families encryption packages)
 
 # What a part tests and how much, as one word; empty where something is not committed.
 sources() {

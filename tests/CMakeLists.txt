@@ -43,7 +43,7 @@ function(skein_test name)
 endfunction()
 
 foreach(layer base resp doctor config stats keyspace/packed keyspace/values keyspace persist append_only replication sentinel cluster/topology cluster/bus cluster/gossip
-              cluster/failover cluster/node cluster/router command listening dispatch scripting/engine net disk)
+              cluster/failover cluster/forming cluster/node cluster/router command listening dispatch scripting/engine net disk)
   file(GLOB sources CONFIGURE_DEPENDS unit/${layer}/*_test.cc)
   string(REPLACE "/" "_" flat ${layer})
   skein_test(unit_${flat} SOURCES ${sources} LIBS skein_${flat})

@@ -15,6 +15,11 @@ struct FixedOptions {
     app.set_help_flag("-h,--help", "Print this text and exit");
     app.add_flag("-v,--version", show_version, "Print the version and exit");
     app.add_flag("--check-system", check_system, "Check the machine's settings and exit");
+    app.add_flag("--check-config")
+        ->description("Name the mistakes in the file and the directives behind it, and exit");
+    app.add_option("--check-takeover",
+                   "Ask that Redis or Valkey, and its file behind it, what would not work with Skein")
+        ->type_name("<host:port>");
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
         ->type_name("<megabytes>");
     app.prefix_command();
@@ -106,9 +111,21 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
   CommandLine out;
   if (words.empty()) return out;
   FixedOptions fixed(words[0]);
-  if (words.size() > 1 && fixed.knows(words[1])) return parse_fixed(fixed, words);
-
+  const std::string first = words.size() > 1 ? words[1] : "";
   out.sentinel = asks_for_sentinel(words);
+  // Behind a check stand the words of a start.
+  if (first == "--check-config") {
+    out.task = CommandLine::Task::kCheckConfig;
+    words = words.subspan(1);
+  } else if (first == "--check-takeover" || first.starts_with("--check-takeover=")) {
+    if (words.size() < 3 || first != "--check-takeover")
+      return Error("--check-takeover needs host:port as the next word");
+    out.task = CommandLine::Task::kCheckTakeover;
+    out.checked_server = words[2];
+    words = words.subspan(2);
+  } else if (words.size() > 1 && fixed.knows(first)) {
+    return parse_fixed(fixed, words);
+  }
   words = words.subspan(1);
   if (!words.empty() && !words[0].starts_with('-')) {
     out.config_file = words[0];
@@ -148,6 +165,7 @@ std::string help_text(std::string_view program) {
   text += "  " + name + " /etc/skein/6379.conf --loglevel verbose --save 900 1\n";
   text += "  echo 'maxclients 500' | " + name + " -\n";
   text += "  " + name + " /etc/skein/sentinel.conf --sentinel\n";
+  text += "  " + name + " --check-takeover 127.0.0.1:6379 /etc/redis/redis.conf\n";
   return text;
 }
 

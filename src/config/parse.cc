@@ -57,6 +57,9 @@ class Loader {
       return config_error(set_at_[&directive("replicaof")], "replicaof",
                           "replicaof directive not allowed in cluster mode");
     }
+    if (!loaded_.config->cluster_enabled && !loaded_.config->cluster_seeds.empty())
+      loaded_.warnings.push_back(
+          {set_at_[&directive("cluster-seeds")], "cluster-seeds has no effect without cluster-enabled yes"});
     for (const auto& row : all_directives()) {
       const auto origin = set_at_.find(&row);
       if (origin == set_at_.end()) continue;
@@ -269,6 +272,7 @@ Result<LoadedConfig> load_config(std::string_view file_text, const CommandLine& 
     const auto unsaved = loader.config().set("save", "");  // there are no data
     if (!port || !open || !unsaved) return Error("the defaults of Sentinel mode");
   }
+  if (auto result = loader.read_text(command_line.defaults, "SKEIN_DEFAULTS"); !result) return result.error();
   if (auto result = loader.read_text(file_text, command_line.config_file); !result) return result.error();
   const std::string input = standard_input.value_or("");
   loader.begin_options(overruled_options(file_text, options_of(command_line, standard_input)));

@@ -36,8 +36,10 @@ class Rewriter {
   }
 
   // `is_last`: put_last says it anew, and its lines from the time before leave no trace.
-  void put(const Directive& row, bool is_last) {
+  // `is_included`: an included file gives it this value, and is to go on deciding it.
+  void put(const Directive& row, bool is_last, bool is_included) {
     auto& places = places_[&row];
+    const bool is_left_to_include = is_included && places.empty();
     // But for `dir`, which the files of an `include` behind it are looked for in.
     const bool is_said_anew = is_last && row.name != "dir";
     const auto lines = is_said_anew ? std::vector<FileLine>{} : wanted_lines(row);
@@ -46,7 +48,7 @@ class Rewriter {
       if (!places.empty()) {
         lines_[places.front()] = std::move(line);
         places.pop_front();
-      } else if (wanted.add || extent_ == RewriteExtent::kEverything) {
+      } else if ((wanted.add && !is_left_to_include) || extent_ == RewriteExtent::kEverything) {
         append(std::move(line));
       }
     }
@@ -171,6 +173,7 @@ class Rewriter {
 
 // What is to be said beyond the plain rewriting, until the next start finds the present values.
 struct Additions {
+  std::set<const Directive*> included;  // these need no line
   std::set<const Directive*> last;
   std::map<const Directive*, std::uint64_t> overruled;
 };
@@ -183,7 +186,7 @@ std::string rewrite(std::string_view old_text, const Config& config, const std::
     return more.last.contains(&row) || more.overruled.contains(&row);
   };
   for (const auto& row : all_directives()) {
-    if (row.has_value()) rewriter.put(row, is_last(row));
+    if (row.has_value()) rewriter.put(row, is_last(row), more.included.contains(&row));
   }
   rewriter.keep_includes();
   for (const auto& row : all_directives()) {
@@ -212,6 +215,12 @@ RewrittenConfig rewrite_config(std::string_view old_text, const Config& config, 
   const OptionPrints options = fingerprints(options_of(next.command_line, next.standard_input));
   const std::string start_directory = next.files()->directory();
   Additions more;
+  if (const auto own = parse_config(old_text, "", *next.files())) {
+    for (const auto& row : all_directives()) {
+      if (row.has_value() && !own->config.is_default(row) && own->config.text(row) == config.text(row))
+        more.included.insert(&row);
+    }
+  }
   RewrittenConfig result;
   for (;;) {
     result.text = rewrite(old_text, config, start_directory, more, extent);

@@ -113,6 +113,17 @@ inline constexpr std::array kClusterRows{
     special("cluster-databases", "1", kClusterDatabasesField)
         .acts()
         .noted("Valkey's, which valkey-cli asks for; always 1"),
+    special("cluster-seeds", "", kClusterSeedsField)
+        .trait(kManyWords | kRepeats)
+        .acts()
+        .noted("not redis's: host:port[@bus-port] of the nodes that form a cluster by themselves"),
+    integer<&S::cluster_shards>("cluster-shards", "0", 0, kMostSeeds)
+        .acts()
+        .noted(
+            "not redis's: the primaries among the seeds; 0: as many as leave each its replicas, and three at least"),
+    integer<&S::cluster_replicas>("cluster-replicas", "1", 0, kMostSeeds)
+        .acts()
+        .noted("not redis's: a node with seeds that comes later follows a primary that has fewer replicas"),
     boolean<&S::cluster_handover_on_shutdown>("cluster-handover-on-shutdown", "yes")
         .acts()
         .noted("not redis's: a primary that ends lets a replica in sync take over first"),

@@ -4,6 +4,7 @@
 #include <skein/base/text.h>
 #include <skein/config/bus_secrets.h>
 
+#include <algorithm>
 #include <array>
 #include <climits>
 #include <cstdio>
@@ -279,6 +280,34 @@ Result<void> read_cluster_databases(Settings& /*settings*/, std::span<const std:
 
 // Redis would refuse a file with this line.
 std::vector<FileLine> cluster_databases_lines(const Settings& /*settings*/) { return {}; }
+
+std::string print_cluster_seeds(const Settings& settings) {
+  std::vector<std::string> words;
+  for (const ServerAddress& seed : settings.cluster_seeds) words.push_back(seed.text());
+  return join_words(words);
+}
+
+Result<void> read_cluster_seeds(Settings& settings, std::span<const std::string> words, bool adding) {
+  // `cluster-seeds ""` takes back the lines before it.
+  std::vector<ServerAddress> seeds =
+      adding && !words.empty() ? settings.cluster_seeds : std::vector<ServerAddress>{};
+  for (const std::string& word : words) {
+    auto seed = parse_seed(word);
+    if (!seed) return seed.error();
+    // A file and one that it includes may both name it.
+    if (std::ranges::find(seeds, *seed) != seeds.end()) continue;
+    if (seeds.size() == kMostSeeds)
+      return Error("there may be " + std::to_string(kMostSeeds) + " seeds at most");
+    seeds.push_back(std::move(*seed));
+  }
+  settings.cluster_seeds = std::move(seeds);
+  return {};
+}
+
+std::vector<FileLine> cluster_seeds_lines(const Settings& settings) {
+  if (settings.cluster_seeds.empty()) return {};
+  return {{print_cluster_seeds(settings)}};
+}
 
 std::string print_cluster_secret(const Settings& settings) { return join_words(settings.cluster_secret); }
 

@@ -51,6 +51,12 @@ std::vector<FileLine> cluster_databases_lines(const Settings& settings);
 inline constexpr SpecialField kClusterDatabasesField{print_cluster_databases, read_cluster_databases,
                                                      cluster_databases_lines};
 
+std::string print_cluster_seeds(const Settings& settings);
+Result<void> read_cluster_seeds(Settings& settings, std::span<const std::string> words, bool adding);
+std::vector<FileLine> cluster_seeds_lines(const Settings& settings);
+inline constexpr SpecialField kClusterSeedsField{print_cluster_seeds, read_cluster_seeds, cluster_seeds_lines,
+                                                 "\"\""};
+
 std::string print_cluster_secret(const Settings& settings);
 Result<void> read_cluster_secret(Settings& settings, std::span<const std::string> words, bool adding);
 std::vector<FileLine> cluster_secret_lines(const Settings& settings);

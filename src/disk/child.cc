@@ -74,7 +74,7 @@ std::uint64_t private_bytes() {
 // then its parent's decision. A save that ended by it would count as failed, and writes would be refused.
 void take_own_signals() {
   for (int signal = 1; signal < NSIG; ++signal) ::signal(signal, SIG_DFL);
-  for (const int signal : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGPIPE}) ::signal(signal, SIG_IGN);
+  for (const int signal : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR2, SIGPIPE}) ::signal(signal, SIG_IGN);
 }
 
 [[noreturn]] void be_child(std::span<const int> keeps, int report_descriptor, const Child::Work& work) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/text.h>
+#include <skein/command/later_commands.h>
 #include <skein/command/users/verdict.h>
 #include <skein/command/waiting_room.h>
 #include <skein/dispatch/transactions.h>
@@ -13,19 +14,26 @@ namespace {
 
 constexpr std::size_t kShown = 128;
 
+// Behind redis's words, which clients test for.
+std::string whose(std::string_view name, std::string_view gap) {
+  const LaterCommand* const later = find_later_command(name);
+  return later == nullptr ? "" : fmt::format("{}({})", gap, describe(*later));
+}
+
 // "unknown command 'x', with args beginning with: 'a' 'b' ": both cut as redis cuts them.
 std::string unknown_command(const CommandTable& commands, std::span<const std::string_view> arguments) {
   const Command* container = commands.find(arguments[0]);
   if (container != nullptr) {
-    return fmt::format("ERR unknown subcommand '{}'. Try {} HELP.", errors::shown(arguments[1], kShown),
-                       to_upper(container->called));
+    const std::string_view name = errors::shown(arguments[1], kShown);
+    return fmt::format("ERR unknown subcommand '{}'. Try {} HELP.", name, to_upper(container->called)) +
+           whose(fmt::format("{}|{}", container->name, name), " ");
   }
   std::string rest;
   for (std::size_t i = 1; i < arguments.size() && rest.size() < kShown; ++i) {
     rest += fmt::format("'{}' ", errors::shown(arguments[i], kShown - rest.size()));
   }
-  return fmt::format("ERR unknown command '{}', with args beginning with: {}",
-                     errors::shown(arguments[0], kShown), rest);
+  return fmt::format("ERR unknown command '{}', with args beginning with: {}{}",
+                     errors::shown(arguments[0], kShown), rest, whose(arguments[0].substr(0, kShown), ""));
 }
 
 // EXECABORT quotes this error without its code, and others with it.

@@ -18,16 +18,6 @@ namespace skein {
 
 namespace {
 
-// Nothing when the stream has failed or the time is over.
-bool send_all(ByteStream& stream, std::string_view bytes, MonoTime deadline) {
-  while (!bytes.empty()) {
-    asio::error_code error;
-    bytes.remove_prefix(stream.write(std::span(&bytes, 1), error));
-    if (error && (!would_block(error) || !stream.wait_writable(deadline))) return false;
-  }
-  return true;
-}
-
 // One link that blocks. It has one packet to send, and ends with the first that it believes.
 class Probe {
  public:
@@ -60,12 +50,12 @@ class Probe {
  private:
   bool send() {
     std::string bytes = guard_.take_challenge(secrets_).value_or("");
-    if (!guard_.may_send(true, secrets_)) return send_all(stream_, bytes, deadline_);
+    if (!guard_.may_send(true, secrets_)) return stream_.write_all(bytes, deadline_);
     for (const LinkGuard::Bytes& packet : std::exchange(unsent_, {})) {
       const std::string front = guard_.seal(packet, true, secrets_);
       bytes.append(front).append(*packet, front.size());
     }
-    return send_all(stream_, bytes, deadline_);
+    return stream_.write_all(bytes, deadline_);
   }
 
   bool receive() {

@@ -111,6 +111,15 @@ ByteStream::Glance ByteStream::glance() const {
   return {has_bytes ? std::optional(first) : std::nullopt, ::poll(&end, 1, 0) == 1};
 }
 
+bool ByteStream::write_all(std::string_view bytes, MonoTime deadline) {
+  while (!bytes.empty()) {
+    asio::error_code error;
+    bytes.remove_prefix(write(std::span(&bytes, 1), error));
+    if (error && (!would_block(error) || !wait_writable(deadline))) return false;
+  }
+  return true;
+}
+
 bool ByteStream::wait_readable(MonoTime deadline) const {
   return has_hidden_bytes() || wait_for(descriptor_, POLLIN, deadline);
 }

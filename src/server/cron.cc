@@ -17,6 +17,7 @@
 
 #include "front.h"
 #include "life/role_changes.h"
+#include "life/service_status.h"
 #include "life/shutdown.h"
 #include "node/active_expiry.h"
 #include "node/certificates.h"
@@ -76,7 +77,9 @@ void Cron::run() {
   parts_.shutdown.judge();
   parts_.role_changes.judge_resignation();
   if (parts_.front.waiting.has(SuspendReason::kNoLease)) parts_.lease.follow();
+  if (parts_.front.waiting.has(SuspendReason::kSeeds)) parts_.front.resume_later(SuspendReason::kSeeds);
   parts_.gatekeeper.refresh();
+  parts_.status.refresh();
   parts_.turn.end();
 }
 

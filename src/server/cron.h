@@ -27,6 +27,7 @@ class ProcessTuning;
 class Replication;
 class RoleChanges;
 class SentinelRunner;
+class ServiceStatus;
 class SettingEffects;
 class Shutdown;
 class Snapshots;
@@ -60,6 +61,7 @@ class Cron {
     SettingEffects& settings_effects;
     const ForkedDebugging& debug_forks;
     Certificates& certificates;
+    ServiceStatus& status;
   };
   explicit Cron(Parts parts) : parts_(parts), timer_(parts.loop) {}
 

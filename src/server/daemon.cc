@@ -7,6 +7,7 @@
 #include <skein/base/memory.h>
 #include <skein/base/redis_version.h>
 #include <skein/disk/leftovers.h>
+#include <skein/server/checking/config_check.h>
 #include <skein/server/process/process.h>
 
 namespace skein {
@@ -42,7 +43,7 @@ void leave_data([[maybe_unused]] Keyspace& keyspace) {
 Daemon::Daemon(LoadedConfig loaded, const ProcessFacts& process, ProcessEvents& events, Log& log)
     : rooms_(std::move(loaded), process, events, log, commands_of(process.command_line)),
       signals_({rooms_.loop, rooms_.config, log, rooms_.turn, rooms_.shutdown, rooms_.departure,
-                rooms_.settings_effects}) {}
+                rooms_.settings_effects, rooms_.role, rooms_.status}) {}
 
 Result<void> Daemon::start() {
   const Settings& settings = rooms_.config.settings();
@@ -90,6 +91,7 @@ void Daemon::become_ready() {
   notify_supervisor(rooms_.process.supervised, "STATUS=Ready to accept connections\nREADY=1\n");
   rooms_.events.on_ready();
   rooms_.role_changes.begin();
+  rooms_.status.refresh();
 }
 
 void Daemon::give_up(std::string_view why) {

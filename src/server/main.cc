@@ -15,12 +15,11 @@
 #include <skein/base/memory.h>
 #include <skein/base/memory_growth.h>
 #include <skein/base/redis_version.h>
-#include <skein/command/users/declarations.h>
-#include <skein/commands/renaming.h>
 #include <skein/config/command_line.h>
 #include <skein/config/parse.h>
 #include <skein/config/title.h>
 #include <skein/server/checking/checking.h>
+#include <skein/server/checking/config_check.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/background.h>
 #include <skein/server/process/memory_test.h>
@@ -29,6 +28,7 @@
 #include <skein/server/process/system_checks.h>
 
 #include "build_info.h"
+#include "check_runs.h"
 #include "config_files.h"
 #include "daemon.h"
 
@@ -122,18 +122,14 @@ Result<LoadedConfig> load(const ProcessFacts& process) {
   DiskConfigFiles files;
   auto loaded = load_config(process.command_line, process.standard_input, files);
   if (loaded) {
-    CommandTable commands(commands_of(process.command_line));
-    if (auto result = rename_commands(commands, loaded->renamed_commands); !result) {
-      loaded = result.error();
-    } else if (auto users = users_at_start(*loaded, commands); !users) {
-      loaded = users.error();
-    }
+    if (auto sound = check_with_commands(*loaded, process.command_line); !sound) loaded = sound.error();
   }
   if (!loaded) {
     return Error(fmt::format("\n*** FATAL CONFIG FILE ERROR (Skein {}, Redis {}) ***\n{}", SKEIN_VERSION,
                              kRedisVersion, loaded.error().message()));
   }
   loaded->config.found_directory(files.directory());
+  loaded->as_read = loaded->config;
   return loaded;
 }
 
@@ -221,6 +217,11 @@ int run_daemon(LoadedConfig loaded, const ProcessFacts& process, bool background
   std::_Exit(code);
 }
 
+std::optional<std::string> standard_input_of(const CommandLine& command_line) {
+  if (!command_line.config_from_stdin) return std::nullopt;
+  return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
+}
+
 int serve(CommandLine command_line, ProcessFacts process) {
   // Before `dir` changes what a relative path means.
   process.start_directory = DiskConfigFiles().directory();
@@ -229,10 +230,7 @@ int serve(CommandLine command_line, ProcessFacts process) {
     process.config_file =
         absolute ? command_line.config_file : process.start_directory + "/" + command_line.config_file;
   }
-  if (command_line.config_from_stdin) {
-    process.standard_input.emplace(std::istreambuf_iterator<char>(std::cin),
-                                   std::istreambuf_iterator<char>());
-  }
+  process.standard_input = standard_input_of(command_line);
   process.command_line = std::move(command_line);
   auto loaded = load(process);
   if (!loaded) return fail(loaded.error().message());
@@ -278,10 +276,15 @@ int run_server(int argc, char** argv) {
   prepare_title(argc, argv);
   auto command_line = parse_command_line(words);
   if (!command_line) return fail(command_line.error().message());
+  if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
   switch (command_line->task) {
     case CommandLine::Task::kShowVersion: show_version(words[0]); return 0;
     case CommandLine::Task::kShowHelp: fmt::print("{}", help_text(words[0])); return 0;
     case CommandLine::Task::kCheckSystem: return show_system_check();
+    case CommandLine::Task::kCheckConfig:
+      return run_config_check(*command_line, standard_input_of(*command_line));
+    case CommandLine::Task::kCheckTakeover:
+      return run_takeover_check(*command_line, standard_input_of(*command_line));
     case CommandLine::Task::kTestMemory: return try_memory(command_line->test_megabytes);
     case CommandLine::Task::kServe: break;
   }

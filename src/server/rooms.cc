@@ -8,13 +8,8 @@
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
 #include <skein/commands/renaming.h>
-#include <skein/commands/table.h>
 
 namespace skein {
-
-std::span<const CommandSpec* const> commands_of(const CommandLine& command_line) {
-  return command_line.sentinel ? all_sentinel_specs() : all_command_specs();
-}
 
 Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_events, Log& logger,
              std::span<const CommandSpec* const> commands)
@@ -51,10 +46,12 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
                     gatekeeper, writers, role_changes, shutdown}),
       settings_effects({config, log, process, events, keyspace, tick_clock, role, front, snapshots,
                         replication, append_only, memory_limit, memory_owner, tuning, gatekeeper,
-                        role_changes, certificates}),
-      cron({loop,       config,       log,         tick_clock,       front,       turn,        loading,
-            snapshots,  replication,  append_only, sentinel,         tuning,      lease,       expiry,
-            gatekeeper, role_changes, shutdown,    settings_effects, debug_forks, certificates}),
+                        role_changes, certificates},
+                       {std::move(loaded.as_read), loaded.renamed_commands}),
+      status({process, role, loading, replication, departure}),
+      cron({loop,       config,       log,         tick_clock,       front,       turn,         loading,
+            snapshots,  replication,  append_only, sentinel,         tuning,      lease,        expiry,
+            gatekeeper, role_changes, shutdown,    settings_effects, debug_forks, certificates, status}),
       info({config, process, keyspace, role, front, snapshots, replication, migrations, memory_limit,
             memory_owner, sentinels, lazy_free, expiry, cron, departure, certificates}),
       condition({config, role, front, loading, snapshots, replication, append_only, memory_limit, sentinels,

@@ -26,6 +26,7 @@
 #include "life/departure.h"
 #include "life/last_save.h"
 #include "life/role_changes.h"
+#include "life/service_status.h"
 #include "life/shutdown.h"
 #include "node/active_expiry.h"
 #include "node/certificates.h"
@@ -50,9 +51,6 @@
 #include "setting_effects.h"
 
 namespace skein {
-
-// The commands of a process that was started by these words.
-[[nodiscard]] std::span<const CommandSpec* const> commands_of(const CommandLine& command_line);
 
 struct Rooms {
   // The commands that `loaded` renames exist, their new names are free, and its users are declared well.
@@ -94,6 +92,7 @@ struct Rooms {
   ShardOwner shard_owner;
   MemberOwner member_owner;
   SettingEffects settings_effects;
+  ServiceStatus status;
   Cron cron;
   InfoSource info;
   ConditionSource condition;

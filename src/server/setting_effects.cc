@@ -210,6 +210,16 @@ std::string SettingEffects::with_users(std::string_view text) const {
                             next ? next->user_lines : std::vector<UserLine>{}, parts_.config->requirepass);
 }
 
+// The lines that CONFIG REWRITE has changed are no edits for CONFIG RELOAD to apply.
+void SettingEffects::note_rewritten() {
+  ConfigFilesFrom files(parts_.process.start_directory);
+  auto loaded = load_config(parts_.process.command_line, parts_.process.standard_input, files);
+  if (!loaded) return;
+  loaded->config.found_directory(files.directory());
+  as_read_.config = std::move(loaded->config);
+  if (parts_.config->aclfile.empty()) parts_.front.access.users().note_lines_written();
+}
+
 Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
   auto file = LockedFile::open(parts_.process.config_file);
   if (!file) return file.error();
@@ -229,6 +239,7 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
     given.found_oldest_peer(PeerAge::kCurrent);
     rewritten = skein::rewrite_config(*old_text, given, next, extent);
     result = file->replace_whole(with_users(rewritten.text));
+    if (result) note_rewritten();
   }
   if (!result) {
     parts_.log.warning(fmt::format("CONFIG REWRITE failed: {}", result.error().message()));

@@ -1,5 +1,5 @@
-// Makes settings act: carries out the action of each directive that CONFIG SET has changed, and writes the
-// files that the next start reads: CONFIG REWRITE and ACL SAVE.
+// Makes settings act: carries out the action of each directive that CONFIG SET or RELOAD has changed, and
+// writes the files that the next start reads: CONFIG REWRITE and ACL SAVE.
 #pragma once
 
 #include <skein/services/config_actions.h>
@@ -48,9 +48,10 @@ class SettingEffects final : public ConfigActions {
     RoleChanges& role_changes;
     Certificates& certificates;
   };
-  explicit SettingEffects(Parts parts) : parts_(parts) {}
+  SettingEffects(Parts parts, ConfigAsRead as_read) : parts_(parts), as_read_(std::move(as_read)) {}
 
   std::optional<ApplyFailure> apply_config(const SettingsChange& change) override;
+  Result<ReloadReport> reload_config(bool may_set_protected, Session* caller) override;  // setting_reload.cc
   Result<void> rewrite_config(RewriteExtent extent) override;
   Result<std::string> read_user_file() override;
   Result<void> write_user_file(std::string_view text) override;
@@ -69,8 +70,11 @@ class SettingEffects final : public ConfigActions {
   [[nodiscard]] Result<void> apply_directory();
   [[nodiscard]] Result<void> apply_client_limit();
   void warn_of_memory_limit();
+  void note_rewritten();
+  [[nodiscard]] Result<ReloadReport> take_files(bool may_set_protected);
 
   Parts parts_;
+  ConfigAsRead as_read_;
   bool has_failed_ = false;  // the last change, so that the next one takes it back
 };
 

@@ -71,6 +71,9 @@ class RecordedActions : public ClientActions,
 
   std::optional<ApplyFailure> apply_config(const SettingsChange& change) override;
   Result<void> rewrite_config(RewriteExtent extent) override;
+  Result<ReloadReport> reload_config(bool /*may_set_protected*/, Session* /*caller*/) override {
+    return ReloadReport{};
+  }
   Result<std::string> read_user_file() override { return user_file; }
   Result<void> write_user_file(std::string_view text) override {
     user_file = text;

@@ -2,6 +2,7 @@
 // says where and why.
 #include <skein/cluster/node/saved_state.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "member.h"
@@ -48,10 +49,21 @@ bool has_chain(const Topology& topology) {
   return found;
 }
 
+// Seeds ask and answer in the words of the file's last line.
+void check_talk(std::string_view text) {
+  text.remove_prefix(std::min(text.rfind("vars") + 4, text.size()));
+  text = text.substr(0, text.find('\n'));
+  if (const auto question = forming::parse_question(text))
+    expect(forming::parse_question(forming::encode(*question)) == question, "the same question");
+  if (const auto answer = forming::parse_answer(text))
+    expect(forming::parse_answer(forming::encode(*answer)) == answer, "the same answer");
+}
+
 }  // namespace
 
 void fuzz_nodes_conf(Input input) {
   const ExactBytes bytes(text_of(input));
+  check_talk(bytes.view());
   auto parsed = parse_nodes_conf(bytes.view());
   if (!parsed) {
     const auto& reason = parsed.error().message();
@@ -68,6 +80,7 @@ void fuzz_nodes_conf(Input input) {
   check_kept(before.topology, again->topology);
   expect(before.current_epoch == again->current_epoch, "the current epoch");
   expect(before.last_vote_epoch == again->last_vote_epoch, "the vote given");
+  expect(before.forming == again->forming, "the promise given and the plan");
   if (has_chain(before.topology)) return;
   Member second(std::move(again).value());
   expect(second.saved_text() == written, "written again it is the same");

@@ -551,6 +551,11 @@ def nodes_conf():
     put("too_few_fields", OWN + " 127.0.0.1:7000@17000 myself,master - 0 0 1")
     put("link_word", own.replace("connected", "perhaps"))
     put("blank_lines", "", own, "   ", variables, "")
+    a, b = "a" * 40, "b" * 40
+    plan = f"1,1,{a},10.0.0.1:7000,0,{b},[fd00::1]:60000@7,0"
+    put("forming", f"{a} :0@0 myself,master - 0 0 0 connected",
+        f"vars currentEpoch 0 lastVoteEpoch 0 formStage joining formPromised 3,{a} formAccepted 2,{b} formPlan {plan} "
+        f"asker {a} ballot 3,{a} plan {plan} news 1 members 2 cluster {b} seeds 2")
     write("nodes_conf", "not_ended", own)
     write("nodes_conf", "empty", "")
     write("nodes_conf", "carriage_returns", own + "\r\n")

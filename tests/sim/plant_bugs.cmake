@@ -130,4 +130,8 @@ plant(cluster/node/failure/write_lease.cc
   [[{ return lease_.end(); }]]
   [[{ return sim::planted.ignore_lease ? MonoTime::max() : lease_.end(); }]])
 
+plant(cluster/forming/survey.cc
+  [[if (latest != nullptr) return latest->plan;]]
+  [[if (latest != nullptr && !sim::planted.plan_anew) return latest->plan;]])
+
 write_planted()

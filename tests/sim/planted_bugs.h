@@ -35,6 +35,7 @@ struct PlantedBugs {
   bool trust_the_silent = false;      // takes a replica that does not answer for one that was not elected
   bool reuse_election_epoch = false;  // asks for votes in the current epoch, not the next
   bool forget_open_votes = false;     // a primary that was voted out counts until its heir is heard
+  bool plan_anew = false;             // a planner passes over the plan that seeds have accepted
 };
 
 inline PlantedBugs planted;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "planted_bugs.h"
+#include "runs/forming_stage.h"
 #include "runs/seed_run.h"
 #include "runs/stage.h"
 #include "runs/twice_told.h"
@@ -101,6 +102,13 @@ TEST(PlantedBug, APrimaryThatWasVotedOutMakesAMajorityWithItsVoters) {
   std::uint64_t seed = 1;
   while (seed <= kMostSeeds && !split_amid_an_election(seed)) ++seed;
   EXPECT_LE(seed, kMostSeeds) << "the story shows nothing";
+}
+
+TEST(PlantedBug, ASecondPlannerMakesASecondPlan) {
+  const Planting mistake(&PlantedBugs::plan_anew);
+  std::uint64_t seed = 1;
+  while (seed <= kRunsWithoutPlanner && !plans_twice_without_the_planner(seed)) ++seed;
+  EXPECT_LE(seed, kRunsWithoutPlanner) << "the story shows nothing";
 }
 
 // Replicas that are told nothing of open slots, as redis's are: what

@@ -107,6 +107,7 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.node_timeout = shape.node_timeout;
   settings.mark_packets = shape.marks_packets;
   settings.replica_no_failover = !shape.elections;
+  settings.wish = shape.wish;
   for (std::uint32_t i = 0; i < shape.nodes(); ++i) {
     HostClocks clocks;
     clocks.up_before = draw_between(random_, 1s, 1000h);

@@ -49,6 +49,7 @@ struct ClusterShape {
   bool elections = true;     // replicas stand for election
   bool gives_epochs = true;  // SET-CONFIG-EPOCH, as redis-cli does; else the clash rule has work
   bool marks_packets = true;
+  forming::Wish wish{};
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
 };
@@ -86,6 +87,9 @@ class Sim {
   // The same without the joining: every member starts from a file that names all. For
   // clusters of many hundreds.
   Cluster restored_cluster(ClusterShape shape);
+
+  // The machines alone: nothing is started.
+  void set_up_hosts(const ClusterShape& shape);
 
   // SETSLOT as redis-cli reshards: open at both ends, then given away. False when refused.
   bool open_slot(Slot slot, HostId from, HostId to);
@@ -126,7 +130,6 @@ class Sim {
   std::optional<std::string> take_violation();
 
  private:
-  void set_up_hosts(const ClusterShape& shape);
   void give_slots(const Cluster& cluster);
   void look_around();
 

@@ -92,6 +92,7 @@ enum class SuspendReason : std::uint8_t {
   kKeysInFlight,  // a key of the call is on its way to another node
   kMigrating,     // MIGRATE itself
   kHandover,      // SHUTDOWN, while a replica takes over
+  kSeeds,         // CLUSTER BOOTSTRAP, while other nodes are asked
   kRunsLong,      // its own next slice
   kBusy,          // the end of another client's call that runs long
   kDebugged,      // the end of the process in which its script is debugged

@@ -12,17 +12,27 @@
 namespace skein {
 
 struct CommandLine {
-  enum class Task { kServe, kShowVersion, kShowHelp, kCheckSystem, kTestMemory };
+  enum class Task {
+    kServe,
+    kShowVersion,
+    kShowHelp,
+    kCheckSystem,
+    kCheckConfig,
+    kCheckTakeover,
+    kTestMemory
+  };
   Task task = Task::kServe;
   std::string config_file;         // empty: none given
   bool config_from_stdin = false;  // "-" was the first or last word
+  std::string defaults;            // SKEIN_DEFAULTS: lines that are read before the file
   std::string options;             // the other words as lines of configuration
   bool sentinel = false;           // --sentinel, or started under a name with "sentinel"
   std::size_t test_megabytes = 0;  // of --test-memory
+  std::string checked_server;      // of --check-takeover
 };
 
 // `words[0]` is the program as it was started. Refuses only what names no task: a
-// --test-memory without its number.
+// --test-memory without its number, a --check-takeover without its server.
 [[nodiscard]] Result<CommandLine> parse_command_line(std::span<const std::string> words);
 
 // The text of --help, for a program started under this name.

@@ -65,6 +65,7 @@ struct UserLine {
 
 struct LoadedConfig {
   Config config;
+  Config as_read;  // a start's copy of it, from before it fits values to the machine
   std::vector<RenamedCommand> renamed_commands;
   std::vector<ForeignLine> sentinel_lines;
   std::vector<UserLine> user_lines;

@@ -7,6 +7,7 @@
 
 #include <skein/base/endpoint_type.h>
 #include <skein/base/redis_version.h>
+#include <skein/base/server_address.h>
 #include <skein/base/time.h>
 
 #include <algorithm>
@@ -303,6 +304,9 @@ struct ClusterSettings {
   bool cluster_replica_no_failover{};
   int cluster_replica_validity_factor{};
   std::uint64_t cluster_link_sendbuf_limit{};
+  std::vector<ServerAddress> cluster_seeds;  // our own, as the next two
+  int cluster_shards{};
+  int cluster_replicas{};
   bool cluster_handover_on_shutdown{};  // our own
   bool notify_cluster_wide{};           // our own
   // Our own. The first secret signs, and a second one is taken from others as well.

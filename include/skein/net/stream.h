@@ -77,6 +77,8 @@ class ByteStream {
   // when the time is over first.
   [[nodiscard]] bool wait_readable(MonoTime deadline) const;
   [[nodiscard]] bool wait_writable(MonoTime deadline) const;
+  // Blocks as they do. False when the stream has failed or the time is over.
+  [[nodiscard]] bool write_all(std::string_view bytes, MonoTime deadline);
 
   void code_with(std::unique_ptr<Coding> coding) { coding_ = std::move(coding); }
   [[nodiscard]] bool is_plain() const { return coding_ == nullptr; }

@@ -3,7 +3,7 @@
 //
 // Decides everything and touches nothing: it is told of ticks, answers and operators' wishes, and gives
 // effects in order. The process and the simulator run the same object. docs/internals/sentinel.md has the
-// steps drawn, and what is different from redis-sentinel.
+// steps drawn.
 #pragma once
 
 #include <cstdint>

@@ -178,6 +178,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     auto doubts = decode_doubts(value);
     if (!doubts) return false;
     packet.doubts = std::move(*doubts);
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kForming)) {
+    packet.forming = value.substr(0, value.find('\0'));
   }
   return true;  // an extension of a later version
 }

@@ -165,6 +165,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     append_extension(bytes, wire::Extension::kShardId, extensions.shard.view());
     ++count;
   }
+  if (!extensions.forming.empty()) {
+    append_extension(bytes, wire::Extension::kForming, extensions.forming);
+    ++count;
+  }
   if (extensions.heir_question) {
     append_question(bytes, *extensions.heir_question);
     ++count;

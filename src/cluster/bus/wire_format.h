@@ -193,7 +193,8 @@ enum class Extension : std::uint16_t {
   kDataPlace = 0x5305,
   kHeirQuestion = 0x5302,
   kHeirAnswer = 0x5303,
-  kDoubts = 0x5306
+  kDoubts = 0x5306,
+  kForming = 0x5307
 };
 
 // Bits of the first message flag byte.

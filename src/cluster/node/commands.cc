@@ -10,8 +10,8 @@
 #include "commands.h"
 #include "heartbeats.h"
 #include "members/bans.h"
+#include "members/forming.h"
 #include "members/hearsay.h"
-#include "members/links.h"
 #include "members/newcomers.h"
 #include "members/removal.h"
 #include "members/rows.h"
@@ -73,14 +73,9 @@ Result<void> Commands::meet(Args args, Now now) {
   if (!is_ip_address(args[0]) || !is_port(*port) || !is_port(bus_port)) {
     return refusal("Invalid node address specified: {}:{}", args[0], args[1]);
   }
-  Node node;
-  node.address = {std::string(args[0]), static_cast<std::uint16_t>(*port), 0,
-                  static_cast<std::uint16_t>(bus_port)};
-  if (uses_.newcomers.is_handshake_under_way(node.address)) return {};
-  node.id = *NodeId::parse(random_.hex(NodeId::kSize));
-  node.flags = NodeFlag::kHandshake | NodeFlag::kMeet;
-  if (const auto index = uses_.rows.add(std::move(node), now.mono))
-    uses_.bus_links.open_link(*index, now.mono);
+  uses_.newcomers.meet({std::string(args[0]), static_cast<std::uint16_t>(*port), 0,
+                        static_cast<std::uint16_t>(bus_port)},
+                       now.mono);
   return {};
 }
 
@@ -284,6 +279,7 @@ Result<void> Commands::reset(Args args, Now) {
     return refusal("CLUSTER RESET can't be called with master nodes containing keys");
   }
   save_first();
+  uses_.forming.on_reset();
   data_age_.on_lost();
   if (self().is_replica()) {
     uses_.roles.set_primary(kSelf);

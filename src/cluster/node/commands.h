@@ -9,9 +9,9 @@ namespace skein::member {
 class Decisions;
 class Epochs;
 class Following;
+class Forming;
 class Hearsay;
 class Heartbeats;
-class Links;
 class Newcomers;
 class Owners;
 class Removal;
@@ -24,14 +24,14 @@ class Commands final : public Part {
  public:
   struct Uses {
     Bans& bans;
-    Links& bus_links;
     Decisions& decisions;
     Epochs& epochs;
     Following& following;
+    Forming& forming;
     Hearsay& hearsay;
     Heartbeats& heartbeats;
     SlotMoves& moves;
-    const Newcomers& newcomers;
+    Newcomers& newcomers;
     Owners& owners;
     Removal& removal;
     Roles& roles;

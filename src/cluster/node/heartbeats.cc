@@ -26,7 +26,7 @@ void Heartbeats::ping(NodeIndex index, Now now) {
   send_heartbeat(MessageType::kPing, links(index).out, index, now);
 }
 
-void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const HeirTalk& heirs) {
+void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Talk& talk) {
   const auto has_link = [&](NodeIndex index) { return !links(index).out.is_none(); };
   const auto chosen = choose_gossip(topology_, health_, has_link, ++gossip_round_, random_);
 
@@ -37,13 +37,13 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now
   // Redis 7.0 would log each packet that tells what is forgotten.
   const bool understands = !to.is_none() && (health(to).marks_packets || !health(to).shard.is_none());
   send_heartbeat(type, link, to, gossip,
-                 understands ? uses_.bans.to_tell(now.mono) : std::vector<ForgottenNode>{}, now, heirs);
+                 understands ? uses_.bans.to_tell(now.mono) : std::vector<ForgottenNode>{}, now, talk);
 }
 
 // The part that all heartbeats have in common, whatever they tell of others.
 void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                 std::span<const GossipEntry> gossip, std::span<const ForgottenNode> forgotten,
-                                Now now, const HeirTalk& heirs) {
+                                Now now, const Talk& talk) {
   if (uses_.caution_state.is_silent()) return ask_as_nobody(type, link, to, now);
   if (type != MessageType::kPong && !to.is_none()) note_ping(to, now.mono);
   // A ping that waits already keeps its time, or silence would never last.
@@ -70,12 +70,13 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                 {.hostname = self().hostname,
                                  .forgotten = forgotten,
                                  .open_slots = open_slots,
-                                 .held_data = heirs.held ? heirs.held : uses_.caution_state.held_data_for(to),
+                                 .held_data = talk.held ? talk.held : uses_.caution_state.held_data_for(to),
                                  .data_place = uses_.caution_state.data_place_for(to),
-                                 .heir_question = heirs.question,
-                                 .heir_answer = heirs.answer,
+                                 .heir_question = talk.question,
+                                 .heir_answer = talk.answer,
                                  .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
-                                 .shard = shard_id_for(to)},
+                                 .shard = shard_id_for(to),
+                                 .forming = talk.forming},
                                 settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))

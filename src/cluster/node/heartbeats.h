@@ -12,11 +12,12 @@ class OpenVotes;
 class OwnAddress;
 class TakeoverState;
 
-// A primary's question whether it was replaced, and the answer.
-struct HeirTalk {
-  std::optional<HeirQuestion> question{};
+// Questions and answers that go with one heartbeat.
+struct Talk {
+  std::optional<HeirQuestion> question{};  // a primary's, whether it was replaced
   std::optional<HeirAnswer> answer{};
   std::optional<HeldData> held{};  // by which a replica answers where its primary's data end
+  std::string forming{};           // the answer to a node that asks its seeds
 };
 
 class Heartbeats final : public Part {
@@ -32,10 +33,10 @@ class Heartbeats final : public Part {
   Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void ping(NodeIndex index, Now now);
-  void send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const HeirTalk& heirs = {});
+  void send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Talk& talk = {});
   // A heartbeat with just these entries in it.
   void send_heartbeat(MessageType type, LinkId link, NodeIndex to, std::span<const GossipEntry> gossip,
-                      std::span<const ForgottenNode> forgotten, Now now, const HeirTalk& heirs = {});
+                      std::span<const ForgottenNode> forgotten, Now now, const Talk& talk = {});
   void tell_about(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now);
   void send_bare(MessageType type, NodeIndex to, MonoTime deadline);
   void send_update(NodeIndex to, NodeIndex about, MonoTime now);

@@ -53,6 +53,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
   epochs.restore(saved);
+  forming.restore(saved.forming);
   rows.resume(now);
 }
 
@@ -69,6 +70,7 @@ void Member::on_tick(Now now) {
   news.repeat_suspicions();
   watch.ping_members(now);
   name_search.on_tick(now.mono);
+  forming.advance(now);
   write_lease.keep_lease(now);
   takeovers.run_takeover(now);
   elections.run_election(now);
@@ -88,12 +90,14 @@ void Member::on_wake(Now now) {
 
 void Member::on_link_up(LinkId link, Now now) {
   name_search.on_link_up(link);
+  seeds.on_link_up(link);
   watch.on_link_up(link, now);
   settle_input(now);
 }
 
 void Member::on_link_down(LinkId link, Now now) {
   name_search.on_link_down(link);
+  seeds.on_link_down(link);
   watch.on_link_down(link, now);
   settle_input(now);
 }
@@ -145,7 +149,7 @@ void Member::settle_input(Now now) {
 
 UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
-                        write_lease.sure_epoch()},
+                        write_lease.sure_epoch(), forming.memory()},
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

@@ -25,6 +25,7 @@
 #include "members/addresses.h"
 #include "members/bans.h"
 #include "members/forgetting.h"
+#include "members/forming.h"
 #include "members/handshake_places.h"
 #include "members/hearsay.h"
 #include "members/links.h"
@@ -33,6 +34,7 @@
 #include "members/own_address.h"
 #include "members/removal.h"
 #include "members/rows.h"
+#include "members/seeds.h"
 #include "messages.h"
 #include "packets.h"
 #include "shown/decisions.h"
@@ -94,6 +96,7 @@ class Member final : private KnowledgeOwner, public Part {
   Heartbeats heartbeats{owned, {bans, caution_state, open_slots, open_votes, own_address, takeover}};
   Messages messages{owned, {heartbeats, takeover}};
   NameSearch name_search{owned, {addresses, bus_links}};
+  Seeds seeds{owned, {addresses, bus_links}};
   Owners owners{owned, {decisions, hearsay}};
   Votes votes{owned, {caution_state, decisions, epochs, heartbeats, open_votes, takeover}};
   Confirmations confirmations{owned, {caution_state, decisions, epochs, heartbeats, takeover, votes}};
@@ -108,7 +111,6 @@ class Member final : private KnowledgeOwner, public Part {
                          {bus_links, caution_state, confirmations, decisions, epochs, heartbeats, inquiries,
                           service, takeover}};
   Claims claims{owned, {caution_state, epochs, heartbeats, moves, owners, roles, takeover, write_lease}};
-  Examination examination{owned, {caution_state, decisions, write_lease}};
   Following following{owned, {caution, caution_state, takeover, views, write_lease}};
   ReplicaMigration migration{owned, {decisions, roles}};
   Promotion promotion{owned,
@@ -119,19 +121,22 @@ class Member final : private KnowledgeOwner, public Part {
                    rows}};
   Newcomers newcomers{owned,
                       {addresses, bans, bus_links, decisions, hearsay, heartbeats, places, removal, rows}};
+  Forming forming{owned, {decisions, epochs, newcomers, owners, roles, seeds}};
+  Examination examination{owned, {caution_state, decisions, forming, write_lease}};
   Takeovers takeovers{owned,
                       {caution, caution_state, decisions, elections, epochs, heartbeats, promotion, roles,
                        takeover, write_lease}};
   Commands commands{owned,
-                    {bans, bus_links, decisions, epochs, following, hearsay, heartbeats, moves, newcomers,
+                    {bans, decisions, epochs, following, forming, hearsay, heartbeats, moves, newcomers,
                      owners, removal, roles, rows, views}};
   Forgetting forgetting{owned, {bans, newcomers, removal}};
   Watch watch{owned, {bus_links, heartbeats, newcomers, news, rows, write_lease}};
-  Packets packets{owned, {addresses,  bus_links,   caution,   caution_state, claims,    confirmations,
-                          decisions,  elections,   epochs,    forgetting,    hearsay,   heartbeats,
-                          inquiries,  messages,    moves,     name_search,   newcomers, open_slots,
-                          open_votes, own_address, promotion, removal,       roles,     rows,
-                          takeover,   takeovers,   views,     votes,         watch,     write_lease}};
+  Packets packets{owned,
+                  {addresses, bus_links, caution,     caution_state, claims,     confirmations, decisions,
+                   elections, epochs,    forgetting,  forming,       hearsay,    heartbeats,    inquiries,
+                   messages,  moves,     name_search, newcomers,     open_slots, open_votes,    own_address,
+                   promotion, removal,   roles,       rows,          seeds,      takeover,      takeovers,
+                   views,     votes,     watch,       write_lease}};
 
  private:
   void resume(const SavedState& saved, MonoTime now);

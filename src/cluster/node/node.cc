@@ -88,6 +88,9 @@ Result<std::string> ClusterNode::bump_epoch(Now now) {
 Result<void> ClusterNode::failover(Args options, Now now) {
   return settled(*member_, now, member_->takeovers.failover(options, now));
 }
+BootstrapOutcome ClusterNode::bootstrap(const BootstrapOrder& order, Now now) {
+  return settled(*member_, now, member_->forming.bootstrap(order, now));
+}
 void ClusterNode::begin_handover(Now now, std::span<const AcknowledgedOffset> replicas) {
   member_->takeovers.begin_handover(now, replicas);
   member_->settle_input(now);

@@ -24,6 +24,7 @@ class Outbox {
   void want_save() { dirty_ = true; }
   // State changed that later effects must not show before it is saved.
   void mark_barrier();
+  [[nodiscard]] bool is_all_saved() const { return !dirty_ && !under_way_; }
   // A barrier is waiting for its save at the moment.
   [[nodiscard]] bool has_barrier() const { return last_barrier_ > saved_barrier_; }
 

@@ -21,6 +21,7 @@
 #include "heartbeats.h"
 #include "members/addresses.h"
 #include "members/forgetting.h"
+#include "members/forming.h"
 #include "members/hearsay.h"
 #include "members/links.h"
 #include "members/name_search.h"
@@ -28,6 +29,7 @@
 #include "members/own_address.h"
 #include "members/removal.h"
 #include "members/rows.h"
+#include "members/seeds.h"
 #include "messages.h"
 #include "packets.h"
 #include "shown/decisions.h"
@@ -63,9 +65,10 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   }
   const NodeIndex link_node = uses_.bus_links.node_of_out_link(origin.link);
   Arrival arrival{origin, *packet, topology_.find(packet->sender), link_node, false, now};
-  // The link is a search's, or was closed meanwhile and says nothing any more.
+  // The link is a search's or a seed's, or was closed meanwhile and says nothing any more.
   if (!origin.link.is_inbound() && link_node.is_none()) {
     uses_.name_search.on_packet(arrival);
+    if (uses_.seeds.on_packet(arrival)) uses_.forming.advance(now);
     return;
   }
   // An answer in a name nobody knows may be the damaged one of whom the link was opened to.
@@ -189,7 +192,8 @@ void Packets::on_heartbeat(Arrival& arrival) {
     uses_.heartbeats.send_heartbeat(MessageType::kPong, arrival.origin.link,
                                     arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
                                     {.answer = uses_.inquiries.answer_to(arrival),
-                                     .held = uses_.caution_state.answer_about_data(arrival)});
+                                     .held = uses_.caution_state.answer_about_data(arrival),
+                                     .forming = uses_.forming.answer_to(arrival)});
   }
   if (!arrival.link_node.is_none() && !on_answer_by_own_link(arrival)) return;
 

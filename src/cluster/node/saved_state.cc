@@ -3,6 +3,7 @@
 #include <skein/cluster/node/saved_state.h>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <vector>
@@ -177,6 +178,7 @@ struct Vars {
   Epoch current_epoch;
   Epoch last_vote_epoch;
   std::optional<Epoch> sure_epoch;
+  forming::Memory forming;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
 };
 
@@ -192,6 +194,9 @@ std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) 
 Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
   Vars vars;
   if (fields.size() % 2 == 0) return Error("a variable without a value");
+  auto forming = forming::parse_memory(fmt::format("{}", fmt::join(fields.begin() + 1, fields.end(), " ")));
+  if (!forming) return Error("malformed formStage, formPromised, formAccepted or formPlan");
+  vars.forming = std::move(*forming);
   for (std::size_t i = 1; i < fields.size(); i += 2) {
     if (fields[i] == "openVote") {
       const auto vote = parse_open_vote(fields[i + 1]);
@@ -306,6 +311,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.current_epoch = vars.current_epoch;
   state.last_vote_epoch = vars.last_vote_epoch;
   state.sure_epoch = vars.sure_epoch;
+  state.forming = vars.forming;
   for (const auto& [primary, candidate] : vars.open_votes) {
     const OpenVote vote{state.topology.find(primary), state.topology.find(candidate)};
     // A line that was taken out of the file is a node that was forgotten.

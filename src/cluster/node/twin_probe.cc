@@ -24,7 +24,7 @@ std::optional<NodeAddress> choose_twin_address(const SavedState& saved, const No
   return there;
 }
 
-std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings) {
+std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings, std::string_view question) {
   const NodeAddress ports = settings.announced_ports();
   PacketHeader header;
   header.type = MessageType::kPing;
@@ -33,7 +33,8 @@ std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings) 
   header.other_port = ports.other_port;
   header.bus_port = ports.bus_port;
   header.flags = NodeFlag::kPrimary | NodeFlag::kMyself;
-  return encode_heartbeat(header, {}, {}, settings.mark_packets);
+  header.understands_extensions = !question.empty();
+  return encode_heartbeat(header, {}, {.forming = question}, settings.mark_packets);
 }
 
 TwinVerdict judge_twin_answer(std::string_view bytes, const NodeId& own_id) {

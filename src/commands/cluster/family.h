@@ -74,6 +74,8 @@ extern const CommandSpec kClusterFlushslots;
 extern const CommandSpec kClusterGetkeysinslot;
 extern const CommandSpec kClusterKeyslot;
 extern const CommandSpec kClusterSetslot;
+// bootstrap.cc
+extern const CommandSpec kClusterBootstrap;
 // cluster_members.cc
 extern const CommandSpec kClusterBumpepoch;
 extern const CommandSpec kClusterCountFailureReports;

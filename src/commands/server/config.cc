@@ -17,6 +17,9 @@ namespace skein {
 
 namespace {
 
+// An ACL file may have a fault in each line.
+constexpr std::size_t kLongestFault = 4096;
+
 void config_get(Call& call) {
   const auto found = get_matching(services_of(call).config, call.arguments.subspan(2));
   call.reply.map(found.size());
@@ -58,16 +61,6 @@ void refuse(Call& call, SetRefusal refusal) {
   }
 }
 
-// Makes a change act. On failure the old values are back, in the configuration and in effect.
-std::optional<SetRefusal> apply(Call& call, const SettingsChange& change) {
-  ConfigActions& actions = services_of(call).config_actions;
-  auto failure = actions.apply_config(change);
-  if (!failure) return std::nullopt;
-  undo(services_of(call).config, change);
-  (void)actions.apply_config(change);
-  return failed_to_apply(*failure->directive, std::move(failure->reason));
-}
-
 void config_set(Call& call) {
   Config& config = services_of(call).config;
   const auto words = call.arguments.subspan(2);
@@ -83,8 +76,8 @@ void config_set(Call& call) {
     return;
   }
   const auto& change = std::get<SettingsChange>(outcome);
-  if (const auto refusal = apply(call, change)) {
-    refuse(call, *refusal);
+  if (auto failure = services_of(call).config_actions.apply_or_undo(config, change)) {
+    refuse(call, failed_to_apply(*failure->directive, std::move(failure->reason)));
     return;
   }
   for (const Directive* directive : change.changed()) {
@@ -145,6 +138,34 @@ constexpr CommandSpec kConfigRewrite{
     .handler = config_rewrite,
 };
 
+void config_reload(Call& call) {
+  const bool may_set_protected = call.node.access.allows(call.session, Guarded::kProtectedSettings);
+  const auto report = services_of(call).config_actions.reload_config(may_set_protected, &call.session);
+  if (!report)
+    return call.reply.error(fmt::format("ERR CONFIG RELOAD has changed nothing: {}",
+                                        errors::shown(report.error().message(), kLongestFault)));
+  call.reply.map(3);
+  for (const auto& [title, names] : {std::pair{"applied", &report->applied},
+                                     {"kept", &report->kept},
+                                     {"needs-restart", &report->need_restart}}) {
+    call.reply.bulk(title);
+    call.reply.array(names->size());
+    for (const std::string& name : *names) call.reply.bulk(name);
+  }
+  settle_sessions(call);
+}
+
+constexpr CommandSpec kConfigReload{
+    .name = "RELOAD",
+    .summary = "Applies the lines that have changed in the configuration and ACL files, all or none.",
+    .complexity = "O(N), N being the lines and the connections",
+    .since = "7.0.0",
+    .group = Group::kServer,
+    .arity = exactly(2),
+    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .handler = config_reload,
+};
+
 void config_resetstat(Call& call) {
   KeyspaceContext& context = call.keyspace.context();
   context.counters = {};
@@ -177,8 +198,8 @@ constexpr CommandSpec kConfigHelp{
     .handler = reply_help,
 };
 
-constexpr const CommandSpec* kConfigSubcommands[] = {&kConfigGet, &kConfigHelp, &kConfigResetstat,
-                                                     &kConfigRewrite, &kConfigSet};
+constexpr const CommandSpec* kConfigSubcommands[] = {&kConfigGet,       &kConfigHelp,    &kConfigReload,
+                                                     &kConfigResetstat, &kConfigRewrite, &kConfigSet};
 
 }  // namespace
 

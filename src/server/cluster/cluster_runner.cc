@@ -305,7 +305,7 @@ void ClusterRunner::on_bus_trouble(BusKey link, std::string_view peer, BusTroubl
 
 void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view why) {
   owner_.log(EventLevel::kWarning,
-             fmt::format("The host name {}, which a member announces, is not found: {}", name, why));
+             fmt::format("The host name {}, of a member or a seed, is not found: {}", name, why));
 }
 
 std::uint64_t ClusterRunner::keys_in(Slot slot) const { return keyspace_.db(0).count_in_slot(slot); }

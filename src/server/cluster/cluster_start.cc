@@ -52,6 +52,8 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.replica_validity_factor = s.cluster_replica_validity_factor;
   node.replica_ping_period = s.repl_ping_replica_period;
   node.endpoint_type = s.cluster_preferred_endpoint_type;
+  node.wish = {s.cluster_seeds, static_cast<std::size_t>(s.cluster_shards),
+               static_cast<std::size_t>(s.cluster_replicas)};
   return node;
 }
 

@@ -12,6 +12,8 @@
 #include <skein/server/process/stop_signals.h>
 
 #include "departure.h"
+#include "node/role.h"
+#include "service_status.h"
 #include "setting_effects.h"
 #include "shutdown.h"
 
@@ -31,6 +33,8 @@ void Signals::wait_for_signal() {
     if (signal_ == SIGHUP) {
       reopen_log();
       read_files_again();
+    } else if (signal_ == SIGUSR2) {
+      reload_config();
     } else {
       on_stop_signal(signal_);
     }
@@ -74,6 +78,21 @@ void Signals::on_stop_signal(int signal) {
 void Signals::read_files_again() {
   if (parts_.turn.is_held()) return parts_.turn.postpone([this] { read_files_again(); });
   parts_.settings_effects.read_files_again();
+}
+
+// A service manager has no password, and shows the outcome as the service's status.
+void Signals::reload_config() {
+  if (parts_.role.is_sentinel())
+    return parts_.log.warning(
+        "Received SIGUSR2, but a Sentinel writes its file itself: use SENTINEL SET and SENTINEL CONFIG");
+  if (parts_.turn.is_held()) return parts_.turn.postpone([this] { reload_config(); });
+  if (parts_.departure.is_final) return;
+  parts_.turn.begin();
+  const auto report =
+      parts_.settings_effects.reload_config(parts_.config->enable_protected_configs != Permit::kNo, nullptr);
+  parts_.turn.end();
+  parts_.status.note_reload(report ? "Reloaded: " + report->text()
+                                   : "Not reloaded: " + report.error().message());
 }
 
 void Signals::reopen_log() {

@@ -1,4 +1,5 @@
-// Takes the signals of the process in the event loop: those that ask for the end, and HUP.
+// Takes the signals of the process in the event loop: those that ask for the end, HUP for the log and the
+// certificates, and USR2 for CONFIG RELOAD.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -10,6 +11,8 @@ namespace skein {
 
 class Config;
 class Log;
+class Role;
+class ServiceStatus;
 class SettingEffects;
 class Shutdown;
 class Turn;
@@ -25,6 +28,8 @@ class Signals {
     Shutdown& shutdown;
     const Departure& departure;
     SettingEffects& settings_effects;
+    const Role& role;
+    ServiceStatus& status;
   };
   explicit Signals(Parts parts) : parts_(parts), signals_(parts.loop) {}
 
@@ -34,6 +39,7 @@ class Signals {
   void wait_for_signal();
   void on_stop_signal(int signal);
   void reopen_log();
+  void reload_config();
   void read_files_again();
 
   Parts parts_;

@@ -11,9 +11,7 @@
 
 namespace skein {
 
-namespace {
-
-TlsOptions options_of(const TlsSettings& s) {
+TlsOptions tls_options(const TlsSettings& s) {
   return {.server = {s.tls_cert_file, s.tls_key_file, s.tls_key_file_pass},
           .client = {s.tls_client_cert_file, s.tls_client_key_file, s.tls_client_key_file_pass},
           .authorities_file = s.tls_ca_cert_file,
@@ -30,6 +28,8 @@ TlsOptions options_of(const TlsSettings& s) {
           .session_cache_size = s.tls_session_cache_size,
           .session_timeout = s.tls_session_cache_timeout};
 }
+
+namespace {
 
 std::string date_text(UnixMillis time) {
   return fmt::format("{:%Y-%m-%d %H:%M} UTC", fmt::gmtime(time.value / 1000));
@@ -108,7 +108,7 @@ void Certificates::tell_of(const TlsContext& context) {
 
 Result<Certificates::Found> Certificates::prepare() const {
   if (!parts_.config->uses_tls()) return Found{};
-  Found found = look(options_of(parts_.config.settings()), {});
+  Found found = look(tls_options(parts_.config.settings()), {});
   judge_dates(found);
   if (found.context == nullptr) return Error(found.trouble);
   return found;
@@ -132,7 +132,7 @@ void Certificates::on_cron(MonoTime now) {
   is_looking_ = true;
   last_look_ = now;
   const auto found = std::make_shared<Found>();
-  parts_.jobs.submit([found, options = options_of(parts_.config.settings()),
+  parts_.jobs.submit([found, options = tls_options(parts_.config.settings()),
                       known = digest_] { *found = look(options, known); },
                      [this, found, loads = loads_] {
                        is_looking_ = false;

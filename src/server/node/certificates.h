@@ -17,6 +17,9 @@ namespace skein {
 class Config;
 class JobThread;
 class Log;
+struct TlsSettings;
+
+[[nodiscard]] TlsOptions tls_options(const TlsSettings& s);
 
 class Certificates {
  public:
@@ -34,6 +37,8 @@ class Certificates {
     std::shared_ptr<const TlsContext> context;  // null without TLS, and where they are known or of no use
     std::string trouble;
   };
+  // Files with `known_digest` are only read.
+  [[nodiscard]] static Found look(const TlsOptions& options, const std::string& known_digest);
   // As the settings say, which may be that there is no TLS.
   [[nodiscard]] Result<Found> prepare() const;
   void use(Found found);
@@ -48,8 +53,6 @@ class Certificates {
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
  private:
-  [[nodiscard]] static Found look(const TlsOptions& options, const std::string& known_digest);
-
   // `found` loses its context, and says why, where a certificate that is not valid would replace another.
   void judge_dates(Found& found) const;
   void on_looked(Found found);

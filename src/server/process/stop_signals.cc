@@ -33,7 +33,7 @@ volatile std::sig_atomic_t is_half_written = 0;
 // Runs whatever the node thread is busy with, so that INT helps where nothing else does.
 void on_signal(int signal) {
   const int error = errno;
-  if (signal != SIGHUP) {
+  if (signal != SIGHUP && signal != SIGUSR2) {
     if (stage == kAsked && signal == SIGINT) give_up();
     if (stage == kAsked || stage == kOver || (stage == kWaiting && signal != SIGINT)) return;
     stage = kAsked;
@@ -53,10 +53,10 @@ Result<int> catch_signals() {
   action.sa_handler = on_signal;
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);
-  for (const int signal : {SIGTERM, SIGINT, SIGQUIT, SIGHUP}) {
+  for (const int signal : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR2}) {
     sigaddset(&action.sa_mask, signal);  // none of them in the middle of another
   }
-  for (const int signal : {SIGTERM, SIGINT, SIGQUIT, SIGHUP}) sigaction(signal, &action, nullptr);
+  for (const int signal : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR2}) sigaction(signal, &action, nullptr);
   return ends[0];
 }
 

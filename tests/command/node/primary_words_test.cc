@@ -57,7 +57,10 @@ class PrimaryWords : public TranscriptTest {
 };
 
 TEST_F(PrimaryWords, ClientsHaveNoneOfThem) {
-  EXPECT_EQ(line("XNACK s"), error("ERR unknown command 'XNACK', with args beginning with: 's' "));
+  EXPECT_EQ(
+      line("XNACK s"),
+      error(
+          "ERR unknown command 'XNACK', with args beginning with: 's' (a command of Redis 8.8 that Skein does not have)"));
   play(R"(
     COMMAND INFO xdelex xackdel xnack xcfgset xidmprecord -> [nil, nil, nil, nil, nil]
     XADD s KEEPREF * f v -> -ERR Invalid stream ID specified as stream command argument

@@ -486,11 +486,17 @@ class AppendOnlyTest(unittest.TestCase):
 
                 def fill(limit, name, server=server):
                     resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (limit, resource.RLIM_INFINITY))
+                    wait_until(lambda: answer(server, "SET", "more", "1") == b"+OK\r\n", 10, "the refusals of the former limit to end")
                     number = 0
-                    with server.connect() as client:
-                        while takes(server, client, "SET", f"{name}:{number}", "x" * 5000):
-                            number += 1
-                    wait_until(lambda: answer(server, "SET", "more", "1").startswith(b"-MISCONF"), 10)
+
+                    # The end of the rewrite makes room, and may come between two writes.
+                    def is_full():
+                        nonlocal number
+                        with server.connect() as client:
+                            while takes(server, client, "SET", f"{name}:{number}", "x" * 5000):
+                                number += 1
+                            return not takes(server, client, "SET", "more", "1")
+                    wait_until(is_full, 10)
                     return number
 
                 first = fill(50_000, "first")

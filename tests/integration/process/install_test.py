@@ -51,13 +51,14 @@ class Installed(unittest.TestCase):
     def test_everything_is_there_and_nothing_else(self):
         folders = {str(path.relative_to(self.prefix)) for path in self.prefix.rglob("*") if path.is_dir()}
         manual = {f"share/doc/skein/docs{part}" for part in ("", "/guide", "/reference", "/internals")}
-        self.assertEqual({"bin", "share", "share/skein", "share/doc", "share/doc/skein"} | manual, folders)
+        self.assertEqual({"bin", "share", "share/skein", "share/doc", "share/doc/skein", "share/man", "share/man/man1", "share/bash-completion",
+                          "share/bash-completion/completions"} | manual, folders)
         self.assertEqual({"skein-server", "skein-sentinel", "skein-check-aof", "skein-check-rdb"},
                          {path.name for path in (self.prefix / "bin").iterdir()})
         version = subprocess.run([self.prefix / "bin/skein-check-rdb", "--version"], capture_output=True, check=True)
         self.assertTrue(version.stdout.startswith(b"skein-check-rdb "))
         share = self.prefix / "share"
-        self.assertEqual({"skein.conf", "cluster-node.conf", "sentinel.conf"}, {path.name for path in (share / "skein").iterdir()})
+        self.assertEqual({"skein.conf", "cluster-node.conf", "instances.conf", "sentinel.conf"}, {path.name for path in (share / "skein").iterdir()})
         source = pathlib.Path(__file__).resolve().parents[3]
         self.assertEqual({path.relative_to(source) for path in (source / "docs").rglob("*.md")},
                          {path.relative_to(share / "doc/skein") for path in (share / "doc/skein/docs").rglob("*") if path.is_file()})

@@ -62,6 +62,11 @@ def parse_reply(data):
     return value
 
 
+def texts(payload):
+    """A list's payload as nested lists of texts, without the kinds."""
+    return [texts(part) if isinstance(part, list) else part.decode() if isinstance(part, bytes) else part for _, part in payload]
+
+
 def _parse(data, start, inside=False):
     line = data.index(b"\r\n", start)
     kind, head, after = data[start:start + 1], data[start + 1:line], line + 2

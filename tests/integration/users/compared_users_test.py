@@ -182,7 +182,7 @@ class Compared(unittest.TestCase):
         ours, theirs = ({name for category in self.categories for name in plain(parse_reply(admin.request("ACL", "CAT", category)))}
                         for admin in self.admins)
         dangerous = set(plain(parse_reply(self.admins[0].request("ACL", "CAT", "dangerous"))))
-        self.assertEqual(OWN_COMMANDS - {b"cluster|doctor"}, ours - theirs - dangerous)
+        self.assertEqual(OWN_COMMANDS - {b"cluster|bootstrap", b"cluster|doctor", b"config|reload"}, ours - theirs - dangerous)
 
 
 if __name__ == "__main__":

@@ -9,10 +9,9 @@
 //  - A replica that stands by itself holds data of the place it stands for: of its primary, or of one who
 //    had that place before, whatever nodes it has followed and whichever of them it has reached. It has
 //    known so since its start.
-//  - A primary that lost its data does not empty a replica that has it and that it has heard lately. FORCE
-//  and
-//    TAKEOVER are excepted for the replicas that their receiver takes for dead: these may be gone for good,
-//    and an order that waited for them would never be carried out.
+//  - A primary that lost its data does not empty a replica that has it and that it has heard lately.
+//    FORCE and TAKEOVER are excepted for the replicas that their receiver takes for dead: these may be gone
+//    for good, and an order that waited for them would never be carried out.
 //  - At the end replicas hold what their primaries hold, no key is with two primaries, and
 //    none that was at rest is lost.
 //

@@ -129,21 +129,22 @@ TEST_F(ChildTest, RunsNoHandlerOfItsParent) {
   struct sigaction action {};
   struct sigaction before {};
   action.sa_handler = [](int) { say(handler_pipe, "parent's handler"); };
-  ASSERT_EQ(sigaction(SIGUSR2, &action, &before), 0);
+  ASSERT_EQ(sigaction(SIGALRM, &action, &before), 0);
   const int keeps[] = {pipe.in()};
   start(
       [&](ChildReport&) -> Result<void> {
         std::raise(SIGINT);  // meant for the whole group: ignored
         std::raise(SIGTERM);
         std::raise(SIGUSR2);
+        std::raise(SIGALRM);
         say(pipe.in(), "still here");
         return {};
       },
       keeps);
   run();
-  sigaction(SIGUSR2, &before, nullptr);
+  sigaction(SIGALRM, &before, nullptr);
   ASSERT_TRUE(ending_);
-  EXPECT_EQ(ending_->signal, SIGUSR2);
+  EXPECT_EQ(ending_->signal, SIGALRM);
   EXPECT_FALSE(ending_->outcome);
   EXPECT_EQ(pipe.read_all(), "");
 }

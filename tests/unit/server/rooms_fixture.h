@@ -16,6 +16,7 @@
 #include <gtest/gtest.h>
 
 #include <skein/base/clock.h>
+#include <skein/server/checking/config_check.h>
 
 #include "rooms.h"
 #include "source_root.h"

@@ -189,6 +189,7 @@ struct Packet : PacketHeader {
   std::optional<HeirQuestion> heir_question;
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
+  std::string_view forming;  // a question or its answer: cluster/forming/talk.h
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
   void for_each_forgotten(Visit&& visit) const {
@@ -231,6 +232,7 @@ struct Extensions {
   std::optional<HeirAnswer> heir_answer{};
   Doubts doubts{};
   NodeId shard{};
+  std::string_view forming{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

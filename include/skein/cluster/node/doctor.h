@@ -22,11 +22,15 @@
 namespace skein {
 
 class HealthTable;
+namespace forming {
+struct SurveyFinding;
+}
 
 // In the order in which they are told: what stops service first.
 enum class Ailment {
   kStateFail,
   kMinority,
+  kNotFormed,
   kSlotsWithoutOwner,
   kFailedPrimary,
   kHoldingBack,
@@ -104,6 +108,7 @@ struct Patient {
   std::function<LinkFacts(NodeIndex)> links;
   std::span<const LostHandshake> lost_handshakes;
   std::span<const TwinSighting> twins;
+  const forming::SurveyFinding* not_formed = nullptr;  // why the node waits for its seeds
   MonoTime started;
   MonoTime now;
 };

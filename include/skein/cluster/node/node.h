@@ -25,6 +25,7 @@
 #include <skein/base/time.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/cluster/failover/lease.h>
+#include <skein/cluster/node/bootstrap.h>
 #include <skein/cluster/node/doctor_report.h>
 #include <skein/cluster/node/effects.h>
 #include <skein/cluster/node/inputs.h>
@@ -105,6 +106,7 @@ class ClusterNode {
   Result<void> set_config_epoch(std::string_view epoch, Now now);
   Result<std::string> bump_epoch(Now now);  // the status: "BUMPED 4" or "STILL 4"
   Result<void> failover(Args options, Now now);
+  [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapOrder& order, Now now);
   void save_config(Now now);
   [[nodiscard]] Result<std::int64_t> count_failure_reports(std::string_view id, Now now);
   [[nodiscard]] Result<std::vector<std::string>> replicas(

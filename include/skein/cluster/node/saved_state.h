@@ -1,8 +1,8 @@
 // The text of nodes.conf: what a member remembers over a restart.
 //
 // Reads every form redis-server and its successors have written and writes the one of
-// redis 7.0, with a variable more for each open vote, which others pass over. Reading files is the owner's;
-// this sees text.
+// redis 7.0, with variables for open votes and a cluster that forms, which others pass over. Reading files is
+// the owner's; this sees text.
 #pragma once
 
 #include <optional>
@@ -13,6 +13,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
+#include <skein/cluster/forming/talk.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -31,6 +32,7 @@ struct SavedState {
   std::vector<OpenVote> open_votes{};
   // Of a primary that does not know whether a later epoch was won in its place.
   std::optional<Epoch> sure_epoch{};
+  forming::Memory forming{};
 };
 
 // What a node's line shows that the topology does not hold.

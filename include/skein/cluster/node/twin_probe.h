@@ -28,8 +28,9 @@ struct SavedState;
                                                              std::span<const std::string> own_ips);
 
 // A PING from nobody in particular: members answer it and learn nothing from it. A node that must not show
-// that it is there asks with it, too.
-[[nodiscard]] std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings);
+// that it is there asks with it, too, and one that asks its seeds puts its `question` into it.
+[[nodiscard]] std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings,
+                                                std::string_view question = {});
 
 enum class TwinVerdict {
   kOwnIdAnswers,    // stop, naming the file and the address

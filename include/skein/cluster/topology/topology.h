@@ -18,6 +18,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/endpoint_type.h>
 #include <skein/base/ids.h>
+#include <skein/base/server_address.h>
 #include <skein/cluster/topology/node_flags.h>
 #include <skein/cluster/topology/slot_bitmap.h>
 
@@ -34,9 +35,6 @@ inline constexpr NodeIndex kNoNode{};
 inline constexpr NodeIndex kSelf{0};
 // How many nodes a table takes. Redis's own advice ends at 1,000.
 inline constexpr std::size_t kMaxNodes = 16384;
-
-// The bus listens this far above the port of clients where nothing else is said.
-inline constexpr int kBusPortAbove = 10000;
 
 // A node has up to two ports for clients; the base port is one of them.
 enum class PortKind : std::uint8_t { kBase, kPlain, kTls };

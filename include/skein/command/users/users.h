@@ -33,6 +33,13 @@ class Users {
   // Not the default user. Sessions that still have a removed user may do nothing. False: there is none.
   bool remove(std::string_view name);
   void replace_all(DeclaredUsers declared);
+  // Only those are replaced or removed whose declaration is another than when the files were last read or
+  // written. Gives names.
+  struct Reread {
+    std::vector<std::string> taken;
+    std::vector<std::string> kept;  // which commands have made other than they are declared
+  };
+  Reread take_changed(DeclaredUsers declared);
 
   // As ACL SAVE writes them.
   [[nodiscard]] std::string file_text() const;
@@ -40,11 +47,13 @@ class Users {
   [[nodiscard]] PresentUsers present() const;
   // Since the start, or since the ACL file was read or written.
   [[nodiscard]] bool have_changed() const { return !changed_.empty(); }
-  void note_file_written() { changed_.clear(); }
+  void note_file_written();
+  void note_lines_written();  // of the configuration, where lines elsewhere stay overruled
 
  private:
   ByName by_name_;
   std::shared_ptr<const User> default_;
+  std::map<std::string, std::string> in_files_;  // by name, as describe_user gives them
   std::set<std::string, std::less<>> declared_;  // names, as replace_all has got them
   std::set<std::string, std::less<>>
       changed_;  // names that were put since, and declared ones that were removed

@@ -73,6 +73,7 @@ std::string_view ailment_name(Ailment ailment) {
   switch (ailment) {
     case Ailment::kStateFail: return "kStateFail";
     case Ailment::kMinority: return "kMinority";
+    case Ailment::kNotFormed: return "kNotFormed";
     case Ailment::kSlotsWithoutOwner: return "kSlotsWithoutOwner";
     case Ailment::kFailedPrimary: return "kFailedPrimary";
     case Ailment::kHoldingBack: return "kHoldingBack";
@@ -106,6 +107,7 @@ Severity severity_of(Ailment ailment) {
   switch (ailment) {
     case Ailment::kStateFail:
     case Ailment::kMinority:
+    case Ailment::kNotFormed:
     case Ailment::kSlotsWithoutOwner:
     case Ailment::kFailedPrimary:
     case Ailment::kHoldingBack:

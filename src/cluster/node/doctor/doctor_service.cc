@@ -3,6 +3,7 @@
 #include <map>
 
 #include <skein/cluster/failover/cautious_start.h>
+#include <skein/cluster/forming/survey.h>
 #include <skein/cluster/gossip/health.h>
 
 #include "doctor_parts.h"
@@ -59,6 +60,9 @@ Findings minority(const Patient& p) {
 
 Findings slots_without_owner(const Patient& p) {
   if (p.topology.assigned_slots() == kSlotCount) return {};  // INFO asks often
+  if (p.not_formed != nullptr)
+    return {
+        {Ailment::kNotFormed, "the cluster is not formed yet: " + p.not_formed->reason, p.not_formed->cure}};
   SlotBitmap unowned;
   for (std::uint16_t s = 0; s < kSlotCount; ++s) {
     if (p.topology.owner({s}).is_none()) unowned.set({s});

@@ -47,6 +47,15 @@ bool Newcomers::is_handshake_under_way(const NodeAddress& address) const {
   return found;
 }
 
+void Newcomers::meet(const NodeAddress& address, MonoTime now) {
+  if (is_handshake_under_way(address)) return;
+  Node node;
+  node.address = address;
+  node.id = *NodeId::parse(random_.hex(NodeId::kSize));
+  node.flags = NodeFlag::kHandshake | NodeFlag::kMeet;
+  if (const auto index = uses_.rows.add(std::move(node), now)) uses_.bus_links.open_link(*index, now);
+}
+
 // The node at the sender's address is asked at once: the place may be another's soon.
 void Newcomers::start_handshake_with_sender(const Arrival& arrival) {
   Node node;

@@ -31,7 +31,7 @@ class Newcomers final : public Part {
   };
   Newcomers(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  [[nodiscard]] bool is_handshake_under_way(const NodeAddress& address) const;
+  void meet(const NodeAddress& address, MonoTime now);
   void start_handshake_with_sender(const Arrival& arrival);
   // True when the node that was met has become a member; false ends the handling of its answer.
   bool finish_handshake(Arrival& arrival);
@@ -43,6 +43,7 @@ class Newcomers final : public Part {
   void expire_hearsay(NodeIndex index, MonoTime now);
 
  private:
+  [[nodiscard]] bool is_handshake_under_way(const NodeAddress& address) const;
   // Tells the newcomer of the other members. Heartbeats name a few each, and whoever adds a replica names its
   // primary a second later.
   void introduce_members_to(NodeIndex newcomer, Now now);

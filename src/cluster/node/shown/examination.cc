@@ -2,6 +2,7 @@
 
 #include "failure/lost_data/caution_state.h"
 #include "failure/write_lease.h"
+#include "members/forming.h"
 #include "shown/decisions.h"
 #include "shown/examination.h"
 
@@ -34,6 +35,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .links = [this](NodeIndex index) { return link_facts(index); },
                       .lost_handshakes = uses_.decisions.lost_handshakes(),
                       .twins = uses_.decisions.twins(),
+                      .not_formed = uses_.forming.obstacle() ? &*uses_.forming.obstacle() : nullptr,
                       .started = shared_.started,
                       .now = now});
 }

@@ -10,6 +10,7 @@ namespace skein::member {
 
 class CautionState;
 class Decisions;
+class Forming;
 class WriteLease;
 
 class Examination final : public Part {
@@ -17,6 +18,7 @@ class Examination final : public Part {
   struct Uses {
     const CautionState& caution_state;
     Decisions& decisions;
+    const Forming& forming;
     const WriteLease& write_lease;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}

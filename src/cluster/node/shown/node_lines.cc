@@ -104,7 +104,7 @@ std::string UnsavedState::text() const {
     text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
                         state.topology.node(vote.candidate).id.view());
   }
-  text += '\n';
+  text += forming::encode(state.forming) + '\n';
   return text;
 }
 

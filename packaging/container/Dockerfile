@@ -1,0 +1,25 @@
+# In a checkout:  docker build -f packaging/container/Dockerfile -t skein .
+FROM debian:12-slim AS build
+COPY . /skein
+WORKDIR /skein
+RUN scripts/install-deps.sh build
+RUN cmake --preset release -DSKEIN_TESTS=OFF && cmake --build --preset release --target skein-server
+RUN DESTDIR=/image cmake --install build/release --strip && rm -r /image/usr/local/share
+
+FROM debian:12-slim
+# The same ids as in the image of Redis, whose volumes are used as they are.
+RUN groupadd --system --gid 999 skein && useradd --system --uid 999 --gid skein --home-dir /data skein
+RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+      libfmt9 libjemalloc2 liblzf1 libspdlog1.10 libssl3 liburing2 redis-tools && rm -rf /var/lib/apt/lists/*
+COPY --from=build /image/usr/local/bin /usr/local/bin
+COPY packaging/container/docker-entrypoint.sh packaging/container/skein-healthcheck /usr/local/bin/
+RUN ln -s skein-server /usr/local/bin/redis-server && ln -s skein-server /usr/local/bin/redis-sentinel && \
+    install -d -o skein -g skein /data
+# Who reaches a container's port is decided by what is published. A file or an option can say otherwise.
+ENV SKEIN_DEFAULTS="protected-mode no"
+VOLUME /data
+WORKDIR /data
+EXPOSE 6379
+HEALTHCHECK --interval=5s --timeout=4s --start-period=5m CMD ["skein-healthcheck"]
+ENTRYPOINT ["docker-entrypoint.sh"]
+CMD ["skein-server"]

@@ -1,0 +1,55 @@
+#include <skein/cluster/forming/agreement.h>
+
+#include <algorithm>
+
+namespace skein::forming {
+
+namespace {
+
+// A stranger's question must not use the rounds up.
+constexpr std::uint64_t kLongestLeap = std::uint64_t{1} << 16;
+
+}  // namespace
+
+bool take_question(Memory& memory, const Question& question) {
+  const Ballot& ballot = question.ballot;
+  if (ballot == Ballot{} || ballot < memory.promised) return false;
+  if (ballot.round - memory.promised.round > kLongestLeap) {
+    // Step by step a node that is behind catches up.
+    memory.promised = {memory.promised.round + kLongestLeap, ballot.planner};
+    return true;
+  }
+  const bool accepts = !question.plan.places.empty() && memory.accepted != ballot;
+  if (accepts) {
+    memory.accepted = ballot;
+    memory.plan = question.plan;
+  }
+  return std::exchange(memory.promised, ballot) != ballot || accepts;
+}
+
+Planner::Step Planner::on_survey(std::span<const SeedView> survey, const Surveyor& us, const Memory& own) {
+  Ballot latest = own.promised;
+  bool have_promised = true;
+  bool have_accepted = true;
+  for (const SeedView& view : survey) {
+    if (!view.heard) continue;
+    const Memory& its = view.heard->answer->memory;
+    latest = std::max(latest, its.promised);
+    have_promised = have_promised && its.promised == question_.ballot;
+    have_accepted = have_accepted && its.accepted == question_.ballot;
+  }
+  if (question_.ballot == Ballot{}) {
+    question_ = {.asker = us.id, .ballot = {latest.round + 1, us.id}};
+    return Step::kAsk;
+  }
+  if (latest > question_.ballot) {
+    stop();
+    return Step::kOutbid;
+  }
+  if (!question_.plan.places.empty()) return have_accepted ? Step::kAgreed : Step::kWait;
+  if (!have_promised) return Step::kWait;
+  question_.plan = plan_for(survey, us.wish);
+  return Step::kAsk;
+}
+
+}  // namespace skein::forming

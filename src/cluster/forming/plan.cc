@@ -1,0 +1,143 @@
+#include <skein/cluster/forming/plan.h>
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include <fmt/format.h>
+
+namespace skein::forming {
+
+namespace {
+
+// With fewer primaries the loss of one leaves no majority.
+constexpr std::size_t kFewestShards = 3;
+
+// The first node of each host, then the second of each, and so on.
+std::vector<Place> deal_by_host(std::vector<Place> nodes) {
+  std::ranges::sort(nodes, [](const Place& a, const Place& b) { return a.address < b.address; });
+  std::map<std::string, std::size_t> dealt;
+  std::multimap<std::size_t, Place> by_turn;
+  for (Place& node : nodes) {
+    const std::size_t turn = dealt[node.address.host]++;
+    by_turn.emplace(turn, std::move(node));
+  }
+  nodes.clear();
+  for (auto& [turn, node] : by_turn) nodes.push_back(std::move(node));
+  return nodes;
+}
+
+// How many nodes of each shard are on each host. A primary weighs more than all replicas together.
+class Crowding {
+ public:
+  explicit Crowding(const Plan& plan) {
+    for (std::size_t i = 0; i < plan.places.size(); ++i)
+      add(plan.places[i], i < plan.shards ? kMostSeeds : 1);
+  }
+
+  // The two replicas change shards if that leaves fewer nodes of one shard on one host.
+  bool swap_if_better(Place& a, Place& b) {
+    if (a.shard == b.shard || a.address.host == b.address.host) return false;
+    const std::size_t now = weight(a, a.shard) - 1 + weight(b, b.shard) - 1;
+    if (weight(a, b.shard) + weight(b, a.shard) >= now) return false;
+    --weight(a, a.shard);
+    --weight(b, b.shard);
+    std::swap(a.shard, b.shard);
+    add(a, 1);
+    add(b, 1);
+    return true;
+  }
+
+ private:
+  std::size_t& weight(const Place& node, std::size_t shard) { return weights_[node.address.host][shard]; }
+  void add(const Place& node, std::size_t more) { weight(node, node.shard) += more; }
+
+  std::map<std::string, std::map<std::size_t, std::size_t>> weights_;
+};
+
+bool is_up(const Node& node) { return !node.flags.has_any(NodeFlag::kFail | NodeFlag::kNoAddress); }
+
+}  // namespace
+
+std::size_t Wish::shards_or_default() const {
+  if (shards != 0) return shards;
+  return std::max(std::min(kFewestShards, seeds.size()), seeds.size() / (1 + replicas));
+}
+
+std::optional<std::size_t> Plan::place_of(const NodeId& id) const {
+  const auto found = std::ranges::find(places, id, &Place::id);
+  if (found == places.end()) return std::nullopt;
+  return static_cast<std::size_t>(found - places.begin());
+}
+
+// Rounded as redis-cli rounds, so that three shards have the ranges that everybody knows.
+std::pair<Slot, Slot> Plan::slots_of(std::size_t shard) const {
+  const auto edge = [&](std::size_t number) { return (number * kSlotCount + shards / 2) / shards; };
+  return {Slot{static_cast<std::uint16_t>(edge(shard))},
+          Slot{static_cast<std::uint16_t>(edge(shard + 1) - 1)}};
+}
+
+std::string Plan::describe() const {
+  std::string text;
+  for (std::size_t shard = 0; shard < shards; ++shard) {
+    const Place& primary = places[shard];
+    const auto [first, last] = slots_of(shard);
+    text +=
+        fmt::format("{} is the primary of slots {}-{}\n", primary.address.text(), first.value, last.value);
+    for (const Place& replica : std::span(places).subspan(shards)) {
+      if (replica.shard != shard) continue;
+      text += fmt::format("  {} is its replica{}\n", replica.address.text(),
+                          replica.address.host == primary.address.host ? ", on the same host" : "");
+    }
+  }
+  return text;
+}
+
+Plan choose_plan(std::vector<Place> nodes, std::size_t shards, Epoch first_epoch) {
+  SKEIN_ASSERT(shards > 0 && shards <= nodes.size());
+  Plan plan{deal_by_host(std::move(nodes)), shards, first_epoch};
+  for (std::size_t i = 0; i < plan.places.size(); ++i) plan.places[i].shard = i % shards;
+  // Each swap lessens the crowding, so this ends.
+  Crowding crowding(plan);
+  for (bool has_swapped = true; std::exchange(has_swapped, false);) {
+    for (std::size_t a = shards; a < plan.places.size(); ++a) {
+      for (std::size_t b = a + 1; b < plan.places.size(); ++b)
+        has_swapped = crowding.swap_if_better(plan.places[a], plan.places[b]) || has_swapped;
+    }
+  }
+  return plan;
+}
+
+NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas) {
+  const Node& self = topology.self();
+  struct Shard {
+    std::size_t replicas = 0;
+    bool is_on_own_host = false;
+  };
+  std::map<NodeIndex, Shard> shards;
+  topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!is_up(node) || (node.is_primary() ? !node.is_voter() : node.primary.is_none())) return;
+    Shard& shard = shards[node.is_primary() ? index : node.primary];
+    shard.replicas += node.is_primary() ? 0 : 1;
+    shard.is_on_own_host = shard.is_on_own_host || node.address.ip == self.address.ip;
+  });
+  if (self.is_replica() && shards[self.primary].replicas <= replicas) return kNoNode;
+
+  // Nodes that come at once do not know of each other's choice. Each takes the next host after its own, and
+  // there a primary by its own port: where the hosts are alike no two take the same.
+  using Rank = std::tuple<std::size_t, bool, bool, std::string>;
+  std::map<Rank, std::map<std::uint16_t, NodeIndex>> in_need;
+  for (const auto& [index, shard] : shards) {
+    const Node& primary = topology.node(index);
+    if (!primary.is_voter() || !is_up(primary) || primary.is_suspected() || shard.replicas >= replicas)
+      continue;
+    const std::string& host = primary.address.ip;
+    in_need[{shard.replicas, shard.is_on_own_host, host <= self.address.ip, host}][primary.address.port] =
+        index;
+  }
+  if (in_need.empty()) return kNoNode;
+  const auto& by_port = in_need.begin()->second;
+  return std::next(by_port.begin(), static_cast<std::ptrdiff_t>(self.address.port % by_port.size()))->second;
+}
+
+}  // namespace skein::forming

@@ -1,0 +1,180 @@
+#include <skein/cluster/forming/survey.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+namespace skein::forming {
+
+namespace {
+
+using Verdict = SurveyVerdict;
+
+// The seeds that a finding is about.
+class Named {
+ public:
+  template <typename Wanted>
+  Named(std::span<const SeedView> survey, Wanted&& wanted) {
+    constexpr std::size_t kShown = 6;
+    for (std::size_t i = 0; i < survey.size(); ++i) {
+      if (!wanted(survey[i])) continue;
+      if (count == 0) first = i;
+      if (count++ < kShown) text += (text.empty() ? "" : ", ") + survey[i].seed.text();
+    }
+    if (count > kShown) text += fmt::format(" and {} more", count - kShown);
+  }
+  explicit operator bool() const { return count > 0; }
+
+  std::size_t count = 0;
+  std::size_t first = 0;
+  std::string text;
+};
+
+template <typename Wanted>
+Named whose_answer(std::span<const SeedView> survey, Wanted&& wanted) {
+  return {survey, [&](const SeedView& view) {
+            return view.heard && view.heard->answer && wanted(*view.heard->answer);
+          }};
+}
+
+bool is_on_its_way(const Answer& answer) {
+  return answer.memory.stage == Stage::kPlanned ||
+         (answer.memory.stage == Stage::kJoining && answer.members > 1);
+}
+
+// A node that is alone with slots has them from the keys that it found at its start, unless it is all that
+// was named.
+bool is_of_a_cluster(const SeedView& view, std::size_t seeds) {
+  if (!view.heard) return false;
+  const std::optional<Answer>& answer = view.heard->answer;
+  if (!answer) return view.heard->serves;
+  return !is_on_its_way(*answer) && !answer->cluster.is_none() && (answer->members > 1 || seeds == 1);
+}
+
+// One seed may be a slip of the pen, and the cluster that it is in somebody else's.
+std::optional<SurveyFinding> judge_members(std::span<const SeedView> survey, const Surveyor& us) {
+  const auto is_member = [&](const SeedView& view) { return is_of_a_cluster(view, survey.size()); };
+  const Named members(survey, is_member);
+  if (!members) return std::nullopt;
+  std::set<NodeId> clusters;
+  bool names_same_seeds = false;
+  for (const SeedView& view : survey) {
+    if (!is_member(view) || !view.heard->answer) continue;
+    clusters.insert(view.heard->answer->cluster);
+    names_same_seeds = names_same_seeds || view.heard->answer->seeds_digest == digest_of(us.wish.seeds);
+  }
+  if (clusters.size() > 1) {
+    return SurveyFinding{Verdict::kOtherCluster, "the seeds are not all of one cluster: " + members.text,
+                         "compare their CLUSTER NODES, and name only those of one in cluster-seeds"};
+  }
+  const Named own(survey, [&](const SeedView& view) { return view.heard && view.heard->id == us.id; });
+  if (names_same_seeds || 2 * members.count > survey.size() - own.count)
+    return SurveyFinding{Verdict::kJoin, "the cluster of " + members.text,
+                         "open the bus ports between them and this node", members.first};
+  return SurveyFinding{Verdict::kOtherCluster, "a cluster with other seeds has " + members.text,
+                       "take that out of cluster-seeds; or, to join that cluster, name only its nodes there"};
+}
+
+std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
+  if (const Named seeds = whose_answer(survey, is_on_its_way))
+    return SurveyFinding{Verdict::kUnderWay, "a cluster is forming at " + seeds.text,
+                         "CLUSTER DOCTOR there tells what it lacks"};
+  if (const Named seeds = whose_answer(survey, [](const Answer& its) { return its.is_loading; }))
+    return SurveyFinding{Verdict::kLoading, "data are being loaded at " + seeds.text,
+                         "none: wait for the end of that"};
+  if (const Named seeds = whose_answer(survey, [](const Answer& its) { return its.has_keys; })) {
+    return SurveyFinding{
+        Verdict::kHasData, "there are keys at " + seeds.text,
+        "take that out of cluster-seeds; or, if its keys may go, FLUSHALL and CLUSTER RESET there"};
+  }
+  if (const Named seeds = whose_answer(survey, [](const Answer& its) { return !its.is_free(); })) {
+    return SurveyFinding{Verdict::kOtherCluster, "slots or other nodes are known at " + seeds.text,
+                         "take that out of cluster-seeds, or CLUSTER RESET there"};
+  }
+  if (const Named seeds(survey, [](const SeedView& view) { return view.heard && !view.heard->answer; });
+      seeds) {
+    return SurveyFinding{Verdict::kNoSkein,
+                         "a server that forms no cluster by itself answers at " + seeds.text,
+                         "redis-cli --cluster create with all nodes"};
+  }
+  std::map<NodeId, std::size_t> seen;
+  for (const SeedView& view : survey) {
+    if (view.heard) ++seen[view.heard->id];
+  }
+  if (const Named seeds(survey, [&](const SeedView& view) { return view.heard && seen[view.heard->id] > 1; });
+      seeds) {
+    return SurveyFinding{Verdict::kSameNode, "the same node id answers at " + seeds.text,
+                         "name each node once; where a folder was copied, CLUSTER RESET HARD at the copy"};
+  }
+  return std::nullopt;
+}
+
+std::optional<SurveyFinding> find_lack(std::span<const SeedView> survey, const Surveyor& us) {
+  const Named others = whose_answer(survey, [&](const Answer& its) {
+    return its.seeds != 0 && (its.seeds != survey.size() || its.shards != us.wish.shards_or_default() ||
+                              its.replicas != us.wish.replicas);
+  });
+  if (others && !us.is_ordered) {
+    return SurveyFinding{Verdict::kOtherWish,
+                         "another number of seeds, shards or replicas is configured at " + others.text,
+                         "give all the same cluster-seeds, cluster-shards and cluster-replicas"};
+  }
+  const Named silent(survey, [](const SeedView& view) { return !view.heard; });
+  const std::size_t present = survey.size() - silent.count;
+  const bool is_majority = 2 * present > survey.size();
+  if (silent && (us.quorum == Quorum::kAll || !is_majority)) {
+    return SurveyFinding{
+        Verdict::kSilent,
+        fmt::format("{} of {} seeds do not answer at their bus port: {}", silent.count, survey.size(),
+                    silent.text),
+        std::string("start them in cluster mode, with the same secret and TLS, and open their bus ports") +
+            (is_majority ? "; CLUSTER BOOTSTRAP MAJORITY shows a plan without them" : "")};
+  }
+  if (us.wish.shards > present) {
+    return SurveyFinding{Verdict::kTooFew,
+                         fmt::format("{} shards are wanted of {} seeds", us.wish.shards, present),
+                         "name more seeds, or fewer shards"};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+SurveyFinding judge_survey(std::span<const SeedView> survey, const Surveyor& us) {
+  if (auto finding = judge_members(survey, us)) return std::move(*finding);
+  if (auto finding = find_unfit(survey)) return std::move(*finding);
+  if (auto finding = find_lack(survey, us)) return std::move(*finding);
+  if (!Named(survey, [&](const SeedView& view) { return view.heard && view.heard->id == us.id; })) {
+    return {Verdict::kNotASeed, "this node is none of the seeds, and they are in no cluster yet",
+            "CLUSTER DOCTOR at one of them tells why; CLUSTER BOOTSTRAP there forms it"};
+  }
+  const Named lower(survey, [&](const SeedView& view) {
+    return view.heard && view.heard->answer->would_plan && view.heard->id < us.id;
+  });
+  if (lower && !us.is_ordered)
+    return {Verdict::kAnotherPlans, "the plan is for the lowest id to make, of " + lower.text,
+            "CLUSTER DOCTOR there tells what it lacks"};
+  return {Verdict::kPlan, "the seeds have not all taken this node's plan yet",
+          "see in their logs whether they can write nodes.conf"};
+}
+
+Plan plan_for(std::span<const SeedView> survey, const Wish& wish) {
+  std::vector<Place> nodes;
+  Epoch newest;
+  const Memory* latest = nullptr;
+  for (const SeedView& view : survey) {
+    if (!view.heard) continue;
+    const Heard& heard = *view.heard;
+    nodes.push_back({heard.id, {heard.address.ip, heard.address.port, heard.address.bus_port}, 0});
+    newest = std::max(newest, heard.current_epoch);
+    const Memory& memory = heard.answer->memory;
+    if (memory.accepted > (latest != nullptr ? latest->accepted : Ballot{})) latest = &memory;
+  }
+  if (latest != nullptr) return latest->plan;
+  const std::size_t shards = std::min(wish.shards_or_default(), nodes.size());
+  return choose_plan(std::move(nodes), shards, newest.next());
+}
+
+}  // namespace skein::forming

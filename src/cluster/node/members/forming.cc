@@ -1,0 +1,372 @@
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/cluster/node/doctor.h>
+
+#include "members/forming.h"
+#include "members/newcomers.h"
+#include "members/seeds.h"
+#include "shown/decisions.h"
+#include "slots/epochs.h"
+#include "slots/owners.h"
+#include "slots/roles.h"
+
+namespace skein::member {
+
+namespace {
+
+using forming::Stage;
+using forming::SurveyVerdict;
+
+// A node without seeds asks those of a plan only while somebody speaks of it: a stranger may have brought it.
+constexpr seconds kAwakeFor{30};
+// Seeds that are started together come within this, and need no line in the log.
+constexpr seconds kToldAfter{3};
+constexpr seconds kMeetEvery{1};
+// Seeds that have all lost their files must not make a second cluster beside the rest of the first, whose
+// members look for them every two seconds (seeds.cc).
+constexpr milliseconds kUntilSought{2500};
+constexpr seconds kSoughtFor{10};
+// A newcomer hears of all members within this, after the last one.
+constexpr seconds kUntilAllAreKnown{1};
+// Spares that have chosen the same primary at once find that out within this.
+constexpr seconds kMayChooseAgain{15};
+
+}  // namespace
+
+std::size_t Forming::count_members() const {
+  std::size_t members = 0;
+  topology_.for_each_node([&](NodeIndex, const Node& node) { members += node.in_handshake() ? 0 : 1; });
+  return members;
+}
+
+// A node that has been in a cluster keeps its epoch, also when `redis-cli --cluster del-node` resets it.
+bool Forming::acts_by_itself() const {
+  return !settings_.wish.seeds.empty() && !was_reset_ && voter_.current_epoch == Epoch{};
+}
+
+forming::Answer Forming::standing() const {
+  const forming::Wish& wish = settings_.wish;
+  forming::Answer answer{.memory = memory_,
+                         .members = count_members(),
+                         .has_keys = keys_.total_keys() > 0,
+                         .is_loading = !data_.is_whole,
+                         .would_plan = acts_by_itself()};
+  for (std::uint16_t slot = 0; topology_.assigned_slots() > 0 && answer.cluster.is_none(); ++slot) {
+    if (const NodeIndex owner = topology_.owner({slot}); !owner.is_none())
+      answer.cluster = topology_.node(owner).id;
+  }
+  if (wish.seeds.empty()) return answer;
+  answer.seeds = wish.seeds.size();
+  answer.seeds_digest = forming::digest_of(wish.seeds);
+  answer.shards = wish.shards_or_default();
+  answer.replicas = wish.replicas;
+  return answer;
+}
+
+void Forming::remember(forming::Memory memory) {
+  if (memory == memory_) return;
+  memory_ = std::move(memory);
+  save_first();
+}
+
+// A question changes no slot and no epoch: that a plan is agreed on is believed only of a seed that this node
+// has called itself.
+std::string Forming::answer_to(const Arrival& arrival) {
+  if (arrival.packet.forming.empty()) return {};
+  const auto question = forming::parse_question(arrival.packet.forming);
+  if (!question) return {};
+  forming::Answer answer = standing();
+  if (answer.is_free()) {
+    if (forming::take_question(answer.memory, *question)) remember(answer.memory);
+    if (question->is_of_member) {
+      sought_ = arrival.now.mono;
+      seeker_ = fmt::format("{}:{}", arrival.origin.remote_ip, arrival.packet.port);
+    }
+    if (question->has_news || !question->plan.places.empty()) woken_ = arrival.now.mono;
+    if (question->has_news && planner_.question().ballot == forming::Ballot{}) uses_.seeds.hurry();
+  }
+  const NodeIndex asker = topology_.find(question->asker);
+  // The asker sends no more MEET after this, so a power cut must not take it back.
+  answer.knows_asker = !asker.is_none() && !health(asker).hearsay && outbox_.is_all_saved();
+  return forming::encode(answer);
+}
+
+void Forming::on_reset() {
+  was_reset_ = was_reset_ || count_members() > 1 || memory_.stage == Stage::kPlanned;
+  planner_.stop();
+  remember({});
+}
+
+std::vector<ServerAddress> Forming::seeds_to_ask(MonoTime now) const {
+  if (is_ordered()) return order_->wish.seeds;
+  const bool is_awake = woken_ != MonoTime{} && now - woken_ < kAwakeFor;
+  const bool has_no_seeds = settings_.wish.seeds.empty();
+  if (memory_.stage == Stage::kJoining && order_) return order_->wish.seeds;
+  if (!has_no_seeds || (memory_.stage != Stage::kPlanned && !is_awake)) return settings_.wish.seeds;
+  std::vector<ServerAddress> seeds;
+  for (const forming::Place& place : memory_.plan.places) seeds.push_back(place.address);
+  return seeds;
+}
+
+void Forming::advance(Now now) {
+  const bool is_apart = topology_.assigned_slots() == 0 && count_members() == 1;
+  const bool has_place = memory_.plan.place_of(self().id).has_value();
+  const bool seeks = is_apart && memory_.stage != Stage::kPlanned &&
+                     (is_ordered() || acts_by_itself() || has_place || memory_.stage == Stage::kJoining);
+  if (seeks) {
+    seek(now);
+  } else if (memory_.stage == Stage::kPlanned) {
+    carry_out_plan(now);
+  } else {
+    planner_.stop();
+    note_obstacle(find_own_obstacle(is_apart), now);
+    if (memory_.stage == Stage::kJoining) finish_joining(now);
+    if (memory_.stage == Stage::kSpare) stand_by(now);
+    if (memory_.stage == Stage::kNone && !is_apart) remember({});
+    if (is_ordered()) end_order(std::string("This node is in a cluster now\n"), now.mono);
+  }
+  std::optional<forming::Question> question;
+  if (seeks || memory_.stage == Stage::kPlanned || memory_.stage == Stage::kJoining) {
+    question = planner_.question();
+    question->asker = self().id;
+    question->has_news = memory_.stage == Stage::kPlanned;
+  }
+  uses_.seeds.ask(seeds_to_ask(now.mono), std::move(question), now.mono);
+}
+
+void Forming::seek(Now now) {
+  if (!standing().is_free() || learn_plan(now)) return;
+  const auto survey = uses_.seeds.survey();
+  forming::Wish wish = is_ordered() ? order_->wish : settings_.wish;
+  wish.seeds = seeds_to_ask(now.mono);
+  // The survey is still of other seeds.
+  if (wish.seeds.empty() || !std::ranges::equal(wish.seeds, survey, {}, {}, &forming::SeedView::seed))
+    return note_obstacle(std::nullopt, now);
+  const bool by_majority = is_ordered() && order_->given.by_majority;
+  const forming::Surveyor us{self().id, wish,
+                             by_majority ? forming::Quorum::kMajority : forming::Quorum::kAll, is_ordered()};
+  forming::SurveyFinding finding = forming::judge_survey(survey, us);
+  if (finding.verdict == SurveyVerdict::kPlan && !us.is_ordered && sought_ != MonoTime{} &&
+      now.mono - sought_ < kSoughtFor) {
+    finding = {
+        SurveyVerdict::kOtherCluster,
+        fmt::format("{} is in a cluster that has these seeds, and may have its data", seeker_),
+        "CLUSTER DOCTOR there tells what is left of that; CLUSTER BOOTSTRAP COMMIT here forms a new, empty one"};
+  }
+  note_obstacle(finding, now);
+  // A seed that is slow may be the one that tells of another cluster.
+  const bool is_settled = uses_.seeds.is_complete() || now.mono - obstacle_since_ >= kToldAfter;
+  const bool is_followed = us.is_ordered && follow_order(finding, now);
+  const bool may_join = us.is_ordered ? is_followed : is_settled;
+  const bool may_plan =
+      us.is_ordered ? is_followed : acts_by_itself() && now.mono - shared_.started >= kUntilSought;
+  if (may_join && finding.verdict == SurveyVerdict::kJoin) join(finding, now);
+  if (may_plan && finding.verdict == SurveyVerdict::kPlan) return plan(us, now);
+  planner_.stop();
+}
+
+bool Forming::learn_plan(Now now) {
+  if (is_ordered() && !order_->given.commits) return false;
+  for (const forming::SeedView& view : uses_.seeds.survey()) {
+    if (!view.heard || !view.heard->answer || view.heard->answer->memory.stage != Stage::kPlanned) continue;
+    const forming::Plan& plan = view.heard->answer->memory.plan;
+    // With such an epoch this node has had its place already, and was reset since.
+    if (!plan.place_of(self().id) || voter_.current_epoch >= plan.first_epoch) continue;
+    take_place(plan, now);
+    return true;
+  }
+  return false;
+}
+
+void Forming::plan(const forming::Surveyor& us, Now now) {
+  if (now.mono < rests_until_) return;
+  switch (planner_.on_survey(uses_.seeds.survey(), us, memory_)) {
+    case forming::Planner::Step::kWait: break;
+    case forming::Planner::Step::kAsk: {
+      forming::Memory memory = memory_;
+      // The question leaves behind this save: after a restart no ballot may be used for another plan.
+      forming::take_question(memory, planner_.question());
+      remember(std::move(memory));
+      if (memory_.promised != planner_.question().ballot) planner_.stop();
+      break;
+    }
+    case forming::Planner::Step::kOutbid:
+      // An operator's order comes back sooner than a node's own attempt, and so wins.
+      rests_until_ = now.mono + milliseconds(us.is_ordered ? random_.below(300) : 1000 + random_.below(2000));
+      break;
+    case forming::Planner::Step::kAgreed: take_place(forming::Plan(planner_.question().plan), now); break;
+  }
+}
+
+void Forming::take_place(const forming::Plan& plan, Now now) {
+  planner_.stop();
+  const auto place = plan.place_of(self().id);
+  // A plan that was made without this node is only made known; the node joins when it is carried out.
+  remember({.stage = Stage::kPlanned, .plan = plan});
+  if (place) uses_.epochs.assign_epoch(kSelf, {plan.first_epoch.value + *place});
+  // No election may come to the epoch of a primary that is late.
+  uses_.epochs.learn_current_epoch({plan.first_epoch.value + plan.places.size() - 1});
+  if (place && *place < plan.shards) {
+    uses_.decisions.set_slot_verdict("kPlanned");
+    const auto [first, last] = plan.slots_of(*place);
+    for (std::uint16_t slot = first.value; slot <= last.value; ++slot) uses_.owners.move_slot({slot}, kSelf);
+  }
+  uses_.decisions.decide(EventLevel::kNotice, "kPlanAgreed",
+                         fmt::format("The seeds have agreed on a cluster of {} shards and {} nodes",
+                                     plan.shards, plan.places.size()),
+                         now);
+  if (is_ordered())
+    end_order(plan.describe() + "The nodes have agreed on this plan, and carry it out now\n", now.mono);
+}
+
+// A MEET may be lost at either end, which leaves a node that knows the other and is not known there.
+template <typename Wanted>
+bool Forming::meet_seeds(Wanted&& wanted, MonoTime now) {
+  const bool is_due = met_ == MonoTime{} || now - met_ >= kMeetEvery;
+  bool is_known = false;
+  bool is_lacking = false;
+  for (const forming::SeedView& view : uses_.seeds.survey()) {
+    if (!view.heard || view.heard->id == self().id || !wanted(*view.heard)) continue;
+    const forming::Heard& heard = *view.heard;
+    const NodeIndex index = topology_.find(heard.id);
+    // A redis-server does not say whom it knows, but it calls those.
+    const bool is_mutual =
+        !index.is_none() && (heard.answer ? heard.answer->knows_asker : !links(index).in.is_none());
+    (is_mutual ? is_known : is_lacking) = true;
+    if (is_mutual || !is_due) continue;
+    uses_.newcomers.meet(heard.address, now);
+    met_ = now;
+  }
+  return is_known && !is_lacking;
+}
+
+// A node that has not heard of the plan must not be met: as a member it would take no place in it. Nor one
+// that was reset and is in another cluster now. A member drops the plan only when it knows all primaries.
+bool Forming::has_its_place(const forming::Heard& heard) const {
+  if (!memory_.plan.place_of(heard.id) || !heard.answer) return false;
+  const forming::Answer& its = *heard.answer;
+  if (its.memory.stage == Stage::kPlanned) return its.memory.plan == memory_.plan;
+  const bool joins_no_two =
+      self().slot_count == 0 && (count_members() == 1 || !topology_.find(its.cluster).is_none());
+  return its.members > 1 && (its.knows_asker || joins_no_two);
+}
+
+// The planned primaries whose slots have no owner here, for people.
+std::string Forming::name_lacking_primaries() const {
+  std::string lacking;
+  const forming::Plan& plan = memory_.plan;
+  for (std::size_t shard = 0; shard < plan.shards; ++shard) {
+    if (!topology_.owner(plan.slots_of(shard).first).is_none()) continue;
+    const forming::Place& place = plan.places[shard];
+    lacking += " " + place.address.text();
+    for (const forming::SeedView& view : uses_.seeds.survey()) {
+      const auto& heard = view.heard;
+      if (!heard || heard->address.ip != place.address.host || heard->address.port != place.address.port)
+        continue;
+      if (heard->id != place.id) {
+        lacking += " (gone for good: a new node is there)";
+      } else if (heard->answer && heard->answer->members > 1 && !has_its_place(*heard)) {
+        lacking += " (in a cluster without this node, which CLUSTER RESET HARD and a restart make a new one)";
+      }
+    }
+  }
+  return lacking;
+}
+
+void Forming::carry_out_plan(Now now) {
+  const forming::Plan& plan = memory_.plan;
+  const auto place = plan.place_of(self().id);
+  const bool is_known =
+      meet_seeds([&](const forming::Heard& heard) { return has_its_place(heard); }, now.mono) ||
+      (place && plan.places.size() == 1);
+  const bool is_unused = self().is_primary() && self().slot_count == 0 && keys_.total_keys() == 0;
+  if (place && *place >= plan.shards && is_unused) {
+    const NodeIndex primary = topology_.find(plan.places[plan.places[*place].shard].id);
+    if (!primary.is_none() && topology_.node(primary).is_voter()) {
+      uses_.roles.become_replica_of(primary, Successor::kStranger, now.mono);
+      followed_ = now.mono;
+    }
+  }
+  // A primary that is late learns of its slots from the plan alone, so every member keeps that until then.
+  if (const std::string lacking = name_lacking_primaries(); !lacking.empty()) {
+    return note_obstacle(
+        {{SurveyVerdict::kUnderWay, "the plan has primaries that have not come:" + lacking,
+          "start them with their nodes.conf, and open their bus ports; if they are gone for good, "
+          "redis-cli --cluster fix gives their slots to others"}},
+        now);
+  }
+  note_obstacle(std::nullopt, now);
+  const bool is_awaited = std::ranges::any_of(uses_.seeds.survey(), [&](const forming::SeedView& view) {
+    const auto& heard = view.heard;
+    return heard && heard->answer && heard->answer->is_free() && plan.place_of(heard->id) &&
+           heard->current_epoch < plan.first_epoch;
+  });
+  if (!is_known || is_awaited) return;
+  remember({.stage = self().slot_count == 0 && self().is_primary() ? Stage::kSpare : Stage::kNone});
+}
+
+void Forming::join(const forming::SurveyFinding& finding, Now now) {
+  if (memory_.stage != Stage::kJoining) {
+    forming::Memory memory = memory_;
+    memory.stage = Stage::kJoining;
+    remember(std::move(memory));
+    uses_.decisions.decide(EventLevel::kNotice, "kJoin", "This node joins " + finding.reason, now);
+  }
+  const NodeId& member = uses_.seeds.survey()[finding.member].heard->id;
+  (void)meet_seeds([&](const forming::Heard& heard) { return heard.id == member; }, now.mono);
+  if (is_ordered()) end_order("This node joins " + finding.reason + "\n", now.mono);
+}
+
+// Only seeds that this node has come to know are met: another one may be of another cluster.
+void Forming::finish_joining(Now now) {
+  const auto is_member = [&](const forming::Heard& heard) { return !topology_.find(heard.id).is_none(); };
+  if (meet_seeds(is_member, now.mono) || seeds_to_ask(now.mono).empty()) remember({.stage = Stage::kSpare});
+}
+
+void Forming::stand_by(Now now) {
+  const bool has_chosen = followed_ != MonoTime{} && now.mono - followed_ < kMayChooseAgain;
+  const bool is_used =
+      self().is_replica() ? !has_chosen
+                          : self().slot_count > 0 || !topology_.importing().empty() || keys_.total_keys() > 0;
+  if (is_used) return remember({});
+  if (std::exchange(members_seen_, topology_.node_count()) != topology_.node_count())
+    rests_until_ = now.mono + kUntilAllAreKnown;
+  const bool knows_cluster = shared_.state == ClusterState::kOk || topology_.assigned_slots() == kSlotCount;
+  if (now.mono < rests_until_ || !knows_cluster) return;
+  // Of two replicas that are one too many, one leaves first, and the other sees that.
+  rests_until_ = now.mono + milliseconds(300 + random_.below(1500));
+  const NodeIndex primary = forming::choose_primary_in_need(topology_, settings_.wish.replicas);
+  if (primary.is_none()) return;
+  uses_.decisions.decide(EventLevel::kNotice, "kFollowInNeed",
+                         fmt::format("{} needs a replica, and this node follows it",
+                                     name_node(topology_.node(primary))),
+                         now);
+  uses_.roles.become_replica_of(primary, Successor::kStranger, now.mono);
+  followed_ = now.mono;
+}
+
+std::optional<forming::SurveyFinding> Forming::find_own_obstacle(bool is_apart) const {
+  if (memory_.stage == Stage::kJoining)
+    return {{SurveyVerdict::kUnderWay, "the seeds do not know this node yet", "open its bus port to them"}};
+  if (!is_apart || settings_.wish.seeds.empty()) return std::nullopt;
+  return {{SurveyVerdict::kNotASeed, "this node has been in a cluster, and does nothing by itself",
+           "CLUSTER BOOTSTRAP COMMIT"}};
+}
+
+void Forming::note_obstacle(std::optional<forming::SurveyFinding> finding, Now now) {
+  if (!finding || !obstacle_ || finding->reason != obstacle_->reason) {
+    obstacle_since_ = now.mono;
+    is_obstacle_told_ = false;
+  }
+  obstacle_ = std::move(finding);
+  if (!obstacle_ || now.mono - obstacle_since_ < kToldAfter || std::exchange(is_obstacle_told_, true)) return;
+  uses_.decisions.decide(EventLevel::kWarning, "kNotFormed",
+                         fmt::format("The cluster is not formed yet: {}. Cure: {}", obstacle_->reason,
+                                     obstacle_->cure),
+                         now);
+}
+
+}  // namespace skein::member

@@ -1,0 +1,86 @@
+// CLUSTER BOOTSTRAP: its words as an order, and the wait for the outcome.
+#include <skein/base/text.h>
+#include <skein/command/grammar.h>
+
+#include "family.h"
+
+namespace skein {
+
+namespace {
+
+Result<std::size_t> count_at(const Call& call, std::size_t at, std::uint64_t least) {
+  const auto count = at < call.size() ? parse_uint64(call.arg(at)) : std::nullopt;
+  if (count && *count >= least && *count <= kMostSeeds) return *count;
+  return Error(
+      fmt::format("ERR {} needs a number from {} to {}", to_upper(call.arg(at - 1)), least, kMostSeeds));
+}
+
+Result<BootstrapOrder> read_order(const Call& call) {
+  BootstrapOrder order;
+  bool is_dry = false;
+  for (std::size_t at = 2; at < call.size(); ++at) {
+    const bool is_shards = call.is_word(at, "shards");
+    if (call.is_word(at, "dryrun")) {
+      is_dry = true;
+    } else if (call.is_word(at, "commit")) {
+      order.commits = true;
+    } else if (call.is_word(at, "majority")) {
+      order.by_majority = true;
+    } else if (is_shards || call.is_word(at, "replicas")) {
+      const auto count = count_at(call, ++at, is_shards ? 1 : 0);
+      if (!count) return count.error();
+      (is_shards ? order.shards : order.replicas) = *count;
+    } else if (call.is_word(at, "seeds") && order.seeds.empty()) {
+      // No other word has a colon.
+      do {
+        auto seed = parse_seed(++at < call.size() ? call.arg(at) : "");
+        if (!seed) return Error("ERR " + seed.error().message());
+        if (order.seeds.size() == kMostSeeds)
+          return Error(fmt::format("ERR There may be {} seeds at most", kMostSeeds));
+        order.seeds.push_back(std::move(*seed));
+      } while (at + 1 < call.size() && call.arg(at + 1).find(':') != std::string_view::npos);
+    } else {
+      return Error(std::string(errors::kSyntax));
+    }
+  }
+  if (is_dry && order.commits) return Error(std::string(errors::kSyntax));
+  return order;
+}
+
+void bootstrap(Call& call, ClusterNode& member) {
+  const auto order = read_order(call);
+  if (!order) return call.reply.error(order.error().message());
+  if (call.origin != CallOrigin::kClient)
+    return call.reply.error(
+        "ERR CLUSTER BOOTSTRAP waits for other nodes, and cannot be part of a transaction");
+  const BootstrapOutcome outcome = member.bootstrap(*order, call.now);
+  if (outcome) return conclude(call, *outcome, [&] { call.reply.verbatim("txt", **outcome); });
+  services_of(call).cluster_actions->carry_out_command();
+  call.suspend(SuspendReason::kSeeds);
+}
+
+constexpr ArgSpec kBootstrapHow[] = {{.name = "dryrun", .type = ArgType::kPureToken, .token = "DRYRUN"},
+                                     {.name = "commit", .type = ArgType::kPureToken, .token = "COMMIT"}};
+constexpr ArgSpec kBootstrapArgs[] = {
+    {.name = "how", .type = ArgType::kOneOf, .flags = arg_flag::kOptional, .arguments = kBootstrapHow},
+    {.name = "majority", .type = ArgType::kPureToken, .token = "MAJORITY", .flags = arg_flag::kOptional},
+    {.name = "shards", .type = ArgType::kInteger, .token = "SHARDS", .flags = arg_flag::kOptional},
+    {.name = "replicas", .type = ArgType::kInteger, .token = "REPLICAS", .flags = arg_flag::kOptional},
+    {.name = "host:port", .token = "SEEDS", .flags = arg_flag::kOptional | arg_flag::kMultiple}};
+
+}  // namespace
+
+constexpr CommandSpec kClusterBootstrap{
+    .name = "BOOTSTRAP",
+    .summary = "Shows a plan for a cluster of the seeds; with COMMIT they agree on it and carry it out.",
+    .complexity = "O(N^2) where N is the number of seeds",
+    .since = "7.0.0",
+    .group = Group::kCluster,
+    .arity = at_least(2),
+    .flags = kEditFlags | flag::kNoScript,
+    .args = kBootstrapArgs,
+    .tips = {"nondeterministic_output"},
+    .handler = on_member<bootstrap>,
+};
+
+}  // namespace skein

@@ -1,0 +1,176 @@
+#include "check_runs.h"
+
+#include <array>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/base/server_address.h>
+#include <skein/base/text.h>
+#include <skein/net/dialer.h>
+#include <skein/net/tls.h>
+#include <skein/resp/request_text.h>
+#include <skein/server/checking/config_check.h>
+#include <skein/server/checking/takeover_check.h>
+
+#include "config_files.h"
+#include "node/certificates.h"
+
+namespace skein {
+
+namespace {
+
+constexpr seconds kPatience{10};
+// A page of SCAN with long keys.
+constexpr std::size_t kLargestReply = std::size_t{256} << 20;
+constexpr std::size_t kMostReplyParts = std::size_t{1} << 20;
+
+CheckedConfig check_on_disk(const CommandLine& command_line,
+                            const std::optional<std::string>& standard_input) {
+  const std::string here = DiskConfigFiles().directory();
+  return check_config(command_line, standard_input, [&] { return std::make_unique<ConfigFilesFrom>(here); });
+}
+
+std::vector<std::string> warnings_of(const CheckedConfig& checked) {
+  std::vector<std::string> lines;
+  if (!checked.loaded) return lines;
+  for (const ConfigNotice& warning : checked.loaded->warnings)
+    lines.push_back(warning.origin.str() + ": " + warning.text);
+  return lines;
+}
+
+// Goes into `dir`, from where the server finds them.
+Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings) {
+  if (auto entered = DiskConfigFiles().enter_directory(settings.dir); !entered)
+    return entered.error().within(settings.dir);
+  Certificates::Found found = Certificates::look(tls_options(settings), {});
+  if (found.context == nullptr) return Error(found.trouble);
+  return std::move(found.context);
+}
+
+Result<void> check_named_files(const Settings& settings) {
+  const auto log_folder = (std::filesystem::path(settings.dir) / settings.logfile).parent_path();
+  if (std::error_code unseen; !std::filesystem::is_directory(log_folder, unseen))
+    return Error("logfile: there is no folder " + log_folder.string());
+  if (!settings.uses_tls()) return {};
+  const auto certificates = read_certificates(settings);
+  return certificates ? Result<void>{} : certificates.error();
+}
+
+// One connection that blocks.
+class AskedServer {
+ public:
+  // It is called as a replica with these settings would call it.
+  Result<void> connect(const ServerAddress& address, const Settings& settings) {
+    const bool uses_tls =
+        address.port == settings.tls_port || (settings.tls_replication && address.port != settings.port);
+    if (uses_tls) {
+      auto certificates = read_certificates(settings);
+      if (!certificates) return certificates.error();
+      Tls::of(loop_.get_executor()).use(std::move(*certificates));
+    }
+    DialledNow dialled = dial_now(loop_.get_executor(), address.host, address.port, {.uses_tls = uses_tls},
+                                  read_boot_clock() + kPatience);
+    if (dialled.end == DialEnd::kNameUnknown) return Error("the name is not found");
+    if (dialled.end == DialEnd::kNoHandshake) return Error("the TLS handshake fails");
+    if (dialled.end != DialEnd::kConnected) return Error("nobody takes a connection there");
+    stream_ = std::move(dialled.stream);
+    return log_in(settings);
+  }
+
+  Result<std::vector<Reply>> ask(const std::vector<AskedWords>& requests) {
+    const Error silent("the connection is lost, or no answer comes; does that port want TLS?");
+    const MonoTime deadline = read_boot_clock() + kPatience;
+    std::string bytes;
+    for (const AskedWords& words : requests) {
+      request_text::append_head(bytes, '*', words.size());
+      for (const std::string_view word : words) request_text::append_word(bytes, word);
+    }
+    if (!stream_.write_all(bytes, deadline)) return silent;
+    std::vector<Reply> replies;
+    std::array<char, 65536> buffer;
+    while (replies.size() < requests.size()) {
+      asio::error_code error;
+      const std::size_t got = stream_.read(buffer, error);
+      if (got == 0 && (!would_block(error) || !stream_.wait_readable(deadline))) return silent;
+      const auto read =
+          reader_.read({buffer.data(), got}, [&](const Reply& reply) { replies.push_back(reply); });
+      if (!read) return read.error().within("it does not speak as redis-server does");
+    }
+    return replies;
+  }
+
+ private:
+  Result<void> log_in(const Settings& settings) {
+    const char* const given = std::getenv("REDISCLI_AUTH");
+    // The user that replicas log in as seldom has the rights for this.
+    AskedWords words{"AUTH", given != nullptr ? std::string_view(given) : settings.requirepass};
+    if (words[1].empty()) {
+      words[1] = settings.masterauth;
+      if (!settings.masteruser.empty()) words.insert(words.begin() + 1, settings.masteruser);
+    }
+    if (words.back().empty()) return {};
+    const auto replies = ask({words});
+    if (!replies) return replies.error();
+    // A server without a password says so, and serves.
+    const Reply& reply = replies->front();
+    if (reply.kind != Reply::Kind::kError || reply.text.starts_with("ERR AUTH")) return {};
+    return Error("it answers AUTH with " + quote(reply.text));
+  }
+
+  asio::io_context loop_;
+  ByteStream stream_;
+  ReplyReader reader_{kLargestReply, kMostReplyParts};
+};
+
+Result<TakeoverFindings> ask_server(const std::string& named, const Settings& settings) {
+  const auto address = parse_server_address(named);
+  if (!address) return address.error();
+  AskedServer server;
+  if (auto connected = server.connect(*address, settings); !connected) return connected.error();
+  return check_takeover([&](const std::vector<AskedWords>& requests) { return server.ask(requests); });
+}
+
+}  // namespace
+
+int run_config_check(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
+  CheckedConfig checked = check_on_disk(command_line, standard_input);
+  if (checked.loaded) {
+    if (auto files = check_named_files(checked.loaded->config.settings()); !files)
+      checked.faults.push_back(files.error().message());
+  }
+  for (const std::string& warning : warnings_of(checked)) fmt::print(stderr, "warning: {}\n", warning);
+  for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
+  return checked.faults.empty() ? 0 : 1;
+}
+
+int run_takeover_check(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
+  std::signal(SIGPIPE, SIG_IGN);
+  CheckedConfig checked = check_on_disk(command_line, standard_input);
+  const Config config = checked.loaded ? checked.loaded->config : Config();
+  auto found = ask_server(command_line.checked_server, config.settings());
+  if (!found) {
+    for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
+    const bool wants_password = found.error().message().find("NOAUTH") != std::string::npos;
+    fmt::print(stderr, "{} cannot be checked: {}{}\n", command_line.checked_server, found.error().message(),
+               wants_password ? ". Name its configuration file, or set REDISCLI_AUTH" : "");
+    return 2;
+  }
+  if (found->is_sentinel) {
+    CommandLine of_sentinel = command_line;
+    of_sentinel.sentinel = true;
+    checked = check_on_disk(of_sentinel, standard_input);
+  }
+  found->obstacles.insert(found->obstacles.end(), checked.faults.begin(), checked.faults.end());
+  for (std::string& warning : warnings_of(checked)) found->notes.push_back(std::move(warning));
+  if (command_line.config_file.empty() && !found->config_file.empty())
+    found->unchecked.push_back(fmt::format("its file: run this on its machine, with {} behind the address",
+                                           quote(found->config_file)));
+  fmt::print("{}", found->text());
+  return found->exit_code();
+}
+
+}  // namespace skein

@@ -1,0 +1,17 @@
+// --check-config and --check-takeover with this machine's disk and network. Each prints what it finds, and
+// gives the exit code.
+#pragma once
+
+#include <optional>
+#include <string>
+
+namespace skein {
+
+struct CommandLine;
+
+[[nodiscard]] int run_config_check(const CommandLine& command_line,
+                                   const std::optional<std::string>& standard_input);
+[[nodiscard]] int run_takeover_check(const CommandLine& command_line,
+                                     const std::optional<std::string>& standard_input);
+
+}  // namespace skein

@@ -1,0 +1,59 @@
+#include <skein/server/checking/config_check.h>
+
+#include <skein/base/text.h>
+#include <skein/command/command.h>
+#include <skein/command/users/declarations.h>
+#include <skein/commands/renaming.h>
+#include <skein/commands/table.h>
+
+namespace skein {
+
+namespace {
+
+// Empties the line that the fault names. False where it names none of this file.
+bool blank_line(std::string& text, const std::string& file, std::string_view fault) {
+  if (file.empty() || !fault.starts_with(file + ":")) return false;
+  fault.remove_prefix(file.size() + 1);
+  const auto number = parse_uint64(fault.substr(0, fault.find(':')));
+  if (!number) return false;
+  std::size_t begin = 0;
+  for (std::uint64_t line = 1; line < *number; ++line) begin = text.find('\n', begin) + 1;
+  const std::size_t length = std::min(text.find('\n', begin), text.size()) - begin;
+  text.erase(begin, length);
+  return length > 0;
+}
+
+}  // namespace
+
+std::span<const CommandSpec* const> commands_of(const CommandLine& command_line) {
+  return command_line.sentinel ? all_sentinel_specs() : all_command_specs();
+}
+
+Result<void> check_with_commands(const LoadedConfig& loaded, const CommandLine& command_line) {
+  CommandTable commands(commands_of(command_line));
+  if (auto renamed = rename_commands(commands, loaded.renamed_commands); !renamed) return renamed;
+  const auto users = users_at_start(loaded, commands);
+  return users ? Result<void>{} : users.error();
+}
+
+CheckedConfig check_config(const CommandLine& command_line, const std::optional<std::string>& standard_input,
+                           const std::function<std::unique_ptr<ConfigFiles>()>& files) {
+  const std::string& file = command_line.config_file;
+  auto text = file.empty() ? std::string() : files()->read(file);
+  if (!text) return {{"can't open config file '" + file + "': " + text.error().message()}, std::nullopt};
+  CheckedConfig checked;
+  do {
+    const auto disk = files();
+    auto loaded = load_config(*text, command_line, standard_input, *disk);
+    const Result<void> sound = loaded ? check_with_commands(*loaded, command_line) : loaded.error();
+    if (loaded) {
+      loaded->config.found_directory(disk->directory());
+      checked.loaded = std::move(*loaded);
+    }
+    if (sound) break;
+    checked.faults.push_back(sound.error().message());
+  } while (blank_line(*text, file, checked.faults.back()));
+  return checked;
+}
+
+}  // namespace skein

@@ -1,0 +1,244 @@
+#include <skein/server/checking/takeover_check.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <skein/base/text.h>
+#include <skein/command/command.h>
+#include <skein/command/later_commands.h>
+#include <skein/command/users/declarations.h>
+#include <skein/commands/table.h>
+#include <skein/config/config.h>
+#include <skein/config/later_directives.h>
+
+namespace skein {
+
+namespace {
+
+using InfoFields = std::map<std::string, std::string, std::less<>>;
+
+InfoFields fields_in(std::string_view info) {
+  InfoFields fields;
+  while (!info.empty()) {
+    const std::string_view line = info.substr(0, info.find_first_of("\r\n"));
+    info.remove_prefix(std::min(line.size() + 1, info.size()));
+    if (const auto colon = line.find(':'); colon != std::string_view::npos)
+      fields.emplace(line.substr(0, colon), line.substr(colon + 1));
+  }
+  return fields;
+}
+
+// Of "calls=3,usec=9".
+std::string_view first_value_in(std::string_view pairs) {
+  pairs = pairs.substr(0, pairs.find(','));
+  return pairs.substr(pairs.find('=') + 1);
+}
+
+// What another server says is printed on a terminal.
+std::string shown_word(std::string_view text) { return quote(text.substr(0, 100)); }
+
+class TakeoverCheck {
+ public:
+  explicit TakeoverCheck(const Ask& ask) : ask_(ask) {}
+
+  Result<TakeoverFindings> run() {
+    const auto info = ask_({{"INFO", "everything"}});
+    if (!info) return info.error();
+    if (info->front().kind != Reply::Kind::kText)
+      return Error("it answers INFO with " + shown_word(info->front().text));
+    info_ = fields_in(info->front().text);
+    const bool is_valkey = info_.contains("valkey_version");
+    const std::string mode = info_[info_.contains("server_mode") ? "server_mode" : "redis_mode"];
+    found_.server = fmt::format("{} {}, mode {}", is_valkey ? "Valkey" : "Redis",
+                                info_[is_valkey ? "valkey_version" : "redis_version"], mode);
+    found_.config_file = info_["config_file"];
+    found_.is_sentinel = mode == "sentinel";
+    if (found_.is_sentinel) return std::move(found_);
+    check_commands();
+    check_settings();
+    check_users();
+    const bool has_modules = check_modules();
+    if (mode == "cluster") check_cluster();
+    // Beside modules only arrays have a type of their own.
+    const auto arrays = ask_one({"COMMAND", "INFO", "ARSET"}, "");
+    if (has_modules || !arrays || (!arrays->parts.empty() && arrays->parts[0].kind != Reply::Kind::kNull))
+      check_keys();
+    return std::move(found_);
+  }
+
+ private:
+  // Nothing where it is refused; `subject` then counts as not checked.
+  std::optional<Reply> ask_one(const AskedWords& words, std::string_view subject) {
+    auto replies = ask_({words});
+    if (replies && replies->front().kind != Reply::Kind::kError) return std::move(replies->front());
+    if (!subject.empty()) {
+      found_.unchecked.push_back(
+          fmt::format("{}: {} gets {}", subject, words[0],
+                      shown_word(replies ? replies->front().text : replies.error().message())));
+    }
+    return std::nullopt;
+  }
+
+  void check_commands() {
+    constexpr std::string_view kPrefix = "cmdstat_";
+    for (const auto& [field, figures] : info_) {
+      if (!field.starts_with(kPrefix)) continue;
+      const std::string name = field.substr(kPrefix.size());
+      const std::size_t bar = name.find('|');
+      const std::string_view whole = name;
+      const std::array words{whole.substr(0, bar), whole.substr(bar + 1)};
+      const bool is_here =
+          commands_.resolve_original(std::span(words).first(bar == std::string::npos ? 1 : 2)) != nullptr;
+      if (is_here || first_value_in(figures) == "0") continue;
+      const LaterCommand* const later = find_later_command(name);
+      const bool is_optional = later != nullptr && later->is_optional;
+      (is_optional ? found_.notes : found_.obstacles)
+          .push_back(fmt::format("command {}, with {} calls: {}{}", shown_word(name), first_value_in(figures),
+                                 later != nullptr ? describe(*later) : "Skein does not have it",
+                                 is_optional ? ". Clients mostly go on without it" : ""));
+    }
+  }
+
+  void check_settings() {
+    const auto all = ask_one({"CONFIG", "GET", "*"}, "settings");
+    if (!all) return;
+    Config config;
+    std::vector<std::string> unknown;
+    for (std::size_t i = 0; i + 1 < all->parts.size(); i += 2) {
+      const std::string& name = all->parts[i].text;
+      const std::string& value = all->parts[i + 1].text;
+      const Directive* const row = find_directive(name);
+      const LaterDirective* const later = find_later_directive(name);
+      if (value.empty() || (row != nullptr && (!row->has_value() || row->alias == name))) continue;
+      if (row != nullptr) {
+        if (auto set = config.set(*row, value); !set) {
+          found_.obstacles.push_back(fmt::format("setting {}{}: {}", name,
+                                                 row->is(kSensitive) ? "" : " " + shown_word(value),
+                                                 set.error().message()));
+        }
+      } else if (later == nullptr) {
+        unknown.push_back(shown_word(name));
+      } else if (judge_later_line(*later, std::span(&value, 1)) == LaterVerdict::kRefused) {
+        found_.obstacles.push_back(
+            fmt::format("setting {} {}: here {}", name, shown_word(value), later->lacking));
+      }
+    }
+    if (!unknown.empty())
+      found_.notes.push_back(
+          fmt::format("settings that must not stand in Skein's file: {}", fmt::join(unknown, ", ")));
+  }
+
+  void check_users() {
+    const auto users = ask_one({"ACL", "LIST"}, "users");
+    if (!users) return;
+    Config config;
+    (void)config.set("aclfile", "ACL LIST");
+    std::string text;
+    for (const Reply& line : users->parts) text += line.text + "\n";
+    const auto parsed = parse_user_file(text, config.settings(), commands_);
+    if (parsed) return;
+    const std::string& faults = parsed.error().message();
+    found_.obstacles.push_back("users: " + faults.substr(0, faults.rfind(" WARNING: ACL errors")));
+  }
+
+  // True where there may be keys of modules.
+  bool check_modules() {
+    const auto modules = ask_one({"MODULE", "LIST"}, "modules");
+    if (!modules) return true;
+    bool has_types = false;
+    for (const Reply& module : modules->parts) {
+      // Valkey's scripts run in a module.
+      if (module.field("name") == "lua") continue;
+      has_types = true;
+      found_.notes.push_back(fmt::format(
+          "module {}: Skein has no modules, which matters where its keys or commands are named here",
+          shown_word(module.field("name"))));
+    }
+    return has_types;
+  }
+
+  void check_cluster() {
+    for (const auto& [field, figures] : info_) {
+      if (is_database(field) && field != "db0")
+        found_.obstacles.push_back(
+            fmt::format("{} keys in {}: a cluster has database 0 alone", first_value_in(figures), field));
+    }
+    const auto nodes = ask_one({"CLUSTER", "NODES"}, "slots");
+    if (nodes &&
+        (nodes->text.find("->-") != std::string::npos || nodes->text.find("-<-") != std::string::npos))
+      found_.obstacles.emplace_back(
+          "slots are being moved: let that end first, see redis-cli --cluster check");
+  }
+
+  static bool is_database(std::string_view field) {
+    return field.starts_with("db") && parse_uint64(field.substr(2));
+  }
+
+  void check_keys() {
+    (void)ask_one({"READONLY"}, "");  // a cluster's replica sends the asker away otherwise
+    std::map<std::string, std::pair<std::uint64_t, std::string>> by_type;  // how many, and the first
+    for (const auto& [field, figures] : info_) {
+      if (!is_database(field)) continue;
+      if (!ask_one({"SELECT", std::string_view(field).substr(2)}, "keys")) continue;
+      std::string cursor = "0";
+      do {
+        const auto page = ask_one({"SCAN", cursor, "COUNT", "1000"}, "keys");
+        if (!page || page->parts.size() != 2) return;
+        cursor = page->parts[0].text;
+        if (!count_types(page->parts[1].parts, by_type)) return;
+      } while (cursor != "0");
+    }
+    for (const auto& [type, keys] : by_type) {
+      found_.obstacles.push_back(fmt::format("{} keys of type {}, such as {}: Skein cannot hold them",
+                                             keys.first, shown_word(type), shown_word(keys.second)));
+    }
+  }
+
+  bool count_types(const std::vector<Reply>& keys,
+                   std::map<std::string, std::pair<std::uint64_t, std::string>>& by_type) {
+    constexpr std::array<std::string_view, 7> kHere{"string", "list",   "set", "zset",
+                                                    "hash",   "stream", "none"};
+    std::vector<AskedWords> requests;
+    requests.reserve(keys.size());
+    for (const Reply& key : keys) requests.push_back({"TYPE", key.text});
+    const auto types = ask_(requests);
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if (!types || (*types)[i].kind == Reply::Kind::kError) {
+        found_.unchecked.push_back("keys: TYPE gets " +
+                                   shown_word(types ? (*types)[i].text : types.error().message()));
+        return false;
+      }
+      const std::string& type = (*types)[i].text;
+      if (std::ranges::find(kHere, type) == kHere.end())
+        ++by_type.try_emplace(type, 0, keys[i].text).first->second.first;
+    }
+    return true;
+  }
+
+  const Ask& ask_;
+  const CommandTable commands_{all_command_specs()};
+  InfoFields info_;
+  TakeoverFindings found_;
+};
+
+}  // namespace
+
+Result<TakeoverFindings> check_takeover(const Ask& ask) { return TakeoverCheck(ask).run(); }
+
+std::string TakeoverFindings::text() const {
+  std::string text = server + "\n";
+  for (const auto& [title, lines] :
+       {std::pair{"In the way", &obstacles}, {"Not checked", &unchecked}, {"To know", &notes}}) {
+    if (!lines->empty()) text += fmt::format("\n{}:\n- {}\n", title, fmt::join(*lines, "\n- "));
+  }
+  if (exit_code() == 0) text += "\nNothing was found that keeps Skein from taking its place.\n";
+  return text;
+}
+
+int TakeoverFindings::exit_code() const { return !obstacles.empty() ? 1 : !unchecked.empty() ? 2 : 0; }
+
+}  // namespace skein

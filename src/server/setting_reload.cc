@@ -1,0 +1,64 @@
+// CONFIG RELOAD: reads the files as a start does, and makes what has changed in them act.
+#include <skein/command/users/declarations.h>
+#include <skein/server/log/log.h>
+
+#include "config_files.h"
+#include "front.h"
+#include "process_facts.h"
+#include "setting_effects.h"
+
+namespace skein {
+
+Result<ReloadReport> SettingEffects::reload_config(bool may_set_protected, Session* caller) {
+  auto report = take_files(may_set_protected);
+  if (!report) {
+    parts_.log.warning("CONFIG RELOAD has changed nothing: " + report.error().message());
+    return report;
+  }
+  const std::string line = "CONFIG RELOAD: " + report->text();
+  report->need_restart.empty() ? parts_.log.notice(line) : parts_.log.warning(line);
+  Front& front = parts_.front;
+  for (Session* session : front.access.judge_sessions(front.sessions)) {
+    if (session != caller) front.close_session(*session, false);
+  }
+  return report;
+}
+
+// All that can fail comes before the first change of a user, which cannot be taken back.
+Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
+  const ProcessFacts& process = parts_.process;
+  if (process.config_file.empty() && parts_.config->aclfile.empty())
+    return Error("The server is running without a config file");
+  ConfigFilesFrom files(process.start_directory);
+  auto loaded = load_config(process.command_line, process.standard_input, files);
+  if (!loaded) return loaded.error();
+  loaded->config.found_directory(files.directory());
+  auto users = users_at_start(*loaded, parts_.front.commands);
+  if (!users) return users.error();
+
+  ReloadPlan plan = plan_reload(as_read_, *loaded, parts_.config, may_set_protected);
+  const std::vector<std::string_view> words(plan.to_set.begin(), plan.to_set.end());
+  const bool is_loading = (parts_.front.facts.gates & gate::kLoading) != 0;
+  const auto outcome = set_all(parts_.config, words, {.may_set_protected = true, .loading = is_loading});
+  if (const auto* refusal = std::get_if<SetRefusal>(&outcome)) {
+    const bool is_early = refusal->kind == SetRefusal::Kind::kLoading;
+    return Error(is_early ? "it cannot change while data are being loaded" : refusal->reason)
+        .within(refusal->name);
+  }
+  if (const auto failure = apply_or_undo(parts_.config, std::get<SettingsChange>(outcome)))
+    return Error(failure->reason).within(failure->directive->name);
+
+  as_read_.config = std::move(plan.next_as_read);
+  for (const ConfigNotice& warning : loaded->warnings)
+    parts_.log.warning(warning.origin.str() + ": " + warning.text);
+  // With another `aclfile` these are the users of a file that ACL SAVE does not write before the restart.
+  if (loaded->config->aclfile != parts_.config->aclfile) return std::move(plan.report);
+  if (const std::string notice = requirepass_notice(*users, parts_.config.settings()); !notice.empty())
+    parts_.log.warning(notice);
+  const Users::Reread reread = parts_.front.access.users().take_changed(std::move(*users));
+  for (const std::string& name : reread.taken) plan.report.applied.push_back("user " + name);
+  for (const std::string& name : reread.kept) plan.report.kept.push_back("user " + name);
+  return std::move(plan.report);
+}
+
+}  // namespace skein

@@ -1,0 +1,236 @@
+#!/usr/bin/python3
+"""Clusters that form themselves: cluster-seeds, and CLUSTER BOOTSTRAP."""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, Server, free_ports, redis_cli, reference_binary, wait_until  # noqa: E402
+from testbed.clusters import have_agreed, info, nodes, own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.tls import TlsCluster  # noqa: E402
+
+HOSTS = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
+
+
+def shards(server):
+    """By the primary's address, those of its replicas."""
+    rows = nodes(server)
+    return {row["address"]: sorted(each["address"] for each in rows.values() if each["master"] == node)
+            for node, row in rows.items() if row["slots"]}
+
+
+def obstacle(server):
+    return findings(server).get("kNotFormed", {}).get("text", "")
+
+
+def refusal(server, *words):
+    with server.connect() as client:
+        return client.request(*words).decode()
+
+
+class Forming(unittest.TestCase):
+    def prepare(self, count=6, hosts=HOSTS[:1], kind=Cluster, is_named=True, **options):
+        """None is started."""
+        self.cluster = kind(count=count, hosts=hosts, **options)
+        self.addCleanup(self.cluster.stop)
+        self.places = [(host, port) for port in self.cluster.ports for host in hosts][:count]
+        self.seeds = [f"{host}:{port}" for host, port in self.places]
+        if is_named:
+            self.cluster.options["cluster-seeds"] = self.seeds
+
+    def start(self, places):
+        return [server.wait_ready() for server in [self.cluster.launch(None, *place) for place in places]]
+
+    def wait_formed(self, primaries=3, replicas=1):
+        def is_formed():
+            servers = self.cluster.alive()
+            return [len(each) for each in shards(servers[0]).values()] == [replicas] * primaries and have_agreed(servers)
+        wait_until(is_formed, 15, "the cluster to form")
+
+
+class ByItself(Forming):
+    def test_on_three_hosts_no_replica_is_beside_its_primary(self):
+        self.prepare(hosts=HOSTS, password="secret")
+        first, *_ = self.start(self.places)
+        self.wait_formed()
+        for primary, (replica,) in shards(first).items():
+            self.assertNotEqual(primary.split(":")[0], replica.split(":")[0])
+        self.cluster.wait_replicated()
+        self.assertIn("[OK] All 16384 slots covered.", self.cluster.cli("--cluster", "check", first.address))
+        self.assertEqual("OK\n", self.cluster.cli("-c", "-p", first.port, "set", "k", "v"))
+        wait_until(lambda: "form" not in (first.folder / "nodes.conf").read_text(), 5, "nodes.conf to be as any other")
+
+    def test_over_tls_and_with_a_secret(self):
+        self.prepare(3, kind=TlsCluster, **{"cluster-secret": "0123456789abcdef0123456789abcdef"})
+        self.start(self.places)
+        self.wait_formed(replicas=0)
+
+    def test_it_waits_for_the_last_seed_and_says_so(self):
+        self.prepare()
+        first, *_ = self.start(self.places[:5])
+        reason = f"1 of 6 seeds do not answer at their bus port: {self.seeds[5]}"
+        wait_until(lambda: reason in first.log(), 15, "the reason in the log")
+        self.assertIn(reason, obstacle(first))
+        self.assertEqual("1", info(first)["cluster_known_nodes"])
+        self.start(self.places[5:])
+        self.wait_formed()
+
+    def test_a_seed_with_keys_is_named_and_keeps_them(self):
+        self.prepare(3)
+        with Server() as former:
+            former.ask("SET", "precious", "1")
+            former.ask("SAVE")
+            dump = (former.folder / "dump.rdb").read_bytes()
+        used = Server(port=self.places[2][1], **self.cluster.options)
+        self.cluster.servers.append(used)
+        (used.folder / "dump.rdb").write_bytes(dump)
+        used.start()
+        first, _ = self.start(self.places[:2])
+        wait_until(lambda: f"there are keys at {used.address}" in obstacle(first), 10, "the refusal")
+        self.assertEqual(1, used.ask("DBSIZE"))
+        used.ask("FLUSHALL")
+        used.ask("CLUSTER", "RESET")
+        self.wait_formed(replicas=0)
+
+    def test_a_seed_of_another_cluster_is_left_alone(self):
+        with Cluster(count=3) as other:
+            other.create(replicas=0)
+            self.prepare(3)
+            self.seeds.append(other.servers[0].address)
+            first, *_ = self.start(self.places)
+            wait_until(lambda: f"a cluster with other seeds has {self.seeds[3]}" in obstacle(first), 10, "the refusal")
+            self.assertEqual("3", info(other.servers[0])["cluster_known_nodes"])
+
+    def test_later_nodes_follow_whom_needs_them(self):
+        self.prepare(3)
+        first, *_ = self.start(self.places)
+        self.wait_formed(replicas=0)
+        later = self.start([(HOSTS[0], port) for port in free_ports(3)])
+        self.wait_formed()
+        # Nobody needs this one, until a replica is taken out; and that one stays out.
+        spare, = self.start([(HOSTS[0], *free_ports(1))])
+        wait_until(lambda: info(first)["cluster_known_nodes"] == "7", 10, "the spare to join")
+        self.wait_formed()
+        self.assertEqual("master", spare.info("replication")["role"])
+        self.cluster.cli("--cluster", "del-node", first.address, own_id(later[0]))
+        later[0].terminate()
+        later[0].start()
+        wait_until(lambda: any(spare.address in each for each in shards(first).values()), 15, "the spare to follow")
+        self.assertIn("has been in a cluster, and does nothing by itself", obstacle(later[0]))
+
+    def test_seeds_that_have_lost_all_make_no_second_cluster(self):
+        self.prepare(1)
+        seed, = self.start(self.places)
+        late, = self.start([(HOSTS[0], *free_ports(1))])
+        self.wait_formed(primaries=1)
+        seed.kill()
+        (seed.folder / "nodes.conf").unlink()
+        wait_until(lambda: "disconnected" in late.ask_text("CLUSTER", "NODES"), 10, "the seed to be missed")
+        seed.start()
+        wait_until(lambda: f"{late.address} is in a cluster that has these seeds" in seed.log(), 15, "the refusal")
+        self.assertEqual("0", info(seed)["cluster_slots_assigned"])
+
+    def test_a_planned_node_that_is_used_elsewhere_since_is_not_met(self):
+        with Cluster(count=3) as other:
+            other.create(replicas=0)
+            used = other.servers[0]
+            self.prepare(1)
+            self.seeds.append(used.address)
+            node = Server(port=self.places[0][1], **self.cluster.options)
+            self.cluster.servers.append(node)
+            (node.folder / "nodes.conf").write_text(
+                f"{'a' * 40} :0@0 myself,master - 0 0 9 connected 8192-16383\nvars currentEpoch 9 lastVoteEpoch 0 formStage planned "
+                f"formPlan 8,2,{own_id(used)},{used.address},0,{'a' * 40},{node.address},1\n")
+            node.start()
+            wait_until(lambda: "in a cluster without this node" in node.log(), 15, "the reason")
+            self.assertEqual("3", info(used)["cluster_known_nodes"])
+
+    def test_it_joins_a_cluster_of_redis_servers(self):
+        with Cluster([reference_binary()] * 3) as other:
+            other.create(replicas=0)
+            self.prepare(1, is_named=False, **{"cluster-seeds": [each.address for each in other.servers]})
+            late, = self.start(self.places)
+            wait_until(lambda: late.info("replication").get("master_link_status") == "up", 30, "it to be a replica")
+
+    def test_redis_server_opens_the_file_of_a_node_that_stands_by(self):
+        self.prepare(1, **{"cluster-replicas": 0})
+        self.start(self.places)
+        spare, = self.start([(HOSTS[0], *free_ports(1))])
+        wait_until(lambda: "formStage spare" in (spare.folder / "nodes.conf").read_text(), 15, "it to stand by")
+        spare.terminate()
+        with Server(reference_binary(), port=spare.port, folder=spare.folder, cluster_enabled="yes") as redis:
+            self.assertEqual("2", info(redis)["cluster_known_nodes"])
+
+    def test_members_find_each_other_when_all_have_moved(self):
+        self.prepare(3)
+        servers = self.start(self.places)
+        self.wait_formed(replicas=0)
+        ids = sorted(nodes(servers[0]))
+        for server in servers:
+            server.terminate()
+        stranger = Server(cluster_enabled="yes").start()
+        self.addCleanup(stranger.stop)
+        ports = free_ports(3)
+        for server, port in zip(servers, ports):
+            server.port = server.options["port"] = port
+            server.options["cluster-seeds"] = [stranger.address, f"localhost:{ports[0]}"]
+            server.start()
+        self.wait_formed(replicas=0)
+        self.assertEqual(ids, sorted(nodes(servers[0])))
+        self.assertEqual("1", info(stranger)["cluster_known_nodes"])
+
+
+class ByHand(Forming):
+    def test_the_plan_is_shown_and_then_carried_out(self):
+        self.prepare(hosts=HOSTS, is_named=False)
+        servers = self.start(self.places)
+        shown = servers[3].ask_text("CLUSTER", "BOOTSTRAP", "SEEDS", *self.seeds)
+        self.assertIn(f"{min(self.seeds)} is the primary of slots 0-5460\n", shown)
+        self.assertEqual([], [each.address for each in servers if "form" in (each.folder / "nodes.conf").read_text()])
+        done = servers[3].ask_text("CLUSTER", "BOOTSTRAP", "SEEDS", *self.seeds, "COMMIT")
+        self.assertEqual(shown.splitlines()[:-1], done.splitlines()[:-1])
+        self.wait_formed()
+        lines = [line.split()[0] for line in shown.splitlines()[:-1]]
+        self.assertEqual({primary: [replica] for primary, replica in zip(lines[::2], lines[1::2])}, shards(servers[0]))
+        self.assertIn("already", servers[0].ask_text("CLUSTER", "BOOTSTRAP", "COMMIT", "SEEDS", *self.seeds))
+
+    def test_more_than_half_are_enough_by_an_operators_word(self):
+        self.prepare()
+        first, *_ = self.start(self.places[:3])
+        self.assertIn("3 of 6 seeds do not answer", refusal(first, "CLUSTER", "BOOTSTRAP", "COMMIT", "MAJORITY"))
+        self.start(self.places[3:4])
+        self.assertIn("CLUSTER BOOTSTRAP MAJORITY shows a plan", refusal(first, "CLUSTER", "BOOTSTRAP", "COMMIT"))
+        self.assertIn("have agreed", redis_cli("-p", first.port, "cluster", "bootstrap", "commit", "majority"))
+        wait_until(lambda: info(first)["cluster_state"] == "ok", 15, "four nodes to serve")
+        self.start(self.places[4:])
+        self.wait_formed()
+
+    def test_mistakes_are_told(self):
+        self.prepare(1, is_named=False)
+        node, = self.start(self.places)
+        for words, told in ((), "No seeds are configured"), (("SEEDS",), "is not host:port"), (("SHARDS", "0"), "from 1 to 256"), \
+                           (("SEEDS", "h:60000"), "has no bus port"), (("DRYRUN", "COMMIT"), "syntax error"), \
+                           (("SEEDS", node.address, f"localhost:{node.port}"), "the same node id answers"), \
+                           (("SHARDS", "2", "SEEDS", node.address), "2 shards are wanted of 1 seeds"):
+            self.assertIn(told, refusal(node, "CLUSTER", "BOOTSTRAP", *words))
+        self.assertIn("is not host:port", refusal(node, "CONFIG", "SET", "cluster-seeds", "a:1 a"))
+
+    def test_a_dry_run_joins_nothing(self):
+        self.prepare(3)
+        first, *_ = self.start(self.places)
+        self.wait_formed(replicas=0)
+        del self.cluster.options["cluster-seeds"]
+        late, = self.start([(HOSTS[0], *free_ports(1))])
+        for _ in range(2):
+            self.assertIn("would join", late.ask_text("CLUSTER", "BOOTSTRAP", "SEEDS", *self.seeds))
+        self.assertNotIn("form", (late.folder / "nodes.conf").read_text())
+        self.assertEqual(["3", "1"], [info(each)["cluster_known_nodes"] for each in (first, late)])
+        late.ask("CLUSTER", "BOOTSTRAP", "COMMIT", "SEEDS", *self.seeds)
+        wait_until(lambda: late.info("replication")["role"] == "slave", 15, "it to follow")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

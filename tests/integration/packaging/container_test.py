@@ -1,0 +1,234 @@
+#!/usr/bin/python3
+"""The image and its compose files without a container engine: a container is namespaces around a root.
+
+With SKEIN_IMAGE=build that root is made by the Dockerfile's steps, in a fresh Debian; with SKEIN_IMAGE=last by those
+of its last stage, around the server under test. Else it has this machine's /usr, that server and the entry point.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import yaml
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Connection, server_binary, wait_until  # noqa: E402
+from testbed.debian import Root, run  # noqa: E402
+from testbed.namespaces import run_on_hosts  # noqa: E402
+from testbed.resp import texts  # noqa: E402
+from testbed.servers import REPOSITORY  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
+
+FILES = REPOSITORY / "packaging" / "container"
+
+
+def stages():
+    """Of each stage of the Dockerfile its instructions, as pairs of name and text."""
+    found = []
+    for line in (FILES / "Dockerfile").read_text().replace("\\\n", " ").splitlines():
+        name, _, text = line.partition(" ")
+        if name == "FROM":
+            found.append([])
+        elif name.isupper():
+            found[-1].append((name, text))
+    return found
+
+
+def build(stage, afterwards, built=None):
+    """The root that the stage's steps leave. `built`: the folder that --from names."""
+    root, folder = Root(), "/"
+    afterwards.callback(root.remove)
+    for name, text in stage:
+        if name == "RUN":
+            root.run(text, folder=folder)
+        elif name == "WORKDIR":
+            folder = text
+        elif name == "COPY" and text.startswith(". "):
+            root.take_sources(text.split()[1])
+        elif name == "COPY" and text.startswith("--from"):
+            run("cp", "-aT", built / text.split()[1][1:], root.path / text.split()[2][1:])
+        elif name == "COPY":
+            run("cp", *text.split()[:-1], root.path / text.split()[-1][1:], cwd=REPOSITORY)
+    return root.path
+
+
+def make_image(kind, afterwards):
+    """A root, or the folder that is to be /usr/local/bin in one."""
+    first, last = stages()
+    folder = pathlib.Path(afterwards.enter_context(tempfile.TemporaryDirectory(prefix="skein-image-")))
+    programs = folder / "image/usr/local/bin"
+    programs.mkdir(parents=True)
+    shutil.copy(server_binary(), programs / "skein-server")
+    (programs / "skein-sentinel").symlink_to("skein-server")
+    if kind:
+        return build(last, afterwards, build(first, afterwards) if kind == "build" else folder)
+    (programs / "redis-server").symlink_to("skein-server")
+    for script in ("docker-entrypoint.sh", "skein-healthcheck"):
+        shutil.copy(FILES / script, programs)
+    return programs
+
+
+SETTINGS = dict(stages()[-1])
+
+
+class Container:
+    def __init__(self, number, name, command, folder, mounts=()):
+        """On host `number`. `folder` has its volume and its /etc/hosts."""
+        self.number, self.name, self.command, self.folder = number, name, command, folder
+        self.address = HOSTS.address(number)
+        self.mounts = [(folder / name, "/data"), *mounts]
+        (folder / name).mkdir(exist_ok=True)
+
+    def start(self):
+        image = pathlib.Path(os.environ["SKEIN_MADE_IMAGE"])
+        is_whole = (image / "etc").exists()
+        root = image if is_whole else self.folder / "root"
+        steps = ["mkdir -p $root", "mount --bind $root $root"]
+        if not is_whole:
+            steps += ["mount -t tmpfs -o mode=755 none $root", "cd $root", "mkdir usr etc proc dev", "ln -s usr/bin usr/sbin usr/lib usr/lib64 .",
+                      "mount --rbind /usr usr", "mount -t tmpfs -o mode=755 none usr/local", f"cp -a {image} usr/local/bin", "cp -a /etc/alternatives etc",
+                      "echo skein:x:999:999::/data:/bin/sh >etc/passwd", "echo skein:x:999: >etc/group", "touch etc/hosts"]
+        steps += ["mount -t proc proc $root/proc", "mount --rbind /dev $root/dev", f"mount --bind {self.folder}/hosts $root/etc/hosts", f"hostname {self.name}"]
+        steps += [f"mkdir -p $root{there}; mount --bind {here} $root{there}" for here, there in self.mounts]
+        words = ["unshare", "--mount", "--uts", "--pid", "--fork", "--kill-child", "sh", "-euc", f'root={root}; {"; ".join(steps)}; exec chroot $root "$@"', "-",
+                 *self.environment(), *json.loads(SETTINGS["ENTRYPOINT"]), *(self.command or json.loads(SETTINGS["CMD"]))]
+        with open(self.folder / f"{self.name}.log", "a") as log:
+            self.process = subprocess.Popen(HOSTS.inside(HOSTS.host(self.number), *words), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        return self
+
+    def environment(self):
+        return ["env", "--ignore-environment", f"--chdir={SETTINGS['WORKDIR']}", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", f"HOSTNAME={self.name}",
+                *shlex.split(SETTINGS["ENV"])]
+
+    @property
+    def pid(self):
+        """Of its first process."""
+        def first_process():
+            if self.process.poll() is not None:
+                raise AssertionError((self.folder / f"{self.name}.log").read_text())
+            return run("pgrep", "--parent", self.process.pid, "--full", "^[a-z]*-(server|sentinel) ", check=False)
+        return int(wait_until(first_process))
+
+    def exec(self, *words):
+        return subprocess.run(["nsenter", "--all", "--root", "--target", str(self.pid), *self.environment(), *map(str, words)],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+
+    def is_healthy(self):
+        return self.exec(*json.loads(SETTINGS["HEALTHCHECK"].partition(" CMD ")[2])).returncode == 0
+
+    def ask(self, *words, port=6379):
+        """From outside."""
+        with Connection(port, self.address) as client:
+            return client.ask(*words)
+
+    def stop(self):
+        """As `docker stop`; its exit code."""
+        os.kill(self.pid, signal.SIGTERM)
+        return self.process.wait(patience(10))
+
+    def kill(self):
+        """unshare cannot end a child that has changed its user."""
+        if self.process.poll() is None:
+            for child in run("pgrep", "--parent", self.process.pid, check=False).split():
+                os.kill(int(child), signal.SIGKILL)
+            self.process.wait(patience(10))
+
+
+class Containers(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="skein-containers-"))
+        self.addCleanup(shutil.rmtree, self.folder)
+
+    def start(self, commands, first=1, hosts=None, **options):
+        """By name, when all are healthy."""
+        made = {name: Container(hosts or (first + index - 1) % HOSTS.count + 1, name, command, self.folder, **options)
+                for index, (name, command) in enumerate(commands.items())}
+        (self.folder / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{each.address} {name}\n" for name, each in made.items()))
+        for container in made.values():
+            self.addCleanup(container.start().kill)
+        for container in made.values():
+            wait_until(container.is_healthy, 30, f"{container.name} to be healthy")
+        return made
+
+    def compose(self, name, **options):
+        def words(command):
+            return [word.replace("$$", "$") for word in (shlex.split(command) if isinstance(command, str) else command)]
+        services = yaml.safe_load((FILES / name).read_text())["services"]
+        return self.start({name: words(service["command"]) for name, service in services.items()}, **options)
+
+    def test_one_server_runs_as_skein_is_open_and_keeps_its_data(self):
+        server, = self.compose("one.yaml").values()
+        self.assertEqual(999, os.stat(f"/proc/{server.pid}").st_uid)
+        server.ask("SET", "k", "v")
+        self.assertEqual(0, server.stop())
+        wait_until(server.start().is_healthy)
+        self.assertEqual(b"v", server.ask("GET", "k"))
+
+    def test_health_needs_no_password_and_sees_a_server_that_stands_still(self):
+        server, _ = self.start({"locked": ["--port", "6400", "--requirepass", "secret"], "plain": None}).values()
+        os.kill(server.pid, signal.SIGSTOP)
+        self.assertFalse(server.is_healthy())
+
+    def test_the_cluster_forms_and_finds_itself_again_at_other_addresses(self):
+        nodes = self.compose("cluster.yaml")
+        wait_until(lambda: sum(b"master_link_status:up" in each.ask("INFO", "replication") for each in nodes.values()) == 3, 15, "replicas")
+        wait_until(lambda: all(b"cluster_state:ok" in each.ask("CLUSTER", "INFO") for each in nodes.values()), 15, "the cluster to serve")
+        self.assertEqual("OK\n", nodes["node1"].exec("redis-cli", "-c", "set", "k", "v").stdout)
+        for node in nodes.values():
+            node.kill()
+        nodes = self.compose("cluster.yaml", first=7)
+        wait_until(lambda: nodes["node1"].exec("redis-cli", "-c", "get", "k").stdout == "v\n", 30, "the cluster to serve again")
+
+    def test_sentinels_replace_the_primary_which_comes_back_as_a_replica(self):
+        nodes = self.compose("sentinel.yaml")
+        sentinels = [nodes[f"sentinel{number}"] for number in (1, 2, 3)]
+        wait_until(lambda: all(b"slaves=2,sentinels=3" in each.ask("INFO", "sentinel", port=26379) for each in sentinels), 30, "all to know all")
+        self.assertIn("2", nodes["server1"].exec("sh", "-c", "printf 'set k v\\nwait 2 0\\n' | redis-cli").stdout)
+        nodes["server1"].kill()
+
+        def successor():
+            name = texts(sentinels[0].ask("SENTINEL", "get-master-addr-by-name", "mymaster", port=26379))[0]
+            return name != "server1" and nodes[name]
+        self.assertEqual(b"v", wait_until(successor, 30).ask("GET", "k"))
+        nodes["server1"].start()
+        wait_until(lambda: nodes["server1"].is_healthy() and b"role:slave" in nodes["server1"].ask("INFO"), 30, "it to follow")
+
+    def test_the_command_lines_of_the_tutorials(self):
+        ports = range(6381, 6387)
+        nodes = self.start({f"redis-node-{port - 6380}": f"--cluster-enabled yes --appendonly yes --port {port}".split() for port in ports}, hosts=1)
+        first = nodes["redis-node-1"]
+        created = first.exec("bash", "-c", "redis-cli --cluster create --cluster-yes --cluster-replicas 1 " + " ".join(f"{first.address}:{port}" for port in ports))
+        self.assertIn("[OK] All 16384 slots covered.", created.stdout)
+        self.assertEqual(0, first.stop())
+
+        conf = self.folder / "conf"
+        conf.mkdir()
+        (conf / "redis.conf").write_text("port 6090\nprotected-mode no\n")
+        (conf / "sentinel.conf").write_text("port 5000\nsentinel monitor mymaster 127.0.0.1 6090 2\n")
+        (conf / "sentinel.conf").chmod(0o777)
+        self.start({"redis6090": "redis-server /usr/local/etc/redis/redis.conf".split(),
+                    "sentinel5000": "redis-server /usr/local/etc/redis/sentinel.conf --sentinel".split()}, hosts=2, mounts=[(conf, "/usr/local/etc/redis")])
+        self.assertIn("sentinel myid", (conf / "sentinel.conf").read_text())
+
+
+def main(namespaces):
+    global HOSTS
+    HOSTS = namespaces
+    return int(namespaces is not None and not unittest.main(verbosity=2, exit=False).result.wasSuccessful())
+
+
+if __name__ == "__main__":
+    with contextlib.ExitStack() as cleaning:
+        # Before the namespaces are entered, from which no package can be fetched.
+        if "SKEIN_MADE_IMAGE" not in os.environ:
+            os.environ["SKEIN_MADE_IMAGE"] = str(make_image(os.environ.get("SKEIN_IMAGE"), cleaning))
+        sys.exit(run_on_hosts(12, main))

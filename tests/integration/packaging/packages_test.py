@@ -1,0 +1,65 @@
+#!/usr/bin/python3
+"""The Debian packages as files. system_test.py installs them."""
+
+import os
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, server_binary  # noqa: E402
+from testbed.debian import make_packages, run  # noqa: E402
+from testbed.resp import texts  # noqa: E402
+
+
+class Packages(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="skein-packages-"))
+        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        make_packages(cls.folder)
+        cls.packages = sorted(cls.folder.glob("*.deb"))
+        cls.root = cls.folder / "root"
+        for package in cls.packages:
+            run("dpkg-deb", "--extract", package, cls.root)
+
+    def test_lintian_has_no_error_and_no_warning(self):
+        self.assertEqual(["skein-as-redis", "skein-sentinel", "skein-server", "skein-tools"], [each.stem for each in self.packages])
+        run("lintian", "--allow-root", "--fail-on", "error,warning", *self.packages)
+
+    def test_only_one_has_files_of_redis(self):
+        for package in self.packages:
+            has_some = bool(re.search(r"/redis-(server|sentinel)", run("dpkg-deb", "--contents", package)))
+            self.assertEqual(package.stem == "skein-as-redis", has_some)
+            self.assertEqual(has_some, "redis-server" in run("dpkg-deb", "--field", package, "Conflicts"))
+
+    def test_the_configurations_start(self):
+        for name, words in (("skein", ()), ("instances", ()), ("sentinel", ("--sentinel",))):
+            file = self.folder / f"{name}.conf"
+            file.write_text(re.sub(r"/var/(lib|log)/skein", str(self.folder), (self.root / "etc/skein" / file.name).read_text()))
+            with Server(self.root / "usr/bin/skein-server", arguments=[file, *words]) as server:
+                self.assertEqual(b"PONG", server.ask("PING"))
+
+    def test_the_man_page_has_every_option(self):
+        page = run("zcat", self.root / "usr/share/man/man1/skein-server.1.gz").replace("\\", "")
+        options = re.findall(r"^  (?:-.,)?(--[a-z-]+)", run(server_binary(), "--help"), flags=re.MULTILINE)
+        self.assertIn("--check-takeover", options)
+        self.assertEqual([], [option for option in options if option not in page])
+
+    def test_bash_completes_options_and_every_directive(self):
+        def completed(*words):
+            return run("bash", "-c", '. "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _skein_server "$1"; echo "${COMPREPLY[@]}"', "-",
+                       self.root / "usr/share/bash-completion/completions/skein-server", server_binary(), *words).split()
+        self.assertEqual(["--check-config", "--check-system", "--check-takeover"], sorted(completed("--check")))
+        self.assertEqual([], completed("skein.conf", "--check"))
+        with Server() as server:
+            names = {"--" + name for name in texts(server.ask("CONFIG", "GET", "cluster-*"))[::2] if "slave" not in name}
+        self.assertEqual(names, set(completed("skein.conf", "--cluster-")))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,161 @@
+#!/usr/bin/python3
+"""CONFIG RELOAD, USR2 and --check-config; and that HUP reads no configuration."""
+
+import os
+import signal
+import socket
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, free_port, wait_until  # noqa: E402
+from testbed.resp import Closed, texts  # noqa: E402
+
+
+class Reload(unittest.TestCase):
+    def start(self, *lines, users=None, **options):
+        self.server = Server(**options)
+        self.addCleanup(self.server.stop)
+        self.file = self.server.folder / "skein.conf"
+        self.users = self.server.folder / "users.acl"
+        self.server.arguments = [self.file]
+        self.write(*lines)
+        if users is not None:
+            self.users.write_text(users)
+            self.server.options["aclfile"] = self.users
+        self.client = self.server.start().connect()
+        self.addCleanup(self.client.close)
+
+    def write(self, *lines):
+        self.file.write_text("".join(line + "\n" for line in lines))
+
+    def get(self, name):
+        return texts(self.client.ask("CONFIG", "GET", name))[1]
+
+    def reload(self):
+        """Applied, kept, and what needs a restart."""
+        return tuple(texts(self.client.ask("CONFIG", "RELOAD"))[1::2])
+
+    def test_changed_lines_act_and_what_was_set_stays(self):
+        self.start("maxmemory 1gb", "timeout 100", "hz 20", "databases 4", "slowlog-max-len 5")
+        self.assertEqual(([], [], []), self.reload())
+        self.client.ask("CONFIG", "SET", "timeout", "200", "slowlog-max-len", "6")
+        self.write("maxmemory 2gb", "timeout 100", "databases 8", "slowlog-max-len 7", "rename-command KEYS K", "dbfilename other.rdb")
+        restart = ["databases", "dbfilename", "rename-command"]
+        self.assertEqual((["hz", "maxmemory", "slowlog-max-len"], ["timeout"], restart), self.reload())
+        self.assertEqual(["10", str(2 << 30), "7", "200", "4"], [self.get(name) for name in ("hz", "maxmemory", "slowlog-max-len", "timeout", "databases")])
+        self.assertEqual(([], ["timeout"], restart), self.reload())
+
+    def test_the_command_line_keeps_the_last_word(self):
+        self.start("hz 20", hz=30)
+        self.write("hz 40")
+        self.assertEqual(([], [], []), self.reload())
+
+    def test_what_rewrite_has_written_is_no_edit(self):
+        self.start("hz 20")
+        self.client.ask("CONFIG", "SET", "hz", "30")
+        self.client.ask("ACL", "SETUSER", "ann", "on")
+        self.client.ask("CONFIG", "REWRITE")
+        self.client.ask("CONFIG", "SET", "hz", "40")
+        self.client.ask("ACL", "DELUSER", "ann")
+        self.assertEqual(([], ["hz", "user ann"], []), self.reload())
+
+    def test_an_included_file_goes_on_deciding_after_a_rewrite(self):
+        self.start()
+        shared = self.server.folder / "shared.conf"
+        shared.write_text("maxmemory 1gb\ncluster-seeds a:1 b:1\n")
+        self.write(f"include {shared}")
+        self.reload()
+        self.client.ask("CONFIG", "REWRITE")
+        shared.write_text("maxmemory 2gb\ncluster-seeds a:1 c:1\n")
+        self.assertEqual((["maxmemory", "cluster-seeds"], [], []), self.reload())
+        self.client.ask("CONFIG", "SET", "cluster-seeds", "a:1 d:1")
+        self.client.ask("CONFIG", "REWRITE")
+        self.server.terminate()
+        self.assertEqual("a:1 d:1", texts(self.server.start().ask("CONFIG", "GET", "cluster-seeds"))[1])
+
+    def test_one_fault_and_nothing_changes(self):
+        with socket.create_server(("127.0.0.1", free_port())) as taken:
+            self.start(users="")
+            self.server.terminate()
+            del self.server.options["port"]
+            self.write(f"port {self.server.port}")
+            self.client = self.server.start().connect()
+            self.addCleanup(self.client.close)
+            for line, user, told in (("maxmemori 1", "", "skein.conf:3: maxmemori: unknown directive"),
+                                     ("", "user bob +nothing\n", "users.acl:2"),
+                                     (f"port {taken.getsockname()[1]}", "", "port: Unable to listen"),
+                                     (f"tls-port {free_port()}", "", "Unable to update TLS")):
+                self.write(f"port {self.server.port}", "hz 50", line)
+                self.users.write_text("user ann on\n" + user)
+                self.assertIn(told, self.client.request("CONFIG", "RELOAD").decode())
+                self.assertEqual(("10", ["default"]), (self.get("hz"), texts(self.server.ask("ACL", "USERS"))))
+        self.write(f"port {self.server.port}", "hz 50")
+        self.assertEqual((["hz", "user ann"], [], []), self.reload())
+
+    def test_users_are_taken_one_by_one(self):
+        self.start(users="user ann on >a +@all ~*\nuser bob on >b +@all ~*\nuser cat on >c +@all ~*\n")
+        self.client.ask("ACL", "SETUSER", "ann", ">also")
+        self.client.ask("ACL", "SETUSER", "dan", "on")
+        with self.server.connect() as bob, self.server.connect() as cat:
+            bob.ask("AUTH", "bob", "b")
+            cat.ask("AUTH", "cat", "c")
+            self.users.write_text("user ann on >a +@all ~*\nuser bob on >b +ping\n")
+            self.assertEqual((["user bob", "user cat"], ["user ann", "user dan"], []), self.reload())
+            self.assertIn(b"NOPERM", bob.request("GET", "k"))
+            self.assertRaises((Closed, OSError), cat.request, "PING")
+            self.assertEqual(b"OK", bob.ask("AUTH", "ann", "also"))
+
+    def test_a_new_password_holds_and_is_not_logged(self):
+        self.start()
+        self.client.ask("ACL", "SETUSER", "default", "-flushall")
+        self.write("requirepass hush-hush")
+        self.assertEqual((["requirepass", "user default"], [], []), self.reload())
+        with self.server.connect() as stranger:
+            self.assertIn(b"NOAUTH", stranger.request("PING"))
+            self.assertEqual(b"OK", stranger.ask("AUTH", "hush-hush"))
+            self.assertIn(b"NOPERM", stranger.request("FLUSHALL"))
+        self.assertNotIn("hush", self.server.log())
+
+    def test_a_limit_that_the_start_has_lowered_is_no_obstacle(self):
+        self.start("maxclients 10000", prefix=["prlimit", "--nofile=200:200"])
+        self.write("maxclients 10000", "hz 50")
+        self.assertEqual(["hz"], self.reload()[0])
+
+    def test_usr2_reloads_and_hup_does_not(self):
+        self.start("hz 20")
+        self.client.ask("CONFIG", "SET", "timeout", "200")
+        self.write("hz 30")
+        self.server.signal(signal.SIGHUP)
+        wait_until(lambda: "Received SIGHUP" in self.server.log())
+        self.assertEqual("20", self.get("hz"))
+        self.server.signal(signal.SIGUSR2)
+        wait_until(lambda: "CONFIG RELOAD: applied: hz; kept as set while running: timeout" in self.server.log())
+        self.assertEqual("30", self.get("hz"))
+
+    def test_defaults_of_the_environment_give_way_to_the_file(self):
+        self.start("hz 30", prefix=["env", "SKEIN_DEFAULTS=protected-mode no\nhz 20"])
+        self.assertEqual(["no", "30"], [self.get("protected-mode"), self.get("hz")])
+        self.client.ask("CONFIG", "SET", "protected-mode", "yes")
+        self.client.ask("CONFIG", "REWRITE")
+        self.server.terminate()
+        self.assertEqual("yes", texts(self.server.start().ask("CONFIG", "GET", "protected-mode"))[1])
+
+    def test_the_check_names_every_line_that_would_stop_a_start(self):
+        self.start("hz 20")
+
+        def check():
+            return subprocess.run([self.server.binary, "--check-config", self.file], capture_output=True, text=True, check=False)
+        self.assertEqual((0, ""), (check().returncode, check().stderr))
+        self.write("hz fast", "port 1", "user ann +nothing", "loadmodule x.so", "rename-command NOTHING n")
+        self.assertEqual(1, check().returncode)
+        self.assertEqual({"1", "3", "4", "5"}, {line.split(":")[1] for line in check().stderr.splitlines()})
+        for lines in (["logfile nowhere/log"], ["tls-port 1", "tls-cert-file nowhere", "tls-key-file nowhere"]):
+            self.write(*lines)
+            self.assertEqual((1, True), (check().returncode, "nowhere" in check().stderr))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,129 @@
+#!/usr/bin/python3
+"""--check-takeover, and what clients are told of commands that later versions have."""
+
+import os
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, free_port, reference_binary, server_binary  # noqa: E402
+from testbed.families import for_each, needs, newer_than_reference, release  # noqa: E402
+from testbed.resp import texts  # noqa: E402
+from testbed.tls import tls_server  # noqa: E402
+
+
+def check(address, *words, **environment):
+    done = subprocess.run([server_binary(), "--check-takeover", address, *map(str, words)], stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, env=os.environ | environment, timeout=120, check=False)
+    return done.returncode, done.stdout
+
+
+class OfTheReference(unittest.TestCase):
+    def test_nothing_is_in_the_way_and_nothing_is_written(self):
+        with Server(reference_binary()) as redis:
+            redis.ask("SET", "k", "v")
+            code, told = check(redis.address)
+            self.assertEqual(0, code, told)
+            self.assertIn("Redis 7.0.15, mode standalone", told)
+            self.assertEqual("1", redis.info("persistence")["rdb_changes_since_last_save"])
+
+    def test_its_file_gives_the_password_and_is_judged_line_by_line(self):
+        redis = Server(reference_binary())
+        self.addCleanup(redis.stop)
+        file = redis.folder / "redis.conf"
+        file.write_text("requirepass secret\nmasteruser copier\nmasterauth c\nuser copier on >c +psync\n")
+        redis.arguments = [file]
+        redis.start()
+        self.assertEqual(2, check(redis.address)[0])
+        self.assertIn("set REDISCLI_AUTH", check(redis.address)[1])
+        self.assertIn("WRONGPASS", check(redis.address, REDISCLI_AUTH="wrong")[1])
+        code, told = check(redis.address, REDISCLI_AUTH="secret")
+        self.assertEqual(2, code)
+        self.assertIn(f'with "{file}" behind the address', told)
+        self.assertEqual(0, check(redis.address, file)[0])
+        file.write_text("loadmodule json.so\nrequirepass secret\nimport-mode yes\n")
+        code, told = check(redis.address, file)
+        self.assertEqual(1, code)
+        self.assertIn("redis.conf:1: loadmodule", told)
+        self.assertIn("redis.conf:3: import-mode", told)
+
+    def test_a_sentinels_file_is_judged_as_one(self):
+        sentinel = Server(reference_binary())
+        self.addCleanup(sentinel.stop)
+        file = sentinel.folder / "sentinel.conf"
+        file.write_text(f"sentinel monitor mine 127.0.0.1 {free_port()} 1\n")
+        sentinel.arguments = [file, "--sentinel"]
+        code, told = check(sentinel.start().address, file)
+        self.assertEqual(0, code, told)
+
+    def test_what_it_will_not_tell_is_not_called_fine(self):
+        with Server(reference_binary(), rename_command=["CONFIG", "OTHER"]) as redis:
+            code, told = check(redis.address)
+            self.assertEqual(2, code)
+            self.assertIn("Not checked:\n- settings: CONFIG gets", told)
+
+    def test_over_tls(self):
+        with tls_server(reference_binary()) as redis:
+            self.assertIn("does that port want TLS?", check(redis.address)[1])
+            words = [word for name, value in redis.options.items() if name.startswith("tls-") for word in (f"--{name}", value)]
+            self.assertEqual(0, check(redis.address, *words)[0])
+
+    def test_where_nobody_is(self):
+        self.assertEqual(2, check(f"127.0.0.1:{free_port()}")[0])
+        self.assertIn("is not host:port", check("127.0.0.1")[1])
+
+
+@for_each()
+class AsItComes:
+    def test_nothing_is_in_the_way(self):
+        for cluster in ("no", "yes"):
+            with self.release.server(cluster_enabled=cluster) as server:
+                code, told = check(server.address)
+                self.assertEqual(0, code, told)
+
+
+class InUse(unittest.TestCase):
+    @needs("redis-8.8")
+    def test_types_commands_settings_and_users_of_redis(self):
+        with release("redis-8.8").server(maxmemory_policy="allkeys-lrm") as server, server.connect() as client:
+            client.ask("MSET", *(word for number in range(3000) for word in (f"k{number}", "v")))
+            client.ask("ARSET", "array", "0", "v")
+            client.ask("ACL", "SETUSER", "ann", "+xnack")
+            client.ask("SELECT", "3")
+            client.ask("VADD", "vectors", "VALUES", "2", "1", "1", "one")
+            code, told = check(server.address)
+        self.assertEqual(1, code)
+        for line in ('1 keys of type "array", such as "array"', '1 keys of type "vectorset", such as "vectors"', "+xnack",
+                     'command "arset", with 1 calls', 'setting maxmemory-policy "allkeys-lrm"'):
+            self.assertIn(line, told)
+
+    @needs("valkey-9.1")
+    def test_databases_in_a_cluster_of_valkey(self):
+        with release("valkey-9.1").server(cluster_enabled="yes", cluster_databases=4) as server:
+            self.assertIn('setting cluster-databases "4"', check(server.address)[1])
+
+
+class LaterCommands(unittest.TestCase):
+    def test_the_reason_stands_behind_the_words_of_redis(self):
+        with Server() as skein, Server(reference_binary()) as redis, skein.connect() as ours, redis.connect() as theirs:
+            for words, reason in ((("XDELEX", "s", "IDS", "1", "1-1"), b"(a command of Redis 8.2 that Skein does not have; instead: XDEL)"),
+                                  (("json.get", "k"), b"(a command of the JSON module that Skein does not have)"),
+                                  (("CLIENT", "capa", "redirect"), b" (a command of Valkey 8.0 that Skein does not have)"),
+                                  (("XDELE",), b"")):
+                self.assertEqual(theirs.request(*words)[:-2] + reason + b"\r\n", ours.request(*words))
+
+
+@for_each(newer_than_reference())
+class AllCommands:
+    def test_are_here_or_known_as_later_ones(self):
+        with self.release.server() as server, Server() as skein, skein.connect() as client:
+            names = {name.lower() for name in texts(server.ask("COMMAND", "LIST"))} - set(texts(client.ask("COMMAND", "LIST")))
+            # Primaries send these to their replicas.
+            names -= {"cluster|syncslots", "cluster|flushslot", "trimslots"}
+            self.assertEqual([], [name for name in names if b"Skein does not have" not in client.request(*name.split("|"))])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

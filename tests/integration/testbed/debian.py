@@ -1,0 +1,120 @@
+"""A Debian that has nothing but what is installed into it, in a folder; and a systemd booted there."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+
+from .packages import debian_packages
+from .servers import REPOSITORY
+from .waiting import patience, wait_until
+
+
+def run(*words, timeout=1800, check=True, **options):
+    """What it has printed. Fails when it fails."""
+    done = subprocess.run([str(word) for word in words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, timeout=patience(timeout), check=False, **options)
+    if check and done.returncode != 0:
+        raise AssertionError(f"{' '.join(map(str, words))[-1500:]} ended with {done.returncode}:\n{done.stdout[-4000:]}")
+    return done.stdout
+
+
+def make_packages(folder, suffix=""):
+    build = os.environ.get("SKEIN_BUILD") or REPOSITORY / "build" / "release"
+    run(REPOSITORY / "scripts/package.sh", build, folder, env=os.environ | {"SKEIN_PACKAGE_SUFFIX": suffix})
+
+
+def _bootstrapped(suite):
+    """Kept under build/, and only copied from. It gets its packages where this machine does."""
+    kept = REPOSITORY / "build" / "debian" / suite
+    if not kept.exists():
+        debian_packages("debootstrap")
+        making = kept.with_suffix(".new")
+        shutil.rmtree(making, ignore_errors=True)
+        making.mkdir(parents=True)
+        mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").split()[0]
+        run("debootstrap", "--variant=minbase", suite, making, mirror)
+        making.rename(kept)
+    return kept
+
+
+class Root:
+    def __init__(self, suite="bookworm", copy_of=None):
+        self.path = pathlib.Path(tempfile.mkdtemp(prefix="skein-debian-"))
+        run("cp", "-aT", copy_of or _bootstrapped(suite), self.path)
+        self.path.chmod(0o755)
+        for name in ("/etc/apt/apt.conf.d", "/etc/ssl/certs", "/etc/resolv.conf", "/etc/hosts"):
+            if os.path.exists(name) and not copy_of:
+                (self.path / name[1:]).parent.mkdir(parents=True, exist_ok=True)
+                run("cp", "-rLT", name, self.path / name[1:])
+
+    def remove(self):
+        run("rm", "-rf", "--one-file-system", self.path)
+
+    def entered(self, *words, folder="/", mounts=()):
+        """The command that runs `words` in there, with processes and mounts that end with it. `mounts`: pairs of a
+        folder here and one there."""
+        binds = "".join(f"mkdir -p {here} $1{there}; mount --bind {here} $1{there}; " for here, there in mounts)
+        return ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-euc",
+                f'mount -t proc proc $1/proc; mount --rbind /dev $1/dev; {binds} exec chroot "$@"', "-", self.path,
+                "env", "--ignore-environment", f"--chdir={folder}", "HOME=/root", "DEBIAN_FRONTEND=noninteractive",
+                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", *words]
+
+    def run(self, script, **options):
+        return run(*self.entered("bash", "-ec", script, **options), timeout=3600)
+
+    def take_sources(self, folder="/skein"):
+        """What git has or would add."""
+        (self.path / folder[1:]).mkdir(exist_ok=True)
+        run("bash", "-euo", "pipefail", "-c", 'git ls-files -z --cached --others --exclude-standard | tar --null -T - -c | tar -x -C "$1"',
+            "-", self.path / folder[1:], cwd=REPOSITORY)
+
+
+class Booted:
+    """That root under its own systemd, by systemd-nspawn, with no network but its own loopback."""
+
+    def __init__(self, root):
+        debian_packages("systemd-container")
+        # nspawn divides the control group that it is started in, so it gets one of its own.
+        self.groups = [pathlib.Path(mount) / f"skein-test-{os.getpid()}" for _, mount, kind, options, *_ in
+                       map(str.split, pathlib.Path("/proc/mounts").read_text().splitlines())
+                       if kind == "cgroup2" or "name=systemd" in options]
+        for group in self.groups:
+            group.mkdir()
+        enter = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups)
+        self.console = tempfile.TemporaryFile("w+")
+        self.process = subprocess.Popen(["sh", "-ec", enter + 'exec "$@"', "-", "systemd-nspawn", "--quiet", "--boot", "--register=no",
+                                         "--keep-unit", "--private-network", "--console=pipe", "--link-journal=no", "--resolv-conf=off",
+                                         "--directory", root.path], stdin=subprocess.DEVNULL, stdout=self.console, stderr=self.console)
+        try:
+            wait_until(self._has_booted, 60, "systemd to boot")
+        except AssertionError:
+            self.stop()
+            raise
+
+    def _has_booted(self):
+        if self.process.poll() is not None:
+            self.console.seek(0)
+            raise AssertionError("systemd-nspawn has ended:\n" + self.console.read())
+        self.init = run("pgrep", "--parent", self.process.pid, "--exact", "systemd", check=False).strip()
+        return self.init and self.run("systemctl is-system-running", check=False).strip() in ("running", "degraded")
+
+    def run(self, script, **options):
+        return run("nsenter", "--all", "--root", "--wd", "--target", self.init, "env", "--ignore-environment", "HOME=/root",
+                   "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive", "bash", "-ec", script, timeout=300, **options)
+
+    def stop(self):
+        self.process.send_signal(signal.SIGTERM)
+        try:
+            self.process.wait(patience(60))
+        except subprocess.TimeoutExpired:
+            os.kill(int(self.init), signal.SIGKILL)
+            self.process.wait()
+        self.console.close()
+        for group in self.groups:
+            for folder, _, _ in os.walk(group, topdown=False):
+                with contextlib.suppress(OSError):
+                    os.rmdir(folder)

@@ -1,0 +1,15 @@
+"""What the manual prints for its reader to type."""
+
+import re
+
+from .servers import REPOSITORY
+
+DOCS = REPOSITORY / "docs"
+
+
+def script_of(page, section=None):
+    """The `sh` blocks of a page of the guide, or of one of its sections."""
+    text = (DOCS / "guide" / f"{page}.md").read_text()
+    if section:
+        text = text.split(f"\n## {section}\n")[1].split("\n## ")[0]
+    return "".join(re.findall(r"^```sh\n(.*?)^```", text, flags=re.MULTILINE | re.DOTALL))

@@ -1,0 +1,67 @@
+#include "forming_stage.h"
+
+#include <fmt/format.h>
+
+namespace skein::sim {
+
+using namespace std::chrono_literals;
+
+void OnePlan::look() {
+  for (const auto& host : sim_.hosts()) {
+    if (!host->is_up() || host->node().topology().self().slot_count == 0) continue;
+    const Topology& topology = host->node().topology();
+    const auto known = claims_.find(host->id());
+    if (known != claims_.end() &&
+        known->second.second - known->second.first + 1 == topology.self().slot_count)
+      continue;
+    const auto range = topology.slot_ranges_of(kSelf).front();
+    for (const auto& [other, its] : claims_) {
+      if (other == host->id() || (its.first <= range.second.value && range.first.value <= its.second))
+        sim_.journal().violation(
+            fmt::format("{} has slots of a second plan, beside node{}", host->name(), other.value));
+    }
+    claims_[host->id()] = {range.first.value, range.second.value};
+  }
+  sim_.queue().after(5ms, [this] { look(); });
+}
+
+void set_up_seeds(Sim& sim, ClusterShape shape, std::uint32_t seeds) {
+  shape.wish = {{}, shape.primaries, shape.replicas_each};
+  for (std::uint32_t i = 0; i < seeds; ++i) shape.wish.seeds.push_back(*parse_seed(address_of(i) + ":6379"));
+  sim.set_up_hosts(shape);
+}
+
+void start_all(Sim& sim) {
+  for (const auto& host : sim.hosts()) host->start();
+}
+
+void order_majority(Host& host) {
+  host.operate([](ClusterNode& node, Now now) {
+    const BootstrapOutcome outcome = node.bootstrap({.commits = true, .by_majority = true}, now);
+    return outcome.value_or(std::string());
+  });
+}
+
+bool plans_twice_without_the_planner(std::uint64_t seed) {
+  Sim sim{Seed{seed}};
+  const ClusterShape shape{.elections = false};
+  set_up_seeds(sim, shape, shape.nodes());
+  const OnePlan one_plan(sim);
+  start_all(sim);
+  HostId planner = kNobody;
+  const auto has_planned = [&] {
+    for (const auto& host : sim.hosts()) {
+      if (host->node().current_epoch() != Epoch{}) planner = host->id();
+    }
+    return planner != kNobody;
+  };
+  if (!sim.run_until(has_planned, 10s, 50us)) return true;
+  sim.cut_off(planner);
+  order_majority(sim.host({(planner.value + 1) % shape.nodes()}));
+  sim.run_for(10s);
+  // Two primaries at least are not the planner.
+  if (one_plan.primaries() < 2) return true;
+  return sim.take_violation().has_value();
+}
+
+}  // namespace skein::sim

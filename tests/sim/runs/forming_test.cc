@@ -1,0 +1,162 @@
+// Clusters that form themselves: one plan or none, whoever starts late, is cut off or loses power meanwhile.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "forming_stage.h"
+#include "seed_run.h"
+
+namespace skein::sim {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+#ifdef SKEIN_SANITIZED
+constexpr std::uint64_t kFormingSeeds = 10;
+#else
+constexpr std::uint64_t kFormingSeeds = 200;
+#endif
+
+bool is_as_wished(const Sim& sim, const ClusterShape& shape) {
+  const Host& first = sim.host({0});
+  if (!first.is_up() || first.node().topology().voter_count() != shape.primaries) return false;
+  const Topology& topology = first.node().topology();
+  bool is_so = true;
+  topology.for_each_node([&](NodeIndex index, const Node& node) {
+    is_so = is_so && (!node.is_voter() || topology.replicas_of(index).size() == shape.replicas_each);
+  });
+  return is_so && !find_disagreement(sim.hosts(), Agreement::kHealth);
+}
+
+void await_wished(Sim& sim, const ClusterShape& shape, nanoseconds limit) {
+  if (sim.run_until([&] { return is_as_wished(sim, shape); }, limit) || sim.violation()) return;
+  std::string told =
+      find_disagreement(sim.hosts(), Agreement::kHealth).value_or("the roles are not as wished");
+  for (const auto& host : sim.hosts()) told += "\n" + host->node().unsaved_state(host->now()).text();
+  sim.journal().violation("the cluster has not formed: " + told);
+}
+
+// A plan is agreed on within milliseconds, so faults that come at any time would miss it: this one strikes
+// when a node has promised, accepted, or taken its place.
+void strike_in_the_middle(Sim& sim, Random& random, const ClusterShape& shape) {
+  Host& watched = sim.host({static_cast<std::uint32_t>(random.below(shape.nodes()))});
+  const auto moment = random.below(3);
+  const auto has_come = [&] {
+    if (!watched.is_up()) return false;
+    const forming::Memory memory = watched.node().unsaved_state(watched.now()).state.forming;
+    return memory.stage != forming::Stage::kNone ||
+           (moment == 0 ? memory.promised : memory.accepted).round > (moment == 2 ? 99 : 0);
+  };
+  (void)sim.run_until(has_come, 5s, 1ms);
+  sim.run_for(draw_between(random, 0ms, 15ms));
+  // The lowest id plans.
+  Host* victim = &watched;
+  for (const auto& host : sim.hosts()) {
+    if (moment != 2 && host->is_up() && (!victim->is_up() || host->node().id() < victim->node().id()))
+      victim = host.get();
+  }
+  random.one_in(2) ? sim.cut_off(victim->id()) : victim->lose_power();
+}
+
+void make_trouble(Sim& sim, Random& random, const ClusterShape& shape) {
+  const auto any_host = [&]() -> Host& {
+    return sim.host({static_cast<std::uint32_t>(random.below(shape.nodes()))});
+  };
+  for (std::uint64_t steps = 4 + random.below(12); steps > 0; --steps) {
+    switch (random.below(10)) {
+      case 0: any_host().kill(); break;
+      case 1: any_host().lose_power(); break;
+      case 2: sim.cut_one_way(any_host().id(), any_host().id()); break;
+      case 3: sim.network().break_links(any_host().machine()); break;
+      case 4: any_host().slow_disk(1ms, 300ms); break;
+      case 5: {
+        std::vector<HostId> half;
+        for (const auto& host : sim.hosts()) {
+          if (random.one_in(2)) half.push_back(host->id());
+        }
+        sim.cut_apart(half);
+        break;
+      }
+      case 6: sim.heal(); [[fallthrough]];
+      case 7: order_majority(any_host()); [[fallthrough]];
+      case 8: strike_in_the_middle(sim, random, shape); break;
+      default: start_all(sim);
+    }
+    // An operator on each side of a cut.
+    for (std::uint64_t orders = random.below(3); orders > 0; --orders) order_majority(any_host());
+    sim.run_for(random.one_in(2) ? draw_between(random, 0ms, 50ms) : draw_between(random, 1s, 6s));
+  }
+}
+
+}  // namespace
+
+TEST(Forming, ThereIsOnePlanOrNone) {
+  const std::uint64_t first = first_seed(1);
+  for (std::uint64_t seed = first; seed < first + seeds_wanted(kFormingSeeds) && !HasFailure(); ++seed) {
+    Sim sim{Seed{seed}};
+    Random& random = sim.random();
+    const ClusterShape shape{.primaries = static_cast<std::uint32_t>(1 + random.below(4)),
+                             .replicas_each = static_cast<std::uint32_t>(1 + random.below(2)),
+                             .elections = false};
+    // More than half of the seeds must be enough for the shards.
+    set_up_seeds(sim, shape, random.one_in(3) ? std::max(2 * shape.primaries - 1, 2U) : shape.nodes());
+    const OnePlan one_plan(sim);
+    for (const auto& host : sim.hosts()) {
+      if (!random.one_in(8)) sim.queue().after(draw_between(random, 0ms, 500ms), [&host] { host->start(); });
+    }
+    if (random.one_in(2)) strike_in_the_middle(sim, random, shape);
+    make_trouble(sim, random, shape);
+    sim.heal();
+    await_wished(sim, shape, 90s);
+    EXPECT_EQ(one_plan.primaries(), shape.primaries) << "seed " << seed;
+  }
+}
+
+TEST(Forming, SixNodesServeWithinTenSecondsAndKeepNothingOfIt) {
+  for (const std::uint32_t seeds : {6, 3}) {
+    Sim sim{Seed{seeds}};
+    const ClusterShape shape{.node_timeout = 15s};
+    set_up_seeds(sim, shape, seeds);
+    start_all(sim);
+    await_wished(sim, shape, 10s);
+    sim.run_for(20s);
+    for (const auto& host : sim.hosts())
+      EXPECT_EQ(host->node().unsaved_state(host->now()).state.forming, forming::Memory{});
+  }
+}
+
+TEST(Forming, TheRestTakeOverThePlanOfOneThatIsCutOff) {
+  for (std::uint64_t seed = 1; seed <= kRunsWithoutPlanner; ++seed)
+    EXPECT_FALSE(plans_twice_without_the_planner(seed)) << seed;
+}
+
+TEST(Forming, TwoHalvesMakeNoPlanEvenByOrder) {
+  Sim sim{Seed{1}};
+  const ClusterShape shape{.elections = false};
+  set_up_seeds(sim, shape, 6);
+  const OnePlan one_plan(sim);
+  sim.cut_apart({{0}, {1}, {2}});
+  start_all(sim);
+  order_majority(sim.host({0}));
+  order_majority(sim.host({5}));
+  sim.run_for(60s);
+  EXPECT_EQ(one_plan.primaries(), 0U);
+  sim.heal();
+  await_wished(sim, shape, 30s);
+}
+
+TEST(Forming, MembersFindEachOtherAtTheSeedsAfterAllAddressesHaveChanged) {
+  Sim sim{Seed{2}};
+  ClusterShape shape;
+  // Two of the addresses that they will have.
+  shape.wish.seeds = {*parse_seed(address_of(100) + ":6379"), *parse_seed(address_of(104) + ":6379")};
+  (void)sim.cluster(shape);
+  for (const auto& host : sim.hosts()) {
+    host->kill();
+    host->move(address_of(100 + host->id().value), 6379);
+  }
+  start_all(sim);
+  EXPECT_TRUE(sim.await(Agreement::kHealth, 30s));
+}
+
+}  // namespace skein::sim
