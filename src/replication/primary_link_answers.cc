@@ -118,6 +118,10 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
   request_text::append(bytes,
                        {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", wire_words::kSkeinCapability});
   open.push_back(Question::kCapabilities);
+  if (!source_.is_none()) {
+    request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str()});
+    open.push_back(Question::kCapabilities);
+  }
   // A command of its own: Redis refuses all of one in which it stands.
   request_text::append(bytes, {"REPLCONF", "version", kVersionForValkey});
   open.push_back(Question::kVersion);

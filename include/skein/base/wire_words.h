@@ -21,5 +21,7 @@ inline constexpr std::string_view kHelloChannel = "__sentinel__:hello";
 // and in a replica's ACK.
 inline constexpr std::string_view kSkeinCapability = "skein";
 inline constexpr std::string_view kOldestPeerIs = "oldest-peer=";
+// In a cluster a replica names the node that it means to copy.
+inline constexpr std::string_view kSourceIs = "source=";
 
 }  // namespace skein::wire_words

@@ -83,6 +83,8 @@ class PrimaryLinkMachine {
 
   explicit PrimaryLinkMachine(Settings settings) : settings_(std::move(settings)) {}
   void set(Settings settings) { settings_ = std::move(settings); }
+  // In a cluster, the node that is meant: another one may have its address by now, and then refuses.
+  void mean(const NodeId& source) { source_ = source; }
 
   // `primary` is a name for the log.
   [[nodiscard]] Effects follow(std::string primary, MonoTime now);
@@ -190,6 +192,7 @@ class PrimaryLinkMachine {
 
   Settings settings_;
   std::string primary_;
+  NodeId source_;
   Phase phase_;
   MonoTime heard_{};
   MonoTime attempted_{};

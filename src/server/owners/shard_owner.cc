@@ -54,4 +54,14 @@ bool ShardOwner::gives_data_alone() const {
   return parts_.role.is_in_cluster() && parts_.role.cluster().node().gives_data_to_primary();
 }
 
+NodeId ShardOwner::own_id() const {
+  return parts_.role.is_in_cluster() ? parts_.role.cluster().node().id() : NodeId{};
+}
+
+NodeId ShardOwner::source_id() const {
+  if (!parts_.role.is_in_cluster()) return {};
+  const auto& source = parts_.role.cluster().replication_source();
+  return source ? source->primary : NodeId{};
+}
+
 }  // namespace skein

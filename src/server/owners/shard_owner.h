@@ -41,6 +41,8 @@ class ShardOwner final : public ReplicationOwner {
   [[nodiscard]] bool writers_wait() const override;
   [[nodiscard]] bool refuses_replicas() const override;
   [[nodiscard]] bool gives_data_alone() const override;
+  [[nodiscard]] NodeId own_id() const override;
+  [[nodiscard]] NodeId source_id() const override;
 
  private:
   Parts parts_;

@@ -121,6 +121,40 @@ class ByItself(Forming):
         wait_until(lambda: any(spare.address in each for each in shards(first).values()), 15, "the spare to follow")
         self.assertIn("has been in a cluster, and does nothing by itself", obstacle(later[0]))
 
+    def replace_primaries(self, count):
+        """Each by an empty node at its address, sooner than anybody finds it dead. Gives their replicas."""
+        self.prepare(**{"cluster-node-timeout": 4000, "repl-diskless-sync-delay": 0})
+        servers = self.start(self.places)
+        self.wait_formed()
+        self.cluster.cli("-c", "-p", servers[0].port, given="".join(f"set k{number} v\n" for number in range(30)))
+        self.cluster.wait_replicated()
+        by_address = {server.address: server for server in servers}
+        pairs = [(by_address[primary], by_address[replica]) for primary, (replica,) in shards(servers[0]).items()][:count]
+        for primary, _ in pairs:
+            primary.kill()
+            (primary.folder / "nodes.conf").unlink()
+            (primary.folder / "dump.rdb").unlink(missing_ok=True)
+            primary.launch()
+        return [(primary.wait_ready(), replica) for primary, replica in pairs]
+
+    def assert_all_keys_are_served(self, server):
+        wait_until(lambda: self.cluster.cli("-c", "-p", server.port, given="".join(f"get k{number}\n" for number in range(30)))
+                   .split("\n").count("v") == 30, 15, "all keys")
+
+    def test_a_new_node_at_a_primarys_address_is_not_copied(self):
+        (new, replica), = self.replace_primaries(1)
+        wait_until(lambda: new.info("replication").get("master_link_status") == "up", 30, "the new node to follow")
+        self.assertEqual(str(replica.port), new.info("replication")["master_port"])
+        self.assert_all_keys_are_served(replica)
+
+    def test_when_all_primaries_are_new_the_doctor_leads_to_the_keys(self):
+        pairs = self.replace_primaries(3)
+        wait_until(lambda: "their keys may be at" in findings(pairs[0][0]).get("kSlotsWithoutOwner", {}).get("text", ""), 15, "the finding")
+        for _, replica in pairs:
+            wait_until(lambda each=replica: "This server is not node" in each.log(), 15, "the refusal")
+            replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")
+        self.assert_all_keys_are_served(pairs[0][1])
+
     def test_seeds_that_have_lost_all_make_no_second_cluster(self):
         self.prepare(1)
         seed, = self.start(self.places)

@@ -44,6 +44,7 @@ struct DataNode::Message {
   MessageKind kind{};
   std::uint64_t history = 0;
   std::int64_t offset = 0;
+  NodeId source;  // of kSync: whom the replica means
 };
 
 DataNode::DataNode(Host& host, EventQueue& queue, Network& network, MachineId machine, DataWitness& witness,
@@ -264,7 +265,7 @@ void DataNode::link_up(LinkId link) {
     if (link == takeover_link_) return send(link, {MessageKind::kTakeOver, 0, 0});
     if (link == link_ && source_) {
       link_is_up_ = true;
-      send(link, {MessageKind::kSync, data_.history(), data_.offset().value});
+      send(link, {MessageKind::kSync, data_.history(), data_.offset().value, source_->primary});
       return;
     }
     for (const Flight& flight : flights_) {
@@ -337,7 +338,8 @@ void DataNode::packet(const Arrival& arrival) {
 void DataNode::on_sync(LinkId replica, const Message& message) {
   const ClusterNode& node = host_.node();
   const bool gives_alone = source_ && node.gives_data_to_primary();
-  if ((source_ && !gives_alone) || node.is_holding_back()) {  // -LOADING, or no primary: asked again later
+  // -NOMASTERLINK or -LOADING: asked again later.
+  if (message.source != node.id() || (source_ && !gives_alone) || node.is_holding_back()) {
     network_.close(machine_, replica);
     return;
   }

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
 #include <skein/keyspace/database.h>
 
@@ -45,6 +46,9 @@ class ReplicationOwner {
   [[nodiscard]] virtual bool refuses_replicas() const = 0;
   // This replica's data may be copied although it has no link to its primary.
   [[nodiscard]] virtual bool gives_data_alone() const = 0;
+  // This node's id, and that of the member which it is to copy; none outside a cluster.
+  [[nodiscard]] virtual NodeId own_id() const = 0;
+  [[nodiscard]] virtual NodeId source_id() const = 0;
 };
 
 }  // namespace skein

@@ -77,8 +77,20 @@ Findings slots_without_owner(const Patient& p) {
              "of the cluster>",
              own_address(p), own_address(p))}};
   }
-  return {{Ailment::kSlotsWithoutOwner,
-           fmt::format("{} slots have no owner: {}", unowned.count(), describe_slots(unowned)),
+  const std::string text =
+      fmt::format("{} slots have no owner: {}", unowned.count(), describe_slots(unowned));
+  // Gossip does not tell of a primary that has lost its address, so a newcomer knows only its replicas.
+  const Nodes orphans = nodes_that(p, [](NodeIndex, const Node& n) {
+    return n.is_replica() && n.primary.is_none() && !is_unreachable(n);
+  });
+  if (!orphans.empty()) {
+    return {{Ailment::kSlotsWithoutOwner,
+             fmt::format("{}; their keys may be at {}, replicas of primaries that are unknown here", text,
+                         list_nodes(p, orphans)),
+             fmt::format("{} CLUSTER DOCTOR; give the slots to nobody before, as those keys would be deleted",
+                         cli_at(p.topology.node(orphans.front())))}};
+  }
+  return {{Ailment::kSlotsWithoutOwner, text,
            fmt::format("redis-cli --cluster fix {}, or CLUSTER ADDSLOTSRANGE <first> <last> at one primary",
                        own_address(p))}};
 }

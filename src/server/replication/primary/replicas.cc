@@ -44,6 +44,11 @@ void Replicas::State::serve(Session& session, const SyncRequest& request) {
   if (session.replica == nullptr) session.replica = std::make_unique<ReplicaSession>();
   if (session.replica->is_replica()) return;
   ReplyWriter& reply = session.writer();
+  // The replica's shard would be replaced by what this node has, which is nothing if it is new.
+  if (const NodeId& meant = session.replica->source; !meant.is_none() && meant != parts_.node.own_id()) {
+    reply.error(fmt::format("NOMASTERLINK This server is not node {}, which had its address", meant.view()));
+    return;
+  }
   if (request.takes_over && !take_over(session, request)) return;
   if (const std::string_view error = why_not_now(); !error.empty()) {
     reply.error(error);

@@ -175,6 +175,7 @@ void PrimaryLink::State::keep_alive(MonoTime now) {
 void PrimaryLink::State::on_socket_up() {
   connected_ = true;
   if (buffer_.empty()) buffer_.resize(kReadAtOnce);
+  link_.mean(parts_.node.source_id());  // each time: the source may change while its address stays
   handle(link_.on_connected(read_boot_clock()));
 }
 

@@ -127,6 +127,13 @@ TEST_F(Doctor, SlotsWithoutOwner) {
   EXPECT_THAT(found(Ailment::kStateFail).cure, HasSubstr("cluster-require-full-coverage no"));
 }
 
+TEST_F(Doctor, SlotsAreNotGivenAwayWhileAReplicaMayHaveTheirKeys) {
+  share(kNoNode, 100, 199);
+  topology_.edit(at('f'), [](Node& node) { node.primary = kNoNode; });
+  EXPECT_THAT(found(Ailment::kSlotsWithoutOwner).cure, HasSubstr("10.0.0.6"));
+  EXPECT_THAT(found(Ailment::kSlotsWithoutOwner).cure, ::testing::Not(HasSubstr("--cluster fix")));
+}
+
 TEST_F(Doctor, AFailedPrimaryAndWhoCouldReplaceIt) {
   flag('b', NodeFlag::kFail);
   health_.at(at('b')).failed_at = now_ - 4s;
