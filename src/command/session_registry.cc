@@ -35,4 +35,9 @@ Session* SessionRegistry::find(std::uint64_t id) const {
   return at != places_.end() && at->id == id ? at->session : nullptr;
 }
 
+Session* SessionRegistry::find_present(std::int64_t id) const {
+  Session* const session = id > 0 ? find(static_cast<std::uint64_t>(id)) : nullptr;
+  return session != nullptr && !session->is_gone() ? session : nullptr;
+}
+
 }  // namespace skein

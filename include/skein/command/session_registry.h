@@ -53,6 +53,9 @@ class SessionRegistry {
   void add(Session& session);
   void remove(Session& session);
   [[nodiscard]] Session* find(std::uint64_t id) const;
+  // The session of an id that a client gave. One that CLIENT KILL has ended is registered until the turn is
+  // over, but not found here.
+  [[nodiscard]] Session* find_present(std::int64_t id) const;
   // Oldest first.
   [[nodiscard]] Walk all() const { return Walk(*this); }
   [[nodiscard]] std::size_t size() const { return places_.size() - gaps_; }

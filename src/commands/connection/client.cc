@@ -143,9 +143,8 @@ std::optional<std::string> lines_by_id(Call& call) {
   for (std::size_t i = 3; i < call.size(); ++i) {
     const auto id = call.integer(i, "ERR Invalid client ID");
     if (!id) return std::nullopt;
-    const Session* session =
-        *id > 0 ? services_of(call).sessions.find(static_cast<std::uint64_t>(*id)) : nullptr;
-    if (session != nullptr && !session->is_gone()) lines += line_of(call, *session);
+    if (const Session* session = services_of(call).sessions.find_present(*id))
+      lines += line_of(call, *session);
   }
   return lines;
 }
@@ -384,7 +383,7 @@ void client_unblock(Call& call) {
   }
   const auto id = call.integer(2);
   if (!id) return;
-  Session* target = *id > 0 ? services_of(call).sessions.find(static_cast<std::uint64_t>(*id)) : nullptr;
+  Session* target = services_of(call).sessions.find_present(*id);
   const bool waits =
       target != nullptr && !target->closing && target->suspended != nullptr && target->suspended->late_reply;
   if (waits && call.size() == 4 && call.is_word(3, "error")) {

@@ -29,9 +29,7 @@ bool read_redirect(Call& call, std::size_t position, TrackingSession& wish) {
   const auto id = call.integer(position);
   if (!id) return false;
   wish.redirect = static_cast<std::uint64_t>(*id);
-  // A session that CLIENT KILL has ended stays in the registry until the turn is over.
-  const Session* const target = *id > 0 ? services_of(call).sessions.find(wish.redirect) : nullptr;
-  if (target != nullptr && !target->is_gone()) return true;
+  if (services_of(call).sessions.find_present(*id) != nullptr) return true;
   call.reply.error("ERR The client ID you want redirect to does not exist");
   return false;
 }

@@ -179,6 +179,9 @@ class Moving(unittest.TestCase):
             self.assertEqual([("+", b"OK")], client.ask("EXEC"))
         self.assertEqual(b"OK", first.ask("MIGRATE", "127.0.0.1", tls_ports[1], "{b}2", 0, 5000))
         self.assertEqual(2, self.servers[1].ask("CLUSTER", "COUNTKEYSINSLOT", 3300))
+        self.servers[2].ask("CONFIG", "SET", "cluster-announce-tls-port", 443)
+        with Connection(tls_ports[0], tls=usual().context()) as encrypted:
+            wait_until(lambda: encrypted.request("GET", "foo") == b"-MOVED 12182 127.0.0.1:443\r\n", 20, "the announced port")
 
     def move(self, write_on, *words):
         for server in self.servers:

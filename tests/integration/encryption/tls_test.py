@@ -161,6 +161,16 @@ class Clients(TlsCase):
         with server.connect() as client:
             self.assertEqual("ECDHE-ECDSA-AES128-GCM-SHA256", client.socket.cipher()[0])
 
+    def test_whose_order_of_ciphers_counts(self):
+        ciphers = ["ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-AES256-GCM-SHA384"]
+        server = self.start(tls_ciphers=":".join(ciphers))
+        context = usual().context(version=ssl.TLSVersion.TLSv1_2)
+        context.set_ciphers(":".join(reversed(ciphers)))
+        for prefers, chosen in zip(("yes", "no"), ciphers):
+            server.ask("CONFIG", "SET", "tls-prefer-server-ciphers", prefers)
+            with Connection(server.port, tls=context) as client:
+                self.assertEqual(chosen, client.socket.cipher()[0])
+
     def resumes(self, context, first_port, second_port):
         with Connection(first_port, tls=context) as first:
             first.request("PING")
