@@ -166,7 +166,7 @@ bool Host::fail_over(std::string_view option) {
   asked_at_ = now().mono;
   const std::string_view args[] = {option};
   return operate([&](ClusterNode& node, Now now) {
-    if (!option.empty()) world_.data_witness.on_ordered(*this);
+    if (option == "takeover") world_.data_witness.on_ordered(*this);
     return node.failover(option.empty() ? ClusterNode::Args{} : ClusterNode::Args{args}, now);
   });
 }

@@ -87,7 +87,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     }
     places_[host.node().id()] = place;
   }
-  overruled_[&host] = kind == PromotionKind::kElected ? std::set<NodeId>{} : silent_at_order_[&host];
+  overruled_[&host] = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
   const auto span = kTakeoverDoubt * host.settings().node_timeout;
   if (kind == PromotionKind::kTakenOver) last_takeover_ = queue_.now();
   // Who took a place without votes is a voter to some and unknown to others: two majorities.

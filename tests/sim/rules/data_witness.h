@@ -10,8 +10,8 @@
 //    had that place before, whatever nodes it has followed and whichever of them it has reached. It has
 //    known so since its start.
 //  - A primary that lost its data does not empty a replica that has it and that it has heard lately.
-//    FORCE and TAKEOVER are excepted for the replicas that their receiver takes for dead: these may be gone
-//    for good, and an order that waited for them would never be carried out.
+//    TAKEOVER is excepted for the replicas that its receiver takes for dead: without a majority none is
+//    ever FAIL, and an order that waited for them would never be carried out.
 //  - At the end replicas hold what their primaries hold, no key is with two primaries, and
 //    none that was at rest is lost.
 //
@@ -42,7 +42,7 @@ class DataWitness {
   DataWitness(const EventQueue& queue, Journal& journal) : queue_(queue), journal_(journal) {}
 
   void on_started(const Host& host);
-  // The host is about to be told FORCE or TAKEOVER.
+  // The host is about to be told TAKEOVER.
   void on_ordered(const Host& host);
   void on_promoted(const Host& host, PromotionKind kind);
   // What it holds is what its place holds: it serves as a primary, or is in sync with the one it follows.
