@@ -2,14 +2,15 @@
 
 #include <algorithm>
 
+#include "lines.h"
+
 namespace skein {
 
 Result<std::vector<std::string>> parse_bus_secrets(std::string_view text) {
   // A secret can be searched for offline, with one recorded packet.
   constexpr std::size_t kShortest = 16;
   constexpr std::string_view kBetween = " \t\r\n";
-  // Some editors begin a file with it, and the nodes would then differ in what nobody sees.
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  // The nodes would differ in what nobody sees.
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   std::vector<std::string> secrets;
   for (std::size_t at = text.find_first_not_of(kBetween); at != std::string_view::npos;

@@ -19,7 +19,7 @@ struct FixedOptions {
         ->description("Name the mistakes in the file and the directives behind it, and exit");
     app.add_option("--check-takeover",
                    "Ask that Redis or Valkey, and its file behind it, what would not work with Skein")
-        ->type_name("<host:port>");
+        ->type_name("<[user@]host:port>");
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
         ->type_name("<megabytes>");
     app.prefix_command();

@@ -12,6 +12,9 @@ namespace skein {
 
 struct Directive;
 
+// Some editors begin a file with it.
+inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+
 // Where an unquoted word beginning with '#' starts behind the words its directive needs;
 // npos when there is none. Looks at quotes, so that a password may contain " #".
 [[nodiscard]] std::size_t comment_start(std::string_view line);

@@ -77,6 +77,10 @@ class Loader {
 
   Config& config() { return loaded_.config; }
 
+  void note_file(const std::string& path, std::string_view text) {
+    loaded_.files.push_back({path, text.find_first_not_of(" \t\r\n") == std::string_view::npos});
+  }
+
  private:
   Result<void> read_line(std::string_view line, const Origin& origin) {
     // Text behind a zero byte would never be read.
@@ -166,6 +170,7 @@ class Loader {
       return config_error(set_at_[&directive("aclfile")], "aclfile",
                           "Error loading ACLs, opening file '" + path + "': " + text.error().message());
     }
+    note_file(path, *text);
     loaded_.user_file = std::move(*text);
     return {};
   }
@@ -199,6 +204,7 @@ class Loader {
       if (++included_ > kMostIncludes) return Error("too many files are included; one may include itself");
       const auto text = files_.read(each);
       if (!text) return Error("can't open config file '" + each + "': " + text.error().message());
+      note_file(each, *text);
       ++depth_;
       auto result = read_text(*text, each);
       --depth_;
@@ -228,6 +234,8 @@ class Loader {
   }
 
   static Error unknown(const std::string& name, const Origin& origin) {
+    if (name.starts_with(kByteOrderMark))
+      return Error("the file begins with a byte order mark; save it without one").within(origin.str());
     const std::string_view near = nearest_directive(name);
     std::string reason = "unknown directive";
     if (!near.empty()) reason += "; did you mean '" + std::string(near) + "'?";
@@ -273,6 +281,7 @@ Result<LoadedConfig> load_config(std::string_view file_text, const CommandLine& 
     if (!port || !open || !unsaved) return Error("the defaults of Sentinel mode");
   }
   if (auto result = loader.read_text(command_line.defaults, "SKEIN_DEFAULTS"); !result) return result.error();
+  loader.note_file(command_line.config_file, file_text);
   if (auto result = loader.read_text(file_text, command_line.config_file); !result) return result.error();
   const std::string input = standard_input.value_or("");
   loader.begin_options(overruled_options(file_text, options_of(command_line, standard_input)));

@@ -64,7 +64,7 @@ Result<void> check_named_files(const Settings& settings) {
 class AskedServer {
  public:
   // It is called as a replica with these settings would call it.
-  Result<void> connect(const ServerAddress& address, const Settings& settings) {
+  Result<void> connect(const ServerAddress& address, std::string_view user, const Settings& settings) {
     const bool uses_tls =
         address.port == settings.tls_port || (settings.tls_replication && address.port != settings.port);
     if (uses_tls) {
@@ -78,7 +78,7 @@ class AskedServer {
     if (dialled.end == DialEnd::kNoHandshake) return Error("the TLS handshake fails");
     if (dialled.end != DialEnd::kConnected) return Error("nobody takes a connection there");
     stream_ = std::move(dialled.stream);
-    return log_in(settings);
+    return log_in(user, settings);
   }
 
   Result<std::vector<Reply>> ask(const std::vector<AskedWords>& requests) {
@@ -104,11 +104,13 @@ class AskedServer {
   }
 
  private:
-  Result<void> log_in(const Settings& settings) {
+  Result<void> log_in(std::string_view user, const Settings& settings) {
     const char* const given = std::getenv("REDISCLI_AUTH");
     // The user that replicas log in as seldom has the rights for this.
     AskedWords words{"AUTH", given != nullptr ? std::string_view(given) : settings.requirepass};
-    if (words[1].empty()) {
+    if (!user.empty()) {
+      words.insert(words.begin() + 1, user);
+    } else if (words[1].empty()) {
       words[1] = settings.masterauth;
       if (!settings.masteruser.empty()) words.insert(words.begin() + 1, settings.masteruser);
     }
@@ -127,10 +129,13 @@ class AskedServer {
 };
 
 Result<TakeoverFindings> ask_server(const std::string& named, const Settings& settings) {
-  const auto address = parse_server_address(named);
+  // An @ behind the port begins a bus port.
+  const std::size_t at = std::string_view(named).substr(0, named.find(':')).find('@');
+  const std::string user = at != std::string::npos ? named.substr(0, at) : "";
+  const auto address = parse_server_address(at != std::string::npos ? named.substr(at + 1) : named);
   if (!address) return address.error();
   AskedServer server;
-  if (auto connected = server.connect(*address, settings); !connected) return connected.error();
+  if (auto connected = server.connect(*address, user, settings); !connected) return connected.error();
   return check_takeover([&](const std::vector<AskedWords>& requests) { return server.ask(requests); });
 }
 
@@ -156,7 +161,9 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
     for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
     const bool wants_password = found.error().message().find("NOAUTH") != std::string::npos;
     fmt::print(stderr, "{} cannot be checked: {}{}\n", command_line.checked_server, found.error().message(),
-               wants_password ? ". Name its configuration file, or set REDISCLI_AUTH" : "");
+               wants_password
+                   ? ". Name its configuration file, or set REDISCLI_AUTH and name a user as user@host:port"
+                   : "");
     return 2;
   }
   if (found->is_sentinel) {

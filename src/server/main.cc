@@ -186,7 +186,10 @@ class Outside final : public ProcessEvents {
     if (is_titled_) set_title(title_of(settings, process_));
   }
   void on_ready() override { starter_.tell_ready(); }
-  void on_given_up(std::string_view why) override { starter_.tell_failure(why); }
+  void on_given_up(std::string_view why) override {
+    starter_.tell_failure(why);
+    notify_supervisor(process_.supervised, fmt::format("STATUS={}\n", why.substr(0, why.find('\n'))));
+  }
 
  private:
   const ProcessFacts& process_;
@@ -196,17 +199,17 @@ class Outside final : public ProcessEvents {
 
 // The last steps before it serves: whatever fails is told to the log and to whoever waits for the start.
 int run_daemon(LoadedConfig loaded, const ProcessFacts& process, bool background, Starter starter, Log& log) {
+  const bool titled = loaded.config->set_proc_title;
+  Outside outside(process, starter, titled);
   const auto give_up = [&](const Error& error) {
     log.warning(error.message());
-    starter.tell_failure(error.message());
+    outside.on_given_up(error.message());
     return 1;
   };
   if (auto room = make_room_for_clients(loaded.config, log); !room) return give_up(room.error());
   if (!process.command_line.sentinel) tell_what_is_missing(log, loaded.config.settings(), process.supervised);
-  const bool titled = loaded.config->set_proc_title;
   if (titled) set_title(title_of(loaded.config.settings(), process));
   const Settings at_start = loaded.config.settings();
-  Outside outside(process, starter, titled);
   Daemon daemon(std::move(loaded), process, outside, log);
   if (auto result = daemon.start(); !result) return give_up(result.error());
   // Not before the ports are ours: a second server must not touch the first one's file.

@@ -47,7 +47,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
       settings_effects({config, log, process, events, keyspace, tick_clock, role, front, snapshots,
                         replication, append_only, memory_limit, memory_owner, tuning, gatekeeper,
                         role_changes, certificates},
-                       {std::move(loaded.as_read), loaded.renamed_commands}),
+                       {std::move(loaded.as_read), loaded.renamed_commands, loaded.files}),
       status({process, role, loading, replication, departure}),
       cron({loop,       config,       log,         tick_clock,       front,       turn,         loading,
             snapshots,  replication,  append_only, sentinel,         tuning,      lease,        expiry,

@@ -217,6 +217,7 @@ void SettingEffects::note_rewritten() {
   if (!loaded) return;
   loaded->config.found_directory(files.directory());
   as_read_.config = std::move(loaded->config);
+  as_read_.files = std::move(loaded->files);
   if (parts_.config->aclfile.empty()) parts_.front.access.users().note_lines_written();
 }
 

@@ -32,9 +32,14 @@ Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
   ConfigFilesFrom files(process.start_directory);
   auto loaded = load_config(process.command_line, process.standard_input, files);
   if (!loaded) return loaded.error();
+  if (auto whole = refuse_emptied_files(as_read_, *loaded); !whole) return whole.error();
   loaded->config.found_directory(files.directory());
   auto users = users_at_start(*loaded, parts_.front.commands);
   if (!users) return users.error();
+  // A password that is called applied has to be the one that lets clients in.
+  const Settings& read = loaded->config.settings();
+  if (read.requirepass != as_read_.config->requirepass && is_requirepass_overruled(*users, read))
+    return Error(requirepass_notice(*users, read) + " Change that line, too");
 
   ReloadPlan plan = plan_reload(as_read_, *loaded, parts_.config, may_set_protected);
   const std::vector<std::string_view> words(plan.to_set.begin(), plan.to_set.end());
@@ -49,6 +54,7 @@ Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
     return Error(failure->reason).within(failure->directive->name);
 
   as_read_.config = std::move(plan.next_as_read);
+  as_read_.files = loaded->files;
   for (const ConfigNotice& warning : loaded->warnings)
     parts_.log.warning(warning.origin.str() + ": " + warning.text);
   // With another `aclfile` these are the users of a file that ACL SAVE does not write before the restart.

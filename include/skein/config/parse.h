@@ -63,6 +63,13 @@ struct UserLine {
   [[nodiscard]] const std::string& name() const { return words.front(); }
 };
 
+// The configuration file, one that it includes, or `aclfile`.
+struct FileRead {
+  std::string path;
+  bool is_blank = false;
+  friend bool operator==(const FileRead&, const FileRead&) = default;
+};
+
 struct LoadedConfig {
   Config config;
   Config as_read;  // a start's copy of it, from before it fits values to the machine
@@ -70,6 +77,7 @@ struct LoadedConfig {
   std::vector<ForeignLine> sentinel_lines;
   std::vector<UserLine> user_lines;
   std::string user_file;  // the text of `aclfile`
+  std::vector<FileRead> files;
   // Comments behind values that were cut.
   std::vector<ConfigNotice> notices;
   // Directives set to other than the default that have no effect yet: one sentence each.

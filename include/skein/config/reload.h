@@ -24,7 +24,12 @@ struct ReloadReport {
 struct ConfigAsRead {
   Config config;
   std::vector<RenamedCommand> renamed_commands;
+  std::vector<FileRead> files;
 };
+
+// A file that had lines and has none is rather one whose writing has failed than an order to drop the
+// password and all else.
+[[nodiscard]] Result<void> refuse_emptied_files(const ConfigAsRead& last, const LoadedConfig& now);
 
 struct ReloadPlan {
   ReloadReport report;

@@ -108,6 +108,21 @@ std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
     return SurveyFinding{Verdict::kSameNode, "the same node id answers at " + seeds.text,
                          "name each node once; where a folder was copied, CLUSTER RESET HARD at the copy"};
   }
+  const auto place_of = [](const Heard& heard) {
+    return std::pair(heard.address.ip, heard.address.bus_port);
+  };
+  std::map<std::pair<std::string, std::uint16_t>, std::size_t> announced;
+  for (const SeedView& view : survey) {
+    if (view.heard) ++announced[place_of(*view.heard)];
+  }
+  if (const Named seeds(survey,
+                        [&](const SeedView& view) {
+                          return view.heard && announced[place_of(*view.heard)] > 1;
+                        });
+      seeds) {
+    return SurveyFinding{Verdict::kSameNode, "the same address is announced by " + seeds.text,
+                         "give each its own cluster-announce-ip, -port and -bus-port"};
+  }
   return std::nullopt;
 }
 
@@ -129,7 +144,8 @@ std::optional<SurveyFinding> find_lack(std::span<const SeedView> survey, const S
         Verdict::kSilent,
         fmt::format("{} of {} seeds do not answer at their bus port: {}", silent.count, survey.size(),
                     silent.text),
-        std::string("start them in cluster mode, with the same secret and TLS, and open their bus ports") +
+        std::string("start them in cluster mode, with the same secret and TLS, and open their bus ports "
+                    "(host:port@bus-port names another than the port plus 10000)") +
             (is_majority ? "; CLUSTER BOOTSTRAP MAJORITY shows a plan without them" : "")};
   }
   if (us.wish.shards > present) {

@@ -157,6 +157,11 @@ bool overrules_requirepass(const User& default_user, const Settings& settings) {
          std::ranges::find(digests, sha256_hex(settings.requirepass)) == digests.end();
 }
 
+bool is_requirepass_overruled(const DeclaredUsers& declared, const Settings& settings) {
+  return declared.names_default &&
+         overrules_requirepass(*std::ranges::find(declared.users, kDefaultUserName, &User::name), settings);
+}
+
 std::string requirepass_notice(const DeclaredUsers& declared, const Settings& settings) {
   if (settings.requirepass.empty()) return {};
   if (!declared.names_default) {

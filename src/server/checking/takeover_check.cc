@@ -61,6 +61,7 @@ class TakeoverCheck {
     check_commands();
     check_settings();
     check_users();
+    check_functions();
     const bool has_modules = check_modules();
     if (mode == "cluster") check_cluster();
     // Beside modules only arrays have a type of their own.
@@ -143,6 +144,18 @@ class TakeoverCheck {
     if (parsed) return;
     const std::string& faults = parsed.error().message();
     found_.obstacles.push_back("users: " + faults.substr(0, faults.rfind(" WARNING: ACL errors")));
+  }
+
+  // Redis 7.4 and Valkey 8 have given scripts a clock. Redis 6.2 has no functions, and refuses.
+  void check_functions() {
+    const auto libraries = ask_one({"FUNCTION", "LIST", "WITHCODE"},
+                                   info_["redis_version"].starts_with("6.") ? "" : "functions");
+    if (!libraries) return;
+    for (const Reply& library : libraries->parts) {
+      if (library.field("library_code").find("os.clock") == std::string_view::npos) continue;
+      found_.obstacles.push_back(fmt::format("library {} names os.clock: scripts have no `os` here",
+                                             shown_word(library.field("library_name"))));
+    }
   }
 
   // True where there may be keys of modules.

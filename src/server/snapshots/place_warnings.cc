@@ -14,7 +14,8 @@ std::vector<std::string> warn_of_dump_place(const Settings& settings, const std:
       !settings.save.empty() && !can_write_folder(folder)) {
     warnings.push_back(fmt::format(
         "WARNING: {} cannot be written, and there are save points. Once one is due writes are refused, and once "
-        "the data has changed SIGTERM does not end this server. Make it writable, choose another 'dir', or say "
+        "the data has changed SIGTERM does not end this server. Make it writable (under systemd by ReadWritePaths=, "
+        "too), choose another 'dir', or say "
         "'save \"\"'.",
         folder));
   }

@@ -122,6 +122,15 @@ class UnderSystemd(unittest.TestCase):
         self.follow("Install the packages")
         self.assertIn("Nothing was found", self.sh("skein-server --check-takeover 127.0.0.1:6379 /etc/redis/redis.conf"))
         self.assertEqual("redis", self.sh("redis-cli get whose"))
+        self.assertIn("Failed listening on port", self.sh("""systemctl start skein-server || true
+            until systemctl is-failed --quiet skein-server; do sleep 0.2; done; systemctl status --lines 0 skein-server""", check=False))
+
+        self.follow("Under the unit of redis-server")
+        self.assertIn("skein_version", self.sh("redis-cli info server; redis-cli append whose ,skein; redis-cli save"))
+        self.follow("Back to redis-server")
+        self.assertNotIn("skein_version", self.sh("redis-cli info server"))
+        self.assertEqual("redis,skein", self.sh("redis-cli get whose"))
+
         self.sh("apt-get -y install ./build/packages/skein-as-redis.deb")
         self.assertIn("build=skein-", self.sh("redis-server --version"))
         (self.root.path / "lib/systemd/system/redis_6379.service").write_text(FORKING_UNIT)

@@ -119,6 +119,29 @@ class Reload(unittest.TestCase):
             self.assertIn(b"NOPERM", stranger.request("FLUSHALL"))
         self.assertNotIn("hush", self.server.log())
 
+    def test_a_password_that_would_not_hold_is_refused(self):
+        self.start(users="user default on nopass +@all ~*\n")
+        self.write("requirepass new")
+        self.assertIn(b"asks for no password. Change that line", self.client.request("CONFIG", "RELOAD"))
+        self.assertEqual("", self.get("requirepass"))
+
+    def test_a_file_that_was_emptied_is_refused(self):
+        self.start("hz 20", users="user ann on\n")
+        for file in (self.file, self.users):
+            file.write_text("")
+            self.assertIn(f"{file.name}: it is empty now", self.client.request("CONFIG", "RELOAD").decode())
+            file.write_text("# nothing\n" if file == self.file else "user bob on\n")
+        self.assertEqual(["hz", "user ann", "user bob"], sorted(self.reload()[0]))
+
+    def test_output_limits_are_taken_class_by_class(self):
+        name = "client-output-buffer-limit"
+        self.start(f"{name} normal 100000 0 0")
+        self.client.ask("CONFIG", "SET", name, "replica 9 8 7")
+        self.write(f"{name} normal 200000 0 0")
+        self.assertEqual(([name], [name], []), self.reload())
+        self.assertIn("normal 200000 0 0 slave 9 8 7 ", self.get(name))
+        self.assertEqual(([], [name], []), self.reload())
+
     def test_a_limit_that_the_start_has_lowered_is_no_obstacle(self):
         self.start("maxclients 10000", prefix=["prlimit", "--nofile=200:200"])
         self.write("maxclients 10000", "hz 50")
@@ -152,6 +175,8 @@ class Reload(unittest.TestCase):
         self.write("hz fast", "port 1", "user ann +nothing", "loadmodule x.so", "rename-command NOTHING n")
         self.assertEqual(1, check().returncode)
         self.assertEqual({"1", "3", "4", "5"}, {line.split(":")[1] for line in check().stderr.splitlines()})
+        self.write("\ufeffport 1")
+        self.assertIn("byte order mark", check().stderr)
         for lines in (["logfile nowhere/log"], ["tls-port 1", "tls-cert-file nowhere", "tls-key-file nowhere"]):
             self.write(*lines)
             self.assertEqual((1, True), (check().returncode, "nowhere" in check().stderr))

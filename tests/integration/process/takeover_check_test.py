@@ -49,6 +49,18 @@ class OfTheReference(unittest.TestCase):
         self.assertIn("redis.conf:1: loadmodule", told)
         self.assertIn("redis.conf:3: import-mode", told)
 
+    def test_as_a_named_user(self):
+        with Server(reference_binary()) as redis, redis.connect() as client:
+            client.ask("ACL", "SETUSER", "admin", "on", ">a", "+@all", "~*")
+            client.ask("ACL", "SETUSER", "default", "off")
+            self.assertEqual(0, check(f"admin@{redis.address}", REDISCLI_AUTH="a")[0])
+
+    def test_a_function_that_asks_for_the_clock(self):
+        with Server(reference_binary()) as redis:
+            redis.ask("FUNCTION", "LOAD", "#!lua name=timed\nredis.register_function('now', function() return os.clock() end)")
+            code, told = check(redis.address)
+            self.assertEqual((1, True), (code, 'library "timed" names os.clock' in told))
+
     def test_a_sentinels_file_is_judged_as_one(self):
         sentinel = Server(reference_binary())
         self.addCleanup(sentinel.stop)

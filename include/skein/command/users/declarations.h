@@ -37,5 +37,7 @@ void set_only_password(User& user, std::string_view password);
 // A line for the log where `requirepass` does not do what its reader, or one who knows redis-server, expects;
 // or empty.
 [[nodiscard]] std::string requirepass_notice(const DeclaredUsers& declared, const Settings& settings);
+// The default user has a line of its own, and that lacks the password of requirepass.
+[[nodiscard]] bool is_requirepass_overruled(const DeclaredUsers& declared, const Settings& settings);
 
 }  // namespace skein

@@ -239,6 +239,7 @@ TEST_F(Surveys, EachRefusalNamesItsSeed) {
       {SurveyVerdict::kOtherCluster, [&] { make_member(3, 77); }},
       {SurveyVerdict::kNoSkein, [&] { survey[3].heard->answer.reset(); }},
       {SurveyVerdict::kSameNode, [&] { survey[3].heard->id = id_of(2); }},
+      {SurveyVerdict::kSameNode, [&] { survey[3].heard->address = survey[2].heard->address; }},
       {SurveyVerdict::kOtherWish, [&] { answer(3).shards = 2; }}};
   for (const auto& [verdict, spoil] : spoilers) {
     const SeedView before = survey[3];
