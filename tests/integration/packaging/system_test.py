@@ -60,6 +60,7 @@ class UnderSystemd(unittest.TestCase):
     def test_one_server_from_its_installation_to_its_purge(self):
         self.follow("Install the packages")
         self.assertEqual("inactive", self.state_of("skein-server", "ActiveState"))
+        self.assertEqual("2770", self.sh("stat -c %a /etc/skein"))  # whatever this kernel makes of a sticky bit
         self.assertIn("PONG", self.follow("One server"))
         self.assertEqual("Ready: a primary", self.state_of("skein-server"))
         self.assertLess(float(self.sh("systemd-analyze security skein-server | tail -n 1 | grep -o '[0-9][.][0-9]'")), 2.0)
@@ -145,6 +146,7 @@ class FromSource(unittest.TestCase):
     def test_on_debian_13(self):
         root = Root("trixie")
         self.addCleanup(root.remove)
+        root.run("test ! -w /proc/sys/vm/max_map_count")
         root.take_sources()
         root.run(script_of("install", "Make the packages") + script_of("install", "Install the packages") +
                  script_of("install", "Without packages"), folder="/skein")

@@ -58,6 +58,8 @@ class Root:
         """The command that runs `words` in there, with processes and mounts that end with it. `mounts`: pairs of a
         folder here and one there."""
         binds = "".join(f"mkdir -p {here} $1{there}; mount --bind {here} $1{there}; " for here, there in mounts)
+        # Debian 13's procps does not notice a chroot that has its own process 1, and would change this machine's kernel settings.
+        binds += "mount --bind -o ro $1/proc/sys $1/proc/sys; "
         return ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-euc",
                 f'mount -t proc proc $1/proc; mount --rbind /dev $1/dev; {binds} exec chroot "$@"', "-", self.path,
                 "env", "--ignore-environment", f"--chdir={folder}", "HOME=/root", "DEBIAN_FRONTEND=noninteractive",
