@@ -12,7 +12,7 @@ namespace skein {
 
 struct Directive;
 
-// Some editors begin a file with it.
+// The mark with which some editors begin a file.
 inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 // Where an unquoted word beginning with '#' starts behind the words its directive needs;

@@ -63,7 +63,7 @@ Result<void> check_named_files(const Settings& settings) {
 // One connection that blocks.
 class AskedServer {
  public:
-  // It is called as a replica with these settings would call it.
+  // The server is dialled as a replica with these settings would dial it.
   Result<void> connect(const ServerAddress& address, std::string_view user, const Settings& settings) {
     const bool uses_tls =
         address.port == settings.tls_port || (settings.tls_replication && address.port != settings.port);

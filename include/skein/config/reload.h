@@ -1,4 +1,4 @@
-// What CONFIG RELOAD makes of a configuration that is read again: three values of each directive are
+// The plan of CONFIG RELOAD for a configuration that is read again: three values of each directive are
 // compared, the one that was read last, the one that is read now, and the one in force.
 //
 // Applies nothing: `to_set` goes the way of CONFIG SET.

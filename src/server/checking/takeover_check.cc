@@ -38,7 +38,7 @@ std::string_view first_value_in(std::string_view pairs) {
   return pairs.substr(pairs.find('=') + 1);
 }
 
-// What another server says is printed on a terminal.
+// `text` is another server's, and is printed on a terminal.
 std::string shown_word(std::string_view text) { return quote(text.substr(0, 100)); }
 
 class TakeoverCheck {

@@ -85,7 +85,7 @@ class UnderSystemd(unittest.TestCase):
         self.assertFalse({"0", *before} & {self.state_of(unit, "MainPID") for unit in ("skein-server", "skein-sentinel")})
         self.assertEqual("v", self.sh("redis-cli get k"))
 
-        self.sh("apt-get -y remove skein-server; ! pgrep skein; test -s /var/lib/skein/dump.rdb")
+        self.sh("apt-get -y remove skein-server; if pgrep skein; then exit 1; fi; test -s /var/lib/skein/dump.rdb")
         self.follow("Remove")
         self.assert_nothing_is_left()
 

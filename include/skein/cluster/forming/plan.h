@@ -1,4 +1,4 @@
-// Which nodes of a new cluster get slots, and whom the others follow.
+// A Plan gives the primaries of a new cluster their slots, and each other node its primary.
 //
 // How nodes come to agree on one plan is agreement.h's; carrying it out is cluster/node's.
 #pragma once

@@ -58,7 +58,7 @@ struct Answer {
   std::uint64_t replicas = 0;
   friend bool operator==(const Answer&, const Answer&) = default;
 
-  // It may promise, and take a place.
+  // A free node may promise, and take a place in a plan.
   [[nodiscard]] bool is_free() const {
     return members == 1 && cluster.is_none() && !has_keys && !is_loading && memory.stage != Stage::kPlanned;
   }

@@ -10,7 +10,7 @@
 
 namespace skein {
 
-// What is left out is as the settings say.
+// `seeds`, `shards` and `replicas` come from the settings where the order leaves them out.
 struct BootstrapOrder {
   bool commits = false;      // else the plan is only shown
   bool by_majority = false;  // more than half of the seeds are enough

@@ -18,7 +18,7 @@ struct CommandSpec;
 // The commands of a process that was started by these words.
 [[nodiscard]] std::span<const CommandSpec* const> commands_of(const CommandLine& command_line);
 
-// What can be judged only beside the commands: `rename-command` and the users.
+// `rename-command` and the users can be judged only beside the table of commands.
 [[nodiscard]] Result<void> check_with_commands(const LoadedConfig& loaded, const CommandLine& command_line);
 
 struct CheckedConfig {

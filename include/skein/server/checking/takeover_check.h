@@ -14,7 +14,7 @@
 namespace skein {
 
 struct TakeoverFindings {
-  std::string server;       // "Redis 8.8.0, in cluster mode"
+  std::string server;       // "Redis 8.8.0, mode cluster"
   std::string config_file;  // on its machine; empty: none
   bool is_sentinel = false;
   std::vector<std::string> obstacles;  // would stop the start, lose data or fail clients

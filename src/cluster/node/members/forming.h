@@ -38,7 +38,7 @@ class Forming final : public Part {
 
   // With each tick, and each answer of a seed.
   void advance(Now now);
-  // What the PONG to this packet says; empty where nothing was asked.
+  // The Answer for the PONG to this packet; empty where nothing was asked.
   [[nodiscard]] std::string answer_to(const Arrival& arrival);
   // Before CLUSTER RESET: a cluster that it takes this node out of must not be joined again by itself.
   void on_reset();
