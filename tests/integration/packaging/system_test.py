@@ -85,6 +85,16 @@ class UnderSystemd(unittest.TestCase):
         self.assertFalse({"0", *before} & {self.state_of(unit, "MainPID") for unit in ("skein-server", "skein-sentinel")})
         self.assertEqual("v", self.sh("redis-cli get k"))
 
+        # A server that cannot save keeps nobody waiting, and the cure that is named loses nothing.
+        before = self.state_of("skein-server", "MainPID")
+        self.sh("redis-cli config set appendonly no; redis-cli config rewrite; chmod 500 /var/lib/skein; redis-cli set k later")
+        told = self.sh("if skein-restart; then exit 1; fi 2>&1")
+        self.assertIn("Mend that, then: systemctl kill skein-server.service", told)
+        self.assertIn("Permission denied", told)
+        self.sh("chmod 750 /var/lib/skein; systemctl kill skein-server.service")
+        wait_until(lambda: self.state_of("skein-server", "MainPID") != before and self.state_of("skein-server") == "Ready: a primary")
+        self.assertEqual("later", self.sh("redis-cli get k"))
+
         self.sh("apt-get -y remove skein-server; if pgrep skein; then exit 1; fi; test -s /var/lib/skein/dump.rdb")
         self.follow("Remove")
         self.assert_nothing_is_left()

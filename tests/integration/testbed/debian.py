@@ -54,14 +54,12 @@ class Root:
     def remove(self):
         run("rm", "-rf", "--one-file-system", self.path)
 
-    def entered(self, *words, folder="/", mounts=()):
-        """The command that runs `words` in there, with processes and mounts that end with it. `mounts`: pairs of a
-        folder here and one there."""
-        binds = "".join(f"mkdir -p {here} $1{there}; mount --bind {here} $1{there}; " for here, there in mounts)
+    def entered(self, *words, folder="/"):
+        """The command that runs `words` in there, with processes and mounts that end with it."""
         # Debian 13's procps does not notice a chroot that has its own process 1, and would change this machine's kernel settings.
-        binds += "mount --bind -o ro $1/proc/sys $1/proc/sys; "
+        guard = "mount --bind -o ro $1/proc/sys $1/proc/sys;"
         return ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-euc",
-                f'mount -t proc proc $1/proc; mount --rbind /dev $1/dev; {binds} exec chroot "$@"', "-", self.path,
+                f'mount -t proc proc $1/proc; mount --rbind /dev $1/dev; {guard} exec chroot "$@"', "-", self.path,
                 "env", "--ignore-environment", f"--chdir={folder}", "HOME=/root", "DEBIAN_FRONTEND=noninteractive",
                 "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", *words]
 
