@@ -93,9 +93,10 @@ std::optional<std::string> Sim::take_violation() {
 
 void Sim::look_around() {
   if (watches_isolation_) isolation_.look(hosts_, network_, queue_.now(), journal_);
-  // One link each way with every member, and what handshakes and reopening leave for a moment.
+  // One link each way with every member, and what handshakes and reopening leave for a moment. With seeds
+  // one more each way, for the questions.
   for (const auto& host : hosts_) {
-    if (host->open_links() > 4 * hosts_.size() + 8)
+    if (host->open_links() > (host->settings().wish.seeds.empty() ? 4 : 6) * hosts_.size() + 8)
       journal_.violation(host->name() + " keeps ever more links");
   }
   queue_.after(kLookAround, [this] { look_around(); });

@@ -45,6 +45,15 @@ class PacketView {
     return {bytes_.substr(at, 40), (number(at + 98, 2) & (4 | 8)) != 0};
   }
 
+  // Of a heartbeat: it has a question to a seed, or the answer.
+  [[nodiscard]] bool is_of_seeds() const {
+    std::size_t at = 2256 + gossip_count() * 104;
+    for (std::size_t left = is_heartbeat() ? number(2214, 2) : 0; left > 0; --left, at += number(at, 4)) {
+      if (number(at + 4, 2) == 0x5307) return true;
+    }
+    return false;
+  }
+
   // Of a FAIL, and of an UPDATE.
   [[nodiscard]] std::string_view failed() const { return bytes_.substr(2256, 40); }
   [[nodiscard]] Epoch update_epoch() const { return {number(2256, 8)}; }

@@ -80,7 +80,12 @@ void Witness::before_packet(const Host& host, const Peer::Arrival& arrival) {
   }
   // Not yet, of whom others have told: until it has answered it is no member.
   const bool is_member = !node.topology().node(sender).in_handshake() && !node.is_hearsay(sender);
-  if (is_member && depth_ == Depth::kFull) hear(host, packet);
+  // A seed's answer is no word of a member: neither its reports count, nor that it lacks them.
+  if (depth_ != Depth::kFull || packet.is_of_seeds()) return;
+  if (is_member) return hear(host, packet);
+  // The PONG that makes it a member has its first reports.
+  if (packet.type() == MessageType::kPong && !arrival.link.is_inbound() && packet.is_from_primary())
+    hear_reports(host, packet);
 }
 
 void Witness::after_packet(const Host& host, const Peer::Arrival& arrival) {
@@ -143,13 +148,24 @@ void Witness::hear_claim(const Host& host, const NodeId& claimant, Epoch epoch, 
 void Witness::hear_reports(const Host& host, const PacketView& packet) {
   Record& memory = record(host);
   const NodeId reporter = packet.sender_id();
+  // A PONG that ends a second handshake with a member is not read on, so it takes no report back.
+  const Topology& topology = host.node().topology();
+  bool may_be_unread = false;
+  if (const NodeIndex sender = topology.find(reporter);
+      !sender.is_none() && packet.type() == MessageType::kPong && !memory.reports.empty()) {
+    topology.for_each_node([&](NodeIndex, const Node& node) {
+      may_be_unread =
+          may_be_unread || (node.in_handshake() && node.address.ip == topology.node(sender).address.ip);
+    });
+  }
   for (std::size_t i = 0; i < packet.gossip_count(); ++i) {
     const auto entry = packet.gossip(i);
     const auto about = NodeId::parse(entry.id);
     if (!about) continue;
     if (entry.says_failed) {
       memory.reports[*about][reporter] = host.now().mono;
-    } else if (const auto found = memory.reports.find(*about); found != memory.reports.end()) {
+    } else if (const auto found = memory.reports.find(*about);
+               found != memory.reports.end() && !may_be_unread) {
       found->second.erase(reporter);
     }
   }
