@@ -53,7 +53,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
   epochs.restore(saved);
-  forming.restore(saved.forming);
+  forming.restore(saved.forming, now);
   rows.resume(now);
 }
 

@@ -61,7 +61,7 @@ class ByItself(Forming):
         self.cluster.wait_replicated()
         self.assertIn("[OK] All 16384 slots covered.", self.cluster.cli("--cluster", "check", first.address))
         self.assertEqual("OK\n", self.cluster.cli("-c", "-p", first.port, "set", "k", "v"))
-        wait_until(lambda: "form" not in (first.folder / "nodes.conf").read_text(), 5, "nodes.conf to be as any other")
+        wait_until(lambda: "form" not in (first.folder / "nodes.conf").read_text(), 30, "nodes.conf to be as any other")
 
     def test_over_tls_and_with_a_secret(self):
         self.prepare(3, kind=TlsCluster, **{"cluster-secret": "0123456789abcdef0123456789abcdef"})

@@ -130,6 +130,40 @@ TEST(Forming, TheRestTakeOverThePlanOfOneThatIsCutOff) {
     EXPECT_FALSE(plans_twice_without_the_planner(seed)) << seed;
 }
 
+TEST(Forming, AReplicaThatIsLateLeavesItsPlaceToTheNodeThatHasTakenIt) {
+  // Five seeds leave a shard without a replica, and the sixth node sees two such shards.
+  for (const std::uint32_t late : {3, 4}) {
+    Sim sim{Seed{late}};
+    const ClusterShape shape{.elections = false};
+    set_up_seeds(sim, shape, 5);
+    start_all(sim);
+    Host& host = sim.host({late});
+    const auto stage = [&] { return host.node().unsaved_state(host.now()).state.forming.stage; };
+    ASSERT_TRUE(sim.run_until([&] { return stage() == forming::Stage::kPlanned; }, 10s, 1ms));
+    sim.cut_off(host.id());
+    sim.run_for(60s);
+    sim.heal();
+    await_wished(sim, shape, 30s);
+  }
+}
+
+TEST(Forming, ReplicasThatHaveMetOnlyEachOtherComeIntoTheCluster) {
+  Sim sim{Seed{1}};
+  const ClusterShape shape{.elections = false};
+  set_up_seeds(sim, shape, 6);
+  start_all(sim);
+  const auto has_plan = [&](std::uint32_t number) {
+    const Host& host = sim.host({number});
+    return host.node().unsaved_state(host.now()).state.forming.stage == forming::Stage::kPlanned;
+  };
+  ASSERT_TRUE(sim.run_until([&] { return has_plan(4) && has_plan(5); }, 10s, 1ms));
+  sim.cut_apart({{4}, {5}});
+  sim.run_for(60s);
+  ASSERT_EQ(sim.host({4}).node().topology().assigned_slots(), 0U);
+  sim.heal();
+  await_wished(sim, shape, 30s);
+}
+
 TEST(Forming, TwoHalvesMakeNoPlanEvenByOrder) {
   Sim sim{Seed{1}};
   const ClusterShape shape{.elections = false};

@@ -23,7 +23,7 @@ enum class Stage : std::uint8_t {
   kNone,
   kPlanned,  // the plan is agreed on, and this node has begun to carry it out
   kJoining,  // it comes later, and the members do not know it yet
-  kSpare     // it has joined, and follows the first primary that needs a replica
+  kSpare     // it has no slots, and follows a primary that needs a replica
 };
 
 struct Memory {

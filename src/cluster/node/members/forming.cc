@@ -31,10 +31,26 @@ constexpr milliseconds kUntilSought{2500};
 constexpr seconds kSoughtFor{10};
 // A newcomer hears of all members within this, after the last one.
 constexpr seconds kUntilAllAreKnown{1};
-// Spares that have chosen the same primary at once find that out within this.
+// Replicas that have chosen the same primary, at once or one of them by a plan, find that out within this.
 constexpr seconds kMayChooseAgain{15};
 
 }  // namespace
+
+void Forming::restore(const forming::Memory& memory, MonoTime now) {
+  memory_ = memory;
+  chosen_ = own_primary();
+  may_choose_until_ = now + kMayChooseAgain;
+}
+
+NodeId Forming::own_primary() const {
+  return self().primary.is_none() ? NodeId{} : topology_.node(self().primary).id;
+}
+
+void Forming::follow(NodeIndex primary, MonoTime now) {
+  uses_.roles.become_replica_of(primary, Successor::kStranger, now);
+  chosen_ = own_primary();
+  may_choose_until_ = now + kMayChooseAgain;
+}
 
 std::size_t Forming::count_members() const {
   std::size_t members = 0;
@@ -249,8 +265,10 @@ bool Forming::has_its_place(const forming::Heard& heard) const {
   if (!memory_.plan.place_of(heard.id) || !heard.answer) return false;
   const forming::Answer& its = *heard.answer;
   if (its.memory.stage == Stage::kPlanned) return its.memory.plan == memory_.plan;
-  const bool joins_no_two =
-      self().slot_count == 0 && (count_members() == 1 || !topology_.find(its.cluster).is_none());
+  // Replicas that are late may have met each other first, and are no cluster by that.
+  const bool is_in_none =
+      count_members() == 1 || (topology_.assigned_slots() == 0 && memory_.plan.place_of(its.cluster));
+  const bool joins_no_two = self().slot_count == 0 && (is_in_none || !topology_.find(its.cluster).is_none());
   return its.members > 1 && (its.knows_asker || joins_no_two);
 }
 
@@ -285,10 +303,7 @@ void Forming::carry_out_plan(Now now) {
   const bool is_unused = self().is_primary() && self().slot_count == 0 && keys_.total_keys() == 0;
   if (place && *place >= plan.shards && is_unused) {
     const NodeIndex primary = topology_.find(plan.places[plan.places[*place].shard].id);
-    if (!primary.is_none() && topology_.node(primary).is_voter()) {
-      uses_.roles.become_replica_of(primary, Successor::kStranger, now.mono);
-      followed_ = now.mono;
-    }
+    if (!primary.is_none() && topology_.node(primary).is_voter()) follow(primary, now.mono);
   }
   // A primary that is late learns of its slots from the plan alone, so every member keeps that until then.
   if (const std::string lacking = name_lacking_primaries(); !lacking.empty()) {
@@ -305,7 +320,9 @@ void Forming::carry_out_plan(Now now) {
            heard->current_epoch < plan.first_epoch;
   });
   if (!is_known || is_awaited) return;
-  remember({.stage = self().slot_count == 0 && self().is_primary() ? Stage::kSpare : Stage::kNone});
+  // A replica too: if it is late, a node that came after the plan may have taken its place.
+  remember({.stage = self().slot_count == 0 ? Stage::kSpare : Stage::kNone});
+  may_choose_until_ = now.mono + kMayChooseAgain;
 }
 
 void Forming::join(const forming::SurveyFinding& finding, Now now) {
@@ -327,7 +344,10 @@ void Forming::finish_joining(Now now) {
 }
 
 void Forming::stand_by(Now now) {
-  const bool has_chosen = followed_ != MonoTime{} && now.mono - followed_ < kMayChooseAgain;
+  // The primary that needs this node may be the one that is down.
+  if (shared_.state != ClusterState::kOk) may_choose_until_ = now.mono + kMayChooseAgain;
+  // Any other primary is an operator's choice, or an election's.
+  const bool has_chosen = own_primary() == chosen_ && now.mono < may_choose_until_;
   const bool is_used =
       self().is_replica() ? !has_chosen
                           : self().slot_count > 0 || !topology_.importing().empty() || keys_.total_keys() > 0;
@@ -344,8 +364,7 @@ void Forming::stand_by(Now now) {
                          fmt::format("{} needs a replica, and this node follows it",
                                      name_node(topology_.node(primary))),
                          now);
-  uses_.roles.become_replica_of(primary, Successor::kStranger, now.mono);
-  followed_ = now.mono;
+  follow(primary, now.mono);
 }
 
 std::optional<forming::SurveyFinding> Forming::find_own_obstacle(bool is_apart) const {

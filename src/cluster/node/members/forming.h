@@ -33,7 +33,7 @@ class Forming final : public Part {
   };
   Forming(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void restore(const forming::Memory& memory) { memory_ = memory; }
+  void restore(const forming::Memory& memory, MonoTime now);
   [[nodiscard]] const forming::Memory& memory() const { return memory_; }
 
   // With each tick, and each answer of a seed.
@@ -62,7 +62,9 @@ class Forming final : public Part {
   [[nodiscard]] bool acts_by_itself() const;
   [[nodiscard]] bool is_ordered() const { return order_ && !order_->outcome; }
   [[nodiscard]] std::vector<ServerAddress> seeds_to_ask(MonoTime now) const;
+  [[nodiscard]] NodeId own_primary() const;
   void remember(forming::Memory memory);
+  void follow(NodeIndex primary, MonoTime now);
 
   void seek(Now now);
   bool learn_plan(Now now);
@@ -94,9 +96,10 @@ class Forming final : public Part {
   MonoTime woken_{};        // by a question about a plan, last
   MonoTime rests_until_{};  // after it was outbid, or has looked for a primary
   MonoTime met_{};          // when it last sent MEET
-  MonoTime followed_{};     // when it chose its primary, as a spare
   MonoTime sought_{};       // by `seeker_`, a member of a cluster that misses others
   std::string seeker_;
+  NodeId chosen_;  // the primary that it has followed by itself
+  MonoTime may_choose_until_{};
   std::size_t members_seen_ = 0;
   std::optional<forming::SurveyFinding> obstacle_;
   MonoTime obstacle_since_{};
