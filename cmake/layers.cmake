@@ -23,7 +23,7 @@ skein_layer(cluster/router SEES base cluster/topology)
 skein_layer(command SEES base resp config keyspace FOLDERS users)
 skein_layer(dispatch SEES base resp config stats keyspace command cluster/topology cluster/router)
 skein_layer(listening SEES base resp config keyspace command)
-skein_layer(scripting/engine SEES base resp LIBS ${LUA_LIBRARY} crypto FOLDERS libraries debugger)
+skein_layer(scripting/engine SEES base resp LIBS skein_lua crypto FOLDERS libraries debugger)
 skein_layer(scripting SEES base resp config keyspace command scripting/engine)
 skein_layer(services SEES base doctor config stats keyspace command listening scripting dispatch sentinel cluster/topology cluster/node)
 

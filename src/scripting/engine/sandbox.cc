@@ -4,10 +4,13 @@
 #include <cstdlib>
 #include <utility>
 
+#include <skein/base/assert.h>
 #include <skein/base/memory.h>
 
 #include "debugger/debugger.h"
+#include "long_brackets.h"
 #include "stack.h"
+#include "string_interning.h"
 
 namespace skein::lua {
 
@@ -37,6 +40,7 @@ std::size_t weight_of(std::size_t size) { return size < kLargeBlock ? 0 : size %
 struct Source {
   Sandbox& box;
   std::string_view rest;
+  bool may_pause = true;
   int pieces = 0;
 };
 
@@ -47,11 +51,22 @@ const char* read_piece(lua_State*, void* data, std::size_t* size) {
     *size = 1;
     return " ";
   }
-  if (source.rest.empty() || (source.pieces > 2 && source.box.must_end())) return nullptr;
+  if (source.rest.empty() || (source.may_pause && source.pieces > 2 && source.box.must_end())) return nullptr;
   const std::string_view piece = source.rest.substr(0, Sandbox::kSourcePiece);
   source.rest.remove_prefix(piece.size());
   *size = piece.size();
   return piece.data();
+}
+
+int parse_chunk(lua_State* state, Source source, const char* chunk_name) {
+  // Debian's parser does not anchor the chunk's name, and uses it after the collector has freed it.
+  lua_pushstring(state, chunk_name);
+  lua_gc(state, LUA_GCSTOP, 0);
+  const int status = lua_load(state, read_piece, &source, chunk_name);
+  lua_gc(state, LUA_GCRESTART, 0);
+  lua_remove(state, -2);
+  source.box.raise_if_ending(state);
+  return status;
 }
 
 }  // namespace
@@ -59,6 +74,7 @@ const char* read_piece(lua_State*, void* data, std::size_t* size) {
 Sandbox::Sandbox(const EngineOptions& engine_options) : options(engine_options), pace_(kUsualPace) {
   set_marks();
   state_ = lua_newstate(allocate, this);
+  SKEIN_ASSERT(state_ == nullptr || has_expected_layout(state_));
   // Before any coroutine exists: each inherits its maker's hook.
   if (state_ != nullptr) set_hook(state_, pace_);
 }
@@ -193,15 +209,12 @@ int Sandbox::load(lua_State* state, std::string_view text, const char* chunk_nam
                     static_cast<int>(ScriptEngine::kLargestSource));
     return LUA_ERRSYNTAX;
   }
-  // Debian's parser does not anchor the chunk's name, and uses it after the collector has freed it.
-  lua_pushstring(state, chunk_name);
-  lua_gc(state, LUA_GCSTOP, 0);
-  Source source{*this, text};
-  const int status = lua_load(state, read_piece, &source, chunk_name);
-  lua_gc(state, LUA_GCRESTART, 0);
-  lua_remove(state, -2);
-  raise_if_ending(state);
-  return status;
+  const int status = parse_chunk(state, {*this, text}, chunk_name);
+  if (status != LUA_ERRSYNTAX || !is_nested_bracket_error(to_text(state, -1))) return status;
+  lua_pop(state, 1);
+  Text rewritten(state);
+  rewrite_nested_brackets(state, text, rewritten);
+  return parse_chunk(state, {*this, rewritten.view(), text.size() > kSourcePiece}, chunk_name);
 }
 
 ScriptCode Sandbox::keep_code(lua_State* state) {

@@ -61,7 +61,7 @@ class Sandbox {
     if (steps_left_ < 0) [[unlikely]]
       look(state);
   }
-  // Lua hashes at most 32 bytes of a string: making one may compare it with all that differ elsewhere.
+  // The cost of creating a string: hashing it, looking it up and allocating it.
   static constexpr std::size_t kStepsOfString = 16;
   void look(lua_State* state);
   [[nodiscard]] bool has_large_blocks() const { return large_ != 0; }

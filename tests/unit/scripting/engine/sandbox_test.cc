@@ -136,7 +136,7 @@ TEST_F(ASandbox, OutlivesTheFailureOfEachAllocation) {
     local words = {}
     for word in ('one two three'):gmatch('%a+') do table.insert(words, (word:gsub('e', string.upper))) end
     table.sort(words)
-    assert(loadstring('return 1'))()
+    assert(loadstring('return 1 --[[ [[' .. ('x'):rep(600) .. ']]'))()
     return {table.concat(words, ','), cmsgpack.unpack(packed:sub(1, -7)).b, {map = {k = coroutine.wrap(function() return 1 end)()}}})";
   const std::string expected = eval(kSource, {"argument"});
   ASSERT_THAT(expected, StartsWith("*3"));
@@ -150,6 +150,38 @@ TEST_F(ASandbox, OutlivesTheFailureOfEachAllocation) {
     ASSERT_EQ(fresh.eval(kSource, {"argument"}), expected) << failing;
   }
   EXPECT_GT(failing, 100U);
+}
+
+// The position of a key in a table depends on its hash. Keys that all collide are visited in an order that
+// depends only on how they were inserted.
+TEST_F(ASandbox, HashesEveryByteOfAString) {
+  EXPECT_EQ(eval(R"(
+    local function order(length, at, first)
+      local keys, visited = {}, {}
+      for i = 1, 16 do keys[('x'):rep(at) .. string.char(first + i) .. ('x'):rep(length - at - 1)] = i end
+      for _, i in pairs(keys) do visited[#visited + 1] = i end
+      return table.concat(visited, ' ')
+    end
+    for _, length in ipairs{32, 256, 257, 600} do
+      for at = 0, length - 1 do
+        if order(length, at, 0) == order(length, at, 101) then return {length, at} end
+      end
+    end
+    return 1)"),
+            ":1\r\n");
+}
+
+TEST_F(ASandbox, KeepsAStringThatIsCreatedAgainWhileTheCollectorSweeps) {
+  EXPECT_EQ(eval(R"(
+    collectgarbage('setpause', 100)
+    local prefix, recent = ('x'):rep(254), {}
+    for i = 1, 50000 do
+      if i > 100 and recent[i % 100] ~= prefix .. (i - 100) % 211 then return i end
+      recent[i % 100] = prefix .. i % 211
+      local garbage = {i}
+    end
+    return 0)"),
+            ":0\r\n");
 }
 
 TEST_F(ASandbox, IsMadeWholeOrNotAtAll) {

@@ -1,0 +1,19 @@
+// Stock Lua 5.1 rejects `[[` inside a `[[...]]` string or comment. Redis treats it as ordinary text, and so
+// does stock Lua inside `[=[...]=]`.
+#pragma once
+
+#include <string_view>
+
+#include "stack.h"
+
+namespace skein::lua {
+
+// Returns whether a compiler error is the one for such brackets.
+[[nodiscard]] bool is_nested_bracket_error(std::string_view message);
+
+// Appends `source` to `out`, adding equals signs to the delimiters of each string or comment that Lua would
+// reject. String values and line numbers do not change. Raises a Lua error if the script is killed or memory
+// runs out.
+void rewrite_nested_brackets(lua_State* state, std::string_view source, Text& out);
+
+}  // namespace skein::lua

@@ -1,0 +1,124 @@
+#include "string_interning.h"
+
+#include <climits>
+#include <cstddef>
+#include <cstdint>
+#include <new>
+#include <string_view>
+
+#include <skein/base/hash.h>
+
+// Internal functions of Lua. Both raise a Lua error when memory runs out.
+void* luaM_realloc_(lua_State* state, void* block, std::size_t old_size, std::size_t size);
+void luaS_resize(lua_State* state, int buckets);
+
+namespace skein::lua {
+
+// Lua does not install its internal headers, so the structures below describe the fields that we need.
+static_assert(std::string_view(LUA_RELEASE) == "Lua 5.1.5", "the layouts below are those of Lua 5.1.5");
+
+namespace {
+
+// Lua's TString. The bytes and a terminating zero follow it.
+struct InternedString {
+  InternedString* next;
+  std::uint8_t type;
+  std::uint8_t gc_marks;
+  std::uint8_t keyword;
+  std::uint32_t hash;
+  std::size_t size;
+
+  [[nodiscard]] char* bytes() { return reinterpret_cast<char*>(this + 1); }
+};
+
+// The first fields of Lua's global_State.
+struct SharedState {
+  InternedString** buckets;
+  std::uint32_t string_count;
+  int bucket_count;  // A power of two.
+  lua_Alloc allocate;
+  void* allocator_data;
+  std::uint8_t current_white;
+
+  [[nodiscard]] InternedString*& bucket(std::uint32_t hash) const {
+    return buckets[hash & static_cast<std::uint32_t>(bucket_count - 1)];
+  }
+};
+
+// The first fields of lua_State.
+struct ThreadState {
+  void* next;
+  std::uint8_t type;
+  std::uint8_t gc_marks;
+  std::uint8_t status;
+  void* top;
+  void* base;
+  SharedState* shared;
+};
+
+// The collector alternates between two white marks. An object that has the other one is about to be freed.
+constexpr std::uint8_t kWhiteMarks = 0b11;
+
+// The hash decides the order in which `pairs` and cjson visit keys, so strings that are likely to be keys get
+// the same hash as in Redis. That hash takes a byte at a time, which is too slow for large values.
+constexpr std::size_t kLongestWithRedisHash = 256;
+
+std::uint32_t hash_all_bytes(std::string_view text) {
+  if (text.size() > kLongestWithRedisHash) return static_cast<std::uint32_t>(digest_of_bytes(text));
+  auto hash = static_cast<std::uint32_t>(text.size());
+  for (const char* at = text.data() + text.size(); at != text.data();)
+    hash ^= hash * 32 + hash / 4 + static_cast<std::uint8_t>(*--at);
+  return hash;
+}
+
+SharedState& shared_state(lua_State* state) { return *reinterpret_cast<ThreadState*>(state)->shared; }
+
+InternedString* find_interned(const SharedState& shared, std::string_view text, std::uint32_t hash) {
+  InternedString* string = shared.bucket(hash);
+  while (string != nullptr &&
+         (string->hash != hash || std::string_view(string->bytes(), string->size) != text))
+    string = string->next;
+  return string;
+}
+
+}  // namespace
+
+// Returns the state's only string with these bytes, creating it if necessary.
+void* intern_string(lua_State* state, const char* bytes,
+                    std::size_t size) asm("__wrap__Z12luaS_newlstrP9lua_StatePKcm");
+
+void* intern_string(lua_State* state, const char* bytes, std::size_t size) {
+  const std::string_view text(bytes, size);
+  const std::uint32_t hash = hash_all_bytes(text);
+  SharedState& shared = shared_state(state);
+  const auto white = static_cast<std::uint8_t>(shared.current_white & kWhiteMarks);
+  if (InternedString* found = find_interned(shared, text, hash)) {
+    // A string that the sweep has not freed yet is in use again.
+    if ((found->gc_marks & kWhiteMarks & ~white) != 0) found->gc_marks ^= kWhiteMarks;
+    return found;
+  }
+  void* memory = luaM_realloc_(state, nullptr, 0, sizeof(InternedString) + size + 1);
+  auto* added = new (memory) InternedString{.next = shared.bucket(hash),
+                                            .type = LUA_TSTRING,
+                                            .gc_marks = white,
+                                            .keyword = 0,
+                                            .hash = hash,
+                                            .size = size};
+  added->bytes()[text.copy(added->bytes(), size)] = '\0';
+  shared.bucket(hash) = added;
+  if (++shared.string_count > static_cast<std::uint32_t>(shared.bucket_count) &&
+      shared.bucket_count < INT_MAX / 2)
+    luaS_resize(state, 2 * shared.bucket_count);
+  return added;
+}
+
+bool has_expected_layout(lua_State* state) {
+  void* data = nullptr;
+  const lua_Alloc allocate = lua_getallocf(state, &data);
+  const SharedState& shared = shared_state(state);
+  if (shared.allocate != allocate || shared.allocator_data != data) return false;
+  const InternedString* keyword = find_interned(shared, "while", hash_all_bytes("while"));
+  return keyword != nullptr && keyword->keyword != 0;
+}
+
+}  // namespace skein::lua
