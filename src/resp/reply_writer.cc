@@ -31,11 +31,14 @@ void ReplyWriter::number_line(char kind, std::int64_t value) {
   output_->commit(p);
 }
 
+std::string_view error_code_of(std::string_view error) {
+  const std::size_t end = error.substr(0, kLongestErrorCode + 1).find_first_of(" \r\n");
+  return end == std::string_view::npos ? "ERR" : error.substr(0, end);
+}
+
 void ReplyWriter::error(std::string_view text) {
   ++errors_;
-  const std::size_t code = std::min(text.find(' '), text.size());
-  last_code_size_ = static_cast<std::uint8_t>(std::min(code, sizeof last_code_));
-  std::memcpy(last_code_, text.data(), last_code_size_);
+  last_code_size_ = static_cast<std::uint8_t>(error_code_of(text).copy(last_code_, sizeof last_code_));
   if (text.find_first_of("\r\n") == std::string_view::npos) {
     line('-', text);
     return;

@@ -13,6 +13,11 @@
 
 namespace skein {
 
+inline constexpr std::size_t kLongestErrorCode = 30;
+// Returns the code under which INFO errorstats counts an error: its first word. As in Redis, that is ERR if
+// the word is too long or nothing follows it.
+[[nodiscard]] std::string_view error_code_of(std::string_view error);
+
 class ReplyWriter {
  public:
   explicit ReplyWriter(Output& output) : output_(&output) {}
@@ -110,7 +115,7 @@ class ReplyWriter {
 
   Output* output_;
   std::uint64_t errors_ = 0;
-  char last_code_[22] = {};
+  char last_code_[kLongestErrorCode] = {};
   std::uint8_t last_code_size_ = 0;
   std::uint8_t protocol_ = 2;
   bool muted_ = false;

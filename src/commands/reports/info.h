@@ -2,6 +2,8 @@
 // fields by name, so a figure that belongs to something this server does not do stands as zero.
 #pragma once
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <string_view>
 
@@ -13,6 +15,7 @@
 namespace skein {
 
 // The text of a reply: "# Title" and "name:value" lines, a blank line between sections.
+// Names and values may contain user text, so characters that would break that structure become underscores.
 class InfoText {
  public:
   void section(std::string_view title) {
@@ -20,21 +23,22 @@ class InfoText {
   }
   template <typename Value>
   void field(std::string_view name, const Value& value) {
-    text_.append(name).push_back(':');
+    append_escaped(name, "#:");
+    text_.push_back(':');
     if constexpr (std::is_same_v<Value, bool>) {
       text_.push_back(value ? '1' : '0');
     } else if constexpr (std::is_integral_v<Value>) {
       const fmt::format_int digits(value);
       text_.append(digits.data(), digits.size());
     } else if constexpr (std::is_convertible_v<const Value&, std::string_view>) {
-      text_.append(std::string_view(value));
+      append_escaped(value);
     } else {
-      text_ += fmt::format("{}", value);
+      append_escaped(fmt::format("{}", value));
     }
     text_ += "\r\n";
   }
   void decimals(std::string_view name, double value, int digits = 2) {
-    text_ += fmt::format("{}:{:.{}f}\r\n", name, value, digits);
+    field(name, fmt::format("{:.{}f}", value, digits));
   }
   // Bytes, and under name_human the same for people.
   void bytes(std::string_view name, std::uint64_t value);
@@ -46,6 +50,17 @@ class InfoText {
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
+  // Replaces control characters and the characters in `reserved`.
+  void append_escaped(std::string_view text, std::string_view reserved = {}) {
+    text_.append(text);
+    std::replace_if(
+        text_.end() - std::ssize(text), text_.end(),
+        [&](char c) {
+          return static_cast<unsigned char>(c) < ' ' || std::ranges::find(reserved, c) != reserved.end();
+        },
+        '_');
+  }
+
   std::string text_;
 };
 

@@ -82,7 +82,7 @@ class CallsOfScript final : public ScriptCalls {
   void set_readers(EffectReaders readers) override { readers_ = readers; }
   void on_inner_error(std::string_view text, bool is_counted) override {
     if (!std::exchange(has_failed_, true)) services_.stats.fail(call_.command.index);
-    if (!is_counted) services_.stats.count_error(text.substr(0, text.find(' ')));
+    if (!is_counted) services_.stats.count_error(error_code_of(text));
   }
 
  private:

@@ -154,6 +154,42 @@ class Compared(unittest.TestCase):
                     if name not in ("cmdstat_ping", "cmdstat_info")}
         self.assertEqual(*map(counts, self.servers))
 
+    def test_error_text_does_not_corrupt_info(self):
+        for error in ("used:11, allowed:10", "#1 failed", "ann\r\nrole:slave\r\nx y", "oneword", "x" * 30 + " y", "z" * 31 + " y",
+                      "ошибкаошибка! x", "-ERR\r\n-ERR FAKE"):
+            for script in ("return redis.error_reply(ARGV[1])", "return {err = ARGV[1]}", "return {1, {err = ARGV[1]}}",
+                           "error(redis.error_reply(ARGV[1]))"):
+                self.both("CONFIG", "RESETSTAT")
+                self.both("EVAL", script, 0, error)
+                self.both("INFO", "errorstats")
+        self.assert_alike()
+
+    def test_a_value_cannot_add_a_line_to_info(self):
+        path = self.servers[0].folder / "a\r\ninjected:1"
+        path.touch()
+        with Server(arguments=[str(path)]) as server:
+            self.assertTrue(server.info("server")["config_file"].endswith("a__injected:1"))
+
+    def test_long_keys_are_visited_in_the_same_order(self):
+        for length in (31, 32, 72, 256):
+            keys = [f"é{number}".encode().center(length, b"x") for number in range(50)]
+            self.both("EVAL", "local t = {} for i, key in ipairs(ARGV) do t[key] = i end return cjson.encode(t)", 0, *keys)
+        self.assert_alike()
+
+    def test_opening_brackets_inside_long_strings_and_comments(self):
+        chance = random.Random(SEED)
+        pieces = ("[[", "[[", "[", "] ", "]=] ", "]=", "]==", "[=[", "--", "x", "\\'", '\\"', "\\\\")
+        forms = ("[[%s]],", "[[\n%s\r\n]],", "[===[%s]]]===],", "--[[%s\n]]", "-- %s\n", "---%s\r", "'%s',", '"%s",')
+        for _ in range(500):
+            items = [chance.choice(forms) % "".join(chance.choices(pieces, k=chance.randrange(5))) for _ in range(5)]
+            self.both("EVAL", "return {" + " ".join(items) + "}", 0)
+        for script in ("return [[ [[", "--[[ [[\n]", "--[[ [[\n]]\nerror('line 3')", "--[[ [[ ]] ]]", "--[[ [[ ]] return '\\",
+                       "return loadstring('return [[[[]]')()", "--[[ [[ ]]\n" * 2000 + "return 1"):
+            self.both("EVAL", script, 0)
+        self.both("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return [[a[[b]] end)")
+        self.both("FCALL", "f", 0)
+        self.assert_alike()
+
     def test_a_monitor_sees_the_script_and_then_its_calls(self):
         monitors = [self.enterContext(server.connect()) for server in self.servers]
         for monitor in monitors:
