@@ -48,7 +48,7 @@ void FileAppender::take_file(std::unique_ptr<Increment> file) {
   file_ = std::move(file);
   size_ = file_->size();
   begins_at_ = written_ = stream_->at();
-  synced_ = {};
+  base_end_ = synced_ = {};
 }
 
 void FileAppender::start_over_in(std::unique_ptr<Increment> file, ReplOffset from) {
@@ -64,6 +64,7 @@ void FileAppender::start_over_in(std::unique_ptr<Increment> file, ReplOffset fro
 
 void FileAppender::on_base_written() {
   if (!std::exchange(waits_for_base_, false)) return;
+  base_end_ = begins_at_;
   clear_trouble();
   judge_guard();
   last_sync_ = {};  // at once
@@ -124,7 +125,8 @@ void FileAppender::note_safe() {
   if (waits_for_base_) return;
   safe_ = is_always() ? synced_ : written_;
   parts_.turns.on_file_safe(safe_);
-  if (std::exchange(told_kept_, synced_) != synced_) owner_.on_kept(synced_);
+  const ReplOffset durable = std::max(synced_, base_end_);
+  if (std::exchange(told_kept_, durable) != durable) owner_.on_kept(durable);
 }
 
 void FileAppender::write_now() {
@@ -347,7 +349,7 @@ void FileAppender::on_cron(MonoTime now, bool may_sync) {
   if (now - last_look_ >= kLookEvery && !is_lost_) {
     last_look_ = now;
     if (!file_->has_name()) {
-      synced_ = {};
+      base_end_ = synced_ = {};
       lose_file(Error("it has been removed"));
     }
   }

@@ -176,6 +176,7 @@ class FileAppender final : public FileGuard {
   ReplOffset begins_at_;                  // this file
   ReplOffset written_;
   ReplOffset synced_;
+  ReplOffset base_end_;  // A base is fsynced under every policy, so WAITAOF counts the writes up to here.
   std::optional<ReplOffset> told_kept_;
   ReplOffset safe_;  // as `appendfsync` means it
   bool waits_for_base_ = false;

@@ -807,6 +807,17 @@ class AppendOnlyTest(unittest.TestCase):
                 self.assertEqual(again.ask("DBSIZE"), 10, again.log()[-2000:])
 
     @beyond_redis
+    def test_waitaof_counts_the_base_of_a_replica_that_never_fsyncs(self):
+        primary = self.again(self.server(repl_diskless_sync_delay=0))
+        with primary.connect(timeout=30) as client:
+            client.ask("SET", "key", "in the base")
+            self.again(self.server(replicaof=f"{primary.host} {primary.port}", appendfsync="no"))
+            self.assertEqual(client.ask("WAITAOF", 0, 1, 20_000)[1], (":", 1))
+            client.ask("SET", "key", "not fsynced")
+            self.assertEqual(client.ask("WAIT", 1, 20_000), 1)
+            self.assertEqual(client.ask("WAITAOF", 0, 1, 100)[1], (":", 0))
+
+    @beyond_redis
     def test_a_client_waits_for_disks(self):
         primary = self.server(repl_diskless_sync_delay=0)
         self.again(primary)
