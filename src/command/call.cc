@@ -11,8 +11,8 @@ void tell_owed_removals(KeyspaceContext& context, EffectSink& effects) {
   if (owed.empty()) [[likely]]
     return;
   std::vector<std::string_view> words;
-  for (const auto& [db, key, fields] : owed) {
-    words.assign({fields.empty() ? "DEL" : "HDEL", key});
+  for (const auto& [db, command, key, fields] : owed) {
+    words.assign({command, key});
     words.insert(words.end(), fields.begin(), fields.end());
     effects.add_removal(db, words);
   }

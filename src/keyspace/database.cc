@@ -158,13 +158,13 @@ Entry* Database::take(const KeyRef& key) {
   return entry;
 }
 
-void Database::owe_removal(const Entry& entry) {
-  if (context_.owed.collects_removals) context_.owed.removals.emplace_back(index_, entry.key());
+void Database::owe_removal(std::string_view command, const Entry& entry) {
+  if (context_.owed.collects_removals) context_.owed.removals.emplace_back(index_, command, entry.key());
 }
 
 void Database::remove_expired(const KeyRef& key, Entry* entry) {
   ++context_.counters.expired_keys;
-  owe_removal(*entry);
+  owe_removal(context_.rules.removal.expired, *entry);
   // The key's bytes may be the entry's own.
   touched(key, KeyEvent::kExpired);
   remove(key, entry);
@@ -195,7 +195,7 @@ bool Database::evict(const KeyRef& key) {
     return true;
   }
   ++context_.counters.evicted_keys;
-  owe_removal(*entry);
+  owe_removal(context_.rules.removal.evicted, *entry);
   // The key's bytes may be the entry's own.
   touched(key, KeyEvent::kEvicted);
   remove(key, entry);

@@ -18,8 +18,13 @@ Entry* Database::live_hash(const KeyRef& key, Table::Place& at) {
   const bool may_remove = context_.rules.delete_expired && !context_.flying.has(key);
   if (!hash.is_all_hidden()) return may_remove ? remove_fields(key, at, hash.hidden(kFieldsAtOnce)) : entry;
   if (may_remove) {
-    context_.counters.expired_fields += HashView(*entry).size();
-    owe_removal(*entry);
+    const std::size_t fields = HashView(*entry).size();
+    context_.counters.expired_fields += fields;
+    // HDEL gives subscribers at replicas the `hdel` event. Naming every field of a large hash would take too
+    // long, so the rest is removed with the key.
+    if (context_.owed.collects_removals)
+      context_.owed.removals.emplace_back(index_, "HDEL", key.bytes, hash.hidden(kFieldsAtOnce));
+    if (fields > kFieldsAtOnce) owe_removal(context_.rules.removal.expired, *entry);
     tell(key, KeyEvent::kHexpired);
     tell(key, KeyEvent::kLastFieldExpired);
     remove(key, entry);
@@ -39,7 +44,7 @@ Entry* Database::remove_fields(const KeyRef& given, const Table::Place& at, std:
   enlist(*hash.entry());
   context_.counters.expired_fields += fields.size();
   if (context_.owed.collects_removals)
-    context_.owed.removals.emplace_back(index_, key.bytes, std::move(fields));
+    context_.owed.removals.emplace_back(index_, "HDEL", key.bytes, std::move(fields));
   tell(key, KeyEvent::kHexpired);
   return hash.entry();
 }

@@ -378,7 +378,8 @@ class RdbLoader::State {
     is_gone_ = options_.drop_expired && expiry && *expiry < options_.now;
     if (is_gone_ && key->size() < owed_room_) {
       owed_room_ -= key->size() + 1;
-      keyspace_->context().owed.removals.emplace_back(db_, *key);
+      KeyspaceContext& context = keyspace_->context();
+      context.owed.removals.emplace_back(db_, context.rules.removal.expired, *key);
     }
     is_unsupported_ = !type.is_held || operands_.is_being_imported(*key);
     const rdb::ValueTarget target{.key = *key,

@@ -201,8 +201,8 @@ void CommandBed::advance(milliseconds by) {
 
 std::vector<std::string> CommandBed::take_effects() {
   std::vector<std::string> lines;
-  for (const auto& [db, key, fields] : keyspace.context().owed.removals) {
-    lines.push_back(fmt::format("{} {} {}", db, fields.empty() ? "DEL" : "HDEL", key));
+  for (const auto& [db, command, key, fields] : keyspace.context().owed.removals) {
+    lines.push_back(fmt::format("{} {} {}", db, command, key));
     for (const std::string& field : fields) lines.back() += " " + field;
   }
   keyspace.context().owed.removals.clear();

@@ -18,6 +18,12 @@
 
 namespace skein {
 
+// The commands by which replicas and the AOF learn that a key has expired or was evicted.
+struct RemovalCommands {
+  std::string_view expired = "DEL";
+  std::string_view evicted = "DEL";
+};
+
 // Set by the owner, read by the databases.
 struct KeyspaceRules {
   std::uint64_t hash_seed = 0;
@@ -31,6 +37,7 @@ struct KeyspaceRules {
   bool is_half_changed = false;  // by that call
   AccessRule access;
   ValueRules values;
+  RemovalCommands removal;
 };
 
 // Counted by the databases, for INFO.
@@ -44,11 +51,13 @@ struct KeyspaceCounters {
 
 // A key that has expired or was evicted; or, where there are `fields`, only those of a hash.
 struct OwedRemoval {
-  OwedRemoval(int in_db, std::string_view of_key, std::vector<std::string> of_fields = {})
-      : db(in_db), key(of_key), fields(std::move(of_fields)) {}
+  OwedRemoval(int in_db, std::string_view by_command, std::string_view of_key,
+              std::vector<std::string> of_fields = {})
+      : db(in_db), command(by_command), key(of_key), fields(std::move(of_fields)) {}
   friend bool operator==(const OwedRemoval&, const OwedRemoval&) = default;
 
   int db;
+  std::string_view command;  // A string literal.
   std::string key;
   std::vector<std::string> fields;
 };

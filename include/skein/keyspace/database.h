@@ -326,7 +326,7 @@ class Database {
     if (event != KeyEvent::kExpired && event != KeyEvent::kEvicted) context_.unsaved.count_ += changes;
     context_.events.tell({index_, key, event});
   }
-  void owe_removal(const Entry& entry);
+  void owe_removal(std::string_view command, const Entry& entry);
 
   int index_;
   KeyspaceContext& context_;

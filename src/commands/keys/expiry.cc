@@ -57,7 +57,7 @@ void set_expiry(Call& call, TimeForm form) {
   }
   if (is_over(call, *expiry)) {
     call.db().erase(key);
-    call.propagate({"DEL", key.bytes});
+    call.propagate({call.keyspace.context().rules.removal.expired, key.bytes});
   } else {
     call.db().set_expiry(key, expiry);
     call.propagate({"PEXPIREAT", key.bytes, Digits{expiry->value}});

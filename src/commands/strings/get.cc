@@ -136,7 +136,7 @@ void getex(Call& call) {
     call.propagate({"PERSIST", key.bytes});
   } else if (!options->expiry->form.from_now && is_over(call, *expiry)) {
     call.db().erase(key);
-    call.propagate({"DEL", key.bytes});
+    call.propagate({call.keyspace.context().rules.removal.expired, key.bytes});
   } else {
     call.db().set_expiry(key, expiry);
     call.propagate({"PEXPIREAT", key.bytes, Digits{expiry->value}});

@@ -71,7 +71,7 @@ TEST_F(FieldExpiry, AllWhoListenAreToldOfAFieldsEnd) {
     (11 ms later)
     HLEN h => 1 | replicas: HDEL h a | events: hexpired h | watch: h
     (10 ms later)
-    HLEN h => 0 | replicas: DEL h | events: hexpired h; del h | watch: h
+    HLEN h => 0 | replicas: HDEL h b | events: hexpired h; del h | watch: h
   )");
 }
 

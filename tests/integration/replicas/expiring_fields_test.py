@@ -8,7 +8,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.expiring_fields import assert_replica_keeps_up, fields_of  # noqa: E402
-from testbed.replication import digest, server_of  # noqa: E402
+from testbed.replication import digest, follow, server_of  # noqa: E402
 
 
 class ExpiringFields(unittest.TestCase):
@@ -26,6 +26,19 @@ class ExpiringFields(unittest.TestCase):
             primary.terminate()
             primary.start()
             self.assertEqual(expected, fields_of(primary), f"with a preamble: {base}")
+
+    def test_a_subscriber_at_a_replica_hears_hdel_when_the_last_fields_expire(self):
+        primary = self.enterContext(server_of("skein"))
+        replica = self.enterContext(server_of("skein", notify_keyspace_events="KA"))
+        follow(replica, primary)
+        subscriber = self.enterContext(replica.connect())
+        subscriber.ask("SUBSCRIBE", "__keyspace@0__:h")
+        for count in (1, 1000, 1001):
+            primary.ask("HSETEX", "h", "PX", 1, "FIELDS", count, *range(2 * count))
+            events = []
+            while b"del" not in events:
+                events.append(subscriber.read_reply().split()[-1])
+            self.assertEqual(events[-2:], [b"hdel", b"del"], count)
 
 
 if __name__ == "__main__":

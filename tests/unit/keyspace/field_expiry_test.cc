@@ -112,7 +112,7 @@ TEST(FieldsThatExpire, ALookupRemovesOnlySomeAndAWriteThoseThatItNames) {
              [](std::string_view field, std::string_view) { EXPECT_EQ(field, "stays"); });
   const std::string_view named[] = {"4999", "stays"};
   db.expire_fields(db.ref("h"), named, 1);
-  EXPECT_TRUE(keyspace.context().owed.removals.back() == OwedRemoval(0, "h", {"4999"}));
+  EXPECT_TRUE(keyspace.context().owed.removals.back() == OwedRemoval(0, "HDEL", "h", {"4999"}));
   EXPECT_EQ(keyspace.context().unsaved.count(), 1U);
 }
 
