@@ -11,11 +11,13 @@ namespace skein {
 inline constexpr std::string_view kPolicyWords[] = {"volatile-lru",   "volatile-lfu", "volatile-random",
                                                     "volatile-ttl",   "allkeys-lru",  "allkeys-lfu",
                                                     "allkeys-random", "noeviction"};
-inline constexpr std::string_view kRdbFormatWords[] = {"redis", "valkey"};
+inline constexpr std::string_view kRdbFormatWords[] = {"redis", "valkey", "redis-8.8", "valkey-9.1"};
 inline constexpr std::string_view kFsyncWords[] = {"everysec", "always", "no"};
 
 inline constexpr std::string_view kAlwaysLazy =
     "large values are always freed by another thread, as if this were yes";
+inline constexpr std::string_view kSendsUnlink =
+    "replicas and the AOF get UNLINK instead of DEL; large values are always freed by another thread";
 inline constexpr std::string_view kNoDefrag = "there is no active defragmentation";
 
 inline constexpr std::array kKeyspaceRows{
@@ -26,8 +28,8 @@ inline constexpr std::array kKeyspaceRows{
         .holds("no")
         .noted("tables grow and shrink by one bucket at a time: there is nothing to rehash"),
     integer<&S::active_expire_effort>("active-expire-effort", "1", 1, 10).acts(),
-    boolean<&S::lazyfree_lazy_eviction>("lazyfree-lazy-eviction", "no").holds("yes").noted(kAlwaysLazy),
-    boolean<&S::lazyfree_lazy_expire>("lazyfree-lazy-expire", "no").holds("yes").noted(kAlwaysLazy),
+    boolean<&S::lazyfree_lazy_eviction>("lazyfree-lazy-eviction", "no").acts().noted(kSendsUnlink),
+    boolean<&S::lazyfree_lazy_expire>("lazyfree-lazy-expire", "no").acts().noted(kSendsUnlink),
     boolean<&S::lazyfree_lazy_server_del>("lazyfree-lazy-server-del", "no").holds("yes").noted(kAlwaysLazy),
     boolean<&S::lazyfree_lazy_user_del>("lazyfree-lazy-user-del", "no").holds("yes").noted(kAlwaysLazy),
     boolean<&S::lazyfree_lazy_user_flush>("lazyfree-lazy-user-flush", "no").acts(),
@@ -109,7 +111,7 @@ inline constexpr std::array kPersistenceRows{
     boolean<&S::rdbchecksum>("rdbchecksum", "yes").at_start().acts(),
     choice<&S::rdb_format>("rdb-format", "redis", kRdbFormatWords)
         .acts()
-        .noted("not redis's: whose format files and payloads have that hold hash fields with an expiry"),
+        .noted("not redis's: the server that files and DUMP payloads are written for, where formats differ"),
     boolean<&S::rdb_del_sync_files>("rdb-del-sync-files", "no").acts(),
     boolean<&S::rdb_skip_unsupported>("rdb-skip-unsupported", "no")
         .acts()

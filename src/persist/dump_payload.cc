@@ -79,7 +79,8 @@ Result<PayloadValue> find_value(std::string_view payload) {
 }  // namespace
 
 ValueDumper::ValueDumper(bool compress, RdbAudience audience)
-    : out_(std::make_unique<rdb::Encoder>(nullptr, rdb::Encoder::Options{.compress = compress})),
+    : out_(std::make_unique<rdb::Encoder>(nullptr, rdb::Encoder::Options{.compress = compress,
+                                                                         .backlen = audience.backlen})),
       audience_(audience) {}
 ValueDumper::~ValueDumper() = default;
 
@@ -156,14 +157,19 @@ std::size_t unpacked_size(std::string_view payload) {
 
 Result<OwnedEntry> restore_value(std::string_view payload, std::string_view key,
                                  std::optional<UnixMillis> expiry, const ValueRules& rules,
-                                 const std::function<void(std::string_view)>& remark) {
+                                 const std::function<void(std::string_view)>& remark,
+                                 bool* saw_ambiguous_backlen) {
   auto value = find_value(payload);
   if (!value) return value.error();
   const rdb::TypeRow& type = *value->type;
   rdb::Scratch scratch;
   rdb::ValueReader reader(scratch);
   const auto builder = type.make_builder != nullptr ? type.make_builder() : nullptr;
-  const rdb::ValueTarget target{.key = key, .expiry = expiry, .rules = &rules, .refuses_twice = true};
+  const rdb::ValueTarget target{.key = key,
+                                .expiry = expiry,
+                                .rules = &rules,
+                                .refuses_twice = true,
+                                .saw_ambiguous_backlen = saw_ambiguous_backlen};
   builder != nullptr ? reader.begin(type.shape, *builder, target) : reader.begin(type.from_string, target);
   if (reader.go_on(value->bytes, true) != rdb::ValueReader::Look::kWhole)
     return Error(rdb::refuse_value(type, key, reader.problem()));

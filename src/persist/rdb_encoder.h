@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/redis_version.h>
 #include <skein/base/result.h>
 #include <skein/persist/byte_sink.h>
 
@@ -21,8 +22,11 @@ class Encoder {
   struct Options {
     bool compress = true;
     bool checksum = false;
+    BacklenForm backlen = BacklenForm::kPadded;
   };
   Encoder(ByteSink* sink, Options options);
+
+  [[nodiscard]] BacklenForm backlen() const { return options_.backlen; }
 
   void byte(std::uint8_t value) {
     make_room(1);

@@ -118,7 +118,9 @@ int rdb_version_for(const Keyspace& keyspace, RdbAudience audience) {
 
 Result<void> write_rdb(const Keyspace& keyspace, const RdbFacts& facts, const RdbWriteOptions& options,
                        ByteSink& sink) {
-  Encoder out(&sink, {.compress = options.compress, .checksum = options.checksum});
+  Encoder out(&sink, {.compress = options.compress,
+                      .checksum = options.checksum,
+                      .backlen = options.audience.backlen});
   const rdb::Form form =
       rdb::choose_form(options.audience,
                        {.field_expiries = options.with_keys && keyspace.expiring_hashes() != 0,

@@ -13,12 +13,15 @@ namespace {
 
 struct PeerSign {
   std::string_view command;
-  std::optional<PeerAge> age;  // of a server that knows it, and none of those before it
+  std::optional<RdbAudience> audience;  // of a server that knows it, and none of those before it
 };
 constexpr std::array kPeerSigns{
     PeerSign{"DELIFEQ", std::nullopt},  // Valkey and Skein, which would have told what they are
-    PeerSign{"HSETEX", PeerAge::kCurrent},      PeerSign{"HPEXPIREAT", PeerAge::kRedis74},
-    PeerSign{"PEXPIRETIME", PeerAge::kRedis70}, PeerSign{"GETEX", PeerAge::kRedis62},
+    PeerSign{"XNACK", audience_of(RdbFormat::kRedis88)},
+    PeerSign{"HSETEX", RdbAudience{PeerAge::kCurrent}},
+    PeerSign{"HPEXPIREAT", RdbAudience{PeerAge::kRedis74}},
+    PeerSign{"PEXPIRETIME", RdbAudience{PeerAge::kRedis70}},
+    PeerSign{"GETEX", RdbAudience{PeerAge::kRedis62}},
 };
 
 }  // namespace
@@ -30,9 +33,9 @@ std::string peer_question() {
   return bytes;
 }
 
-std::optional<PeerAge> judge_peer_answer(std::string_view answer) {
+std::optional<RdbAudience> judge_peer_answer(std::string_view answer) {
   for (const PeerSign& sign : kPeerSigns) {
-    if (answer.starts_with("-ERR wrong number of arguments")) return sign.age;
+    if (answer.starts_with("-ERR wrong number of arguments")) return sign.audience;
     const std::size_t end = answer.find('\n');
     if (!answer.starts_with("-ERR unknown command") || end == std::string_view::npos) break;
     answer.remove_prefix(end + 1);
@@ -40,10 +43,10 @@ std::optional<PeerAge> judge_peer_answer(std::string_view answer) {
   return std::nullopt;
 }
 
-RdbAudience audience_of_valkey(int major) {
+RdbAudience audience_of_valkey(int major, int minor) {
   constexpr int kFirstWithOwnFormat = 9;
   if (major < kFirstWithOwnFormat) return {.age = PeerAge::kRedis70};
-  return {.age = PeerAge::kCurrent, .family = RdbFamily::kValkey};
+  return audience_of(major == kFirstWithOwnFormat && minor == 0 ? RdbFormat::kValkey : RdbFormat::kValkey91);
 }
 
 PeerAge presume_peer(PeerAge given, PeerAge found) {

@@ -761,7 +761,7 @@ def newer_versions():
         write("restore", name, with_sum(body + struct.pack("<H", 15)))
     for name, (header, records) in {
         "hashes_by_hand": (b"REDIS0015", b"".join(body[:1] + rdb_string(name) + body[1:] for name, body in values.items())),
-        "shared_names": (b"REDIS0015", b"\xf2\1\1o\xf2\2\1x\1y\x1e\1a" + listpack(1, b"v", 2) + b"\x20\1b\0\1v"),
+        "shared_names": (b"REDIS0015", b"\xf2\0\1\1o\xf2\1\2\1x\1y\x1e\1a" + listpack(1, b"v", 2) + b"\x20\1b\0\1v"),
         "marked_keys": (b"REDIS0017", b"\xf3\1name" + items + rdb_key("a", "1") + b"\xf1" + rdb_key("b", "2")),
         "unsupported_by_hand": (b"REDIS0017", b"\x21\1a\x09\4bits\x22\1b" + time + listpack(b"x", 0) + b"\x23\1c" + time
                                 + b"\1\1\1x\x24\1d\5\xf7\x81" + b"\x12" * 8 + items + rdb_key("e", "1")),

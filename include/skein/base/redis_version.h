@@ -33,11 +33,26 @@ inline constexpr auto kPeerAgeWords = std::to_array<std::string_view>({"none", "
 // Beyond RDB 11 each family has a format that the other one refuses.
 enum class RdbFamily : std::uint8_t { kRedis, kValkey };
 
+// How a server encodes three lengths in listpacks (see keyspace/packed/listpack.h). Redis 8.8 and Valkey 9.1
+// changed to the minimal form, and they expect it whatever the RDB version is.
+enum class BacklenForm : std::uint8_t { kPadded, kMinimal };
+
 // The reader that a file or a payload is written for.
 struct RdbAudience {
   PeerAge age = PeerAge::kCurrent;
   RdbFamily family = RdbFamily::kRedis;
+  BacklenForm backlen = BacklenForm::kPadded;
   friend bool operator==(const RdbAudience&, const RdbAudience&) = default;
 };
+
+// The values of `rdb-format`.
+enum class RdbFormat : std::uint8_t { kRedis, kValkey, kRedis88, kValkey91 };
+
+[[nodiscard]] constexpr RdbAudience audience_of(RdbFormat format, PeerAge age = PeerAge::kCurrent) {
+  const bool is_valkey = format == RdbFormat::kValkey || format == RdbFormat::kValkey91;
+  const bool is_minimal = format == RdbFormat::kRedis88 || format == RdbFormat::kValkey91;
+  return {age, is_valkey ? RdbFamily::kValkey : RdbFamily::kRedis,
+          is_minimal ? BacklenForm::kMinimal : BacklenForm::kPadded};
+}
 
 }  // namespace skein

@@ -30,7 +30,8 @@ struct ReplicaSession {
   bool wants_functions = true;
   bool is_skein = false;            // capa skein: it reads all that this node writes
   std::optional<int> valkey_major;  // version; a Skein tells one, too
-  NodeId source;                    // capa source=: the member of its cluster that it takes this node for
+  int valkey_minor = 0;
+  NodeId source;  // capa source=: the member of its cluster that it takes this node for
   // With its ACKs a Skein tells the oldest of its own replicas.
   PeerAge oldest_behind = PeerAge::kCurrent;
 

@@ -231,7 +231,7 @@ struct PersistenceSettings {
   std::string dbfilename;
   bool rdbcompression{};
   bool rdbchecksum{};
-  RdbFamily rdb_format{};  // our own
+  RdbFormat rdb_format{};  // our own
   bool rdb_del_sync_files{};
   bool rdb_skip_unsupported{};
   bool rdb_save_incremental_fsync{};
@@ -359,7 +359,7 @@ struct Settings : NetworkSettings,
                   ClusterSettings,
                   TlsSettings {
   // Of the files and payloads that are for nobody in particular.
-  [[nodiscard]] RdbAudience rdb_audience() const { return {oldest_peer(), rdb_format}; }
+  [[nodiscard]] RdbAudience rdb_audience() const { return audience_of(rdb_format, oldest_peer()); }
   // The port by which this server is named to people, and in the names of its files.
   [[nodiscard]] std::uint16_t main_port() const { return port != 0 ? port : tls_port; }
   // The port that replicas and Sentinels are told.

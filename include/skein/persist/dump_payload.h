@@ -51,10 +51,12 @@ class ValueDumper {
 // The value of a payload that passed is_dump_payload, as an entry for the caller to put into a
 // database; its access clock is not set. An error when the value is damaged, has more behind it, or
 // is of a type that is not held here. Everything is checked, whoever sent it. `remark` hears what the value
-// is taken without.
+// is taken without. `saw_ambiguous_backlen` is set if some servers would misread the payload (see
+// listpack.h).
 [[nodiscard]] Result<OwnedEntry> restore_value(std::string_view payload, std::string_view key,
                                                std::optional<UnixMillis> expiry, const ValueRules& rules,
-                                               const std::function<void(std::string_view)>& remark = {});
+                                               const std::function<void(std::string_view)>& remark = {},
+                                               bool* saw_ambiguous_backlen = nullptr);
 
 // FUNCTION DUMP's payload: the libraries as in an RDB file, with the same end as a value's.
 [[nodiscard]] std::string dump_libraries(const std::vector<std::string>& codes, bool compress);

@@ -18,9 +18,9 @@ namespace skein {
 [[nodiscard]] std::string peer_question();
 // `answer` is all that came until the server closed. Nothing where that is not a Redis from 6.2 on: then it
 // is not the replica that has answered, or not one that we know.
-[[nodiscard]] std::optional<PeerAge> judge_peer_answer(std::string_view answer);
+[[nodiscard]] std::optional<RdbAudience> judge_peer_answer(std::string_view answer);
 
-[[nodiscard]] RdbAudience audience_of_valkey(int major);
+[[nodiscard]] RdbAudience audience_of_valkey(int major, int minor);
 // The age of a replica that neither tells nor answers, by the two parts of oldest-peer.
 [[nodiscard]] PeerAge presume_peer(PeerAge given, PeerAge found);
 

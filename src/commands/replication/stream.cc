@@ -78,6 +78,9 @@ Option read_version(Call& call, std::size_t at) {
     return Option::kRefused;
   }
   introduced(call).valkey_major = static_cast<int>(*major);
+  const std::string_view rest = version.substr(version.find('.') + 1);
+  introduced(call).valkey_minor =
+      static_cast<std::uint8_t>(parse_uint64(rest.substr(0, rest.find('.'))).value_or(0));
   return Option::kTaken;
 }
 

@@ -12,6 +12,7 @@
 #include <skein/command/handling/room.h>
 #include <skein/commands/transfer/specs.h>
 #include <skein/keyspace/hash_entry.h>
+#include <skein/keyspace/stream_entry.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/replication_actions.h>
@@ -84,12 +85,28 @@ constexpr std::size_t kFieldsInEffect = 1000;
 // A key up to this length adds little to the words around each field.
 constexpr std::size_t kUsualKey = 256;
 
-// Fields whose expiries differ need a command each, and a long key multiplies a small payload. Writes the
-// refusal.
+// All replicas get the same stream, so a value is sent as commands if no payload suits every server.
+bool needs_commands(const Entry& entry, bool has_ambiguous_backlen) {
+  return entry.has_expiring_fields() || (has_ambiguous_backlen && entry.type() == ValueType::kStream);
+}
+
+// Commands can be much larger than the payload: each repeats the key, and each XADD also the field names.
+std::size_t repeated_bytes(const Entry& entry) {
+  const std::size_t key = entry.key().size();
+  if (entry.type() == ValueType::kHash) return key <= kUsualKey ? 0 : key * HashView(entry).size();
+  std::size_t bytes = 0;
+  stream_of(entry).walk({}, kLastStreamId, [&](const Stream::Entry& each) {
+    bytes += key;
+    each.each([&](const packed::Element& field, const packed::Element&) { bytes += field.text.size(); });
+    return true;
+  });
+  return bytes;
+}
+
+// Replies with an error if there is not enough memory.
 bool has_room_for_commands(Call& call, const Entry& entry) {
-  if (call.effects == nullptr || entry.key().size() <= kUsualKey) return true;
-  const std::size_t bytes = entry.key().size() * HashView(entry).size();
-  return has_room(call, bytes, bytes);
+  const std::size_t bytes = call.effects != nullptr ? repeated_bytes(entry) : 0;
+  return bytes == 0 || has_room(call, bytes, bytes);
 }
 
 void propagate_fields(Call& call, const Entry& entry) {
@@ -126,22 +143,53 @@ void propagate_field_expiries(Call& call, const Entry& entry) {
   }
 }
 
-// No payload of such a hash is read by both families, and the stream is the same for all replicas.
+// Sends the consumer groups in the payload of an empty stream, because commands cannot recreate all of their
+// state, and then the entries as XADD.
+void propagate_stream(Call& call, const Entry& entry) {
+  const Stream& stream = stream_of(entry);
+  auto empty = std::make_unique<Stream>();
+  empty->groups() = stream.groups();
+  empty->set_entries_added(stream.entries_added());
+  empty->set_max_deleted_id(stream.max_deleted_id());
+  const OwnedEntry groups(Entry::create_object({}, Encoding::kStream, std::move(empty), std::nullopt));
+  ValueDumper dumper(call.node.settings.rdbcompression, RdbAudience{peer_limit(call)});
+  call.propagate({"RESTORE", entry.key(), "0", dumper.dump(*groups)});
+  stream.walk({}, kLastStreamId, [&](const Stream::Entry& each) {
+    const StreamIdText id(each.id());
+    std::vector<std::string_view> effect{"XADD", entry.key(), id};
+    std::vector<packed::Element::Scratch> digits(2 * each.pairs());
+    auto scratch = digits.begin();
+    each.each([&](const packed::Element& field, const packed::Element& value) {
+      effect.push_back(field.bytes(*scratch++));
+      effect.push_back(value.bytes(*scratch++));
+    });
+    call.propagate(effect);
+    return true;
+  });
+  const auto added = std::clamp<std::uint64_t>(stream.entries_added(), stream.size(), INT64_MAX);
+  call.propagate({"XSETID", entry.key(), StreamIdText(stream.last_id()), "ENTRIESADDED",
+                  Digits{static_cast<std::int64_t>(added)}});
+}
+
 void propagate_as_commands(Call& call, const Entry& entry) {
   const EffectUnit unit(call);
   call.propagate({"DEL", entry.key()});
-  propagate_fields(call, entry);
-  propagate_field_expiries(call, entry);
+  if (entry.type() == ValueType::kStream) {
+    propagate_stream(call, entry);
+  } else {
+    propagate_fields(call, entry);
+    propagate_field_expiries(call, entry);
+  }
   if (entry.has_expiry()) call.propagate({"PEXPIREAT", entry.key(), Digits{entry.expiry().value}});
 }
 
 // Replicas are told the moment, and nothing of the time that has passed on the way; and a payload that each
 // of them reads.
-void propagate_restore(Call& call, const Entry& entry, bool is_absolute) {
+void propagate_restore(Call& call, const Entry& entry, bool is_absolute, bool has_ambiguous_backlen) {
   if (call.effects == nullptr) return;
-  if (entry.has_expiring_fields()) return propagate_as_commands(call, entry);
+  if (needs_commands(entry, has_ambiguous_backlen)) return propagate_as_commands(call, entry);
   const bool is_relative = entry.has_expiry() && !is_absolute;
-  const bool suits = is_payload_for_all(call.arg(3), peer_limit(call));
+  const bool suits = !has_ambiguous_backlen && is_payload_for_all(call.arg(3), peer_limit(call));
   if (suits && !is_relative) return;
   std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
   const Digits moment{is_relative ? entry.expiry().value : 0};
@@ -180,11 +228,13 @@ void restore(Call& call) {
   const std::size_t unpacked = unpacked_size(call.arg(3));
   if (unpacked > call.arg(3).size() && !has_room(call, unpacked, 2 * unpacked)) return;
   const auto expiry = expiry_of(call, *ttl, options->absolute);
-  auto entry =
-      restore_value(call.arg(3), key.bytes, expiry, call.db().value_rules(), [&](std::string_view remark) {
-        services_of(call).process.log_outsider("payloads that were taken in part",
-                                               fmt::format("RESTORE of {}", remark));
-      });
+  const auto log_remark = [&](std::string_view remark) {
+    services_of(call).process.log_outsider("payloads that were taken in part",
+                                           fmt::format("RESTORE of {}", remark));
+  };
+  bool has_ambiguous_backlen = false;
+  auto entry = restore_value(call.arg(3), key.bytes, expiry, call.db().value_rules(), log_remark,
+                             &has_ambiguous_backlen);
   if (!entry) {
     services_of(call).process.log_outsider("payloads that were refused",
                                            fmt::format("RESTORE: the payload's integrity check failed: {}",
@@ -199,12 +249,12 @@ void restore(Call& call) {
       call.propagate_nothing();
     }
   } else {
-    if ((*entry)->has_expiring_fields() && !(may_expire_fields(call) && has_room_for_commands(call, **entry)))
-      return;
+    if ((*entry)->has_expiring_fields() && !may_expire_fields(call)) return;
+    if (needs_commands(**entry, has_ambiguous_backlen) && !has_room_for_commands(call, **entry)) return;
     (*entry)->set_access_clock(call.db().access_clock(options->use));
     const Entry& restored = **entry;
     call.db().adopt(key, std::move(*entry), KeyEvent::kRestore);
-    propagate_restore(call, restored, options->absolute);
+    propagate_restore(call, restored, options->absolute, has_ambiguous_backlen);
   }
   call.reply.ok();
 }

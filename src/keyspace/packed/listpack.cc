@@ -340,6 +340,67 @@ const char* check_listpack(std::string_view bytes) {
   return nullptr;
 }
 
+namespace {
+
+// How an ambiguous backlen starts in each form. All its other bytes are 0xff.
+constexpr std::string_view kPaddedStart{"\0\xff", 2};
+constexpr std::string_view kMinimalStart = "\x7f";
+
+constexpr bool is_ambiguous_size(std::size_t size) {
+  return size > kShortestAmbiguousText && back_size(size) != back_size(size - 1);
+}
+
+// Calls `visit` with the offset of each ambiguous backlen. Stops at an element that exceeds the listpack.
+template <typename Visit>
+void each_ambiguous_backlen(std::string_view listpack, Visit&& visit) {
+  for (std::size_t at = kListpackHeader; at + kShortestAmbiguousText < listpack.size();) {
+    const std::size_t size = read_head(listpack.data() + at).size();
+    const std::size_t backlen = at + size;
+    at = backlen + back_size(size);
+    if (backlen >= listpack.size() || !is_ambiguous_size(size)) continue;
+    visit(backlen);
+    if (listpack.substr(backlen).starts_with(kMinimalStart)) --at;
+  }
+}
+
+std::string_view replace_backlens(std::string_view listpack, std::string_view from, std::string_view to,
+                                  std::string& storage) {
+  storage.clear();
+  std::size_t copied = 0;
+  each_ambiguous_backlen(listpack, [&](std::size_t at) {
+    if (!listpack.substr(at).starts_with(from)) return;
+    if (copied == 0) storage.reserve(listpack.size() + listpack.size() / kShortestAmbiguousText);
+    storage.append(listpack.substr(copied, at - copied)).append(to);
+    copied = at + from.size();
+  });
+  // A wrong size in the header is left for `check_listpack` to report.
+  if (copied == 0 || load<std::uint32_t>(listpack.data()) != listpack.size()) return listpack;
+  storage.append(listpack.substr(copied));
+  store(storage.data(), static_cast<std::uint32_t>(storage.size()));
+  return storage;
+}
+
+}  // namespace
+
+bool has_ambiguous_backlen(const Element& element) {
+  constexpr std::size_t kLongTextHead = 5;
+  return is_ambiguous_size(kLongTextHead + element.text.size());
+}
+
+bool has_ambiguous_backlen(std::string_view listpack) {
+  bool found = false;
+  each_ambiguous_backlen(listpack, [&](std::size_t) { found = true; });
+  return found;
+}
+
+std::string_view with_padded_backlens(std::string_view listpack, std::string& storage) {
+  return replace_backlens(listpack, kMinimalStart, kPaddedStart, storage);
+}
+
+std::string_view with_minimal_backlens(std::string_view listpack, std::string& storage) {
+  return replace_backlens(listpack, kPaddedStart, kMinimalStart, storage);
+}
+
 bool has_twins(const Listpack& list, std::size_t step, std::uint64_t hash_seed) {
   // Grows with those that differ: a long row of equal ones takes no memory.
   std::vector<std::uint32_t> places(64);  // a power of two, half of them 0, where the header stands

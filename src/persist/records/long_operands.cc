@@ -7,7 +7,9 @@ namespace skein::rdb {
 
 namespace {
 
-constexpr std::array kNameList{Part{Part::Kind::kRepeated, 1}, Part{Part::Kind::kString}};
+// A hash template: its ID, then its field names.
+constexpr std::array kNameList{Part{Part::Kind::kLength}, Part{Part::Kind::kRepeated, 1},
+                               Part{Part::Kind::kString}};
 // The job's name, and ranges of slots.
 constexpr std::array kImportJob{Part{Part::Kind::kString}, Part{Part::Kind::kRepeated, 2},
                                 Part{Part::Kind::kLength}, Part{Part::Kind::kLength}};
@@ -30,9 +32,11 @@ ValueReader& LongOperands::begin(LongRecord record) {
 const char* LongOperands::NamesReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
   std::array<char, 20> scratch{};
   if (index == 0) {
-    lists.emplace_back();
-  } else {
-    lists.back().add(part.text(scratch));
+    const auto [at, is_new] = lists.try_emplace(part.number);
+    if (!is_new) return "two hash templates have the same ID";
+    current = &at->second;
+  } else if (index == 2) {
+    current->add(part.text(scratch));
   }
   return nullptr;
 }

@@ -41,6 +41,7 @@ class LongOperands {
   struct NamesReading final : PassingBuilder {
     const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override;
     SharedNames lists;
+    FieldNames* current = nullptr;
   };
   struct ImportReading final : PassingBuilder {
     const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override;

@@ -3,6 +3,7 @@
 #include <skein/base/assert.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
+#include <skein/keyspace/packed_entry.h>
 
 #include "rdb_types.h"
 #include "value_stream.h"
@@ -56,13 +57,18 @@ constexpr OtherWay kHashElementwise{4, write_hash};
 constexpr OtherWay kZsetElementwise{5, write_zset};
 constexpr OtherWay kStreamOf62{kStreamByteBefore7, write_stream_before_7};
 
+bool is_ambiguous_listpack(const Entry& entry) {
+  return (entry.encoding() == Encoding::kPackedHash || entry.encoding() == Encoding::kPackedZset) &&
+         packed::has_ambiguous_backlen(packed_bytes(entry));
+}
+
 // Null: as in RDB 10.
 const OtherWay* other_way(Form form, const Entry& entry) {
   if (entry.has_expiring_fields()) {
     SKEIN_ASSERT(form > Form::kRedis70);
     return form == Form::kValkey9 ? &kExpiringOfValkey : &kExpiringOfRedis;
   }
-  if (form != Form::kRedis62) return nullptr;
+  if (form != Form::kRedis62 && !is_ambiguous_listpack(entry)) return nullptr;
   switch (entry.type()) {
     case ValueType::kList: return &kListElementwise;
     case ValueType::kHash: return &kHashElementwise;

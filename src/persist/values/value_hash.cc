@@ -46,13 +46,15 @@ class HashBuilder final : public ValueBuilder {
 std::unique_ptr<ValueBuilder> make_hash_builder() { return std::make_unique<HashBuilder>(); }
 
 const char* make_hash(const ValueTarget& target, const PartValue& listpack, Made& into) {
-  if (const char* problem = packed::check_listpack(listpack.bytes)) return problem;
-  const packed::Listpack list(listpack.bytes);
+  std::string storage;
+  const std::string_view bytes = normalize_listpack(target, listpack.bytes, storage);
+  if (const char* problem = packed::check_listpack(bytes)) return problem;
+  const packed::Listpack list(bytes);
   if (list.count() % 2 != 0) return "a field has no value";
   if (target.refuses_twice && packed::has_twins(list, 2, target.rules->hash_seed)) return kFieldTwice;
   into.is_empty = list.empty();
   if (target.keep && !list.empty())
-    into.entry.reset(create_hash(target.key, listpack.bytes, target.expiry, *target.rules));
+    into.entry.reset(create_hash(target.key, bytes, target.expiry, *target.rules));
   return nullptr;
 }
 

@@ -75,8 +75,10 @@ class TriplesBuilder final : public ExpiringHashBuilder {
 
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
     if (index != listpack_at_) return nullptr;
-    if (const char* problem = packed::check_listpack(part.bytes)) return problem;
-    const packed::Listpack list(part.bytes);
+    std::string storage;
+    const std::string_view bytes = normalize_listpack(target, part.bytes, storage);
+    if (const char* problem = packed::check_listpack(bytes)) return problem;
+    const packed::Listpack list(bytes);
     if (list.count() % 3 != 0) return "a field has no value or no expiry";
     packed::Element::Scratch names;
     packed::Element::Scratch values;

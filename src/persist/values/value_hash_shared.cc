@@ -35,7 +35,7 @@ class NamedHashBuilder final : public ValueBuilder {
       if (part.number > 1) return "its names are in no known form";
       form_ = part.number == 0 ? kNamesPacked : kNamesSingle;
     }
-    if (index == kNamesPacked + 1) return take_names(part.bytes);
+    if (index == kNamesPacked + 1) return take_names(target, part.bytes);
     if (index == kNamesSingle + 2) own_.add(part.text(scratch));
     return nullptr;
   }
@@ -55,13 +55,15 @@ class NamedHashBuilder final : public ValueBuilder {
   static constexpr std::size_t kNamesSingle = 3;
 
   const char* choose_names(const ValueTarget& target, std::uint64_t number) {
-    if (target.shared_names == nullptr || number >= target.shared_names->size())
+    if (target.shared_names == nullptr || !target.shared_names->contains(number))
       return "the names of its fields have not come before it";
-    names_ = &(*target.shared_names)[number];
+    names_ = &target.shared_names->at(number);
     return nullptr;
   }
 
-  const char* take_names(std::string_view bytes) {
+  const char* take_names(const ValueTarget& target, std::string_view bytes) {
+    std::string storage;
+    bytes = normalize_listpack(target, bytes, storage);
     if (const char* problem = packed::check_listpack(bytes)) return problem;
     const packed::Listpack list(bytes);
     packed::Element::Scratch scratch;
@@ -71,6 +73,8 @@ class NamedHashBuilder final : public ValueBuilder {
   }
 
   const char* take_packed(const ValueTarget& target, std::string_view bytes) {
+    std::string storage;
+    bytes = normalize_listpack(target, bytes, storage);
     if (const char* problem = packed::check_listpack(bytes)) return problem;
     const packed::Listpack list(bytes);
     if (list.empty()) return kValuesMismatch;

@@ -21,6 +21,8 @@ void push(const ValueTarget& target, Made& list, const packed::Element& element)
 }
 
 const char* push_listpack(const ValueTarget& target, Made& list, std::string_view bytes) {
+  std::string storage;
+  bytes = normalize_listpack(target, bytes, storage);
   if (const char* problem = packed::check_listpack(bytes)) return problem;
   if (packed::Listpack(bytes).empty()) return nullptr;
   list.is_empty = false;
@@ -54,7 +56,7 @@ class ListBuilder final : public ValueBuilder {
     const Piece piece = pieces_are_ == Piece::kListpack ? piece_ : pieces_are_;
     if (piece == Piece::kListpack) return push_listpack(target, list_, part.bytes);
     if (piece == Piece::kZiplist) return push_ziplist(target, list_, part.bytes);
-    // Only what is too long for a listpack stands alone in a piece.
+    // A plain node holds one large element.
     if (pieces_are_ == Piece::kListpack && part.bytes.empty() && !part.integer)
       return "a piece that is empty";
     push(target, list_,
@@ -74,6 +76,28 @@ class ListBuilder final : public ValueBuilder {
 void write_piece(Encoder& encoder, std::string_view listpack) {
   encoder.length(static_cast<std::uint64_t>(Piece::kListpack));
   encoder.string(listpack);
+}
+
+// Splits a buffer into the nodes that are written. An element with an ambiguous backlen becomes a plain node,
+// which every server reads, and the runs of elements around it become listpacks.
+template <typename TakeRun, typename TakePlain>
+void split_into_nodes(List::Piece rest, TakeRun&& take_run, TakePlain&& take_plain) {
+  std::size_t run_bytes = 0;
+  std::size_t run_count = 0;
+  while (run_bytes + packed::kShortestAmbiguousText < rest.elements.size()) {
+    const char* at = rest.elements.data() + run_bytes;
+    const std::size_t size = packed::size_at(at);
+    if (const packed::Element element = packed::read_element(at); packed::has_ambiguous_backlen(element)) {
+      if (run_count > 0) take_run(List::Piece{rest.elements.substr(0, run_bytes), run_count});
+      take_plain(element.text);
+      rest = {rest.elements.substr(run_bytes + size), rest.count - run_count - 1};
+      run_bytes = run_count = 0;
+    } else {
+      run_bytes += size;
+      ++run_count;
+    }
+  }
+  if (rest.count > 0) take_run(rest);
 }
 
 }  // namespace
@@ -99,10 +123,18 @@ void write_list(Encoder& encoder, const Entry& entry) {
     encoder.length(1);
     return write_piece(encoder, packed_bytes(entry));
   }
-  encoder.length(list->pieces());
-  list->each_piece([&](const List::Piece& piece) {
-    write_piece(encoder, packed::make_listpack(piece.elements, piece.count));
-  });
+  std::size_t nodes = 0;
+  const auto count = [&](const auto&) { ++nodes; };
+  list->each_piece([&](const List::Piece& piece) { split_into_nodes(piece, count, count); });
+  encoder.length(nodes);
+  const auto write_run = [&](const List::Piece& run) {
+    write_piece(encoder, packed::make_listpack(run.elements, run.count));
+  };
+  const auto write_plain = [&](std::string_view element) {
+    encoder.length(static_cast<std::uint64_t>(Piece::kPlain));
+    encoder.string(element);
+  };
+  list->each_piece([&](const List::Piece& piece) { split_into_nodes(piece, write_run, write_plain); });
 }
 
 }  // namespace skein::rdb

@@ -1,6 +1,7 @@
 #include "value_reader.h"
 
 #include <skein/base/assert.h>
+#include <skein/keyspace/packed/listpack.h>
 
 namespace skein::rdb {
 
@@ -68,6 +69,12 @@ bool pass_string(Reader& reader, std::string_view bytes) {
 }
 
 }  // namespace
+
+std::string_view normalize_listpack(const ValueTarget& target, std::string_view bytes, std::string& storage) {
+  if (!packed::has_ambiguous_backlen(bytes)) return bytes;
+  if (target.saw_ambiguous_backlen != nullptr) *target.saw_ambiguous_backlen = true;
+  return packed::with_padded_backlens(bytes, storage);
+}
 
 void ValueReader::begin(Shape shape, ValueBuilder& builder, const ValueTarget& target) {
   from_string_ = nullptr;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -78,8 +79,8 @@ class FieldNames {
   std::string bytes_;
   std::vector<std::size_t> ends_;
 };
-// The lists that a file has brought so far, by their numbers.
-using SharedNames = std::vector<FieldNames>;
+// The hash templates that a file has defined so far, by ID. IDs may have gaps.
+using SharedNames = std::map<std::uint64_t, FieldNames>;
 
 // The key that a value is made for, and how it is made.
 struct ValueTarget {
@@ -91,7 +92,13 @@ struct ValueTarget {
   // tell.
   bool refuses_twice = false;
   const SharedNames* shared_names = nullptr;  // a payload has none
+  bool* saw_ambiguous_backlen = nullptr;      // If not null, `normalize_listpack` sets it.
 };
+
+// Converts a listpack from a file or payload to the padded form that we keep in memory, without validating
+// it. The result points into `bytes` or `storage`.
+[[nodiscard]] std::string_view normalize_listpack(const ValueTarget& target, std::string_view bytes,
+                                                  std::string& storage);
 
 // The result of reading a value. Nothing is made of a collection without elements, nor where it is only
 // checked.

@@ -47,8 +47,10 @@ const char* make_set(const ValueTarget& target, const PartValue& intset, Made& i
 }
 
 const char* make_set_of_listpack(const ValueTarget& target, const PartValue& listpack, Made& into) {
-  if (const char* problem = packed::check_listpack(listpack.bytes)) return problem;
-  const packed::Listpack list(listpack.bytes);
+  std::string storage;
+  const std::string_view bytes = normalize_listpack(target, listpack.bytes, storage);
+  if (const char* problem = packed::check_listpack(bytes)) return problem;
+  const packed::Listpack list(bytes);
   into.is_empty = list.empty();
   if (!target.keep) return nullptr;
   OwnedEntry made;

@@ -109,6 +109,8 @@ class StreamBuilder final : public ValueBuilder {
 
  private:
   const char* take_node(const ValueTarget& target, std::string_view bytes) {
+    std::string storage;
+    bytes = normalize_listpack(target, bytes, storage);
     if (const char* problem = stream_->add_node(first_, bytes)) return problem;
     // A stream that is only checked need not keep its earlier nodes beside the next.
     if (!target.keep) stream_->trim({.before = first_, .whole_nodes = true});
@@ -180,9 +182,11 @@ void write_group(Encoder& encoder, std::string_view name, const StreamGroup& gro
 // The counters came with Redis 7.0.
 void write_parts(Encoder& encoder, const Stream& stream, bool with_counters) {
   encoder.length(stream.nodes());
+  std::string storage;
   stream.each_node([&](StreamId first, std::string_view bytes) {
     encoder.string(id_bytes(first));
-    encoder.string(bytes);
+    encoder.string(encoder.backlen() == BacklenForm::kMinimal ? packed::with_minimal_backlens(bytes, storage)
+                                                              : bytes);
   });
   for (const std::uint64_t number : {std::uint64_t{stream.size()}, stream.last_id().ms, stream.last_id().seq})
     encoder.length(number);

@@ -80,14 +80,16 @@ std::unique_ptr<ValueBuilder> make_old_zset_builder() { return std::make_unique<
 std::unique_ptr<ValueBuilder> make_zset_builder() { return std::make_unique<ZsetBuilder>(false); }
 
 const char* make_zset(const ValueTarget& target, const PartValue& listpack, Made& into) {
-  if (const char* problem = packed::check_listpack(listpack.bytes)) return problem;
-  const packed::Listpack list(listpack.bytes);
+  std::string storage;
+  const std::string_view bytes = normalize_listpack(target, listpack.bytes, storage);
+  if (const char* problem = packed::check_listpack(bytes)) return problem;
+  const packed::Listpack list(bytes);
   if (list.count() % 2 != 0) return "a member has no score";
   if (const char* problem = check_order(list)) return problem;
   if (target.refuses_twice && packed::has_twins(list, 2, target.rules->hash_seed)) return kMemberTwice;
   into.is_empty = list.empty();
   if (target.keep && !list.empty())
-    into.entry.reset(create_zset(target.key, listpack.bytes, target.expiry, *target.rules));
+    into.entry.reset(create_zset(target.key, bytes, target.expiry, *target.rules));
   return nullptr;
 }
 

@@ -252,7 +252,7 @@ TEST(RdbSharedNames, AllFormsBecomeHashes) {
   const std::string names = listpack_string({"x", "7"});
   const std::string values = listpack_string({"1", "p", "12"});
   const Outcome outcome =
-      read_records("REDIS0015", "\xf2\1\1o\xf2\2\1x\xc0\7"s + "\x1d\1a\0"s + names + values +
+      read_records("REDIS0015", "\xf2\0\1\1o\xf2\1\2\1x\xc0\7"s + "\x1d\1a\0"s + names + values +
                                     "\x1d\1b\1\2\1x\xc0\7" + values + "\x1e\1c" + values + "\x1f\1d\0"s +
                                     names + "\1p\xc0\x0c" + "\x1f\1e\1\2\1x\xc0\7\1p\xc0\x0c" +
                                     "\x20\1f\1\1p\xc0\x0c" + "\x20\1g\0\1v"s);
@@ -264,13 +264,23 @@ TEST(RdbSharedNames, AllFormsBecomeHashes) {
 }
 
 TEST(RdbSharedNames, NamesComeFirstAndMatchTheValues) {
-  const std::string list = "\xf2\1\1o";
+  const std::string list = "\xf2\0\1\1o"s;
   EXPECT_THAT(read_records("REDIS0015", "\x1e\1c" + listpack_string({"0", "v"}) + list).error,
               EndsWith("have not come before it"));
   EXPECT_THAT(read_records("REDIS0015", list + "\x20\1c\1\1v").error, EndsWith("have not come before it"));
   EXPECT_THAT(read_records("REDIS0015", list + "\x1e\1c" + listpack_string({"0", "v", "w"})).error,
               EndsWith("as many values as names"));
   EXPECT_THAT(read_records("REDIS0015", "\x1f\1c\2").error, EndsWith("in no known form"));
+}
+
+TEST(RdbSharedNames, TemplateIdsMayHaveGapsAndAnyOrderButMustNotRepeat) {
+  const std::string huge_id = "\x80\x7f\xff\xff\xff";
+  const std::string templates = "\xf2" + huge_id + "\1\1x\xf2\3\1\1y";
+  const std::string keys = "\x20\1a" + huge_id + "\1v\x1e\1b" + listpack_string({"3", "w"});
+  EXPECT_EQ(read_records("REDIS0015", templates + keys).keys, (Content{{"a", "x=v "}, {"b", "y=w "}}));
+  EXPECT_THAT(read_records("REDIS0015", templates + "\x20\1a\1\1v").error,
+              EndsWith("have not come before it"));
+  EXPECT_THAT(read_records("REDIS0015", templates + "\xf2\3\1\1z").error, HasSubstr("the same ID"));
 }
 
 std::string restored(const std::string& body, int version) {

@@ -5,22 +5,23 @@
 namespace skein {
 namespace {
 
-std::optional<PeerAge> age_after_unknown(int commands) {
+std::optional<RdbAudience> age_after_unknown(int commands) {
   std::string answer;
   for (int i = 0; i < commands; ++i) answer += "-ERR unknown command `x`, with args beginning with: \r\n";
   return judge_peer_answer(answer + "-ERR wrong number of arguments for 'x' command\r\n+OK\r\n");
 }
 
 TEST(PeerVerdict, TheNewestCommandThatAServerKnowsTellsItsAge) {
-  EXPECT_EQ(age_after_unknown(1), PeerAge::kCurrent);
-  EXPECT_EQ(age_after_unknown(2), PeerAge::kRedis74);
-  EXPECT_EQ(age_after_unknown(3), PeerAge::kRedis70);
-  EXPECT_EQ(age_after_unknown(4), PeerAge::kRedis62);
+  EXPECT_EQ(age_after_unknown(1), audience_of(RdbFormat::kRedis88));
+  EXPECT_EQ(age_after_unknown(2), RdbAudience{PeerAge::kCurrent});
+  EXPECT_EQ(age_after_unknown(3), RdbAudience{PeerAge::kRedis74});
+  EXPECT_EQ(age_after_unknown(4), RdbAudience{PeerAge::kRedis70});
+  EXPECT_EQ(age_after_unknown(5), RdbAudience{PeerAge::kRedis62});
 }
 
 TEST(PeerVerdict, OtherAnswersTellNothing) {
   EXPECT_EQ(age_after_unknown(0), std::nullopt);  // a Valkey or a Skein: not the replica that was silent
-  EXPECT_EQ(age_after_unknown(5), std::nullopt);
+  EXPECT_EQ(age_after_unknown(6), std::nullopt);
   for (const std::string_view answer :
        {"", "-DENIED protected mode\r\n", "-ERR unknown command", "HTTP/1.1 400\r\n"})
     EXPECT_EQ(judge_peer_answer(answer), std::nullopt) << answer;

@@ -145,6 +145,17 @@ void splice(std::string& listpack, const Splice& change);
 // exact then.
 [[nodiscard]] const char* check_listpack(std::string_view bytes);
 
+// Each element ends with its own size, the backlen. For three sizes (strings of 16,378, 2,097,146 and
+// 268,435,450 bytes) servers disagree on the backlen's width: Redis 8.8 and Valkey 9.1 use the minimal width,
+// older servers pad it with one byte, and each misreads the other's form. All other functions in this file
+// use the padded form. These accept both forms, and also bytes that have not been validated.
+inline constexpr std::size_t kShortestAmbiguousText = 16378;
+[[nodiscard]] bool has_ambiguous_backlen(const Element& element);
+[[nodiscard]] bool has_ambiguous_backlen(std::string_view listpack);
+// The result is `listpack` if nothing has to change, and otherwise points into `storage`.
+[[nodiscard]] std::string_view with_padded_backlens(std::string_view listpack, std::string& storage);
+[[nodiscard]] std::string_view with_minimal_backlens(std::string_view listpack, std::string& storage);
+
 // Whether two of the elements are equal, of which only every `step`th is looked at: fields, not their values.
 [[nodiscard]] bool has_twins(const Listpack& list, std::size_t step, std::uint64_t hash_seed);
 

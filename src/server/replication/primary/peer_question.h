@@ -18,7 +18,7 @@ namespace skein {
 
 class PeerQuestion : public std::enable_shared_from_this<PeerQuestion> {
  public:
-  using Done = std::function<void(std::optional<PeerAge>)>;
+  using Done = std::function<void(std::optional<RdbAudience>)>;
 
   PeerQuestion(const asio::any_io_executor& executor, const DialWay& way);
   void ask(const asio::ip::tcp::endpoint& place, Done done);

@@ -62,12 +62,14 @@ void Replicas::State::identify(Follower& follower) {
   if (follower.is_tool()) {
     follower.audience = parts_.config->rdb_audience();
   } else if (replica.is_skein) {
-    follower.audience = {.family = parts_.config->rdb_format};
+    // Every version of Skein reads padded backlens.
+    follower.audience = {.family = parts_.config->rdb_audience().family};
   } else if (replica.valkey_major) {
-    follower.audience = audience_of_valkey(*replica.valkey_major);
+    follower.audience = audience_of_valkey(*replica.valkey_major, replica.valkey_minor);
   } else {
     follower.is_presumed = true;
     follower.audience = {.age = presumed_age()};
+    if (parts_.config->rdb_format == RdbFormat::kRedis88) follower.audience.backlen = BacklenForm::kMinimal;
     // The primary that hands over has given us all that we hold.
     if (follower.hands_over && newer_data().expiring_hashes != 0) follower.audience.age = PeerAge::kRedis74;
     if (ask_port(follower)) return;
@@ -83,11 +85,11 @@ bool Replicas::State::ask_port(Follower& follower) {
   follower.question = std::make_shared<PeerQuestion>(parts_.loop.get_executor(),
                                                      DialWay{.source = parts_.config->bind_source_addr,
                                                              .uses_tls = follower.session.uses_tls});
-  follower.question->ask(*place, [this, &follower](std::optional<PeerAge> age) {
+  follower.question->ask(*place, [this, &follower](std::optional<RdbAudience> audience) {
     follower.question.reset();
-    if (age) {
+    if (audience) {
       follower.is_presumed = false;
-      follower.audience = {.age = *age};
+      follower.audience = *audience;
     }
     admit(follower);
     remove_doomed();

@@ -193,7 +193,7 @@ Result<void> Replicas::State::begin_child(const FullSyncPlan::Start& start,
   if (start.kind == Kind::kFile) {
     // The dump stays in the form that the settings say.
     snapshot->is_temporary =
-        removes_sync_files() ||
+        removes_sync_files() || start.wish.audience.backlen != parts_.config->rdb_audience().backlen ||
         snapshot->version != rdb_version_for(parts_.keyspace, parts_.config->rdb_audience());
     return parts_.snapshots.snapshot_to_file(options, snapshot->is_temporary,
                                              [=, this](const Snapshots::FileOutcome& outcome) {
