@@ -48,7 +48,7 @@ BusLink::BusLink(Bus& bus, BusKey key, LoopStream stream, bool accepted, MonoTim
       since_(now),
       guard_(!accepted, draw_nonce()) {}
 
-void BusLink::connect(const std::string& host, std::uint16_t port) {
+void BusLink::connect(const std::string& host, std::uint16_t port, const std::string& tls_name) {
   const BusSettings& settings = bus_->settings_;
   // Others say where members are, and may say anything.
   if (!is_host(host)) return fail_later();
@@ -57,7 +57,7 @@ void BusLink::connect(const std::string& host, std::uint16_t port) {
   was_asked_for_tls_ = bus_->tls_only_.erase(place_) != 0 && settings.may_call_with_tls;
   dialer_ = std::make_shared<Dialer>(stream_.executor(),
                                      DialWay{settings.source_address, settings.loopback_source_address,
-                                             settings.calls_with_tls || was_asked_for_tls_});
+                                             settings.calls_with_tls || was_asked_for_tls_, tls_name});
   dialer_->start(host, port,
                  [self = shared_from_this(), host](DialEnd end, LoopStream stream, const std::string& why) {
                    self->dialled(host, end, std::move(stream), why);

@@ -31,7 +31,7 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   [[nodiscard]] BusKey key() const { return key_; }
   [[nodiscard]] MonoTime since() const { return since_; }
   // Exactly one of the first two begins its life.
-  void connect(const std::string& host, std::uint16_t port);
+  void connect(const std::string& host, std::uint16_t port, const std::string& tls_name);
   void begin();
   // Or the third: there is no room for it.
   void give_up() { fail_later(); }

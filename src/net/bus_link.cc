@@ -106,12 +106,12 @@ void Bus::admit(ByteStream stream) {
   link->begin();
 }
 
-void Bus::open(BusKey key, const std::string& host, std::uint16_t port) {
+void Bus::open(BusKey key, const std::string& host, std::uint16_t port, const std::string& tls_name) {
   const auto link =
       std::make_shared<BusLink>(*this, key, LoopStream(loop_.get_executor()), false, read_boot_clock());
   const bool has_room = links_.size() < settings_.max_links;
   links_.emplace(key, link);
-  has_room ? link->connect(host, port) : link->give_up();
+  has_room ? link->connect(host, port, tls_name) : link->give_up();
 }
 
 void Bus::end_strangers(std::size_t beyond) {

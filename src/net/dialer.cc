@@ -76,7 +76,8 @@ DialledNow dial_now(const asio::any_io_executor& executor, const std::string& ho
     DialledNow dialled = connect_now(there, way.source, deadline);
     if (dialled.end == DialEnd::kNoConnection) continue;
     if (dialled.end != DialEnd::kConnected || !way.uses_tls) return dialled;
-    Shaken shaken = Tls::of(executor).shake_hands_now(std::move(dialled.stream), host, deadline);
+    Shaken shaken = Tls::of(executor).shake_hands_now(std::move(dialled.stream),
+                                                      way.tls_name.empty() ? host : way.tls_name, deadline);
     if (!shaken.stream.is_open())
       Tls::of(executor).on_link_failed(LoopStream::End{host, port}.text(), shaken.why);
     return {shaken.stream.is_open() ? DialEnd::kConnected : DialEnd::kNoHandshake, std::move(shaken.stream)};
@@ -156,7 +157,7 @@ void Dialer::on_connected() {
   if (host_.empty()) host_ = there.address().to_string();
   ++tried_;  // the time of haste may have ended already
   // A Dialer's owner bounds the number of its calls itself.
-  const HandshakeTerms terms{.host = host_, .most_waiting = SIZE_MAX};
+  const HandshakeTerms terms{.host = way_.tls_name.empty() ? host_ : way_.tls_name, .most_waiting = SIZE_MAX};
   handshake_ =
       Tls::of(executor_).shake_hands(Tls::Lane::kCalls, std::move(stream), terms,
                                      [self = shared_from_this(), port = there.port()](Shaken shaken) {

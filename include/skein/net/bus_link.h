@@ -128,8 +128,8 @@ class Bus {
   // Every 100 ms or so. Ends links that have been strangers' for too long.
   void tick(MonoTime now);
 
-  // `host` is an IP address, or a name that is looked up.
-  void open(BusKey link, const std::string& host, std::uint16_t port);
+  // `host` is an IP address, or a name that is looked up. For `tls_name` see DialWay.
+  void open(BusKey link, const std::string& host, std::uint16_t port, const std::string& tls_name = {});
   void close(BusKey link);
   // A member speaks by this link: it may send large packets.
   void vouch(BusKey link);

@@ -27,7 +27,8 @@ struct DialWay {
   // The addresses to call from; empty: the system's choice. The second one within this machine.
   std::string source;
   std::string loopback_source = {};
-  bool uses_tls = false;  // with the loop's certificates (tls.h)
+  bool uses_tls = false;      // with the loop's certificates (tls.h)
+  std::string tls_name = {};  // for SNI and certificate checks; empty: the host that is dialled
 };
 
 enum class DialEnd : std::uint8_t {

@@ -59,9 +59,9 @@ bool is_up(const Node& node) { return !node.flags.has_any(NodeFlag::kFail | Node
 
 }  // namespace
 
-std::size_t Wish::shards_or_default() const {
+std::size_t Wish::shards_for(std::size_t nodes) const {
   if (shards != 0) return shards;
-  return std::max(std::min(kFewestShards, seeds.size()), seeds.size() / (1 + replicas));
+  return std::max(std::min(kFewestShards, nodes), nodes / (1 + replicas));
 }
 
 std::optional<std::size_t> Plan::place_of(const NodeId& id) const {

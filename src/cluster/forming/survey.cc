@@ -6,11 +6,19 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/host_text.h>
+#include <skein/cluster/forming/seed_names.h>
+
 namespace skein::forming {
 
 namespace {
 
 using Verdict = SurveyVerdict;
+
+std::string describe_seed(const SeedView& view) {
+  if (view.ip.empty() || view.ip == view.seed.host) return view.seed.text();
+  return fmt::format("{} ({})", view.seed.text(), view.ip);
+}
 
 // The seeds that a finding is about.
 class Named {
@@ -21,7 +29,7 @@ class Named {
     for (std::size_t i = 0; i < survey.size(); ++i) {
       if (!wanted(survey[i])) continue;
       if (count == 0) first = i;
-      if (count++ < kShown) text += (text.empty() ? "" : ", ") + survey[i].seed.text();
+      if (count++ < kShown) text += (text.empty() ? "" : ", ") + describe_seed(survey[i]);
     }
     if (count > kShown) text += fmt::format(" and {} more", count - kShown);
   }
@@ -45,12 +53,26 @@ bool is_on_its_way(const Answer& answer) {
 }
 
 // A node that is alone with slots has them from the keys that it found at its start, unless it is all that
-// was named.
+// was named, or has formed a cluster as its own only seed.
 bool is_of_a_cluster(const SeedView& view, std::size_t seeds) {
   if (!view.heard) return false;
   const std::optional<Answer>& answer = view.heard->answer;
   if (!answer) return view.heard->serves;
-  return !is_on_its_way(*answer) && !answer->cluster.is_none() && (answer->members > 1 || seeds == 1);
+  const bool has_formed_alone = answer->seeds == 1 && view.heard->current_epoch != Epoch{};
+  return !is_on_its_way(*answer) && !answer->cluster.is_none() &&
+         (answer->members > 1 || seeds == 1 || has_formed_alone);
+}
+
+// Whether our seeds are those of `member`'s cluster, possibly with more added. `named` of ours are in that
+// cluster. Either our list begins with the member's, or it has as many members as a majority of that list.
+bool includes_seeds_of(const Answer& member, std::span<const ServerAddress> ours, std::size_t named) {
+  const std::size_t common = std::min<std::size_t>(member.seeds, ours.size());
+  if (common > 0 && member.seeds_digest == digest_of(ours.first(common))) return true;
+  if (common == 1 && std::ranges::any_of(ours, [&](const ServerAddress& seed) {
+        return member.seeds_digest == digest_of({&seed, 1});
+      }))
+    return true;
+  return named > 1 && 2 * named > (member.seeds != 0 ? member.seeds : member.members);
 }
 
 // One seed may be a slip of the pen, and the cluster that it is in somebody else's.
@@ -63,7 +85,8 @@ std::optional<SurveyFinding> judge_members(std::span<const SeedView> survey, con
   for (const SeedView& view : survey) {
     if (!is_member(view) || !view.heard->answer) continue;
     clusters.insert(view.heard->answer->cluster);
-    names_same_seeds = names_same_seeds || view.heard->answer->seeds_digest == digest_of(us.wish.seeds);
+    names_same_seeds =
+        names_same_seeds || includes_seeds_of(*view.heard->answer, us.wish.seeds, members.count);
   }
   if (clusters.size() > 1) {
     return SurveyFinding{Verdict::kOtherCluster, "the seeds are not all of one cluster: " + members.text,
@@ -126,20 +149,72 @@ std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
   return std::nullopt;
 }
 
+// Whether the length of the seed list says nothing about the size of the cluster, because a name in it stands
+// for several nodes or may come to. To the first node of a service, the service's name looks like its own.
+bool has_shared_name(std::span<const SeedView> survey, const Surveyor& us) {
+  const std::vector<ServerAddress>& seeds = us.wish.seeds;
+  if (survey.size() > seeds.size()) return true;
+  const bool may_grow = std::ranges::any_of(seeds, [&](const ServerAddress& seed) {
+    return !is_ip_address(seed.host) && !names_this_machine(seed.host, us.own_names);
+  });
+  const bool is_only_seed = survey.size() == 1 && survey[0].heard && survey[0].heard->id == us.id;
+  return may_grow && (us.wish.shards > seeds.size() || (is_only_seed && !us.is_ordered));
+}
+
+// Nodes may see different parts of a growing DNS answer. Quorums are therefore counted against the configured
+// size, so that any two of them overlap.
+std::optional<SurveyFinding> check_size(std::span<const SeedView> survey, const Surveyor& us,
+                                        std::size_t present) {
+  if (!has_shared_name(survey, us)) return std::nullopt;
+  if (survey.size() > kMostSeeds) {
+    return SurveyFinding{Verdict::kTooMany,
+                         fmt::format("the seeds resolve to more than {} nodes", kMostSeeds),
+                         "form the cluster with fewer nodes, and start the others afterwards"};
+  }
+  if (us.wish.shards == 0 && !us.is_ordered) {
+    return SurveyFinding{
+        Verdict::kSizeUnknown,
+        fmt::format("the size of the cluster is unknown, because a seed name can stand for any number of "
+                    "nodes ({} so far)",
+                    survey.size()),
+        "set cluster-shards and cluster-replicas on every node; or, once all nodes are up, send CLUSTER "
+        "BOOTSTRAP COMMIT to one of them"};
+  }
+  const std::size_t expected = us.wish.shards * (1 + us.wish.replicas);
+  if (survey.size() >= expected || (us.quorum == Quorum::kMajority && 2 * present > expected))
+    return std::nullopt;
+  return SurveyFinding{
+      Verdict::kTooFew,
+      fmt::format(
+          "the seeds resolve to {} of the {} nodes that cluster-shards {} and cluster-replicas {} need",
+          survey.size(), expected, us.wish.shards, us.wish.replicas),
+      "start the other nodes and have DNS list them before they are ready, or lower these settings"};
+}
+
 std::optional<SurveyFinding> find_lack(std::span<const SeedView> survey, const Surveyor& us) {
+  const Named silent(survey, [](const SeedView& view) { return !view.heard; });
+  const std::size_t present = survey.size() - silent.count;
+  const bool is_majority = 2 * present > survey.size();
+  const bool lacks_quorum = silent && (us.quorum == Quorum::kAll || !is_majority);
+  const Named unresolved(survey, [](const SeedView& view) { return !view.lookup_error.empty(); });
+  if (unresolved && lacks_quorum) {
+    return SurveyFinding{Verdict::kUnresolved,
+                         fmt::format("the names of these seeds cannot be resolved: {} ({})", unresolved.text,
+                                     survey[unresolved.first].lookup_error),
+                         "correct cluster-seeds, or add the names to DNS or /etc/hosts; a container's name "
+                         "usually resolves only while it runs"};
+  }
+  if (auto finding = check_size(survey, us, present)) return finding;
   const Named others = whose_answer(survey, [&](const Answer& its) {
-    return its.seeds != 0 && (its.seeds != survey.size() || its.shards != us.wish.shards_or_default() ||
-                              its.replicas != us.wish.replicas);
+    return its.seeds != 0 && (its.seeds != us.wish.seeds.size() ||
+                              its.shards != us.wish.shards_or_default() || its.replicas != us.wish.replicas);
   });
   if (others && !us.is_ordered) {
     return SurveyFinding{Verdict::kOtherWish,
                          "another number of seeds, shards or replicas is configured at " + others.text,
                          "give all the same cluster-seeds, cluster-shards and cluster-replicas"};
   }
-  const Named silent(survey, [](const SeedView& view) { return !view.heard; });
-  const std::size_t present = survey.size() - silent.count;
-  const bool is_majority = 2 * present > survey.size();
-  if (silent && (us.quorum == Quorum::kAll || !is_majority)) {
+  if (lacks_quorum) {
     return SurveyFinding{
         Verdict::kSilent,
         fmt::format("{} of {} seeds do not answer at their bus port: {}", silent.count, survey.size(),
@@ -189,7 +264,7 @@ Plan plan_for(std::span<const SeedView> survey, const Wish& wish) {
     if (memory.accepted > (latest != nullptr ? latest->accepted : Ballot{})) latest = &memory;
   }
   if (latest != nullptr) return latest->plan;
-  const std::size_t shards = std::min(wish.shards_or_default(), nodes.size());
+  const std::size_t shards = std::min(wish.shards_for(survey.size()), nodes.size());
   return choose_plan(std::move(nodes), shards, newest.next());
 }
 

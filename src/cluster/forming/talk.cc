@@ -5,6 +5,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <skein/base/checksums.h>
 #include <skein/base/host_text.h>
@@ -30,6 +31,7 @@ std::string print(bool flag) { return flag ? "1" : "0"; }
 std::string print(const NodeId& id) { return std::string(id.view()); }
 std::string print(Stage stage) { return std::string(kStageWords[static_cast<std::size_t>(stage)]); }
 std::string print(const Ballot& ballot) { return fmt::format("{},{}", ballot.round, ballot.planner.view()); }
+std::string print(const std::vector<std::string>& ips) { return fmt::format("{}", fmt::join(ips, ",")); }
 std::string print(const Plan& plan) {
   std::string text = fmt::format("{},{}", plan.first_epoch.value, plan.shards);
   for (const Place& place : plan.places)
@@ -58,6 +60,11 @@ bool read(std::string_view text, Stage& stage) {
 bool read(std::string_view text, Ballot& ballot) {
   return read(take_until(',', text), ballot.round) && ballot.round > 0 && ballot.round < kGreatestCount &&
          read(text, ballot.planner);
+}
+bool read(std::string_view text, std::vector<std::string>& ips) {
+  ips.clear();
+  while (!text.empty() && ips.size() < kMaxMachineIps) ips.emplace_back(take_until(',', text));
+  return text.empty() && std::ranges::all_of(ips, is_ip_address);
 }
 bool read(std::string_view text, Plan& plan) {
   plan = {};
@@ -91,6 +98,7 @@ constexpr auto kQuestionFields = [](auto& question, auto&& field) {
   field("plan", question.plan);
   field("news", question.has_news);
   field("member", question.is_of_member);
+  field("needsReplica", question.needs_replica);
 };
 constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   kMemoryFields(answer.memory, field);
@@ -104,6 +112,8 @@ constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   field("digest", answer.seeds_digest);
   field("shards", answer.shards);
   field("replicas", answer.replicas);
+  field("spare", answer.is_spare);
+  field("ips", answer.machine_ips);
 };
 
 template <typename Whole, typename Fields>

@@ -71,6 +71,7 @@ void Member::on_tick(Now now) {
   watch.ping_members(now);
   name_search.on_tick(now.mono);
   forming.advance(now);
+  spare_search.on_tick(now);
   write_lease.keep_lease(now);
   takeovers.run_takeover(now);
   elections.run_election(now);

@@ -35,6 +35,7 @@
 #include "members/removal.h"
 #include "members/rows.h"
 #include "members/seeds.h"
+#include "members/spare_search.h"
 #include "messages.h"
 #include "packets.h"
 #include "shown/decisions.h"
@@ -97,6 +98,7 @@ class Member final : private KnowledgeOwner, public Part {
   Messages messages{owned, {heartbeats, takeover}};
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
+  SpareSearch spare_search{owned, {heartbeats}};
   Owners owners{owned, {decisions, hearsay}};
   Votes votes{owned, {caution_state, decisions, epochs, heartbeats, open_votes, takeover}};
   Confirmations confirmations{owned, {caution_state, decisions, epochs, heartbeats, takeover, votes}};
@@ -135,8 +137,8 @@ class Member final : private KnowledgeOwner, public Part {
                   {addresses, bus_links, caution,     caution_state, claims,     confirmations, decisions,
                    elections, epochs,    forgetting,  forming,       hearsay,    heartbeats,    inquiries,
                    messages,  moves,     name_search, newcomers,     open_slots, open_votes,    own_address,
-                   promotion, removal,   roles,       rows,          seeds,      takeover,      takeovers,
-                   views,     votes,     watch,       write_lease}};
+                   promotion, removal,   roles,       rows,          seeds,      spare_search,  takeover,
+                   takeovers, views,     votes,       watch,         write_lease}};
 
  private:
   void resume(const SavedState& saved, MonoTime now);

@@ -29,6 +29,7 @@ void ClusterNode::on_link_down(LinkId link, Now now) { member_->on_link_down(lin
 void ClusterNode::on_packet(const PacketOrigin& origin, std::string_view bytes, Now now) {
   member_->on_packet(origin, bytes, now);
 }
+void ClusterNode::on_resolved(ResolvedName result) { member_->seeds.on_resolved(std::move(result)); }
 void ClusterNode::on_saved(SaveTicket ticket, Now now) { member_->on_saved(ticket, now); }
 void ClusterNode::on_settings(NodeSettings settings, Now now) {
   member_->on_settings(std::move(settings), now);
@@ -88,6 +89,10 @@ Result<std::string> ClusterNode::bump_epoch(Now now) {
 Result<void> ClusterNode::failover(Args options, Now now) {
   return settled(*member_, now, member_->takeovers.failover(options, now));
 }
+bool ClusterNode::has_joined() const { return member_->forming.has_joined(); }
+bool ClusterNode::expects_replica(MonoTime now) const { return member_->spare_search.expects_replica(now); }
+void ClusterNode::start_spare_search(Now now) { member_->spare_search.start(now); }
+void ClusterNode::stop_spare_search() { member_->spare_search.stop(); }
 BootstrapOutcome ClusterNode::bootstrap(const BootstrapOrder& order, Now now) {
   return settled(*member_, now, member_->forming.bootstrap(order, now));
 }

@@ -30,6 +30,7 @@
 #include "members/removal.h"
 #include "members/rows.h"
 #include "members/seeds.h"
+#include "members/spare_search.h"
 #include "messages.h"
 #include "packets.h"
 #include "shown/decisions.h"
@@ -196,6 +197,7 @@ void Packets::on_heartbeat(Arrival& arrival) {
                                      .forming = uses_.forming.answer_to(arrival)});
   }
   if (!arrival.link_node.is_none() && !on_answer_by_own_link(arrival)) return;
+  uses_.spare_search.on_heartbeat(arrival);
 
   if (arrival.sender_is_settled) {
     uses_.rows.set_no_failover(arrival.sender, packet.flags.has(NodeFlag::kNoFailover));

@@ -34,6 +34,7 @@ class Roles;
 class Rows;
 class Seeds;
 class SlotMoves;
+class SpareSearch;
 class TakeoverState;
 class Takeovers;
 class Views;
@@ -70,6 +71,7 @@ class Packets final : public Part {
     Roles& roles;
     Rows& rows;
     Seeds& seeds;
+    SpareSearch& spare_search;
     TakeoverState& takeover;
     Takeovers& takeovers;
     const Views& views;

@@ -5,10 +5,12 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <asio/ip/host_name.hpp>
 
 #include <skein/base/clock.h>
 #include <skein/cluster/node/doctor.h>
 #include <skein/cluster/node/slot_changes.h>
+#include <skein/net/bus_probe.h>
 #include <skein/server/process/process.h>
 
 #include "cluster_start.h"
@@ -105,6 +107,7 @@ void ClusterRunner::stop() {
   *alive_ = false;
   timer_.cancel();
   wake_timer_.cancel();
+  lookups_.clear();
   bus_.stop();
   if (save_ != nullptr) (void)save_at_once();
 }
@@ -164,6 +167,9 @@ Result<void> ClusterRunner::follow_directory() {
 NodeSettings ClusterRunner::member_settings() const {
   NodeSettings settings = node_settings(config_.settings(), bus_port_);
   settings.bound_ips = bound_ips_;
+  asio::error_code no_name;
+  settings.machine_name = asio::ip::host_name(no_name);
+  settings.machine_ips = listening_ips({"*", "::*"});
   return settings;
 }
 
@@ -304,8 +310,7 @@ void ClusterRunner::on_bus_trouble(BusKey link, std::string_view peer, BusTroubl
 }
 
 void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view why) {
-  owner_.log(EventLevel::kWarning,
-             fmt::format("The host name {}, of a member or a seed, is not found: {}", name, why));
+  owner_.log(EventLevel::kWarning, fmt::format("The host name {} of a member is not found: {}", name, why));
 }
 
 std::uint64_t ClusterRunner::keys_in(Slot slot) const { return keyspace_.db(0).count_in_slot(slot); }
@@ -313,8 +318,23 @@ std::uint64_t ClusterRunner::total_keys() const { return keyspace_.total_keys();
 bool ClusterRunner::go_on_after(const DataPlace& place) const { return owner_.goes_on_after(place); }
 
 void ClusterRunner::carry_out(const OpenLink& effect) {
-  bus_.open(effect.link.value(), effect.ip, effect.bus_port);
+  bus_.open(effect.link.value(), effect.ip, effect.bus_port, effect.tls_name);
 }
+
+void ClusterRunner::carry_out(const ResolveName& effect) {
+  const auto [lookup, is_new] = lookups_.try_emplace(effect.name, timer_.get_executor());
+  if (!is_new) return;
+  const auto on_done = [this, name = effect.name](const NameLookup::Places& endpoints,
+                                                  const std::string& error) {
+    lookups_.erase(name);
+    ResolvedName result{name, {}, error};
+    for (const auto& endpoint : endpoints) result.ips.push_back(endpoint.address().to_string());
+    node_->on_resolved(std::move(result));
+    carry_out_effects(false);
+  };
+  lookup->second.start(effect.name, 0, on_done);
+}
+
 void ClusterRunner::carry_out(const CloseLink& effect) { bus_.close(effect.link.value()); }
 void ClusterRunner::carry_out(const TrustLink& effect) { bus_.vouch(effect.link.value()); }
 

@@ -40,6 +40,9 @@ Ending::Step Ending::judge(const EndingFacts& facts, MonoTime now) {
     case Stage::kWaitingForReplicas:
       if (now >= deadline_) return Step::kEnd;
       if (facts.can_ask_sentinel && !has_handed_over_ && !request_.force) return hand_over(now);
+      // The new replica takes over even if the connection of a dead one is still open.
+      if (has_expected_replica_ && facts.can_hand_over) return hand_over(now);
+      if (has_expected_replica_ && facts.expects_replica) return Step::kNothing;
       if (facts.replicas_lag) return Step::kNothing;
       return facts.can_hand_over && !has_handed_over_ && !request_.force ? hand_over(now) : Step::kEnd;
   }
@@ -47,7 +50,8 @@ Ending::Step Ending::judge(const EndingFacts& facts, MonoTime now) {
 }
 
 Ending::Step Ending::wait_or_end(const EndingFacts& facts, MonoTime now) {
-  if (!facts.replicas_lag || now >= deadline_) return Step::kEnd;
+  has_expected_replica_ = facts.expects_replica && !has_handed_over_ && !request_.force;
+  if ((!facts.replicas_lag && !has_expected_replica_) || now >= deadline_) return Step::kEnd;
   stage_ = Stage::kWaitingForReplicas;
   return Step::kWait;
 }

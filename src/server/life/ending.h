@@ -27,6 +27,8 @@ struct EndingFacts {
   bool can_ask_sentinel = false;
   bool replicas_lag = false;  // one of them lacks something
   milliseconds timeout{};     // shutdown-timeout; zero: wait for nobody
+  // A cluster primary has no replica to hand over to, but a spare or a replica may connect soon.
+  bool expects_replica = false;
 };
 
 // Whether the node may end though the disk has not taken all of its data: whoever asked for the end said so,
@@ -50,6 +52,8 @@ class Ending {
 
   [[nodiscard]] Stage stage() const { return stage_; }
   [[nodiscard]] bool is_under_way() const { return stage_ != Stage::kNone; }
+  // Whether the wait for replicas began with EndingFacts::expects_replica.
+  [[nodiscard]] bool has_expected_replica() const { return has_expected_replica_; }
   [[nodiscard]] const ShutdownRequest& request() const { return request_; }
   [[nodiscard]] MonoTime deadline() const { return deadline_; }
 
@@ -70,6 +74,7 @@ class Ending {
   MonoTime handover_until_{};
   bool has_handed_over_ = false;  // or tried to
   bool replica_has_left_ = false;
+  bool has_expected_replica_ = false;
 };
 
 }  // namespace skein

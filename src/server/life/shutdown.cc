@@ -63,13 +63,15 @@ LastReplicas Shutdown::last_replicas() const {
 
 EndingFacts Shutdown::ending_facts() {
   const LastReplicas replicas = last_replicas();
-  return {.can_hand_over = parts_.config->cluster_handover_on_shutdown && replicas.any_can_catch_up() &&
-                           parts_.role.is_in_cluster() &&
-                           parts_.role.cluster().node().state() == ClusterState::kOk &&
-                           parts_.role.cluster().node().topology().self().is_voter(),
+  const bool wants_handover = parts_.config->cluster_handover_on_shutdown && parts_.role.is_in_cluster() &&
+                              parts_.role.cluster().node().state() == ClusterState::kOk &&
+                              parts_.role.cluster().node().topology().self().is_voter();
+  return {.can_hand_over = wants_handover && replicas.any_can_catch_up(),
           .can_ask_sentinel = parts_.sentinels.is_under_way() || can_ask_sentinel(replicas),
           .replicas_lag = replicas.any_lacks_data(),
-          .timeout = std::chrono::duration_cast<milliseconds>(as_timeout(parts_.config->shutdown_timeout))};
+          .timeout = std::chrono::duration_cast<milliseconds>(as_timeout(parts_.config->shutdown_timeout)),
+          .expects_replica = wants_handover && !replicas.any_can_catch_up() &&
+                             parts_.role.cluster().node().expects_replica(read_boot_clock())};
 }
 
 bool Shutdown::can_ask_sentinel(const LastReplicas& replicas) {
@@ -214,6 +216,7 @@ void Shutdown::on_not_handed_over(std::string_view why) {
 }
 
 void Shutdown::abandon_handover() {
+  if (parts_.role.is_in_cluster()) parts_.role.cluster().node().stop_spare_search();
   parts_.sentinels.drop();
   take_goodbye_back();
   takeover_request_.reset();
@@ -226,6 +229,14 @@ void Shutdown::wait_for_replicas() {
   parts_.writers.hold(WriterHolds::kEnding, true);
   last_offset_ = parts_.replication.ask_for_last_acknowledgements();
   parts_.log.notice("Waiting for replicas before shutting down.");
+  if (parts_.departure.ending.has_expected_replica()) {
+    parts_.log.notice(
+        "No replica is in sync. Looking for a spare or a connecting replica to hand over to, within "
+        "'shutdown-timeout'. SHUTDOWN NOW ends the wait.");
+    parts_.replication.replicas().hurry_full_syncs(true);
+    parts_.role.cluster().node().start_spare_search(read_clocks());
+    parts_.role.cluster().carry_out_effects(false);
+  }
   const std::size_t without = last_replicas().without_data_set();
   if (without == 0) return;
   parts_.replication.replicas().hurry_full_syncs(true);

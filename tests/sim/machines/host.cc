@@ -303,6 +303,16 @@ void Host::carry_out(const OpenLink& effect) {
   world_.network.open(machine_, effect.link, effect.ip, effect.bus_port);
 }
 
+void Host::carry_out(const ResolveName& effect) {
+  world_.queue.after(world_.network.draw_delay(machine_), [this, life = starts_, name = effect.name] {
+    if (life != starts_ || !is_up()) return;
+    when_running([this, name] {
+      node_->on_resolved({name, dns_[name]});
+      settle();
+    });
+  });
+}
+
 void Host::carry_out(const CloseLink& effect) {
   targets_.erase(effect.link);
   world_.network.close(machine_, effect.link);

@@ -114,6 +114,9 @@ class Host final : public Peer {
   [[nodiscard]] PromotionKind promotion_kind() const;
   void note_promotion(PromotionKind kind) const;
 
+  // Sets what this machine's resolver answers for a name. Other machines may get other answers.
+  void set_dns(const std::string& name, std::vector<std::string> ips) { dns_[name] = std::move(ips); }
+
   // The disk and the clock.
   void slow_disk(nanoseconds least, nanoseconds most);
   void fill_disk(bool is_full) { is_disk_full_ = is_full; }
@@ -158,6 +161,7 @@ class Host final : public Peer {
   void settle();
 
   void carry_out(const OpenLink& effect);
+  void carry_out(const ResolveName& effect);
   void carry_out(const CloseLink& effect);
   void carry_out(const TrustLink&) {}
   void carry_out(const WakeAt& effect);
@@ -185,6 +189,7 @@ class Host final : public Peer {
   World world_;
   HostId id_;
   std::string ip_;
+  std::map<std::string, std::vector<std::string>> dns_;
   NodeSettings settings_;
   HostClocks clocks_;
   Random random_;

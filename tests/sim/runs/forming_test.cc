@@ -88,6 +88,31 @@ void make_trouble(Sim& sim, Random& random, const ClusterShape& shape) {
   }
 }
 
+constexpr const char* kServiceName = "nodes.test";
+
+void set_up_service(Sim& sim, ClusterShape shape, std::size_t shards) {
+  shape.wish = {{*parse_seed(fmt::format("{}:6379", kServiceName))}, shards, shape.replicas_each};
+  sim.set_up_hosts(shape);
+}
+
+// Each machine learns the service's addresses one by one within `span`, in an order of its own.
+void grow_dns_answers(Sim& sim, nanoseconds span) {
+  Random& random = sim.random();
+  for (const auto& host : sim.hosts()) {
+    std::vector<std::string> missing;
+    for (const auto& other : sim.hosts()) missing.push_back(other->ip());
+    const nanoseconds longest_step = span / std::ssize(missing);
+    std::vector<std::string> known;
+    for (nanoseconds at{}; !missing.empty(); at += draw_between(random, 1ms, longest_step)) {
+      const bool is_own_first = known.empty() && random.one_in(2);
+      std::swap(missing[is_own_first ? host->id().value : random.below(missing.size())], missing.back());
+      known.insert(known.begin(), missing.back());
+      missing.pop_back();
+      sim.queue().after(at, [&host, known] { host->set_dns(kServiceName, known); });
+    }
+  }
+}
+
 }  // namespace
 
 TEST(Forming, ThereIsOnePlanOrNone) {
@@ -110,6 +135,95 @@ TEST(Forming, ThereIsOnePlanOrNone) {
     await_wished(sim, shape, 90s);
     EXPECT_EQ(one_plan.primaries(), shape.primaries) << "seed " << seed;
   }
+}
+
+TEST(Forming, ThereIsOnePlanWhileTheDnsAnswerGrows) {
+  const std::uint64_t first = first_seed(1);
+  for (std::uint64_t seed = first; seed < first + seeds_wanted(kFormingSeeds / 2) && !HasFailure(); ++seed) {
+    Sim sim{Seed{seed}};
+    Random& random = sim.random();
+    const ClusterShape shape{.primaries = static_cast<std::uint32_t>(2 + random.below(2)),
+                             .elections = false};
+    set_up_service(sim, shape, shape.primaries);
+    const OnePlan one_plan(sim);
+    grow_dns_answers(sim, random.one_in(2) ? 5s : 40s);
+    start_all(sim);
+    make_trouble(sim, random, shape);
+    sim.heal();
+    await_wished(sim, shape, 120s);
+    EXPECT_EQ(one_plan.primaries(), shape.primaries) << "seed " << seed;
+  }
+}
+
+TEST(Forming, AServiceOfUnknownSizeWaitsForAnOperator) {
+  Sim sim{Seed{1}};
+  const ClusterShape shape{.elections = false};
+  set_up_service(sim, shape, 0);
+  const OnePlan one_plan(sim);
+  grow_dns_answers(sim, 60s);
+  start_all(sim);
+  sim.run_for(70s);
+  EXPECT_EQ(one_plan.primaries(), 0U);
+  order_majority(sim.host({2}));
+  await_wished(sim, shape, 30s);
+}
+
+TEST(Forming, MembersFindEachOtherByAServiceNameAfterAllAddressesHaveChanged) {
+  Sim sim{Seed{3}};
+  const ClusterShape shape{.elections = false};
+  set_up_service(sim, shape, shape.primaries);
+  grow_dns_answers(sim, 1s);
+  start_all(sim);
+  await_wished(sim, shape, 30s);
+  sim.run_for(20s);
+  for (const auto& host : sim.hosts()) {
+    host->kill();
+    host->move(address_of(100 + host->id().value), 6379);
+  }
+  start_all(sim);
+  sim.run_for(5s);
+  grow_dns_answers(sim, 5s);
+  EXPECT_TRUE(sim.await(Agreement::kHealth, 30s));
+}
+
+TEST(Forming, AStoppingPrimaryRecruitsExactlyOneSpare) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    Sim sim{Seed{seed}};
+    ClusterShape shape{.elections = false, .wish = {.replicas = 0}};
+    for (std::uint32_t i = 0; i < 3; ++i) shape.wish.seeds.push_back(*parse_seed(address_of(i) + ":6379"));
+    sim.set_up_hosts(shape);
+    for (std::uint32_t i = 0; i < 3; ++i) sim.host({i}).start();
+    sim.run_for(15s);
+    Host& primary = sim.host({0});
+    EXPECT_FALSE(primary.node().expects_replica(primary.now().mono));
+    start_all(sim);
+    sim.run_for(draw_between(sim.random(), 300ms, 3s));
+    EXPECT_TRUE(primary.node().expects_replica(primary.now().mono));
+    primary.operate([](ClusterNode& node, Now now) {
+      node.start_spare_search(now);
+      return Result<void>{};
+    });
+    sim.run_for(15s);
+    EXPECT_EQ(primary.node().topology().replicas_of(kSelf).size(), 1U) << "seed " << seed;
+    EXPECT_FALSE(primary.node().expects_replica(primary.now().mono)) << "the search has timed out";
+  }
+}
+
+TEST(Forming, AHugeDnsAnswerIsRefusedUntilItShrinks) {
+  Sim sim{Seed{1}};
+  const ClusterShape shape{.elections = false};
+  set_up_service(sim, shape, shape.primaries);
+  std::vector<std::string> ips;
+  for (std::uint32_t i = 0; i < 5000; ++i) ips.push_back(address_of(i));
+  Host& host = sim.host({0});
+  host.set_dns(kServiceName, ips);
+  host.start();
+  sim.run_for(1s);
+  EXPECT_NE(host.node().doctor_text(host.now()).find("more than 256 nodes"), std::string::npos);
+  EXPECT_LE(sim.network().open_links(host.machine()), 17U);
+  grow_dns_answers(sim, 1s);
+  start_all(sim);
+  await_wished(sim, shape, 30s);
 }
 
 TEST(Forming, SixNodesServeWithinTenSecondsAndKeepNothingOfIt) {

@@ -22,7 +22,8 @@ struct Wish {
   std::size_t replicas = 1;
   friend bool operator==(const Wish&, const Wish&) = default;
 
-  [[nodiscard]] std::size_t shards_or_default() const;
+  [[nodiscard]] std::size_t shards_for(std::size_t nodes) const;
+  [[nodiscard]] std::size_t shards_or_default() const { return shards_for(seeds.size()); }
 };
 
 struct Place {

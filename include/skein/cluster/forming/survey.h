@@ -18,9 +18,12 @@ struct Heard {
   std::optional<Answer> answer;  // none: it is a redis-server, or an older Skein
 };
 
+// One node behind a seed. A survey has at least one of these for each seed.
 struct SeedView {
   ServerAddress seed;
   std::optional<Heard> heard;  // none: it does not answer
+  std::string ip{};            // at which it is queried
+  std::string lookup_error{};  // set instead of `ip` if the seed's name is not resolved
 };
 
 // How many seeds must answer before a plan is made.
@@ -31,6 +34,7 @@ struct Surveyor {
   const Wish& wish;
   Quorum quorum = Quorum::kAll;
   bool is_ordered = false;  // by CLUSTER BOOTSTRAP: it plans whatever its id and the others' files are
+  std::span<const std::string> own_names{};  // host names known to stand for this machine alone
 };
 
 enum class SurveyVerdict : std::uint8_t {
@@ -41,6 +45,7 @@ enum class SurveyVerdict : std::uint8_t {
   kUnderWay,
   kLoading,
   kSilent,
+  kUnresolved,
   kNotASeed,
   // These need an operator.
   kHasData,
@@ -49,6 +54,8 @@ enum class SurveyVerdict : std::uint8_t {
   kSameNode,
   kOtherWish,
   kTooFew,
+  kTooMany,
+  kSizeUnknown,
 };
 
 struct SurveyFinding {

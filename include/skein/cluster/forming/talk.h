@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/cluster/forming/plan.h>
 
@@ -36,12 +37,15 @@ struct Memory {
 
 struct Question {
   NodeId asker;
-  Ballot ballot;              // none: the asker only looks
-  Plan plan;                  // none: it wants a promise
-  bool has_news = false;      // the asker carries a plan out: whoever waits for one should ask
-  bool is_of_member = false;  // the asker is in a cluster that has this seed, and misses members
+  Ballot ballot;               // none: the asker only looks
+  Plan plan;                   // none: it wants a promise
+  bool has_news = false;       // the asker carries a plan out: whoever waits for one should ask
+  bool is_of_member = false;   // the asker is in a cluster that has this seed, and misses members
+  bool needs_replica = false;  // the asker is a primary that is shutting down with the only copy of its data
   friend bool operator==(const Question&, const Question&) = default;
 };
+
+inline constexpr std::size_t kMaxMachineIps = 32;
 
 struct Answer {
   Memory memory;
@@ -56,6 +60,9 @@ struct Answer {
   std::uint64_t seeds_digest = 0;
   std::uint64_t shards = 0;
   std::uint64_t replicas = 0;
+  bool is_spare = false;  // it agrees to a question with `needs_replica`
+  // Sent by a free node, so that its machine's other addresses are not taken for nodes that do not answer.
+  std::vector<std::string> machine_ips{};
   friend bool operator==(const Answer&, const Answer&) = default;
 
   // A free node may promise, and take a place in a plan.

@@ -50,6 +50,13 @@ struct OpenLink {
   NodeId node;
   std::string ip;
   std::uint16_t bus_port = 0;
+  std::string tls_name{};  // the name that the peer's certificate is checked against, if not `ip`
+};
+
+// Look up all addresses of a host name, then call on_resolved, also after a failure. One call answers all
+// pending requests for that name.
+struct ResolveName {
+  std::string name;
 };
 
 // Close it and forget it; on_link_down is not expected for it any more (and does no harm).
@@ -163,7 +170,7 @@ struct LogEvent {
   std::string text;
 };
 
-using Effect = std::variant<OpenLink, CloseLink, TrustLink, SendPacket, SaveTopology, SlotsLost,
+using Effect = std::variant<OpenLink, ResolveName, CloseLink, TrustLink, SendPacket, SaveTopology, SlotsLost,
                             ReplicateFrom, StopReplicating, EmptyDataset, PauseWriters, ResumeWriters,
                             HandoverEnded, AskToTakeOver, WakeAt, MessageHeard, StateChanged, LogEvent>;
 using Effects = std::vector<Effect>;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
@@ -32,6 +33,14 @@ struct PacketOrigin {
   LinkId link;
   std::string_view remote_ip;  // the sender's, as text
   std::string_view local_ip;   // this node's end of the connection
+};
+
+// The result of a ResolveName effect.
+struct ResolvedName {
+  std::string name;
+  std::vector<std::string> ips;  // in the resolver's order
+  std::string error{};           // set if there are none
+  friend bool operator==(const ResolvedName&, const ResolvedName&) = default;
 };
 
 // Facts that only the owner knows: how good this node's data is.

@@ -59,6 +59,7 @@ class ClusterNode {
   // `bytes` is one whole packet of a link that is up. What breaks a rule of the format is
   // counted and changes nothing.
   void on_packet(const PacketOrigin& origin, std::string_view bytes, Now now);
+  void on_resolved(ResolvedName result);
   void on_saved(SaveTicket ticket, Now now);
   void on_settings(NodeSettings settings, Now now);  // CONFIG SET
   // At each tick, and at the end of a turn while `wants_data` says so.
@@ -112,6 +113,12 @@ class ClusterNode {
   [[nodiscard]] Result<std::vector<std::string>> replicas(
       std::string_view id, Now now, bool client_uses_tls = false) const;  // lines of CLUSTER NODES
 
+  // For a primary that is shutting down without a replica in sync. `expects_replica` says whether one may
+  // connect soon. During a search the node asks a spare to become one.
+  [[nodiscard]] bool expects_replica(MonoTime now) const;
+  void start_spare_search(Now now);
+  void stop_spare_search();
+
   // This node is about to end: its most advanced replica is to take over first. Ends with
   // HandoverEnded, at once when there is nobody to hand over to.
   void begin_handover(Now now, std::span<const AcknowledgedOffset> replicas = {});
@@ -161,6 +168,8 @@ class ClusterNode {
   [[nodiscard]] const Topology& topology() const;
   [[nodiscard]] const NodeId& id() const { return topology().self().id; }
   [[nodiscard]] ClusterState state() const;
+  // Whether this node has taken its role in a cluster since it started, or has neither seeds nor peers.
+  [[nodiscard]] bool has_joined() const;
   [[nodiscard]] Epoch current_epoch() const;
   [[nodiscard]] Epoch last_vote_epoch() const;
   // True while something that promises durability waits for a save.

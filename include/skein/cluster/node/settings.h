@@ -20,6 +20,9 @@ struct NodeSettings {
   bool tls_replication = false;
   // The only addresses it can be reached at; empty where it listens on all of them.
   std::vector<std::string> bound_ips;
+  // The machine's host name and the addresses of all its interfaces.
+  std::string machine_name;
+  std::vector<std::string> machine_ips;
 
   // What it tells the others instead; empty or 0 for the real one.
   std::string announce_ip;  // or a name that the others look up

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/listening/key_notices.h>
 #include <skein/net/bus_link.h>
+#include <skein/net/name_lookup.h>
 #include <skein/server/cluster/cluster_owner.h>
 #include <skein/server/cluster/nodes_file.h>
 #include <skein/server/process/job_thread.h>
@@ -142,6 +144,7 @@ class ClusterRunner final : public ClusterActions,
   void follow_source();
   [[nodiscard]] Result<void> note_state();
   void carry_out(const OpenLink& effect);
+  void carry_out(const ResolveName& effect);
   void carry_out(const CloseLink& effect);
   void carry_out(const TrustLink& effect);
   void carry_out(const SendPacket& effect);
@@ -178,6 +181,7 @@ class ClusterRunner final : public ClusterActions,
   Bus bus_;
   asio::steady_timer timer_;  // of ticks
   asio::steady_timer wake_timer_;
+  std::map<std::string, NameLookup> lookups_;  // pending, by name
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<Save> save_;  // the one under way, or failed and waiting to be tried again
   bool save_fails_ = false;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -95,7 +96,10 @@ std::string Forming::answer_to(const Arrival& arrival) {
   const auto question = forming::parse_question(arrival.packet.forming);
   if (!question) return {};
   forming::Answer answer = standing();
+  if (question->needs_replica) answer.is_spare = on_replica_needed(arrival);
   if (answer.is_free()) {
+    answer.machine_ips = settings_.machine_ips;
+    answer.machine_ips.resize(std::min(answer.machine_ips.size(), forming::kMaxMachineIps));
     if (forming::take_question(answer.memory, *question)) remember(answer.memory);
     if (question->is_of_member) {
       sought_ = arrival.now.mono;
@@ -159,11 +163,12 @@ void Forming::seek(Now now) {
   forming::Wish wish = is_ordered() ? order_->wish : settings_.wish;
   wish.seeds = seeds_to_ask(now.mono);
   // The survey is still of other seeds.
-  if (wish.seeds.empty() || !std::ranges::equal(wish.seeds, survey, {}, {}, &forming::SeedView::seed))
-    return note_obstacle(std::nullopt, now);
+  if (wish.seeds.empty() || wish.seeds != uses_.seeds.seeds()) return note_obstacle(std::nullopt, now);
   const bool by_majority = is_ordered() && order_->given.by_majority;
+  const std::array own_names{settings_.machine_name, settings_.announce_hostname, settings_.announce_ip};
   const forming::Surveyor us{self().id, wish,
-                             by_majority ? forming::Quorum::kMajority : forming::Quorum::kAll, is_ordered()};
+                             by_majority ? forming::Quorum::kMajority : forming::Quorum::kAll, is_ordered(),
+                             own_names};
   forming::SurveyFinding finding = forming::judge_survey(survey, us);
   if (finding.verdict == SurveyVerdict::kPlan && !us.is_ordered && sought_ != MonoTime{} &&
       now.mono - sought_ < kSoughtFor) {
@@ -343,19 +348,58 @@ void Forming::finish_joining(Now now) {
   if (meet_seeds(is_member, now.mono) || seeds_to_ask(now.mono).empty()) remember({.stage = Stage::kSpare});
 }
 
+bool Forming::is_empty_primary() const {
+  return self().is_primary() && self().slot_count == 0 && topology_.importing().empty() &&
+         keys_.total_keys() == 0;
+}
+
+bool Forming::knows_cluster() const {
+  return shared_.state == ClusterState::kOk || topology_.assigned_slots() == kSlotCount;
+}
+
+bool Forming::on_replica_needed(const Arrival& arrival) {
+  // An empty primary that has replicas is being prepared as a new shard.
+  const bool is_available = (memory_.stage == Stage::kJoining || memory_.stage == Stage::kSpare) &&
+                            is_empty_primary() && topology_.replicas_of(kSelf).empty();
+  if (!is_available) return false;
+  if (memory_.stage == Stage::kSpare && knows_cluster() && arrival.sender_is_settled &&
+      topology_.node(arrival.sender).is_voter()) {
+    uses_.decisions.decide(
+        EventLevel::kNotice, "kFollowInNeed",
+        fmt::format("Becoming a replica of {}, which is shutting down with the only copy of its data",
+                    name_node(topology_.node(arrival.sender))),
+        arrival.now);
+    follow(arrival.sender, arrival.now.mono);
+    remember({});  // It is no longer a spare, so it does not move on to another primary.
+  }
+  return true;
+}
+
+bool Forming::has_joined() const {
+  if (memory_.stage == Stage::kJoining) return false;
+  if (memory_.stage == Stage::kNone && settings_.wish.seeds.empty() && count_members() == 1) return true;
+  if (is_empty_primary()) {
+    // A node that is about to become a replica must not look ready before its first sync.
+    if (memory_.stage == Stage::kPlanned || topology_.assigned_slots() == 0) return false;
+    if (memory_.stage == Stage::kSpare &&
+        !forming::choose_primary_in_need(topology_, settings_.wish.replicas).is_none())
+      return false;
+  }
+  // The failure of another shard does not make this node unready.
+  const Census& all = topology_.census();
+  return shared_.has_served || (all.failed_owners > 0 && all.reachable_voters > all.voters / 2);
+}
+
 void Forming::stand_by(Now now) {
   // The primary that needs this node may be the one that is down.
   if (shared_.state != ClusterState::kOk) may_choose_until_ = now.mono + kMayChooseAgain;
   // Any other primary is an operator's choice, or an election's.
   const bool has_chosen = own_primary() == chosen_ && now.mono < may_choose_until_;
-  const bool is_used =
-      self().is_replica() ? !has_chosen
-                          : self().slot_count > 0 || !topology_.importing().empty() || keys_.total_keys() > 0;
+  const bool is_used = self().is_replica() ? !has_chosen : !is_empty_primary();
   if (is_used) return remember({});
   if (std::exchange(members_seen_, topology_.node_count()) != topology_.node_count())
     rests_until_ = now.mono + kUntilAllAreKnown;
-  const bool knows_cluster = shared_.state == ClusterState::kOk || topology_.assigned_slots() == kSlotCount;
-  if (now.mono < rests_until_ || !knows_cluster) return;
+  if (now.mono < rests_until_ || !knows_cluster()) return;
   // Of two replicas that are one too many, one leaves first, and the other sees that.
   rests_until_ = now.mono + milliseconds(300 + random_.below(1500));
   const NodeIndex primary = forming::choose_primary_in_need(topology_, settings_.wish.replicas);

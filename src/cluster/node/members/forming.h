@@ -48,6 +48,9 @@ class Forming final : public Part {
   // Why the cluster is not formed yet; nothing where this node does not wait for that.
   [[nodiscard]] const std::optional<forming::SurveyFinding>& obstacle() const { return obstacle_; }
 
+  // See ClusterNode::has_joined.
+  [[nodiscard]] bool has_joined() const;
+
  private:
   struct Order {
     BootstrapOrder given;
@@ -76,6 +79,10 @@ class Forming final : public Part {
   void join(const forming::SurveyFinding& finding, Now now);
   void finish_joining(Now now);
   void stand_by(Now now);
+  [[nodiscard]] bool is_empty_primary() const;
+  [[nodiscard]] bool knows_cluster() const;
+  // Returns whether this node agrees to replicate the sender. It starts to once it has finished joining.
+  bool on_replica_needed(const Arrival& arrival);
   // Meets the seeds that are `wanted`; true once they all know this node, and it knows them.
   template <typename Wanted>
   bool meet_seeds(Wanted&& wanted, MonoTime now);

@@ -1,8 +1,10 @@
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 
 #include <skein/base/host_text.h>
+#include <skein/cluster/forming/seed_names.h>
 #include <skein/cluster/node/twin_probe.h>
 
 #include "members/addresses.h"
@@ -18,35 +20,34 @@ constexpr seconds kLookEvery{2};
 constexpr seconds kMissedAfter{1};
 // A seed takes only so many links of strangers, and all other seeds ask it as well.
 constexpr std::ptrdiff_t kMostAskings = 16;
-// A name server that does not answer is given up after five, and an answer waits for the seed's disk.
+// An answer may wait for the seed's disk.
 constexpr seconds kLongestAsking{10};
 
 }  // namespace
 
 void Seeds::ask(std::span<const ServerAddress> seeds, std::optional<forming::Question> question,
                 MonoTime now) {
-  if (!std::ranges::equal(seeds, survey_, {}, {}, &forming::SeedView::seed)) {
-    forget();
-    survey_.clear();
-    for (const ServerAddress& seed : seeds) survey_.push_back({seed, std::nullopt});
-    askings_.assign(seeds.size(), {});
-  }
+  if (!std::ranges::equal(seeds, resolver_.seeds())) restart({seeds.begin(), seeds.end()});
   // The answers that a member has got may be very old.
   if (question && !question_) forget();
   if (question && question != question_) hurry();
   question_ = std::move(question);
-  for (std::size_t i = 0; i < askings_.size(); ++i) {
-    if (!askings_[i].link.is_none() && now - askings_[i].begun > kLongestAsking) end(i, std::nullopt);
+  for (Asking& asking : askings_) {
+    if (!asking.link.is_none() && now - asking.begun > kLongestAsking) end(asking, std::nullopt);
   }
   if (askings_.empty() || (!question_ && !misses_members(now))) return;
+  const seconds interval = question_ ? kAskEvery : kLookEvery;
+  resolver_.refresh(interval, now);
   auto open = std::ranges::count_if(askings_, [](const Asking& one) { return !one.link.is_none(); });
   for (std::size_t turns = 0; turns < askings_.size() && open < kMostAskings; ++turns) {
-    const std::size_t i = next_++ % askings_.size();
-    Asking& asking = askings_[i];
-    const bool is_due = asking.is_due || now - asking.begun >= (question_ ? kAskEvery : kLookEvery);
-    if (!asking.link.is_none() || !is_due || (!question_ && is_linked(survey_[i]))) continue;
-    asking = {uses_.bus_links.new_link(kSelf), now, false, asking.has_ended};
-    outbox_.push(OpenLink{asking.link, {}, survey_[i].seed.host, survey_[i].seed.bus_port});
+    Asking& asking = askings_[next_++ % askings_.size()];
+    const forming::SeedView& view = asking.view;
+    const bool is_due = asking.is_due || now - asking.begun >= interval;
+    if (view.ip.empty() || !asking.link.is_none() || !is_due || (!question_ && is_linked(view))) continue;
+    asking.link = uses_.bus_links.new_link(kSelf);
+    asking.begun = now;
+    asking.is_due = false;
+    outbox_.push(OpenLink{asking.link, {}, view.ip, view.seed.bus_port, view.seed.host});
     ++open;
   }
 }
@@ -55,14 +56,49 @@ void Seeds::hurry() {
   for (Asking& asking : askings_) asking.is_due = true;
 }
 
-void Seeds::forget() {
-  for (std::size_t i = 0; i < askings_.size(); ++i) {
-    end(i, std::nullopt);
-    askings_[i] = {};
-  }
+void Seeds::forget() { restart(resolver_.seeds()); }
+
+void Seeds::restart(std::vector<ServerAddress> seeds) {
+  for (Asking& asking : askings_) close_link(asking);
+  askings_.clear();
+  resolver_.reset(std::move(seeds));
+  update_addresses();
 }
 
-bool Seeds::is_complete() const { return std::ranges::all_of(askings_, &Asking::has_ended); }
+void Seeds::on_resolved(ResolvedName result) {
+  if (resolver_.on_resolved(std::move(result))) update_addresses();
+}
+
+// An address that is still in use keeps its link and its last answer.
+void Seeds::update_addresses() {
+  std::vector<Asking> former = std::exchange(askings_, {});
+  auto addresses = resolver_.addresses();
+  for (std::size_t seed = 0; seed < addresses.size(); ++seed) {
+    for (forming::SeedView& view : addresses[seed]) {
+      const auto kept = std::ranges::find_if(former, [&](const Asking& one) {
+        return one.seed == seed && !view.ip.empty() && one.view.ip == view.ip;
+      });
+      askings_.push_back(kept != former.end() ? std::exchange(*kept, {}) : Asking{std::move(view), seed});
+    }
+  }
+  for (Asking& asking : former) close_link(asking);
+  rebuild_survey();
+}
+
+void Seeds::rebuild_survey() {
+  std::vector<std::vector<forming::SeedView>> by_seed(seeds().size());
+  for (const Asking& asking : askings_) by_seed[asking.seed].push_back(asking.view);
+  survey_.clear();
+  for (auto& addresses : by_seed)
+    std::ranges::move(forming::choose_one_address_per_node(std::move(addresses)),
+                      std::back_inserter(survey_));
+}
+
+bool Seeds::is_complete() const {
+  return resolver_.is_complete() && std::ranges::all_of(askings_, [](const Asking& one) {
+           return one.has_ended || one.view.ip.empty();
+         });
+}
 
 bool Seeds::misses_members(MonoTime now) const {
   bool misses = false;
@@ -80,21 +116,33 @@ bool Seeds::is_linked(const forming::SeedView& view) const {
   return !index.is_none() && (index == kSelf || links(index).out_is_up);
 }
 
-std::optional<std::size_t> Seeds::seed_of(LinkId link) const {
+Seeds::Asking* Seeds::find_asking(LinkId link) {
   const auto found = std::ranges::find(askings_, link, &Asking::link);
-  if (found == askings_.end()) return std::nullopt;
-  return static_cast<std::size_t>(found - askings_.begin());
+  return found == askings_.end() ? nullptr : &*found;
 }
 
-void Seeds::end(std::size_t seed, std::optional<forming::Heard> heard) {
-  if (const LinkId link = std::exchange(askings_[seed].link, {}); !link.is_none())
-    outbox_.push(CloseLink{link});
-  askings_[seed].has_ended = true;
-  survey_[seed].heard = std::move(heard);
+void Seeds::close_link(Asking& asking) {
+  if (const LinkId link = std::exchange(asking.link, {}); !link.is_none()) outbox_.push(CloseLink{link});
+}
+
+void Seeds::end(Asking& asking, std::optional<forming::Heard> heard) {
+  close_link(asking);
+  asking.has_ended = true;
+  const auto identity = [](const std::optional<forming::Heard>& one) {
+    return std::pair(one ? one->id : NodeId{},
+                     one && one->answer ? one->answer->machine_ips : std::vector<std::string>());
+  };
+  const bool is_same_node = identity(heard) == identity(asking.view.heard);
+  asking.view.heard = std::move(heard);
+  if (!is_same_node) return rebuild_survey();
+  // Rebuilding after every answer would copy each seed's plan, which is slow with hundreds of seeds.
+  for (forming::SeedView& view : survey_) {
+    if (view.seed == asking.view.seed && view.ip == asking.view.ip) view.heard = asking.view.heard;
+  }
 }
 
 void Seeds::on_link_up(LinkId link) {
-  if (!seed_of(link)) return;
+  if (find_asking(link) == nullptr) return;
   // In its own name the packet would push this node's real link off, at a seed that knows it.
   auto bytes = encode_ping_of_nobody(random_, settings_,
                                      forming::encode(question_.value_or(
@@ -103,12 +151,12 @@ void Seeds::on_link_up(LinkId link) {
 }
 
 void Seeds::on_link_down(LinkId link) {
-  if (const auto seed = seed_of(link)) end(*seed, std::nullopt);
+  if (Asking* const seed = find_asking(link)) end(*seed, std::nullopt);
 }
 
 bool Seeds::on_packet(const Arrival& arrival) {
-  const auto seed = seed_of(arrival.origin.link);
-  if (!seed) return false;
+  Asking* const seed = find_asking(arrival.origin.link);
+  if (seed == nullptr) return false;
   const Packet& packet = arrival.packet;
   const NodeAddress address = arrival.sender_address(settings_);
   auto answer = forming::parse_answer(packet.forming);
@@ -119,6 +167,7 @@ bool Seeds::on_packet(const Arrival& arrival) {
   if (packet.forming.empty()) answer.reset();
   end(*seed,
       forming::Heard{packet.sender, address, packet.current_epoch, packet.state_ok, std::move(answer)});
+  if (resolver_.on_seed_reached(arrival.origin)) update_addresses();
   const bool is_member = !arrival.sender.is_none() && arrival.sender != kSelf;
   if (is_member && !links(arrival.sender).out_is_up)
     uses_.addresses.adopt_address(arrival.sender, address, arrival.now.mono);

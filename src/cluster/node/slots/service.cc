@@ -47,7 +47,11 @@ void Service::refresh_state(MonoTime now) {
 
 ClusterState Service::judge_state(MonoTime now) {
   if (uses_.caution_state.is_holding_back() || uses_.caution.is_comparing(now)) return ClusterState::kFail;
-  if (self().is_primary() && shared_.state == ClusterState::kFail && is_starting(now)) return shared_.state;
+  // A new node that has just learned from others who owns every slot has no stale view to wait out.
+  const bool only_redirects =
+      shared_.restarted == MonoTime{} && self().slot_count == 0 && topology_.assigned_slots() == kSlotCount;
+  if (self().is_primary() && !only_redirects && shared_.state == ClusterState::kFail && is_starting(now))
+    return shared_.state;
 
   const Census& all = topology_.census();
   const bool covered = all.assigned_slots == kSlotCount && all.failed_owners == 0;

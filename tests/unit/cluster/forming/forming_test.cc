@@ -7,6 +7,7 @@
 #include <set>
 
 #include <skein/cluster/forming/agreement.h>
+#include <skein/cluster/forming/seed_names.h>
 
 namespace skein::forming {
 namespace {
@@ -261,6 +262,69 @@ TEST_F(Surveys, AClusterIsJoinedThatHasTheSameSeedsOrMostOfThem) {
   EXPECT_EQ(judged_by(0).verdict, SurveyVerdict::kJoin);
   make_member(4, 77);
   EXPECT_EQ(judged_by(0).verdict, SurveyVerdict::kOtherCluster);
+}
+
+TEST_F(Surveys, AClusterWithAShorterSeedListIsJoined) {
+  make_member(1, 1);
+  answer(1).seeds = 3;
+  EXPECT_EQ(judged_by(5).verdict, SurveyVerdict::kOtherCluster) << "one seed may be a typo";
+  answer(1).seeds_digest = digest_of(std::span(wish.seeds).first(3));
+  EXPECT_EQ(judged_by(5).verdict, SurveyVerdict::kJoin);
+  answer(1).seeds_digest = 0;
+  make_member(4, 1);
+  EXPECT_EQ(judged_by(5).verdict, SurveyVerdict::kJoin);
+}
+
+TEST_F(Surveys, AClusterOfOneNodeIsJoinedWithALongerSeedList) {
+  answer(2) = {.cluster = id_of(2),
+               .has_keys = true,
+               .seeds = 1,
+               .seeds_digest = digest_of({&wish.seeds[2], 1})};
+  EXPECT_EQ(judged_by(5).verdict, SurveyVerdict::kHasData);
+  survey[2].heard->current_epoch = {1};
+  EXPECT_EQ(judged_by(5).verdict, SurveyVerdict::kJoin);
+}
+
+TEST_F(Surveys, QuorumsOfASharedNameAreCountedAgainstTheConfiguredSize) {
+  wish.seeds = {*parse_seed("nodes.test:7000")};
+  for (std::size_t i = 0; i < survey.size(); ++i) answer(i).seeds = 1;
+  EXPECT_EQ(judged_by(0).verdict, SurveyVerdict::kSizeUnknown);
+  wish.shards = 3;
+  EXPECT_EQ(judged_by(0).verdict, SurveyVerdict::kPlan);
+  survey.resize(4);
+  EXPECT_EQ(judged_by(0).verdict, SurveyVerdict::kTooFew);
+  EXPECT_EQ(judged_by(0, Quorum::kMajority).verdict, SurveyVerdict::kPlan);
+  survey.resize(3);
+  EXPECT_EQ(judged_by(0, Quorum::kMajority).verdict, SurveyVerdict::kTooFew);
+  survey.resize(1);
+  wish.shards = 1;
+  EXPECT_EQ(judged_by(0).verdict, SurveyVerdict::kTooFew);
+}
+
+TEST(SeedNames, EachNodeCountsOnce) {
+  const auto silent = [](const char* ip) { return SeedView{{}, std::nullopt, ip}; };
+  const auto node = [](std::size_t number, const char* ip) {
+    return SeedView{{}, Heard{id_of(number), {}, {}, false, Answer{.machine_ips = {"10.9.0.1"}}}, ip};
+  };
+  const auto chosen = [](std::vector<SeedView> addresses) {
+    std::string ips;
+    for (const SeedView& view : choose_one_address_per_node(std::move(addresses))) ips += view.ip + " ";
+    return ips;
+  };
+  EXPECT_EQ(chosen({silent("::1"), node(1, "127.0.0.1")}), "127.0.0.1 ");
+  EXPECT_EQ(chosen({node(1, "::1"), node(1, "127.0.0.1")}), "::1 ");
+  EXPECT_EQ(chosen({silent("::1"), silent("127.0.0.1")}), "::1 ");
+  EXPECT_EQ(chosen({silent("10.9.0.1"), node(1, "10.0.0.1")}), "10.0.0.1 ");
+  EXPECT_EQ(chosen({silent("10.0.0.2"), node(1, "10.0.0.1")}), "10.0.0.1 10.0.0.2 ");
+  EXPECT_EQ(chosen({node(1, "10.0.0.1"), node(2, "fd00::2")}), "10.0.0.1 fd00::2 ");
+}
+
+TEST(Talk, MachineAddressesAreValidatedAndLimited) {
+  Answer answer{.is_spare = true, .machine_ips = std::vector<std::string>(kMaxMachineIps, "fd00::1")};
+  EXPECT_EQ(parse_answer(encode(answer)), answer);
+  answer.machine_ips.emplace_back("10.0.0.1");
+  EXPECT_FALSE(parse_answer(encode(answer)));
+  EXPECT_FALSE(parse_answer("members 1 ips name"));
 }
 
 TEST_F(Surveys, EpochsOfNodesThatWereResetAreLeftBehind) {

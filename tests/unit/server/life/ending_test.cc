@@ -43,6 +43,18 @@ TEST(EndingTest, AsksASentinelOnceItsReplicasHaveEverything) {
   EXPECT_EQ(ending.begin({.force = true}, ready, kNow), Step::kEnd);
 }
 
+TEST(EndingTest, WaitsForAnExpectedReplicaWithinTheTimeout) {
+  Ending ending;
+  const EndingFacts expecting{.timeout = 10s, .expects_replica = true};
+  EXPECT_EQ(ending.begin({.force = true}, expecting, kNow), Step::kEnd);
+  EXPECT_EQ(ending.begin({}, expecting, kNow), Step::kWait);
+  EXPECT_EQ(ending.judge(expecting, kNow + 9s), Step::kNothing);
+  EXPECT_EQ(ending.judge(expecting, kNow + 10s), Step::kEnd);
+  EXPECT_EQ(ending.judge(facts(false, false), kNow + 1s), Step::kEnd);
+  EXPECT_EQ(ending.judge(facts(true, true), kNow + 2s), Step::kHandOver) << "a dead replica may still lag";
+  EXPECT_EQ(ending.on_not_handed_over(expecting, kNow + 3s), Step::kEnd);
+}
+
 TEST(EndingTest, TriesToHandOverOnce) {
   Ending ending;
   EXPECT_EQ(ending.begin({}, facts(true, true), kNow), Step::kHandOver);

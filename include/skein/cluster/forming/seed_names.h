@@ -1,0 +1,25 @@
+// Interprets seeds that are DNS names. A name may stand for one node that has several addresses, or for many
+// nodes, as the name of a headless service does.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <skein/cluster/forming/survey.h>
+
+namespace skein::forming {
+
+[[nodiscard]] bool is_loopback_ip(std::string_view ip);
+
+// Whether `name` is localhost, or one of `own_names` with or without a domain. The DNS answer for such a name
+// does not grow to include other machines.
+[[nodiscard]] bool names_this_machine(std::string_view name, std::span<const std::string> own_names);
+
+// Reduces the addresses of one seed, given in the resolver's order, to one per node. An address that does not
+// answer counts as a node, unless it belongs to the machine of a node that does answer, or is of the address
+// family in which fewer nodes answer. Returns at least one element if `addresses` is not empty.
+[[nodiscard]] std::vector<SeedView> choose_one_address_per_node(std::vector<SeedView> addresses);
+
+}  // namespace skein::forming

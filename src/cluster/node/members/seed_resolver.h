@@ -1,0 +1,47 @@
+// Turns the host of each seed into the IP addresses to query, and repeats the DNS lookups for that.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <skein/cluster/forming/survey.h>
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class SeedResolver final : public Part {
+ public:
+  explicit SeedResolver(Knowledge& shared) : Part(shared) {}
+
+  // Discards all results.
+  void reset(std::vector<ServerAddress> seeds);
+  // Starts a lookup for each name whose last one has ended and began at least `interval` ago.
+  void refresh(seconds interval, MonoTime now);
+  // These two return true if `addresses` may have changed.
+  bool on_resolved(ResolvedName result);
+  bool on_seed_reached(const PacketOrigin& origin);
+
+  [[nodiscard]] const std::vector<ServerAddress>& seeds() const { return seeds_; }
+  // For each seed its addresses, or a single element with a `lookup_error`.
+  [[nodiscard]] std::vector<std::vector<forming::SeedView>> addresses() const;
+  // Whether every name has been resolved, or has failed to resolve, since `reset`.
+  [[nodiscard]] bool is_complete() const;
+
+ private:
+  struct Lookup {
+    std::optional<ResolvedName> result;
+    MonoTime started{};
+    bool is_pending = false;
+  };
+  [[nodiscard]] std::span<const std::string> ips_of(const ServerAddress& seed) const;
+  [[nodiscard]] std::string choose_loopback_replacement() const;
+
+  std::vector<ServerAddress> seeds_;
+  std::map<std::string, Lookup> lookups_;
+  std::string source_ip_;  // from which this node has reached a seed on another machine
+};
+
+}  // namespace skein::member

@@ -1,0 +1,49 @@
+// Finds a replica for a primary that is shutting down with the only copy of its data.
+//
+// The primary asks the nodes without slots, one at a time, to replicate it. Only a spare agrees (forming.h).
+// The full sync and the handover that follow are the ordinary ones.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class Heartbeats;
+
+class SpareSearch final : public Part {
+ public:
+  struct Uses {
+    Heartbeats& heartbeats;
+  };
+  SpareSearch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void start(Now now);
+  void stop() { search_.reset(); }
+  void on_tick(Now now);
+  // Takes heartbeats of members and of unknown peers.
+  void on_heartbeat(const Arrival& arrival);
+
+  // Whether a replica may connect soon: a node that is joining, one that may be a spare, or a replica of this
+  // node that is reachable on the bus. Also valid before `start`.
+  [[nodiscard]] bool expects_replica(MonoTime now) const;
+
+ private:
+  struct Search {
+    MonoTime deadline;
+    NodeId asked{};
+    bool has_agreed = false;  // `asked` has
+    std::set<NodeId> declined{};
+  };
+  [[nodiscard]] bool is_reachable(NodeIndex index, MonoTime now) const;
+  [[nodiscard]] NodeIndex choose_node_to_ask(MonoTime now) const;
+
+  const Uses uses_;
+  std::optional<Search> search_;
+  NodeId joiner_;  // the last node outside the cluster that has queried this one as its seed
+  MonoTime joiner_expected_until_{};
+};
+
+}  // namespace skein::member
