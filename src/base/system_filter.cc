@@ -31,6 +31,7 @@ void call_in_vain(RiskyCall call) {
     case RiskyCall::kChangeOwner: ::syscall(SYS_fchown, -1, -1, -1); return;
     case RiskyCall::kChooseProcessors: ::syscall(SYS_sched_setaffinity, 0, 0, nullptr); return;
     case RiskyCall::kCloseRange: ::syscall(SYS_close_range, ~0U, ~0U, 0); return;
+    case RiskyCall::kMemfdCreate: ::syscall(SYS_memfd_create, nullptr, 0); return;
     case RiskyCall::kIoRing:
       ::syscall(SYS_io_uring_setup, 0, nullptr);
       ::syscall(SYS_io_uring_enter, -1, 0, 0, 0, nullptr, 0);

@@ -21,6 +21,13 @@ constexpr seconds kAcknowledgeEvery{1};
 constexpr seconds kNewlineEvery{1};
 // A primary that prepares a data set says so more often.
 constexpr seconds kLongestPause{10};
+// A primary that leaves a connection attempt unanswered for this long counts as down.
+constexpr seconds kPrimaryDownAfter{2};
+
+bool says_unavailable(std::string_view reply) {
+  return reply.starts_with("-LOADING") || reply.starts_with("-NOMASTERLINK") ||
+         reply.starts_with("-MASTERDOWN");
+}
 
 std::string_view advice(SyncTrouble trouble) {
   switch (trouble) {
@@ -52,6 +59,7 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::stop() {
   if (!std::holds_alternative<Idle>(phase_)) effects.emplace_back(Close{});
   phase_ = Idle{};
   patience_ = {};
+  primary_was_down_ = false;
   taking_over_ = false;
   line_.clear();
   kept_.clear();
@@ -115,6 +123,7 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_connected(MonoTime now) {
 
 PrimaryLinkMachine::Effects PrimaryLinkMachine::on_lost(std::string_view why, MonoTime now) {
   Effects effects;
+  if (stage() != Stage::kWaiting && stage() != Stage::kSyncing) primary_was_down_ = true;
   switch (stage()) {
     case Stage::kNone:
     case Stage::kWaiting: return effects;
@@ -166,6 +175,7 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_bytes(std::string_view bytes,
     auto line = take_line(bytes, now, effects);
     if (!line) return effects;
     if (line->empty()) continue;  // keep-alive
+    primary_was_down_ = says_unavailable(*line);
     if (awaits_payload) {
       on_payload_head(*line, now, effects);
     } else {
@@ -225,6 +235,7 @@ void PrimaryLinkMachine::stay_known(MonoTime now, Effects& effects) {
 
 PrimaryLinkMachine::Effects PrimaryLinkMachine::on_tick(MonoTime now) {
   Effects effects;
+  primary_was_down_ = is_primary_down(now);
   if (const auto* waiting = std::get_if<Waiting>(&phase_)) {
     if (now >= waiting->until) connect(false, now, effects);
   } else if (const auto* connecting = std::get_if<Connecting>(&phase_)) {
@@ -268,6 +279,12 @@ bool PrimaryLinkMachine::is_awaiting_data(MonoTime now) const {
   const bool has_asked =
       asking != nullptr && !asking->open.empty() && asking->open.front() == Question::kPsync;
   return has_asked || stage() == Stage::kSyncing;
+}
+
+bool PrimaryLinkMachine::is_primary_down(MonoTime now) const {
+  if (is_awaiting_data(now)) return false;
+  const bool awaits_reply = stage() == Stage::kConnecting || stage() == Stage::kHandshake;
+  return primary_was_down_ || (awaits_reply && now - std::max(attempted_, heard_) > kPrimaryDownAfter);
 }
 
 PrimaryLinkMachine::Stage PrimaryLinkMachine::stage() const {

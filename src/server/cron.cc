@@ -50,6 +50,7 @@ void Cron::run_later() {
 void Cron::run() {
   parts_.turn.begin();
   parts_.tuning.feed_watchdog();
+  parts_.status.publish_readiness();
   if (is_paused_) return;
   if (parts_.turn.is_held()) {
     const MonoTime held_now = parts_.front.facts.now.mono;

@@ -65,6 +65,9 @@ Result<void> Daemon::start() {
             : settings.cluster_enabled ? "cluster"
                                        : "standalone",
             rooms_.log);
+  if (const auto created = rooms_.status.create_readiness_file(); !created)
+    rooms_.log.notice("Cannot publish readiness, so skein-healthcheck will fail: " +
+                      created.error().message());
   rooms_.cron.start();
   rooms_.log.notice("Server initialized");
   if (!rooms_.process.config_file.empty()) remove_unfinished_replacements(rooms_.process.config_file);

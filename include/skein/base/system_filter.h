@@ -9,7 +9,7 @@
 
 namespace skein {
 
-enum class RiskyCall : std::uint8_t { kChangeOwner, kChooseProcessors, kCloseRange, kIoRing };
+enum class RiskyCall : std::uint8_t { kChangeOwner, kChooseProcessors, kCloseRange, kMemfdCreate, kIoRing };
 
 // False where the call would end the process; it may still fail. The first question about a call may fork,
 // which takes the longer the more memory there is.

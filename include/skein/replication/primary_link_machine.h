@@ -112,6 +112,9 @@ class PrimaryLinkMachine {
   // The primary was asked for its data and has refused nothing. It may gather others first, or make a
   // snapshot, but it says every few seconds that it is there: one that does not is not counted on.
   [[nodiscard]] bool is_awaiting_data(MonoTime now) const;
+  // The primary cannot be reached, or says that it cannot serve anyone. A primary that rejects this replica,
+  // for a wrong password for example, is not down.
+  [[nodiscard]] bool is_primary_down(MonoTime now) const;
   // Bytes of the stream may be executed; false while a payload is being installed.
   [[nodiscard]] bool is_streaming() const { return std::holds_alternative<Streaming>(phase_); }
   [[nodiscard]] bool is_installing() const { return std::holds_alternative<Installing>(phase_); }
@@ -198,6 +201,7 @@ class PrimaryLinkMachine {
   MonoTime attempted_{};
   MonoTime said_newline_{};
   SyncPatience patience_;
+  bool primary_was_down_ = false;  // at the last contact or attempt
   bool taking_over_ = false;
   bool old_protocol_ = false;
   std::string line_;   // the beginning of a line

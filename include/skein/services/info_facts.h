@@ -71,6 +71,7 @@ struct InfoFacts {
   std::uint64_t unexpected_errors = 0;
   std::int64_t resigned_seconds =
       0;  // for so long yet a primary that has asked for a failover refuses writes
+  std::string_view not_ready_reason;  // empty while the server is ready
   // TLS; no certificates where it is off.
   struct Certificate {
     std::string_view use;  // "server", "client" or "ca"

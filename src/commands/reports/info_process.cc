@@ -65,6 +65,8 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   to.field("redis_build_id", facts.build_id);
   to.field("skein_commit_time", facts.commit_time);
   to.field("redis_mode", mode_of(from.call));
+  to.field("ready", facts.not_ready_reason.empty() ? 1 : 0);
+  if (!facts.not_ready_reason.empty()) to.field("not_ready_reason", facts.not_ready_reason);
   to.field("os", facts.os);
   to.field("arch_bits", sizeof(void*) * 8);
   to.field("monotonic_clock", "POSIX clock_gettime");

@@ -15,16 +15,37 @@
 
 namespace skein {
 
+Readiness ServiceStatus::readiness() const {
+  const Replication& replication = parts_.replication;
+  const ClusterNode* const node = parts_.role.is_in_cluster() ? &parts_.role.cluster().node() : nullptr;
+  const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up();
+  return decide_readiness({.is_stopping = parts_.departure.is_final || parts_.departure.ending.is_under_way(),
+                           .is_loading = parts_.loading.shuts_gate(),
+                           .has_joined = node == nullptr || (node->has_joined() && !node->is_holding_back()),
+                           .is_link_down = is_link_down,
+                           .has_data = is_link_down && replication.has_replica_data(),
+                           .is_primary_down = is_link_down && replication.is_primary_down()});
+}
+
 std::string_view ServiceStatus::state() const {
+  switch (readiness()) {
+    case Readiness::kLoading: return "Waiting: data are being loaded";
+    case Readiness::kJoining: return "Waiting: joining the cluster, see CLUSTER DOCTOR";
+    case Readiness::kSyncing: return "Waiting: a replica, not in sync";
+    case Readiness::kStopping: return "Waiting: shutting down";
+    case Readiness::kReady: break;
+  }
   const Role& role = parts_.role;
   if (role.is_sentinel()) return "Ready: a Sentinel";
-  if (parts_.loading.shuts_gate()) return "Waiting: data are being loaded";
-  if (role.is_in_cluster() && role.cluster().node().state() != ClusterState::kOk)
-    return "Waiting: the cluster does not serve, see CLUSTER DOCTOR";
-  if (role.is_replica())
-    return parts_.replication.is_link_up() ? "Ready: a replica, in sync" : "Waiting: a replica, not in sync";
-  return parts_.replication.replicas_copying() == 0 ? "Ready: a primary"
-                                                    : "Waiting: a primary, and a replica copies its data";
+  if (role.is_replica() && !parts_.replication.is_link_up())
+    return "Ready, but not safe to restart: a replica whose primary is down";
+  if (role.is_in_cluster() && role.cluster().node().state() != ClusterState::kOk &&
+      role.cluster().node().topology().node_count() > 1)
+    return "Ready, but not safe to restart: the cluster is down, see CLUSTER DOCTOR";
+  if (role.is_replica()) return "Ready: a replica, in sync";
+  return parts_.replication.replicas_copying() == 0
+             ? "Ready: a primary"
+             : "Ready, but not safe to restart: a primary with a full sync in progress";
 }
 
 void ServiceStatus::refresh() {

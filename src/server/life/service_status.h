@@ -1,8 +1,11 @@
-// The line that `systemctl status` shows. It begins with "Ready" while the node could spare another one of
-// its shard, and with "Waiting" else: packaging/systemd/skein-restart goes by that, and needs no password.
+// Reports the server's readiness to whatever supervises it: in the readiness file, and in the line that
+// `systemctl status` shows. That line begins with "Waiting:" while the server is not ready, with "Ready, but"
+// while a restart would put data at risk, and otherwise with "Ready:", which skein-restart waits for.
 #pragma once
 
 #include <string>
+
+#include "readiness_file.h"
 
 namespace skein {
 
@@ -23,6 +26,10 @@ class ServiceStatus {
   };
   explicit ServiceStatus(Parts parts) : parts_(parts) {}
 
+  [[nodiscard]] Readiness readiness() const;
+  [[nodiscard]] Result<void> create_readiness_file() { return file_.create(); }
+  void publish_readiness() { file_.publish(readiness()); }
+
   void refresh();  // tells only what has changed
   // Stands behind the state until the next one.
   void note_reload(const std::string& outcome);
@@ -31,6 +38,7 @@ class ServiceStatus {
   [[nodiscard]] std::string_view state() const;
 
   Parts parts_;
+  ReadinessFile file_;
   std::string_view told_;
   std::string reload_;
 };

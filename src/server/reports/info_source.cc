@@ -22,6 +22,7 @@
 #include "cron.h"
 #include "front.h"
 #include "life/departure.h"
+#include "life/service_status.h"
 #include "node/active_expiry.h"
 #include "node/certificates.h"
 #include "node/lazy_free.h"
@@ -90,6 +91,8 @@ void InfoSource::fill_server(InfoFacts& facts) {
   facts.build_id = build_id(parts_.process.build);
   facts.config_file = parts_.process.config_file;
   facts.run_id = parts_.process.run_id;
+  if (const Readiness readiness = parts_.cron.status().readiness(); readiness != Readiness::kReady)
+    facts.not_ready_reason = readiness_name(readiness);
   if (const auto& until = parts_.sentinels.resignation().refuses_until())
     facts.resigned_seconds =
         std::max<std::int64_t>(std::chrono::ceil<seconds>(*until - read_boot_clock()).count(), 1);

@@ -123,7 +123,8 @@ class Container:
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     def is_healthy(self):
-        return self.exec(*json.loads(SETTINGS["HEALTHCHECK"].partition(" CMD ")[2])).returncode == 0
+        """As root without CAP_SYS_PTRACE, which is how Docker runs the check."""
+        return self.exec("setpriv", "--bounding-set=-sys_ptrace", *json.loads(SETTINGS["HEALTHCHECK"].partition(" CMD ")[2])).returncode == 0
 
     def ask(self, *words, port=6379):
         """From outside."""
@@ -178,9 +179,13 @@ class Containers(unittest.TestCase):
         os.kill(server.pid, signal.SIGSTOP)
         self.assertFalse(server.is_healthy())
 
+    def test_health_needs_no_writable_directory_no_title_and_no_root(self):
+        server, = self.start({"bare": ["--dir", "/usr", "--save", "", "--set-proc-title", "no"]}).values()
+        self.assertEqual("ready\n", server.exec("setpriv", "--reuid=999", "--regid=999", "--clear-groups", "skein-healthcheck").stdout)
+
     def test_the_cluster_forms_and_finds_itself_again_at_other_addresses(self):
         nodes = self.compose("cluster.yaml")
-        wait_until(lambda: sum(b"master_link_status:up" in each.ask("INFO", "replication") for each in nodes.values()) == 3, 15, "replicas")
+        self.assertEqual(3, sum(b"master_link_status:up" in each.ask("INFO", "replication") for each in nodes.values()))
         wait_until(lambda: all(b"cluster_state:ok" in each.ask("CLUSTER", "INFO") for each in nodes.values()), 15, "the cluster to serve")
         self.assertEqual("OK\n", nodes["node1"].exec("redis-cli", "-c", "set", "k", "v").stdout)
         for node in nodes.values():

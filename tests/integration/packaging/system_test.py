@@ -63,6 +63,7 @@ class UnderSystemd(unittest.TestCase):
         self.assertEqual("2770", self.sh("stat -c %a /etc/skein"))  # whatever this kernel makes of a sticky bit
         self.assertIn("PONG", self.follow("One server"))
         self.assertEqual("Ready: a primary", self.state_of("skein-server"))
+        self.assertIn("ready:1", self.sh("redis-cli info server").split())
         self.assertLess(float(self.sh("systemd-analyze security skein-server | tail -n 1 | grep -o '[0-9][.][0-9]'")), 2.0)
 
         # All that forks or writes, under the unit's filter.

@@ -82,6 +82,7 @@ class PrimaryLink {
   [[nodiscard]] bool is_following() const;  // has been told whom
   [[nodiscard]] bool is_up() const;         // the stream flows
   [[nodiscard]] bool is_syncing() const;
+  [[nodiscard]] bool is_primary_down() const;
   [[nodiscard]] bool is_awaiting_data() const;  // asked for, or under way
   [[nodiscard]] const std::string& host() const;
   [[nodiscard]] std::uint16_t port() const;

@@ -107,6 +107,11 @@ class Replication final : public ReplicationActions,
   }
 
   [[nodiscard]] bool is_link_up() const { return link_.is_up(); }
+  [[nodiscard]] bool is_primary_down() const { return link_.is_primary_down(); }
+  // Whether this replica has a complete dataset, from a sync or from its own files.
+  [[nodiscard]] bool has_replica_data() const {
+    return !is_data_lost() && (primary_silence() != milliseconds::max() || parts_.keyspace.total_keys() > 0);
+  }
   // Since when nothing has come from the primary; max() when its data never has.
   [[nodiscard]] milliseconds primary_silence() const { return link_.silence(); }
   // The primary's data was asked for and is being waited for, or is coming.

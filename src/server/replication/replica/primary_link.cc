@@ -25,6 +25,7 @@ void PrimaryLink::end() { state_->end(); }
 bool PrimaryLink::is_following() const { return state_->is_following(); }
 bool PrimaryLink::is_up() const { return state_->is_up(); }
 bool PrimaryLink::is_syncing() const { return state_->is_syncing(); }
+bool PrimaryLink::is_primary_down() const { return state_->is_primary_down(read_boot_clock()); }
 bool PrimaryLink::is_awaiting_data() const { return state_->is_awaiting_data(read_boot_clock()); }
 const std::string& PrimaryLink::host() const { return state_->host(); }
 std::uint16_t PrimaryLink::port() const { return state_->port(); }

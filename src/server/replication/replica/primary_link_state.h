@@ -43,6 +43,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   [[nodiscard]] bool is_following() const { return link_.stage() != PrimaryLinkMachine::Stage::kNone; }
   [[nodiscard]] bool is_up() const { return link_.stage() == PrimaryLinkMachine::Stage::kConnected; }
   [[nodiscard]] bool is_syncing() const { return link_.stage() == PrimaryLinkMachine::Stage::kSyncing; }
+  [[nodiscard]] bool is_primary_down(MonoTime now) const { return link_.is_primary_down(now); }
   [[nodiscard]] bool is_awaiting_data(MonoTime now) const { return link_.is_awaiting_data(now); }
   [[nodiscard]] bool is_asking_to_take_over() const { return asking_to_take_over_; }
   [[nodiscard]] const std::string& host() const { return host_; }

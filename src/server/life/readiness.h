@@ -1,0 +1,27 @@
+// Defines when a server of any role is ready: it has loaded its data, joined its cluster and synced with its
+// primary. INFO, the systemd status line and the container health check all report this one verdict.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace skein {
+
+enum class Readiness : std::uint8_t { kReady, kLoading, kJoining, kSyncing, kStopping };
+
+// The defaults describe a standalone primary or a Sentinel that is running.
+struct ReadinessState {
+  bool is_stopping = false;
+  bool is_loading = false;
+  bool has_joined = true;
+  // The rest applies to replicas.
+  bool is_link_down = false;
+  bool has_data = false;
+  bool is_primary_down = false;
+};
+
+[[nodiscard]] Readiness decide_readiness(const ReadinessState& state);
+// One lowercase word, which scripts rely on.
+[[nodiscard]] std::string_view readiness_name(Readiness readiness);
+
+}  // namespace skein

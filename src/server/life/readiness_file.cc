@@ -1,0 +1,49 @@
+#include "readiness_file.h"
+
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <system_error>
+
+#include <fmt/format.h>
+
+#include <skein/base/system_filter.h>
+
+namespace skein {
+
+namespace {
+
+constexpr std::size_t kReadinessFieldWidth = 15;
+constexpr std::size_t kReadinessLineSize = 2 * (kReadinessFieldWidth + 1);
+
+}  // namespace
+
+ReadinessFile::~ReadinessFile() {
+  if (line_ != nullptr) ::munmap(line_, kReadinessLineSize);
+  if (descriptor_ >= 0) ::close(descriptor_);
+}
+
+Result<void> ReadinessFile::create() {
+  // Exceeding the limit would raise SIGXFSZ.
+  if (rlimit limit{}; ::getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur < kReadinessLineSize)
+    return Error("'ulimit -f' is too low");
+  if (!may_call(RiskyCall::kMemfdCreate)) return Error("a system call filter forbids memfd_create");
+  descriptor_ = ::memfd_create("skein-readiness", MFD_CLOEXEC);
+  void* mapping = MAP_FAILED;
+  if (descriptor_ >= 0 && ::ftruncate(descriptor_, kReadinessLineSize) == 0)
+    mapping = ::mmap(nullptr, kReadinessLineSize, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor_, 0);
+  if (mapping == MAP_FAILED) return Error(std::generic_category().message(errno));
+  line_ = static_cast<char*>(mapping);
+  publish(Readiness::kLoading);
+  return {};
+}
+
+void ReadinessFile::publish(Readiness readiness) {
+  if (line_ == nullptr) return;
+  fmt::format_to_n(line_, kReadinessLineSize, "{0:0{2}} {1:{2}}\n", ++counter_, readiness_name(readiness),
+                   kReadinessFieldWidth);
+}
+
+}  // namespace skein

@@ -1,0 +1,34 @@
+// Publishes the server's readiness in an anonymous memory file, which packaging/container/skein-healthcheck
+// finds under /proc/<pid>/fd. This needs no port, password, certificate or writable directory.
+//
+// The file has one line: a counter and the name of the readiness. A counter that stands still shows that the
+// event loop is blocked.
+#pragma once
+
+#include <cstdint>
+
+#include <skein/base/result.h>
+
+#include "readiness.h"
+
+namespace skein {
+
+class ReadinessFile {
+ public:
+  ReadinessFile() = default;
+  ReadinessFile(const ReadinessFile&) = delete;
+  ReadinessFile& operator=(const ReadinessFile&) = delete;
+  ~ReadinessFile();
+
+  // Call at most once. Until it has succeeded, `publish` does nothing.
+  [[nodiscard]] Result<void> create();
+  // Makes no system call.
+  void publish(Readiness readiness);
+
+ private:
+  int descriptor_ = -1;
+  char* line_ = nullptr;  // the file's mapping
+  std::uint32_t counter_ = 0;
+};
+
+}  // namespace skein
