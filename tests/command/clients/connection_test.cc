@@ -85,7 +85,7 @@ TEST_F(Connection, HelloTellsAndSwitches) {
   EXPECT_NE(three.find(
                 "$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n"),
             std::string::npos);
-  replication.facts.primary.emplace();
+  replication.facts.primary = ReplicationFacts::Primary{};
   EXPECT_NE(run("HELLO").find("$4\r\nrole\r\n$7\r\nreplica\r\n"), std::string::npos);
   EXPECT_EQ(run("CLIENT", "GETNAME"), bulk("joe"));
   EXPECT_EQ(run("GET", "missing"), "_\r\n");

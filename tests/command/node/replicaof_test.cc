@@ -9,7 +9,7 @@ using testing::IsEmpty;
 
 class Replicaof : public CommandTest {
  protected:
-  void be_replica() { replication.facts.primary.emplace(); }
+  void be_replica() { replication.facts.primary = ReplicationFacts::Primary{}; }
 };
 
 TEST_F(Replicaof, FollowsAndStops) {

@@ -15,7 +15,7 @@ class ReplicationCommands : public CommandTest {
     if (client().session.replica == nullptr) client().session.replica = std::make_unique<ReplicaSession>();
     client().session.replica->phase = ReplicaSession::Phase::kOnline;
   }
-  void follow_somebody() { replication.facts.primary.emplace(); }
+  void follow_somebody() { replication.facts.primary = ReplicationFacts::Primary{}; }
 };
 
 TEST_F(ReplicationCommands, ReplconfIntroducesAReplica) {

@@ -45,9 +45,9 @@ std::string payload_of(std::string_view body, int version) {
 std::string show_value(const Entry& entry) {
   std::map<std::string, std::string> parts;
   if (entry.encoding() == Encoding::kStream) {
-    for (const auto& [name, group] : stream_of(entry).groups()) {
-      group.pending().walk({}, [&](const PendingEntry& one) {
-        parts[name + "/" + std::to_string(one.id.ms)] = one.consumer->name;
+    for (const auto& group : stream_of(entry).groups()) {
+      group.second.pending().walk({}, [&](const PendingEntry& one) {
+        parts[group.first + "/" + std::to_string(one.id.ms)] = one.consumer->name;
         return true;
       });
     }
