@@ -21,7 +21,8 @@ namespace skein::sim {
 // What a file holds, worded when it is first read: of a thousand saves hardly one ever is. Copies share it.
 class Content {
  public:
-  explicit Content(std::function<std::string()> word) : what_(std::make_shared<What>(std::move(word))) {}
+  explicit Content(std::function<std::string()> word)
+      : what_(std::make_shared<What>(What{std::move(word), {}})) {}
   explicit Content(std::string text) : what_(std::make_shared<What>()) { what_->text = std::move(text); }
 
   [[nodiscard]] const std::string& text() const {

@@ -270,7 +270,8 @@ void Witness::check_promotion(const Host& winner) {
   }
   // Of two shards that is for the clash rule: their elections may have had different voters.
   const SlotBitmap slots = topology.slots_of(kSelf);
-  const auto [won, is_first] = won_epochs_.try_emplace(epoch, slots);
+  const bool is_first = !won_epochs_.contains(epoch);
+  const auto won = won_epochs_.try_emplace(epoch, slots).first;
   bool is_won_twice = false;
   if (!is_first) won->second.for_each([&](Slot slot) { is_won_twice = is_won_twice || slots.has(slot); });
   if (is_won_twice) broken(winner, fmt::format("wins epoch {}, which was won before", epoch.value));

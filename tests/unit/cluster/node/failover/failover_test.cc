@@ -304,7 +304,8 @@ TEST(Failover, AMinorityElectsNobody) {
 
 class SeveralAtOnce : public testing::TestWithParam<std::pair<int, int>> {};
 TEST_P(SeveralAtOnce, AreAllReplacedWithoutCollision) {
-  const auto [primaries, dead] = GetParam();
+  const int primaries = GetParam().first;
+  const int dead = GetParam().second;
   for (const int lag : {0, 5, 20}) {
     Shards net(static_cast<std::size_t>(primaries), 1);
     net.set_lag(milliseconds{lag}, milliseconds{lag});
