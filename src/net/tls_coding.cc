@@ -122,7 +122,8 @@ std::size_t TlsCoding::open_records(std::string_view& sealed, std::span<char> in
   for (int i = 0; i < kRecordsPerRead && got < into.size() && !has_ended_ && !failure_; ++i) {
     const std::size_t size = session_->has_rest_of_record() ? 0 : whole_record(sealed);
     if (size == 0 && !session_->has_rest_of_record()) break;
-    const TlsSession::Opened opened = session_->open(sealed.substr(0, size), into.subspan(got), unsent_);
+    const std::string_view record = sealed.substr(0, size);
+    const TlsSession::Opened opened = session_->open(record, into.subspan(got), unsent_);
     sealed.remove_prefix(size);
     got += opened.bytes;
     opened_lately_ += opened.bytes;
@@ -130,7 +131,10 @@ std::size_t TlsCoding::open_records(std::string_view& sealed, std::span<char> in
       continue;
     has_ended_ = opened.is_end;
     failure_ = opened.error;
-    if (!has_ended_ && !failure_) note_empty_record();
+    if (has_ended_ || failure_) break;
+    // One empty fragment between two records with data does not count against the rate limit.
+    if (session_->is_empty_fragment(record) && std::exchange(opened_lately_, 0) > 0) continue;
+    note_empty_record();
     break;
   }
   return got;

@@ -187,15 +187,7 @@ void Front::accept(Accepted accepted) {
   const Settings& settings = parts_.config.settings();
   if (accepted.unix_socket || accepted.port != settings.tls_port) [[likely]]
     return admit(std::move(accepted));
-  // Telling it why would take a handshake, which a full server is spared.
-  const bool is_full =
-      judge_room(turns.count(), bus_links(), settings.maxclients, accepted.local) != RoomVerdict::kRoom;
-  if (is_full && settings.port != settings.tls_port) {
-    ++connections_rejected_;
-    return parts_.logger.outsider(
-        "TLS clients beyond maxclients", LogLevel::kWarning,
-        fmt::format("Closing the TLS connection of {}: max number of clients reached", accepted.address));
-  }
+  // A full server also completes the handshake, so that `admit` can tell the client why it is refused.
   const std::size_t places =
       settings.maxclients - std::min<std::size_t>(settings.maxclients, turns.count() + bus_links());
   const auto caller = std::make_shared<Accepted>(std::move(accepted));

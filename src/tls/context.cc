@@ -78,16 +78,28 @@ Result<void> set_dh_parameters(SSL_CTX* context, const TlsFile& file) {
   return {};
 }
 
+// `list` is a search path with colons between the directories. It is an error only if none can be read.
+Result<void> add_ca_directories(X509_STORE* store, const std::string& list) {
+  if (list.empty()) return {};
+  std::error_code unreadable = std::make_error_code(std::errc::no_such_file_or_directory);
+  std::istringstream directories(list);
+  for (std::string directory; std::getline(directories, directory, ':');) {
+    if (directory.empty()) continue;
+    if (unreadable) (void)std::filesystem::directory_iterator(directory, unreadable);
+    // The path must be absolute because OpenSSL searches it at each handshake, and `dir` may change.
+    std::error_code why;
+    const auto path = std::filesystem::absolute(directory, why);
+    if (why || X509_STORE_load_path(store, path.c_str()) != 1)
+      return Error(fmt::format("tls-ca-cert-dir {}: {}", directory, why ? why.message() : pem::take_error()));
+  }
+  if (unreadable) return Error(fmt::format("tls-ca-cert-dir {}: {}", list, unreadable.message()));
+  return {};
+}
+
 // The CertificateFacts are of the authority in `file` that is valid longest.
 Result<std::optional<CertificateFacts>> add_authorities(X509_STORE* store, const TlsFile& file,
                                                         const std::string& folder) {
-  std::error_code why;
-  if (!folder.empty()) {
-    const std::filesystem::directory_iterator listing(folder, why);
-    // OpenSSL looks into it at each handshake, and `dir` may be another by then.
-    if (why || X509_STORE_load_path(store, std::filesystem::absolute(folder, why).c_str()) != 1)
-      return Error(fmt::format("tls-ca-cert-dir {}: {}", folder, why ? why.message() : pem::take_error()));
-  }
+  if (auto added = add_ca_directories(store, folder); !added) return added.error();
   std::optional<CertificateFacts> longest;
   if (file.name.empty()) return longest;
   const auto certificates = pem::parse_certificates(file);

@@ -203,6 +203,10 @@ TlsSession::Opened TlsSession::open(std::string_view record, std::span<char> int
   return {.error = take_error_code()};
 }
 
+bool TlsSession::is_empty_fragment(std::string_view record) const {
+  return SSL_version(ssl_) == TLS1_VERSION && record.starts_with(char{SSL3_RT_APPLICATION_DATA});
+}
+
 std::error_code TlsSession::seal(std::string_view plain, std::string& to_send) {
   output_ = &to_send;
   std::size_t taken = 0;

@@ -56,6 +56,9 @@ class TlsSession {
   // One whole record; or none, for what did not fit of the last one.
   [[nodiscard]] Opened open(std::string_view record, std::span<char> into, std::string& to_send);
   [[nodiscard]] bool has_rest_of_record() const { return has_rest_; }
+  // Returns whether `record`, which held no data, is the empty fragment that a TLS 1.0 peer sends before
+  // each write to randomize the CBC initialization vector.
+  [[nodiscard]] bool is_empty_fragment(std::string_view record) const;
   // Not empty, and at most kRecordContent.
   [[nodiscard]] std::error_code seal(std::string_view plain, std::string& to_send);
   void say_end(std::string& to_send);

@@ -142,14 +142,26 @@ class Clients(TlsCase):
         server.ask("CONFIG", "SET", "port", 0)
         self.assertEqual([False, True], [self.is_served(server, each) for each in (None, usual().context())])
 
-    def test_one_client_too_many_costs_no_handshake(self):
+    def test_one_client_too_many_is_told_why(self):
         server = self.start()
         with server.connect() as only:
             only.ask("CONFIG", "SET", "maxclients", 1)
             only.ask("CONFIG", "RESETSTAT")
-            self.assertFalse(self.is_served(server, server.tls))
-            self.assertIn("rejected_connections:1\r\ntls_handshakes_waiting:0\r\ntls_handshakes_made:0", only.ask_text("INFO"))
-        self.wait_logged(server, "max number of clients reached")
+            with server.connect() as refused:
+                self.assertEqual(b"-ERR max number of clients reached\r\n", refused.read_reply())
+            self.assertIn("rejected_connections:1\r\n", only.ask_text("INFO"))
+        wait_until(lambda: self.is_served(server, server.tls), 10, "the next client to be served")
+
+    def test_tls_1_0_with_an_empty_record_before_each_request(self):
+        ciphers = "DEFAULT:@SECLEVEL=0"
+        server = self.start(tls_protocols="TLSv1 TLSv1.2", tls_ciphers=ciphers)
+        context = usual().context(version=ssl.TLSVersion.TLSv1)
+        context.set_ciphers(ciphers)
+        with Connection(server.port, tls=context) as client:
+            for count in range(1, 100):
+                self.assertEqual(count, client.ask("INCR", "n"))
+            client.ask("SET", "large", bytes(1_000_000))
+            self.assertEqual(bytes(1_000_000), client.ask("GET", "large"))
 
     def test_protocols_and_ciphers(self):
         server = self.start(tls_protocols="TLSv1.3", tls_ciphersuites="TLS_CHACHA20_POLY1305_SHA256")
@@ -234,6 +246,18 @@ class Files(TlsCase):
                             tls_ca_cert_file=None, tls_ca_cert_dir=folder)
         self.assertFalse(self.is_served(server, Authority("elsewhere").issue().trusting(home()).context()))
         self.assertNotIn("open sesame", server.log())
+
+    def test_a_list_of_ca_directories(self):
+        authorities = [Authority("first"), Authority("second")]
+        directories = [authority.folder / "hashed" for authority in authorities]
+        for authority, directory in zip(authorities, directories):
+            directory.mkdir()
+            shutil.copy(authority.certificate, directory)
+            openssl("rehash", directory)
+        server = self.start(tls_ca_cert_dir=f"/nosuch:{directories[0]}::{directories[1]}")
+        for authority in authorities:
+            self.assertTrue(self.is_served(server, authority.issue().trusting(home()).context()))
+        self.assertFalse(self.is_served(server, Authority("third").issue().trusting(home()).context()))
 
     def test_a_port_that_is_taken_leaves_the_old_one(self):
         server = self.start()
