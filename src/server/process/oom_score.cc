@@ -12,6 +12,15 @@ namespace skein {
 
 namespace {
 
+constexpr std::string_view kOwnScore = "/proc/self/oom_score_adj";
+constexpr int kMostScore = 1000;
+
+int read_own_score() {
+  int score = 0;
+  std::ifstream{std::string(kOwnScore)} >> score;
+  return score;
+}
+
 Result<void> write_score(std::string_view path, int score) {
   std::ofstream file{std::string(path)};
   file << score << std::flush;
@@ -22,36 +31,34 @@ Result<void> write_score(std::string_view path, int score) {
 }  // namespace
 
 int OomScore::score_of(const Settings& settings, Role role) const {
-  constexpr int kMost = 1000;
   const int wanted = settings.oom_score_adj_values[static_cast<std::size_t>(role)];
   const bool is_relative = settings.oom_score_adj != OomScoreAdj::kAbsolute;
-  return std::clamp(wanted + (is_relative ? before_.value_or(0) : 0), -kMost, kMost);
+  return std::clamp(wanted + (is_relative ? before_.value_or(0) : 0), -kMostScore, kMostScore);
 }
 
 Result<void> OomScore::apply(const Settings& settings, Role role) {
-  constexpr std::string_view kOwn = "/proc/self/oom_score_adj";
   if (settings.oom_score_adj == OomScoreAdj::kNo) {
     if (!before_) return {};
     const int before = *before_;
     before_.reset();
     current_.reset();
-    return write_score(kOwn, before);
+    return write_score(kOwnScore, before);
   }
-  if (!before_) {
-    int now = 0;
-    std::ifstream{std::string(kOwn)} >> now;
-    before_ = now;
-  }
+  if (!before_) before_ = read_own_score();
   const int score = score_of(settings, role);
   if (current_ == score) return {};
-  auto written = write_score(kOwn, score);
+  auto written = write_score(kOwnScore, score);
   if (written) current_ = score;
   return written;
 }
 
 Result<void> OomScore::apply_to_child(const Settings& settings, pid_t child) const {
-  if (!before_) return {};
-  return write_score(fmt::format("/proc/{}/oom_score_adj", child), score_of(settings, Role::kChild));
+  const std::string path = fmt::format("/proc/{}/oom_score_adj", child);
+  if (before_) return write_score(path, score_of(settings, Role::kChild));
+  // The operator has not asked for this, so a failure (no /proc, for example) is not reported.
+  const int increase = settings.oom_score_adj_values[static_cast<std::size_t>(Role::kChild)];
+  if (increase > 0) (void)write_score(path, std::min(read_own_score() + increase, kMostScore));
+  return {};
 }
 
 }  // namespace skein

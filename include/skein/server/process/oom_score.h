@@ -19,7 +19,8 @@ class OomScore {
   // Of this process, whenever its role or the configuration may be another. What it was before is put back
   // when it is no longer ours to say.
   [[nodiscard]] Result<void> apply(const Settings& settings, Role role);
-  // Of a child that has just been forked.
+  // Sets the score of a child that has just been forked. The score is raised even with `oom-score-adj no`,
+  // because the server is always a little larger than its child and the kernel would kill it first.
   [[nodiscard]] Result<void> apply_to_child(const Settings& settings, pid_t child) const;
 
  private:
