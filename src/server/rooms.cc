@@ -29,7 +29,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
       expiry({config, keyspace}),
       turn({keyspace, role, front, replication, append_only, memory_limit, lease, lazy_free, long_call}),
       gatekeeper({config, log, keyspace, role, front, loading, snapshots, replication, append_only,
-                  migrations, memory_limit, sentinels, lease, tuning}),
+                  migrations, memory_limit, sentinels, lease, tuning, expiry}),
       writers({loop, front, replication, gatekeeper}),
       role_changes(
           {loop, config, log, keyspace, role, front, loading, replication, sentinels, gatekeeper, departure}),

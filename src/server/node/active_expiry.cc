@@ -21,10 +21,14 @@ constexpr std::size_t kExpireStep = 512;  // buckets between two looks at the cl
 // Sweeps on while it finds much and has time. How fast a round through a database goes
 // follows from its size: a tenth of its buckets each second at least.
 std::optional<microseconds> ActiveExpiry::sweep(int hz) {
-  if (!is_on_ || !parts_.keyspace.context().rules.delete_expired) return std::nullopt;
+  if (!is_on_) return std::nullopt;
   const MonoTime start = read_boot_clock();
   const ExpireEffort effort(parts_.config->active_expire_effort);
   const std::chrono::duration<double, std::micro> period(1e6 / hz);
+  while (on_replica_.expire_next()) {
+    if (read_boot_clock() - start > period * effort.share) break;
+  }
+  if (!parts_.keyspace.context().rules.delete_expired) return std::nullopt;
   for (int i = 0; i < parts_.keyspace.count(); ++i) {
     Database& db = parts_.keyspace.db(i);
     // Fields leave half of the time to keys, where any of those expire.

@@ -6,6 +6,8 @@
 
 #include <skein/base/time.h>
 
+#include "replica_expiry.h"
+
 namespace skein {
 
 class Config;
@@ -17,7 +19,9 @@ class ActiveExpiry {
     const Config& config;
     Keyspace& keyspace;
   };
-  explicit ActiveExpiry(Parts parts) : parts_(parts) {}
+  explicit ActiveExpiry(Parts parts) : parts_(parts), on_replica_(parts.keyspace) {}
+
+  [[nodiscard]] ReplicaExpiry& on_replica() { return on_replica_; }
 
   // DEBUG SET-ACTIVE-EXPIRE.
   void set_on(bool on) { is_on_ = on; }
@@ -34,6 +38,7 @@ class ActiveExpiry {
 
  private:
   Parts parts_;
+  ReplicaExpiry on_replica_;
   bool is_on_ = true;
   microseconds time_spent_{};
   std::uint64_t cut_short_ = 0;

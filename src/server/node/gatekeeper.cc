@@ -11,6 +11,7 @@
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 
+#include "active_expiry.h"
 #include "front.h"
 #include "lease_watch.h"
 #include "memory_limit.h"
@@ -33,6 +34,7 @@ void Gatekeeper::refresh() {
   parts_.keyspace.context().rules.delete_expired = !parts_.role.is_replica() &&
                                                    !parts_.loading.shuts_gate() &&
                                                    !gates.shuts(gate::kPauseAll | gate::kPauseWrite);
+  parts_.expiry.on_replica().set_role(parts_.role.is_replica(), !parts_.config->replica_read_only);
   parts_.log.set_role(parts_.role.letter());
   (void)parts_.tuning.apply_oom_score();
   parts_.lease.judge(parts_.front.facts.now.mono);

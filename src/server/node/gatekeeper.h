@@ -4,6 +4,7 @@
 
 namespace skein {
 
+class ActiveExpiry;
 class AppendOnly;
 class Config;
 class Front;
@@ -36,6 +37,7 @@ class Gatekeeper {
     SentinelHandover& sentinels;
     LeaseWatch& lease;
     ProcessTuning& tuning;
+    ActiveExpiry& expiry;
   };
   explicit Gatekeeper(Parts parts) : parts_(parts) {}
 
