@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <skein/config/edited_text.h>
+
 #include "lines.h"
 
 namespace skein {
@@ -24,6 +26,17 @@ Result<std::vector<std::string>> parse_bus_secrets(std::string_view text) {
     secrets.emplace_back(word);
   }
   return secrets;
+}
+
+Result<std::vector<std::string>> parse_bus_secret_file(std::string bytes) {
+  const auto text = normalize_text(std::move(bytes));
+  if (!text) return text.error();
+  auto secrets = parse_bus_secrets(*text);
+  if (secrets) return secrets;
+  const auto found = find_lookalikes(*text, "");
+  if (found.empty()) return secrets;
+  return Error(secrets.error().message() + " (" + found[0].text + ")")
+      .within("line " + std::to_string(found[0].origin.line));
 }
 
 }  // namespace skein

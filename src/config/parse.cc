@@ -1,5 +1,6 @@
 #include <skein/base/text.h>
 #include <skein/config/command_line.h>
+#include <skein/config/edited_text.h>
 #include <skein/config/later_directives.h>
 #include <skein/config/parse.h>
 #include <skein/config/user_lines.h>
@@ -10,6 +11,7 @@
 
 #include "lines.h"
 #include "overrides.h"
+#include "values.h"
 
 namespace skein {
 
@@ -17,6 +19,20 @@ namespace {
 
 // Only a file that includes itself comes to so many.
 constexpr int kMostIncludes = 500;
+
+// The values of command-line options arrive escaped, so they are decoded first.
+std::string describe_lookalike_in_option(std::string_view line) {
+  const auto words = split_words(line);
+  return words ? describe_lookalike(join_words(*words)) : "";
+}
+
+// Cuts a bad directive name at the first unusual byte, because a password may follow a no-break space.
+std::string printable_name(std::string_view name) {
+  constexpr std::size_t kLongest = 128;
+  std::size_t size = 0;
+  while (size < std::min(name.size(), kLongest) && name[size] >= ' ' && name[size] <= '~') ++size;
+  return std::string(name.substr(0, size)) + (size < name.size() ? "..." : "");
+}
 
 class Loader {
  public:
@@ -34,8 +50,11 @@ class Loader {
       const std::size_t end = text.find('\n');
       const std::string_view line = trim(text.substr(0, end));
       ++number;
+      const Origin origin = numbered ? Origin{name, number, describe_lookalike(line)}
+                                     : Origin{name, 0, describe_lookalike_in_option(line)};
+      if (!origin.hint.empty()) loaded_.warnings.push_back({origin, origin.hint});
       if (!line.empty() && line[0] != '#') {
-        if (auto result = read_line(line, {name, numbered ? number : 0}); !result) return result;
+        if (auto result = read_line(line, origin); !result) return result;
       } else if (sentinel_ && line.starts_with(kOwnStatement)) {
         if (auto words = sentinel_statement(line))
           loaded_.sentinel_lines.push_back({std::move(*words), {name, number}});
@@ -171,6 +190,7 @@ class Loader {
                           "Error loading ACLs, opening file '" + path + "': " + text.error().message());
     }
     note_file(path, *text);
+    for (ConfigNotice& warning : find_lookalikes(*text, path)) loaded_.warnings.push_back(std::move(warning));
     loaded_.user_file = std::move(*text);
     return {};
   }
@@ -193,7 +213,10 @@ class Loader {
   Result<void> read_sentinel(std::span<const std::string> values, const Origin& origin) {
     if (values.empty()) return {};
     if (!sentinel_) return Error("sentinel directive while not in sentinel mode");
-    loaded_.sentinel_lines.push_back({{values.begin(), values.end()}, origin});
+    ForeignLine line{{values.begin(), values.end()}, origin};
+    if (const LaterDirective* later = find_later_directive("sentinel " + values[0]))
+      line.words[0] = later->same_as.substr(later->same_as.find(' ') + 1);
+    loaded_.sentinel_lines.push_back(std::move(line));
     return {};
   }
 
@@ -234,8 +257,6 @@ class Loader {
   }
 
   static Error unknown(const std::string& name, const Origin& origin) {
-    if (name.starts_with(kByteOrderMark))
-      return Error("the file begins with a byte order mark; save it without one").within(origin.str());
     const std::string_view near = nearest_directive(name);
     std::string reason = "unknown directive";
     if (!near.empty()) reason += "; did you mean '" + std::string(near) + "'?";
@@ -258,7 +279,8 @@ class Loader {
 std::string Origin::str() const { return line == 0 ? file : file + ":" + std::to_string(line); }
 
 Error config_error(const Origin& origin, std::string_view directive, std::string_view reason) {
-  return Error(std::string(reason)).within(directive).within(origin.str());
+  const std::string hint = origin.hint.empty() ? "" : " (" + origin.hint + ")";
+  return Error(std::string(reason) + hint).within(printable_name(directive)).within(origin.str());
 }
 
 Result<LoadedConfig> load_config(const CommandLine& command_line,

@@ -2,28 +2,67 @@
 
 #include <fcntl.h>
 #include <glob.h>
+#include <sys/stat.h>
 #include <unistd.h>
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 
+#include <skein/base/memory.h>
+#include <skein/config/edited_text.h>
 #include <skein/disk/safe_file.h>
 
 namespace skein {
 
+namespace {
+
+// Appends input to `text` until it has `limit` bytes or the input ends.
+Result<void> read_text_up_to(int descriptor, std::size_t limit, std::string& text) {
+  std::array<char, 16384> piece;
+  while (text.size() < limit) {
+    const ssize_t count = ::read(descriptor, piece.data(), std::min(piece.size(), limit - text.size()));
+    if (count == 0) break;
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0) return Error(std::strerror(errno));
+    const auto size = static_cast<std::size_t>(count);
+    if (text.size() + size > text.capacity() && !can_allocate(2 * (text.size() + size)))
+      return Error("the file is too large for the available memory");
+    text.append(piece.data(), size);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> read_config_text(int descriptor, const std::string& path) {
+  constexpr std::size_t kHead = std::size_t{1} << 20;
+  // The limit is high because ACL SAVE writes a line for each user, and its file must load again.
+  constexpr std::size_t kTooLarge = std::size_t{1} << 30;
+  std::string text;
+  if (auto read = read_text_up_to(descriptor, kHead, text); !read) return read.error();
+  if (text.starts_with('\0') && !path.empty()) {
+    if (std::string copy = whole_text(path, text); copy != text) return normalize_text(std::move(copy));
+  }
+  if (text.size() == kHead) {
+    if (auto head = check_head_of_large_file(text); !head) return head.error();
+    const Error too_large("the file is too large: it must be smaller than 1 GiB");
+    struct stat status {};
+    if (::fstat(descriptor, &status) == 0 && static_cast<std::size_t>(status.st_size) >= kTooLarge)
+      return too_large;
+    if (auto read = read_text_up_to(descriptor, kTooLarge, text); !read) return read.error();
+    if (text.size() == kTooLarge) return too_large;
+  }
+  return normalize_text(std::move(text));
+}
+
 Result<std::string> DiskConfigFiles::read(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return Error(std::strerror(errno));
-  std::string text;
-  char piece[4096];
-  ssize_t count = 0;
-  while ((count = ::read(descriptor, piece, sizeof piece)) > 0)
-    text.append(piece, static_cast<std::size_t>(count));
-  const int error = errno;
+  auto text = read_config_text(descriptor, path);
   ::close(descriptor);
-  if (count < 0) return Error(std::strerror(error));
-  return whole_text(path, std::move(text));
+  return text;
 }
 
 std::vector<std::string> DiskConfigFiles::expand(const std::string& pattern) {

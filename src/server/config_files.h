@@ -5,6 +5,10 @@
 
 namespace skein {
 
+// Reads configuration text to its end and normalizes it. Stops early if the input is too large or is not
+// configuration text. `path` is empty for standard input.
+[[nodiscard]] Result<std::string> read_config_text(int descriptor, const std::string& path);
+
 class DiskConfigFiles final : public ConfigFiles {
  public:
   Result<std::string> read(const std::string& path) override;

@@ -5,8 +5,6 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <iostream>
-#include <iterator>
 #include <memory>
 #include <new>
 
@@ -220,11 +218,6 @@ int run_daemon(LoadedConfig loaded, const ProcessFacts& process, bool background
   std::_Exit(code);
 }
 
-std::optional<std::string> standard_input_of(const CommandLine& command_line) {
-  if (!command_line.config_from_stdin) return std::nullopt;
-  return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
-}
-
 int serve(CommandLine command_line, ProcessFacts process) {
   // Before `dir` changes what a relative path means.
   process.start_directory = DiskConfigFiles().directory();
@@ -233,7 +226,6 @@ int serve(CommandLine command_line, ProcessFacts process) {
     process.config_file =
         absolute ? command_line.config_file : process.start_directory + "/" + command_line.config_file;
   }
-  process.standard_input = standard_input_of(command_line);
   process.command_line = std::move(command_line);
   auto loaded = load(process);
   if (!loaded) return fail(loaded.error().message());
@@ -244,7 +236,12 @@ int serve(CommandLine command_line, ProcessFacts process) {
   if (background) close_inherited_descriptors();
   // An error that stops the start is told while somebody can see it.
   Log log;
-  if (auto result = log.open(config.settings()); !result) return fail(result.error().message());
+  if (auto result = log.open(config.settings()); !result) {
+    // A warning may explain the failure, for example one about curly quotes around the path.
+    for (const auto& warning : loaded->warnings)
+      fmt::print(stderr, "{}: {}\n", warning.origin.str(), warning.text);
+    return fail(result.error().message());
+  }
   Starter starter;
   if (background) {
     auto daemonized = daemonize();
@@ -280,18 +277,21 @@ int run_server(int argc, char** argv) {
   auto command_line = parse_command_line(words);
   if (!command_line) return fail(command_line.error().message());
   if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
+  ProcessFacts process;
+  if (command_line->config_from_stdin) {
+    auto text = read_config_text(STDIN_FILENO, "");
+    if (!text) return fail(text.error().within("standard input").message());
+    process.standard_input = std::move(*text);
+  }
   switch (command_line->task) {
     case CommandLine::Task::kShowVersion: show_version(words[0]); return 0;
     case CommandLine::Task::kShowHelp: fmt::print("{}", help_text(words[0])); return 0;
     case CommandLine::Task::kCheckSystem: return show_system_check();
-    case CommandLine::Task::kCheckConfig:
-      return run_config_check(*command_line, standard_input_of(*command_line));
-    case CommandLine::Task::kCheckTakeover:
-      return run_takeover_check(*command_line, standard_input_of(*command_line));
+    case CommandLine::Task::kCheckConfig: return run_config_check(*command_line, process.standard_input);
+    case CommandLine::Task::kCheckTakeover: return run_takeover_check(*command_line, process.standard_input);
     case CommandLine::Task::kTestMemory: return try_memory(command_line->test_megabytes);
     case CommandLine::Task::kServe: break;
   }
-  ProcessFacts process;
   process.build = kBuildInfo;
   process.program = words[0];
   process.executable = executable_path();

@@ -21,7 +21,7 @@ struct CommandLine;
 class ConfigFiles {
  public:
   virtual ~ConfigFiles() = default;
-  // The whole file; the error is the system's word for it ("No such file or directory").
+  // Returns the whole file after normalize_text(). The error does not name the path.
   virtual Result<std::string> read(const std::string& path) = 0;
   // The paths that match, sorted; none is no error.
   virtual std::vector<std::string> expand(const std::string& pattern) = 0;
@@ -36,6 +36,7 @@ class ConfigFiles {
 struct Origin {
   std::string file;
   int line = 0;
+  std::string hint = {};  // from describe_lookalike(); config_error() adds it to any error about the line
   [[nodiscard]] std::string str() const;  // "skein.conf:12"
 };
 

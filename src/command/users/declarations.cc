@@ -7,6 +7,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/sha256.h>
 #include <skein/command/users/rules.h>
+#include <skein/config/edited_text.h>
 #include <skein/config/parse.h>
 
 namespace skein {
@@ -48,7 +49,7 @@ class UserFileReader {
     constexpr std::string_view kBlanks = " \t\r";
     line.remove_prefix(std::min(line.find_first_not_of(kBlanks), line.size()));
     line = line.substr(0, line.find_last_not_of(kBlanks) + 1);
-    if (line.empty()) return;
+    if (line.empty() || line[0] == '#') return;
     const auto words = split_at(' ', line);
     if (words[0] != "user" || words.size() < 2) {
       errors +=
@@ -121,6 +122,8 @@ Result<DeclaredUsers> parse_user_file(std::string_view text, const Settings& set
   UserFileReader reader(settings.aclfile, rule_context(settings, commands));
   for (const std::string_view line : split_at('\n', text)) reader.read_line(line);
   if (reader.errors.empty()) return with_default_user(std::move(reader.users), settings, commands);
+  for (const ConfigNotice& hint : find_lookalikes(text, settings.aclfile))
+    reader.errors += fmt::format("{}: {}. ", hint.origin.str(), hint.text);
   return Error(reader.errors +
                "WARNING: ACL errors detected, no change to the previously active ACL rules was performed");
 }

@@ -2,6 +2,7 @@
 #include <skein/command/access.h>
 #include <skein/command/grammar.h>
 #include <skein/command/users/rules.h>
+#include <skein/config/edited_text.h>
 #include <skein/listening/channels.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/config_actions.h>
@@ -86,6 +87,8 @@ void acl_load(Call& call) {
   }
   auto declared = parse_user_file(*text, services.settings, services.commands);
   if (!declared) return call.reply.error("ERR " + declared.error().message());
+  for (const ConfigNotice& warning : find_lookalikes(*text, services.settings.aclfile))
+    services.process.log_warning(warning.origin.str() + ": " + warning.text);
   if (const std::string notice = requirepass_notice(*declared, services.settings); !notice.empty())
     services.process.log_warning(notice);
   services.access.users().replace_all(std::move(*declared));

@@ -93,7 +93,7 @@ Result<std::vector<std::string>> read_bus_secrets(const Settings& s) {
   const auto got = file->read_at(0, text);
   if (!got) return got.error().within(name);
   text.resize(*got);
-  auto secrets = parse_bus_secrets(text);
+  auto secrets = parse_bus_secret_file(std::move(text));
   if (!secrets) return secrets.error().within(name);
   // A file that is being written must not open the bus.
   if (secrets->empty()) return Error("there is no secret in it").within(name);

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/config/edited_text.h>
 #include <skein/config/rewrite.h>
 #include <skein/disk/safe_file.h>
 
@@ -53,7 +54,8 @@ Result<void> SentinelStateStore::write_config(const Statements& statements) cons
   if (::access(config_file_.c_str(), W_OK) != 0) return Error(std::strerror(errno));
   auto file = LockedFile::open(config_file_);
   if (!file) return file.error();
-  const auto old_text = file->read();
+  auto old_text = file->read();
+  if (old_text) old_text = normalize_text(std::move(*old_text));
   if (!old_text) return old_text.error();
   return file->replace_whole(last_edit_(rewrite_sentinel_lines(*old_text, statements)));
 }
