@@ -29,6 +29,23 @@ std::string merge_output_limits(const std::string& before, const std::string& wa
   return fmt::format("{}", fmt::join(merged, " "));
 }
 
+// Returns the running values without those that do not belong in the file: replicas lower `oldest-peer`, and
+// in a cluster nodes.conf names the primary.
+Config configured_values(Config config) {
+  config.found_oldest_peer(PeerAge::kCurrent);
+  if (config->cluster_enabled) config.found_primary({});
+  return config;
+}
+
+// `text` must come from Config::text().
+void restore_value(Config& config, const Directive& row, const std::string& text) {
+  (void)config.set(row, row.name == "replicaof" && text.empty() ? "no one" : text);
+}
+
+bool is_part_of_aof_path(const Directive& row) {
+  return row.name == "dir" || row.name == "appenddirname" || row.name == "appendfilename";
+}
+
 }  // namespace
 
 Result<void> refuse_emptied_files(const ConfigAsRead& last, const LoadedConfig& now) {
@@ -44,17 +61,27 @@ std::string ReloadReport::text() const {
                                      : fmt::format("applied: {}", fmt::join(applied, ", "));
   if (!kept.empty()) text += fmt::format("; kept as set while running: {}", fmt::join(kept, ", "));
   if (!need_restart.empty()) text += fmt::format("; needs a restart: {}", fmt::join(need_restart, ", "));
+  if (!data_warning.empty()) text += ". " + data_warning;
   return text;
 }
 
 ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const Config& in_force,
                        bool may_set_protected) {
   ReloadPlan plan{.next_as_read = now.config};
-  // Replicas lower `oldest-peer`, and in a cluster nodes.conf names the primary: neither is an operator's
-  // word.
-  Config given = in_force;
-  given.found_oldest_peer(PeerAge::kCurrent);
-  if (given->cluster_enabled) given.found_primary({});
+  const Config given = configured_values(in_force);
+  const auto is_edited = [&](const Directive& row) {
+    const std::string wanted = now.config.text(row);
+    return wanted != given.text(row) && wanted != last.config.text(row);
+  };
+  const auto is_settable = [&](const Directive& row) {
+    return row.change == Change::kWhileRunning && (may_set_protected || !row.is(kProtected));
+  };
+  // An AOF started now under the old path would not be loaded after the restart, so it waits for the restart
+  // too. Snapshots stay on until then, because they are what carries the data over.
+  const bool defers_aof = now.config->appendonly && is_edited(directive("appendonly")) &&
+                          std::ranges::any_of(all_directives(), [&](const Directive& row) {
+                            return is_part_of_aof_path(row) && is_edited(row) && !is_settable(row);
+                          });
   for (const Directive& row : all_directives()) {
     if (!row.has_value()) continue;
     const std::string wanted = now.config.text(row);
@@ -63,8 +90,9 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     const std::string next =
         row.name == "client-output-buffer-limit" ? merge_output_limits(before, wanted, holds) : wanted;
     const bool is_to_change = next != holds && wanted != before;
-    const bool can_change = row.change == Change::kWhileRunning && (may_set_protected || !row.is(kProtected));
-    if (is_to_change && can_change) {
+    const bool is_deferred =
+        defers_aof && (row.name == "appendonly" || (row.name == "save" && wanted.empty()));
+    if (is_to_change && is_settable(row) && !is_deferred) {
       plan.report.applied.emplace_back(row.name);
       plan.to_set.insert(plan.to_set.end(), {std::string(row.name), next});
       if (next != wanted) plan.report.kept.emplace_back(row.name);
@@ -72,8 +100,8 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     }
     if (is_to_change) {
       plan.report.need_restart.emplace_back(row.name);
-      const bool has_no_primary = row.name == "replicaof" && before.empty();
-      (void)plan.next_as_read.set(row, has_no_primary ? "no one" : before);
+      plan.pending.push_back({&row, wanted, holds});
+      restore_value(plan.next_as_read, row, before);
     } else if (wanted != holds) {
       plan.report.kept.emplace_back(row.name);
     }
@@ -85,7 +113,50 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
   };
   if (!std::ranges::equal(last.renamed_commands, now.renamed_commands, is_same))
     plan.report.need_restart.emplace_back("rename-command");
+  plan.report.data_warning = moved_data_warning(plan.pending, in_force);
   return plan;
+}
+
+RewritePlan plan_rewrite(const ConfigAsRead& last, const LoadedConfig* on_disk, const Config& in_force) {
+  if (on_disk != nullptr && !refuse_emptied_files(last, *on_disk)) on_disk = nullptr;
+  RewritePlan plan{.to_write = configured_values(in_force)};
+  for (PendingEdit edit : last.pending) {
+    // The operator may have corrected or reverted the edit since the reload.
+    if (on_disk != nullptr) edit.value = on_disk->config.text(*edit.row);
+    if (plan.to_write.text(*edit.row) != edit.running_value || edit.value == edit.running_value) continue;
+    restore_value(plan.to_write, *edit.row, edit.value);
+    plan.pending.push_back(std::move(edit));
+  }
+  if (on_disk == nullptr) return plan;
+  for (const Directive& row : all_directives()) {
+    if (!row.has_value()) continue;
+    const std::string value = on_disk->config.text(row);
+    if (value != last.config.text(row) && value != plan.to_write.text(row))
+      plan.overwritten.push_back(row.name);
+  }
+  return plan;
+}
+
+void record_rewrite(ConfigAsRead& last, LoadedConfig rewritten, std::vector<PendingEdit> pending) {
+  last.config = std::move(rewritten.config);
+  last.files = std::move(rewritten.files);
+  last.pending = std::move(pending);
+  for (const PendingEdit& edit : last.pending) restore_value(last.config, *edit.row, edit.running_value);
+}
+
+std::string moved_data_warning(const std::vector<PendingEdit>& pending, const Config& in_force) {
+  std::vector<std::string_view> names;
+  for (const PendingEdit& edit : pending) {
+    const std::string_view name = edit.row->name;
+    if (name == "dir" || name == "dbfilename" || (in_force->appendonly && is_part_of_aof_path(*edit.row)) ||
+        (in_force->cluster_enabled && name == "cluster-config-file"))
+      names.push_back(name);
+  }
+  if (names.empty()) return {};
+  return fmt::format(
+      "The next start looks for its data under the new {}: move the files while the server is stopped, or it "
+      "will start without them",
+      fmt::join(names, " and "));
 }
 
 }  // namespace skein

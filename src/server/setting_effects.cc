@@ -8,8 +8,10 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <skein/base/memory.h>
+#include <skein/config/edited_text.h>
 #include <skein/config/user_lines.h>
 #include <skein/disk/safe_file.h>
 #include <skein/keyspace/keyspace.h>
@@ -210,21 +212,29 @@ std::string SettingEffects::with_users(std::string_view text) const {
                             next ? next->user_lines : std::vector<UserLine>{}, parts_.config->requirepass);
 }
 
-// The lines that CONFIG REWRITE has changed are no edits for CONFIG RELOAD to apply.
-void SettingEffects::note_rewritten() {
-  ConfigFilesFrom files(parts_.process.start_directory);
-  auto loaded = load_config(parts_.process.command_line, parts_.process.standard_input, files);
-  if (!loaded) return;
-  loaded->config.found_directory(files.directory());
-  as_read_.config = std::move(loaded->config);
-  as_read_.files = std::move(loaded->files);
-  if (parts_.config->aclfile.empty()) parts_.front.access.users().note_lines_written();
+void SettingEffects::log_edits(const RewritePlan& plan) {
+  for (const PendingEdit& edit : plan.pending)
+    parts_.log.notice(
+        fmt::format("CONFIG REWRITE kept the edit of '{}', which needs a restart", edit.row->name));
+  if (const std::string warning = moved_data_warning(plan.pending, parts_.config); !warning.empty())
+    parts_.log.warning(warning);
+  if (plan.overwritten.empty()) return;
+  parts_.log.warning(fmt::format(
+      "CONFIG REWRITE replaced edits in the file with the running values: {}. To restore them, edit the "
+      "file again and run CONFIG RELOAD",
+      fmt::join(plan.overwritten, ", ")));
 }
 
 Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
   auto file = LockedFile::open(parts_.process.config_file);
   if (!file) return file.error();
-  const auto old_text = file->read();
+  auto old_text = file->read();
+  if (old_text) old_text = normalize_text(std::move(*old_text));
+  const auto on_disk = load_files();
+  const RewritePlan plan = plan_rewrite(as_read_, on_disk ? &*on_disk : nullptr, parts_.config);
+  // While an edit of `aclfile` is pending, the files declare the users of the next start, not the running
+  // ones.
+  const bool writes_users = plan.to_write->aclfile == parts_.config->aclfile;
   RewrittenConfig rewritten;
   Result<void> result;
   if (!old_text) {
@@ -235,19 +245,24 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
                          .files = [this] {
                            return std::make_unique<ConfigFilesFrom>(parts_.process.start_directory);
                          }};
-    // A lowered `oldest-peer` is kept in a file of its own: redis-server would not start with this line.
-    Config given = parts_.config;
-    given.found_oldest_peer(PeerAge::kCurrent);
-    rewritten = skein::rewrite_config(*old_text, given, next, extent);
-    result = file->replace_whole(with_users(rewritten.text));
-    if (result) note_rewritten();
+    rewritten = skein::rewrite_config(*old_text, plan.to_write, next, extent);
+    result = file->replace_whole(writes_users ? with_users(rewritten.text) : rewritten.text);
   }
   if (!result) {
     parts_.log.warning(fmt::format("CONFIG REWRITE failed: {}", result.error().message()));
     return result;
   }
   parts_.log.notice("CONFIG REWRITE executed with success.");
-  if (!parts_.config->aclfile.empty() && parts_.front.access.users().have_changed()) {
+  log_edits(plan);
+  if (auto loaded = load_files()) {
+    record_rewrite(as_read_, std::move(*loaded), plan.pending);
+    if (writes_users && parts_.config->aclfile.empty()) parts_.front.access.users().note_lines_written();
+  }
+  if (!writes_users && parts_.front.access.users().have_changed()) {
+    parts_.log.warning(
+        "CONFIG REWRITE did not save the changed users, because an edit of 'aclfile' needs a restart. Copy "
+        "them from ACL LIST to the file that the next start reads");
+  } else if (!parts_.config->aclfile.empty() && parts_.front.access.users().have_changed()) {
     parts_.log.warning(fmt::format(
         "Users or requirepass have changed, and the next start goes by {}: ACL SAVE writes them there",
         parts_.config->aclfile));
@@ -262,7 +277,8 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
                     name));
   }
   const auto& lost = rewritten.lost;
-  const bool moves = std::find(lost.begin(), lost.end(), "dir") != lost.end();
+  const bool moves =
+      plan.to_write->dir != parts_.config->dir || std::find(lost.begin(), lost.end(), "dir") != lost.end();
   if (parts_.role.is_in_cluster() && !moves && rewritten.refusal.empty())
     parts_.role.cluster().on_config_rewritten();
   return result;

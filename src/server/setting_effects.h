@@ -70,7 +70,9 @@ class SettingEffects final : public ConfigActions {
   [[nodiscard]] Result<void> apply_directory();
   [[nodiscard]] Result<void> apply_client_limit();
   void warn_of_memory_limit();
-  void note_rewritten();
+  // Loads the configuration as the next start would.
+  [[nodiscard]] Result<LoadedConfig> load_files() const;
+  void log_edits(const RewritePlan& plan);
   [[nodiscard]] Result<ReloadReport> take_files(bool may_set_protected);
 
   Parts parts_;

@@ -24,16 +24,21 @@ Result<ReloadReport> SettingEffects::reload_config(bool may_set_protected, Sessi
   return report;
 }
 
+Result<LoadedConfig> SettingEffects::load_files() const {
+  ConfigFilesFrom files(parts_.process.start_directory);
+  auto loaded = load_config(parts_.process.command_line, parts_.process.standard_input, files);
+  if (loaded) loaded->config.found_directory(files.directory());
+  return loaded;
+}
+
 // All that can fail comes before the first change of a user, which cannot be taken back.
 Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
   const ProcessFacts& process = parts_.process;
   if (process.config_file.empty() && parts_.config->aclfile.empty())
     return Error("The server is running without a config file");
-  ConfigFilesFrom files(process.start_directory);
-  auto loaded = load_config(process.command_line, process.standard_input, files);
+  auto loaded = load_files();
   if (!loaded) return loaded.error();
   if (auto whole = refuse_emptied_files(as_read_, *loaded); !whole) return whole.error();
-  loaded->config.found_directory(files.directory());
   auto users = users_at_start(*loaded, parts_.front.commands);
   if (!users) return users.error();
   // A password that is called applied has to be the one that lets clients in.
@@ -54,6 +59,7 @@ Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
     return Error(failure->reason).within(failure->directive->name);
 
   as_read_.config = std::move(plan.next_as_read);
+  as_read_.pending = std::move(plan.pending);
   as_read_.files = loaded->files;
   for (const ConfigNotice& warning : loaded->warnings)
     parts_.log.warning(warning.origin.str() + ": " + warning.text);

@@ -48,6 +48,64 @@ class Reload(unittest.TestCase):
         self.assertEqual(["10", str(2 << 30), "7", "200", "4"], [self.get(name) for name in ("hz", "maxmemory", "slowlog-max-len", "timeout", "databases")])
         self.assertEqual(([], ["timeout"], restart), self.reload())
 
+    def restart(self):
+        self.server.terminate()
+        self.client = self.server.start().connect()
+        self.addCleanup(self.client.close)
+
+    def test_an_aof_with_a_new_path_waits_for_the_restart(self):
+        for name in ("appendfilename", "appenddirname"):
+            self.start("save 3600 1", save=None)
+            self.write('save ""', "appendonly yes", f"{name} orders", "hz 20")
+            self.assertEqual((["hz"], [], ["save", "appendonly", name]), self.reload())
+            self.client.ask("SET", "order", "paid")
+            self.client.ask("CONFIG", "REWRITE")
+            self.restart()
+            self.assertEqual(["", "yes", "orders"], [self.get(each) for each in ("save", "appendonly", name)])
+            self.assertEqual(b"paid", self.client.ask("GET", "order"))
+
+    def test_an_aof_starts_at_once_when_its_path_stays(self):
+        self.start()
+        self.write("appendonly yes", "databases 4")
+        self.assertEqual((["appendonly"], [], ["databases"]), self.reload())
+        self.assertNotIn("move the files", self.server.log())
+        self.write("appendonly yes", "appenddirname other")
+        self.reload()
+        self.assertIn("under the new appenddirname: move the files", self.server.log())
+
+    def test_rewrite_keeps_edits_that_need_a_restart(self):
+        self.start("databases 4", "tcp-backlog 100", "syslog-ident old")
+        self.write("databases 8", "dbfilename new.rdb", "syslog-ident typo")
+        pending = self.reload()
+        self.write("databases 8", "dbfilename new.rdb", "syslog-ident new")
+        self.client.ask("CONFIG", "SET", "hz", "30")
+        for _ in range(2):
+            self.client.ask("CONFIG", "REWRITE")
+        self.assertEqual(pending, self.reload())
+        self.restart()
+        self.assertEqual(["8", "511", "new.rdb", "new", "30"],
+                         [self.get(name) for name in ("databases", "tcp-backlog", "dbfilename", "syslog-ident", "hz")])
+
+    def test_a_promotion_overrides_a_pending_replicaof(self):
+        self.start(f"replicaof 127.0.0.1 {free_port()}")
+        self.write(f"replicaof 127.0.0.2 {free_port()}")
+        self.assertEqual(["replicaof"], self.reload()[2])
+        self.client.ask("REPLICAOF", "NO", "ONE")
+        self.client.ask("CONFIG", "REWRITE")
+        self.assertIn("replaced edits in the file with the running values: replicaof", self.server.log())
+        self.restart()
+        self.assertEqual("", self.get("replicaof"))
+
+    def test_rewrite_keeps_a_pending_move_of_the_users(self):
+        self.start("user ann on")
+        self.users.write_text("user bob on\n")
+        for line, user in ((f"aclfile {self.users}", "bob"), ("user cat on", "cat")):
+            self.write(line)
+            self.reload()
+            self.client.ask("CONFIG", "REWRITE")
+            self.restart()
+            self.assertEqual([user, "default"], texts(self.client.ask("ACL", "USERS")))
+
     def test_the_command_line_keeps_the_last_word(self):
         self.start("hz 20", hz=30)
         self.write("hz 40")
@@ -175,7 +233,7 @@ class Reload(unittest.TestCase):
         self.write("hz fast", "port 1", "user ann +nothing", "loadmodule x.so", "rename-command NOTHING n")
         self.assertEqual(1, check().returncode)
         self.assertEqual({"1", "3", "4", "5"}, {line.split(":")[1] for line in check().stderr.splitlines()})
-        self.write("\ufeffport 1")
+        self.write("hz 20", "\ufeffport 1")
         self.assertIn("byte order mark", check().stderr)
         for lines in (["logfile nowhere/log"], ["tls-port 1", "tls-cert-file nowhere", "tls-key-file nowhere"]):
             self.write(*lines)
