@@ -32,11 +32,18 @@ constexpr LaterCommand kLater[] = {
     {"cluster|migrateslots cluster|getslotmigrations cluster|cancelslotmigrations", "Valkey 9.0",
      "redis-cli --cluster reshard"},
     {"clusterscan", "Valkey 9.1", "SCAN at each primary"},
+    {"cluster|flushslot", "Valkey 9.0", "CLUSTER GETKEYSINSLOT and UNLINK"},
+    {"cluster|syncslots", "Redis 8.4 and Valkey 9.0", {}, true},
+    {"trimslots", "Redis 8.4", {}, true},
+    {"sentinel|primary sentinel|primaries sentinel|get-primary-addr-by-name sentinel|is-primary-down-by-addr",
+     "Valkey 8.0", "the subcommand with MASTER in its name"},
     {"json.", "the JSON module"},
     {"ft.", "the search module"},
     {"ts.", "the time series module"},
     {"bf. cf. cms. tdigest. topk.", "the Bloom module"},
 };
+
+constexpr std::string_view kLaterCategories = "array bloom cms cuckoo json search tdigest timeseries topk";
 
 bool has_name(std::string_view names, std::string_view wanted) {
   while (!names.empty()) {
@@ -58,6 +65,8 @@ const LaterCommand* find_later_command(std::string_view name) {
   });
   return found == std::end(kLater) ? nullptr : found;
 }
+
+bool is_later_category(std::string_view name) { return has_name(kLaterCategories, name); }
 
 std::string describe(const LaterCommand& command) {
   return fmt::format("a command of {} that Skein does not have{}{}", command.whose,

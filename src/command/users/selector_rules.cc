@@ -2,6 +2,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/command.h>
+#include <skein/command/later_commands.h>
 #include <skein/command/spec_words.h>
 
 namespace skein {
@@ -84,7 +85,7 @@ void note_rule(Selector& selector, bool allowed, const std::string& name) {
 RuleFault set_category(Selector& selector, std::string_view name, bool allowed,
                        const CommandTable& commands) {
   const std::uint32_t category = find_category(name);
-  if (category == 0) return RuleFault::kUnknownName;
+  if (category == 0 && !is_later_category(name)) return RuleFault::kUnknownName;
   for (const auto& command : commands.all()) {
     if ((command->categories & category) != 0) set_command(selector, *command, allowed);
   }
@@ -115,12 +116,31 @@ RuleFault allow_first_argument(Selector& selector, const Command& command, std::
   return RuleFault::kNone;
 }
 
+// Module commands are known only by their prefix, so the rest of the name has to be safe to save.
+bool names_later_command(std::string_view name) {
+  return find_later_command(name) != nullptr &&
+         to_lower(name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-|") == std::string::npos;
+}
+
+bool has_rule_for_later_subcommand(const Selector& selector, const Command& container) {
+  const std::string prefix = container.name + "|";
+  return std::ranges::any_of(selector.command_rules, [&](std::string_view rule) {
+    return rule.substr(1).starts_with(prefix) && names_later_command(rule.substr(1));
+  });
+}
+
 // The text behind the sign: a category, a command, a subcommand, or a command with its first argument.
 RuleFault set_commands(Selector& selector, std::string_view name, bool allowed,
                        const CommandTable& commands) {
   if (name.starts_with('@')) return set_category(selector, name.substr(1), allowed, commands);
   if (const Command* command = find_by_original_name(commands, name)) {
-    if (set_command(selector, *command, allowed)) note_rule(selector, allowed, command->name);
+    if (set_command(selector, *command, allowed) || has_rule_for_later_subcommand(selector, *command))
+      note_rule(selector, allowed, command->name);
+    return RuleFault::kNone;
+  }
+  // The rule has no effect here. It is kept so that the saved file means the same to the server it came from.
+  if (names_later_command(name)) {
+    note_rule(selector, allowed, to_lower(name));
     return RuleFault::kNone;
   }
   const std::size_t bar = name.rfind('|');
