@@ -71,7 +71,7 @@ skein_layer(server/replication SEES base resp config stats keyspace persist repl
 skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication command dispatch services disk
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
-skein_layer(server/checking SELDOM SEES base resp config keyspace persist append_only command dispatch commands disk server/append_only)
+skein_layer(server/checking SELDOM SEES base resp config keyspace persist append_only command dispatch scripting commands disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)

@@ -53,6 +53,11 @@ bool is_missing_kind(int code) {
          code == EAFNOSUPPORT;
 }
 
+// Returns whether one port cannot be listened on at both addresses.
+bool addresses_overlap(const asio::ip::address& a, const asio::ip::address& b) {
+  return a.is_v6() == b.is_v6() && (a == b || a.is_unspecified() || b.is_unspecified());
+}
+
 }  // namespace
 
 struct Listeners::Acceptor {
@@ -90,7 +95,23 @@ Result<void> Listeners::listen_tcp(const std::vector<std::string>& addresses,
   return {};
 }
 
-Result<void> Listeners::add_port(std::uint16_t port, int backlog) {
+Result<void> Listeners::check_tcp(const std::vector<std::string>& addresses, std::uint16_t port) {
+  if (port == 0) return {};
+  asio::io_context loop;
+  Listeners trial(loop, {});
+  trial.tcp_addresses_ = addresses;
+  return trial.add_port(port, std::nullopt);
+}
+
+Result<void> Listeners::check_unix(const std::string& path) {
+  if (path.size() >= sizeof(sockaddr_un::sun_path))
+    return Error("Failed opening Unix socket: path too long: " + path);
+  const auto usable = SocketFile::check_type(path);
+  return usable ? usable : usable.error().within("Failed opening Unix socket: bind: " + path);
+}
+
+Result<void> Listeners::add_port(std::uint16_t port, std::optional<int> backlog) {
+  std::vector<asio::ip::address> bound;
   std::vector<std::shared_ptr<Acceptor>> fresh;
   for (const auto& written : tcp_addresses_) {
     const bool optional = written.starts_with('-');
@@ -120,10 +141,14 @@ Result<void> Listeners::add_port(std::uint16_t port, int backlog) {
       SocketOptions(descriptor).set_mark(mark_);
       if (resolved.is_v6()) ::setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
       acceptor->acceptor.bind(Protocol::endpoint(endpoint), error);
+      if (!backlog && error == asio::error::address_in_use) error.clear();
+      if (std::ranges::any_of(bound, [&](const auto& other) { return addresses_overlap(other, resolved); }) &&
+          !error)
+        error = asio::error::address_in_use;
       if (error) step = "bind: ";
     }
-    if (!error) {
-      acceptor->acceptor.listen(backlog, error);
+    if (!error && backlog) {
+      acceptor->acceptor.listen(*backlog, error);
       if (error) step = "listen: ";
     }
     if (error) {
@@ -135,11 +160,13 @@ Result<void> Listeners::add_port(std::uint16_t port, int backlog) {
       passed_over_.push_back(why);
       continue;
     }
+    bound.push_back(resolved);
     fresh.push_back(std::move(acceptor));
   }
   if (fresh.empty() && !tcp_addresses_.empty()) {
     return Error("None of the addresses of 'bind' can be listened on");
   }
+  if (!backlog) return {};
   for (const auto& acceptor : fresh) accept_next(tcp_.emplace_back(acceptor));
   return {};
 }
@@ -148,9 +175,7 @@ Result<void> Listeners::listen_unix(const std::string& path, unsigned permission
   auto acceptor = std::make_shared<Acceptor>(loop_);
   acceptor->unix_path = path;
   asio::error_code error;
-  sockaddr_un probe;
-  if (path.size() >= sizeof probe.sun_path)
-    return Error("Failed opening Unix socket: path too long: " + path);
+  if (auto usable = check_unix(path); !usable) return usable;
   if (auto room = SocketFile::make_room(path); !room) {
     return Error(fmt::format("Failed opening Unix socket: bind: {}: {}", path, room.error().message()));
   }

@@ -30,10 +30,16 @@ bool is_abandoned(const std::string& path) {
 
 }  // namespace
 
+Result<void> SocketFile::check_type(const std::string& path) {
+  struct stat there {};
+  if (::lstat(path.c_str(), &there) != 0 || S_ISSOCK(there.st_mode)) return {};
+  return Error("there is something else of this name, which is no socket");
+}
+
 Result<void> SocketFile::make_room(const std::string& path) {
   struct stat there {};
   if (::lstat(path.c_str(), &there) != 0) return {};
-  if (!S_ISSOCK(there.st_mode)) return Error("there is something else of this name, which is no socket");
+  if (auto usable = check_type(path); !usable) return usable;
   if (!is_abandoned(path)) return Error("Address already in use: another process listens there");
   struct stat still {};
   if (::lstat(path.c_str(), &still) != 0) return {};

@@ -6,25 +6,10 @@
 
 #include <skein/base/text.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/scripting/data_set_host.h>
 #include <skein/scripting/first_line.h>
 
 namespace skein {
-
-namespace {
-
-// A library that comes with a data set has been loaded within half a second once. One that takes twenty times
-// as many steps is taken for endless; no clock decides, so that all nodes agree.
-class DataSetHost final : public ScriptHost {
- public:
-  std::string_view interruption() override { return ++looks_ > kMostLooks ? "it does not end" : ""; }
-  void log(int, std::string_view) override {}
-
- private:
-  static constexpr std::uint64_t kMostLooks = 2'000'000;
-  std::uint64_t looks_ = 0;
-};
-
-}  // namespace
 
 std::size_t LibrarySet::AnyCase::operator()(std::string_view name) const {
   std::size_t hash = 0;

@@ -3,7 +3,6 @@
 #include <array>
 #include <csignal>
 #include <cstdlib>
-#include <filesystem>
 
 #include <fmt/format.h>
 
@@ -17,7 +16,7 @@
 #include <skein/server/checking/takeover_check.h>
 
 #include "config_files.h"
-#include "node/certificates.h"
+#include "dry_start.h"
 
 namespace skein {
 
@@ -28,10 +27,17 @@ constexpr seconds kPatience{10};
 constexpr std::size_t kLargestReply = std::size_t{256} << 20;
 constexpr std::size_t kMostReplyParts = std::size_t{1} << 20;
 
-CheckedConfig check_on_disk(const CommandLine& command_line,
-                            const std::optional<std::string>& standard_input) {
-  const std::string here = DiskConfigFiles().directory();
-  return check_config(command_line, standard_input, [&] { return std::make_unique<ConfigFilesFrom>(here); });
+// `here` is the directory in which the program was started; the checks leave it.
+CheckedConfig check_on_disk(const CommandLine& command_line, const std::optional<std::string>& standard_input,
+                            const std::string& here) {
+  // Without a file, --check-takeover does not know how or where Skein will be started.
+  const bool describes_start =
+      command_line.task == CommandLine::Task::kCheckConfig || !command_line.config_file.empty();
+  return check_config(
+      command_line, standard_input, [&] { return std::make_unique<ConfigFilesFrom>(here); },
+      [&](const LoadedConfig& loaded) {
+        return describes_start ? dry_start(loaded, command_line, here) : Result<void>{};
+      });
 }
 
 std::vector<std::string> warnings_of(const CheckedConfig& checked) {
@@ -42,24 +48,6 @@ std::vector<std::string> warnings_of(const CheckedConfig& checked) {
   return lines;
 }
 
-// Goes into `dir`, from where the server finds them.
-Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings) {
-  if (auto entered = DiskConfigFiles().enter_directory(settings.dir); !entered)
-    return entered.error().within(settings.dir);
-  Certificates::Found found = Certificates::look(tls_options(settings), {});
-  if (found.context == nullptr) return Error(found.trouble);
-  return std::move(found.context);
-}
-
-Result<void> check_named_files(const Settings& settings) {
-  const auto log_folder = (std::filesystem::path(settings.dir) / settings.logfile).parent_path();
-  if (std::error_code unseen; !std::filesystem::is_directory(log_folder, unseen))
-    return Error("logfile: there is no folder " + log_folder.string());
-  if (!settings.uses_tls()) return {};
-  const auto certificates = read_certificates(settings);
-  return certificates ? Result<void>{} : certificates.error();
-}
-
 // One connection that blocks.
 class AskedServer {
  public:
@@ -68,6 +56,8 @@ class AskedServer {
     const bool uses_tls =
         address.port == settings.tls_port || (settings.tls_replication && address.port != settings.port);
     if (uses_tls) {
+      if (auto entered = DiskConfigFiles().enter_directory(settings.dir); !entered)
+        return entered.error().within(settings.dir);
       auto certificates = read_certificates(settings);
       if (!certificates) return certificates.error();
       Tls::of(loop_.get_executor()).use(std::move(*certificates));
@@ -142,11 +132,7 @@ Result<TakeoverFindings> ask_server(const std::string& named, const Settings& se
 }  // namespace
 
 int run_config_check(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
-  CheckedConfig checked = check_on_disk(command_line, standard_input);
-  if (checked.loaded) {
-    if (auto files = check_named_files(checked.loaded->config.settings()); !files)
-      checked.faults.push_back(files.error().message());
-  }
+  const CheckedConfig checked = check_on_disk(command_line, standard_input, DiskConfigFiles().directory());
   for (const std::string& warning : warnings_of(checked)) fmt::print(stderr, "warning: {}\n", warning);
   for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
   return checked.faults.empty() ? 0 : 1;
@@ -154,7 +140,8 @@ int run_config_check(const CommandLine& command_line, const std::optional<std::s
 
 int run_takeover_check(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
   std::signal(SIGPIPE, SIG_IGN);
-  CheckedConfig checked = check_on_disk(command_line, standard_input);
+  const std::string here = DiskConfigFiles().directory();
+  CheckedConfig checked = check_on_disk(command_line, standard_input, here);
   const Config config = checked.loaded ? checked.loaded->config : Config();
   auto found = ask_server(command_line.checked_server, config.settings());
   if (!found) {
@@ -169,7 +156,7 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
   if (found->is_sentinel) {
     CommandLine of_sentinel = command_line;
     of_sentinel.sentinel = true;
-    checked = check_on_disk(of_sentinel, standard_input);
+    checked = check_on_disk(of_sentinel, standard_input, here);
   }
   found->obstacles.insert(found->obstacles.end(), checked.faults.begin(), checked.faults.end());
   for (std::string& warning : warnings_of(checked)) found->notes.push_back(std::move(warning));

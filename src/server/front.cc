@@ -9,6 +9,7 @@
 #include <skein/server/log/log.h>
 #include <skein/services/info_facts.h>
 
+#include "listen_settings.h"
 #include "node/role.h"
 
 namespace skein {
@@ -44,13 +45,6 @@ ClientProof proof_of(TlsAuthClients setting) {
 }
 
 // `tls-port 6379` without `port 0` is a slip, which would let in clients without a certificate.
-Result<void> check_ports_apart(const Settings& settings) {
-  if (settings.tls_port == 0 || settings.tls_port != settings.port || settings.tls_share_port) return {};
-  return Error(fmt::format(
-      "port and tls-port are both {}: say 'port 0' for TLS alone, or 'tls-share-port yes' for clients with and without it",
-      settings.port));
-}
-
 void refuse(Accepted& accepted, std::string_view why) {
   asio::error_code ignored;
   accepted.stream.write(std::span(&why, 1), ignored);
@@ -117,9 +111,7 @@ std::size_t Front::bus_links() const {
 
 Result<void> Front::listen() {
   const Settings& settings = parts_.config.settings();
-  const bool listens = settings.main_port() != 0 && !settings.bind.empty();
-  if (!listens && settings.unixsocket.empty()) return Error("Configured to not listen anywhere, exiting.");
-  if (auto apart = check_ports_apart(settings); !apart) return apart;
+  if (auto usable = check_listen_settings(settings); !usable) return usable;
   listeners.set_mark(settings.socket_mark_id);
   if (auto result = listen_as(settings); !result) {
     parts_.logger.warning("Warning: " + result.error().message());
@@ -132,7 +124,7 @@ Result<void> Front::listen() {
 }
 
 Result<void> Front::listen_as(const Settings& settings) {
-  if (auto apart = check_ports_apart(settings); !apart) return apart;
+  if (auto apart = check_distinct_ports(settings); !apart) return apart;
   return listeners.listen_tcp(settings.bind, {settings.port, settings.tls_port}, settings.tcp_backlog);
 }
 

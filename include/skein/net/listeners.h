@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -46,6 +47,12 @@ class Listeners {
   Result<void> listen_unix(const std::string& path, unsigned permissions, int backlog);
   void close();
 
+  // Returns the error that listen_tcp() would, except that another process may be using the port. Does not
+  // disturb that process.
+  static Result<void> check_tcp(const std::vector<std::string>& addresses, std::uint16_t port);
+  // Refuses a path that is too long for a socket, or that names another kind of file.
+  static Result<void> check_unix(const std::string& path);
+
   // Applied to connections accepted from now on; 0 turns keep-alive off.
   void set_keepalive(std::chrono::seconds interval) { keepalive_ = interval; }
 
@@ -61,7 +68,8 @@ class Listeners {
 
  private:
   struct Acceptor;
-  Result<void> add_port(std::uint16_t port, int backlog);
+  // Without a backlog it only tries to bind, for check_tcp().
+  Result<void> add_port(std::uint16_t port, std::optional<int> backlog);
   void accept_next(const std::shared_ptr<Acceptor>& acceptor);
 
   asio::io_context& loop_;

@@ -14,6 +14,8 @@ class SocketFile {
   // Before a socket is bound to `path`. What a server left that is gone is removed; refused when somebody
   // listens there, or when it is no socket at all.
   static Result<void> make_room(const std::string& path);
+  // Refuses a path that exists and is not a socket.
+  static Result<void> check_type(const std::string& path);
 
   SocketFile() = default;
   // Of a socket that has just been bound to `path`.

@@ -37,7 +37,8 @@ Result<void> check_with_commands(const LoadedConfig& loaded, const CommandLine& 
 }
 
 CheckedConfig check_config(const CommandLine& command_line, const std::optional<std::string>& standard_input,
-                           const std::function<std::unique_ptr<ConfigFiles>()>& files) {
+                           const std::function<std::unique_ptr<ConfigFiles>()>& files,
+                           const std::function<Result<void>(const LoadedConfig&)>& check_machine) {
   const std::string& file = command_line.config_file;
   auto text = file.empty() ? std::string() : files()->read(file);
   if (!text) return {{"can't open config file '" + file + "': " + text.error().message()}, std::nullopt};
@@ -45,9 +46,10 @@ CheckedConfig check_config(const CommandLine& command_line, const std::optional<
   do {
     const auto disk = files();
     auto loaded = load_config(*text, command_line, standard_input, *disk);
-    const Result<void> sound = loaded ? check_with_commands(*loaded, command_line) : loaded.error();
+    Result<void> sound = loaded ? check_with_commands(*loaded, command_line) : loaded.error();
     if (loaded) {
       loaded->config.found_directory(disk->directory());
+      if (sound) sound = check_machine(*loaded);
       checked.loaded = std::move(*loaded);
     }
     if (sound) break;

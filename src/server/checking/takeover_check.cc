@@ -11,9 +11,11 @@
 #include <skein/command/command.h>
 #include <skein/command/later_commands.h>
 #include <skein/command/users/declarations.h>
+#include <skein/command/users/verdict.h>
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/config/later_directives.h>
+#include <skein/server/checking/library_check.h>
 
 namespace skein {
 
@@ -93,7 +95,7 @@ class TakeoverCheck {
       const std::string_view whole = name;
       const std::array words{whole.substr(0, bar), whole.substr(bar + 1)};
       const bool is_here =
-          commands_.resolve_original(std::span(words).first(bar == std::string::npos ? 1 : 2)) != nullptr;
+          commands_.resolve(std::span(words).first(bar == std::string::npos ? 1 : 2)) != nullptr;
       if (is_here || first_value_in(figures) == "0") continue;
       const LaterCommand* const later = find_later_command(name);
       const bool is_optional = later != nullptr && later->is_optional;
@@ -107,7 +109,6 @@ class TakeoverCheck {
   void check_settings() {
     const auto all = ask_one({"CONFIG", "GET", "*"}, "settings");
     if (!all) return;
-    Config config;
     std::vector<std::string> unknown;
     for (std::size_t i = 0; i + 1 < all->parts.size(); i += 2) {
       const std::string& name = all->parts[i].text;
@@ -116,7 +117,7 @@ class TakeoverCheck {
       const LaterDirective* const later = find_later_directive(name);
       if (value.empty() || (row != nullptr && (!row->has_value() || row->alias == name))) continue;
       if (row != nullptr) {
-        if (auto set = config.set(*row, value); !set) {
+        if (auto set = config_.set(*row, value); !set) {
           found_.obstacles.push_back(fmt::format("setting {}{}: {}", name,
                                                  row->is(kSensitive) ? "" : " " + shown_word(value),
                                                  set.error().message()));
@@ -141,20 +142,39 @@ class TakeoverCheck {
     std::string text;
     for (const Reply& line : users->parts) text += line.text + "\n";
     const auto parsed = parse_user_file(text, config.settings(), commands_);
-    if (parsed) return;
+    if (parsed) return check_handover_user(parsed->users);
     const std::string& faults = parsed.error().message();
     found_.obstacles.push_back("users: " + faults.substr(0, faults.rfind(" WARNING: ACL errors")));
   }
 
-  // Redis 7.4 and Valkey 8 have given scripts a clock. Redis 6.2 has no functions, and refuses.
+  // A Skein primary that shuts down logs in to a Redis replica as `masteruser` and sends CLUSTER FAILOVER.
+  void check_handover_user(const std::vector<User>& users) {
+    if (!config_->cluster_enabled) return;
+    const std::string_view name = config_->masteruser.empty() ? kDefaultUserName : config_->masteruser;
+    constexpr std::array<std::string_view, 2> kRequest{"CLUSTER", "FAILOVER"};
+    const auto user = std::ranges::find(users, name, &User::name);
+    if (user != users.end() && judge_call(*user, *commands_.resolve(kRequest), kRequest).allows()) return;
+    found_.notes.push_back(fmt::format(
+        "masteruser {} lacks +cluster|failover: a Skein primary that shuts down cannot hand over to this server, so its "
+        "shard would be down until an automatic failover. Add the rule on every node",
+        shown_word(name)));
+  }
+
+  // Redis 6.2 has no functions, and refuses.
   void check_functions() {
     const auto libraries = ask_one({"FUNCTION", "LIST", "WITHCODE"},
                                    info_["redis_version"].starts_with("6.") ? "" : "functions");
     if (!libraries) return;
     for (const Reply& library : libraries->parts) {
-      if (library.field("library_code").find("os.clock") == std::string_view::npos) continue;
-      found_.obstacles.push_back(fmt::format("library {} names os.clock: scripts have no `os` here",
-                                             shown_word(library.field("library_name"))));
+      const std::string name = shown_word(library.field("library_name"));
+      const auto missing = check_library(std::string(library.field("library_code")), config_.settings());
+      if (!missing) {
+        found_.obstacles.push_back(
+            fmt::format("library {} does not load in Skein: {}", name, quote(missing.error().message())));
+      } else if (!missing->empty()) {
+        found_.obstacles.push_back(
+            fmt::format("library {} names {}, which Skein does not have", name, fmt::join(*missing, ", ")));
+      }
     }
   }
 
@@ -234,6 +254,7 @@ class TakeoverCheck {
 
   const Ask& ask_;
   const CommandTable commands_{all_command_specs()};
+  Config config_;  // the settings of the other server
   InfoFields info_;
   TakeoverFindings found_;
 };

@@ -14,6 +14,7 @@
 #include <skein/base/host_text.h>
 #include <skein/net/name_lookup.h>
 #include <skein/server/log/log.h>
+#include <skein/server/sentinel/config_lines.h>
 #include <skein/server/sentinel/connection.h>
 
 #include "state_store.h"
@@ -30,8 +31,7 @@ SentinelRunner::SentinelRunner(asio::io_context& loop, const Settings& settings,
       settings_(settings),
       log_(logger),
       hooks_(std::move(hooks)),
-      store_(std::make_unique<SentinelStateStore>(std::move(config_file),
-                                                  fmt::format("sentinel-{}.state", settings.main_port()),
+      store_(std::make_unique<SentinelStateStore>(std::move(config_file), sentinel_state_file(settings),
                                                   hooks_.with_users)),
       sentinel_(Random::from_system(), read_clocks()),
       timer_(loop) {}
@@ -41,22 +41,12 @@ SentinelRunner::~SentinelRunner() {
 }
 
 Result<void> SentinelRunner::read(std::vector<ForeignLine> lines) {
-  using sentinel::Sentinel;
   sentinel_.settings().requirepass = settings_.requirepass;
   std::string notice;
   auto all = store_->read(std::move(lines), notice);
   if (!all) return all.error();
   if (!notice.empty()) log_.warning(notice);
-  lines = std::move(*all);
-  std::stable_sort(lines.begin(), lines.end(), [](const ForeignLine& a, const ForeignLine& b) {
-    return Sentinel::turn_of(a.words) < Sentinel::turn_of(b.words);
-  });
-  for (const ForeignLine& line : lines) {
-    const auto read =
-        sentinel_.read_statement(line.words, [this](const std::string& path) { return can_run(path); });
-    if (!read) return config_error(line.origin, "sentinel " + line.words.front(), read.error().message());
-  }
-  return {};
+  return apply_sentinel_lines(sentinel_, std::move(*all));
 }
 
 Result<void> SentinelRunner::start() {
@@ -67,7 +57,7 @@ Result<void> SentinelRunner::start() {
   return {};
 }
 
-bool SentinelRunner::can_run(const std::string& path) { return ::access(path.c_str(), X_OK) == 0; }
+bool SentinelRunner::can_run(const std::string& path) { return is_executable_script(path); }
 
 void SentinelRunner::tick_later() {
   timer_.expires_after(sentinel_.until_next_tick());

@@ -61,6 +61,26 @@ class OfTheReference(unittest.TestCase):
             code, told = check(redis.address)
             self.assertEqual((1, True), (code, 'library "timed" names os.clock' in told))
 
+    def test_a_library_is_reported_exactly_when_it_fails_in_skein(self):
+        with Server(reference_binary()) as redis, Server() as skein, skein.connect() as client:
+            for body, works in (("return cjson.newer(true)", False), ("local cjson = cjson return 'a'..cjson . newer()", False),
+                                ("redis.setresp(3) return cjson.encode({redis.call('ping'), math.pi, cjson.null})", True),
+                                ("-- os.clock()\n--[=[ ]] os.clock() ]=] return 'it\\'s os.clock' .. [[os.clock]]", True),
+                                ("local server = {os = {name = 1}} return server.os.name", True)):
+                for server in (redis, skein):
+                    server.ask("FUNCTION", "LOAD", "REPLACE", f"#!lua name=app\nredis.register_function('f', function() {body} end)")
+                self.assertEqual(works, not client.request("FCALL", "f", "0").startswith(b"-"), body)
+                code, output = check(redis.address)
+                self.assertEqual(0 if works else 1, code, output)
+
+    def test_a_masteruser_that_cannot_request_a_failover(self):
+        with Server(reference_binary(), cluster_enabled="yes", masteruser="copier") as redis:
+            redis.ask("ACL", "SETUSER", "copier", "on", ">c", "+psync", "+replconf", "+ping")
+            code, output = check(redis.address)
+            self.assertEqual((0, True), (code, 'masteruser "copier" lacks +cluster|failover' in output))
+            redis.ask("ACL", "SETUSER", "copier", "+cluster|failover")
+            self.assertNotIn("masteruser", check(redis.address)[1])
+
     def test_a_sentinels_file_is_judged_as_one(self):
         sentinel = Server(reference_binary())
         self.addCleanup(sentinel.stop)
@@ -98,16 +118,16 @@ class AsItComes:
 
 class InUse(unittest.TestCase):
     @needs("redis-8.8")
-    def test_types_commands_settings_and_users_of_redis(self):
+    def test_types_commands_and_settings_of_redis(self):
         with release("redis-8.8").server(maxmemory_policy="allkeys-lrm") as server, server.connect() as client:
             client.ask("MSET", *(word for number in range(3000) for word in (f"k{number}", "v")))
             client.ask("ARSET", "array", "0", "v")
-            client.ask("ACL", "SETUSER", "ann", "+xnack")
+            client.ask("XDELEX", "jobs", "IDS", "1", "1-1")
             client.ask("SELECT", "3")
             client.ask("VADD", "vectors", "VALUES", "2", "1", "1", "one")
             code, told = check(server.address)
         self.assertEqual(1, code)
-        for line in ('1 keys of type "array", such as "array"', '1 keys of type "vectorset", such as "vectors"', "+xnack",
+        for line in ('1 keys of type "array", such as "array"', '1 keys of type "vectorset", such as "vectors"', 'command "xdelex"',
                      'command "arset", with 1 calls', 'setting maxmemory-policy "allkeys-lrm"'):
             self.assertIn(line, told)
 
@@ -115,6 +135,14 @@ class InUse(unittest.TestCase):
     def test_databases_in_a_cluster_of_valkey(self):
         with release("valkey-9.1").server(cluster_enabled="yes", cluster_databases=4) as server:
             self.assertIn('setting cluster-databases "4"', check(server.address)[1])
+            server.ask("ACL", "SETUSER", "ann", "db=1")
+            self.assertIn("users: ACL LIST:1", check(server.address)[1])
+
+    @needs("valkey-9.1")
+    def test_a_library_that_does_not_load(self):
+        with release("valkey-9.1").server() as server:
+            server.ask("FUNCTION", "LOAD", "#!lua name=app\nlocal v = redis.VALKEY_VERSION_NUM + 1 redis.register_function('f', function() end)")
+            self.assertIn('library "app" does not load in Skein', check(server.address)[1])
 
 
 class LaterCommands(unittest.TestCase):
@@ -132,8 +160,6 @@ class AllCommands:
     def test_are_here_or_known_as_later_ones(self):
         with self.release.server() as server, Server() as skein, skein.connect() as client:
             names = {name.lower() for name in texts(server.ask("COMMAND", "LIST"))} - set(texts(client.ask("COMMAND", "LIST")))
-            # Primaries send these to their replicas.
-            names -= {"cluster|syncslots", "cluster|flushslot", "trimslots"}
             self.assertEqual([], [name for name in names if b"Skein does not have" not in client.request(*name.split("|"))])
 
 

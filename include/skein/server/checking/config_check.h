@@ -26,9 +26,10 @@ struct CheckedConfig {
   std::optional<LoadedConfig> loaded;  // without the lines that are wrong; none where that does not help
 };
 // A start ends at the first fault; this goes on behind each line of the file itself. `files` gives the disk
-// as seen from where the start would be.
-[[nodiscard]] CheckedConfig check_config(const CommandLine& command_line,
-                                         const std::optional<std::string>& standard_input,
-                                         const std::function<std::unique_ptr<ConfigFiles>()>& files);
+// as seen from where the start would be. `check_machine` runs on a configuration that is valid in itself.
+[[nodiscard]] CheckedConfig check_config(
+    const CommandLine& command_line, const std::optional<std::string>& standard_input,
+    const std::function<std::unique_ptr<ConfigFiles>()>& files,
+    const std::function<Result<void>(const LoadedConfig&)>& check_machine);
 
 }  // namespace skein

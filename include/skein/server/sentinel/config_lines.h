@@ -1,0 +1,22 @@
+// Applies the `sentinel` lines of a configuration, for a start and for --check-config.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <skein/config/parse.h>
+#include <skein/sentinel/sentinel.h>
+
+namespace skein {
+
+[[nodiscard]] bool is_executable_script(const std::string& path);
+// Returns the name of the file in `dir` that holds the state while the configuration file is not writable.
+[[nodiscard]] std::string sentinel_state_file(const Settings& settings);
+
+// The lines may be in any order. The error names the line.
+[[nodiscard]] Result<void> apply_sentinel_lines(sentinel::Sentinel& target, std::vector<ForeignLine> lines);
+
+// Checks the lines, and that the state could be saved. Requires the working directory to be `dir`.
+[[nodiscard]] Result<void> check_sentinel_start(const LoadedConfig& loaded, const std::string& config_file);
+
+}  // namespace skein

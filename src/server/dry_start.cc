@@ -1,0 +1,67 @@
+#include "dry_start.h"
+
+#include <filesystem>
+
+#include <skein/config/command_line.h>
+#include <skein/disk/writable.h>
+#include <skein/net/listeners.h>
+#include <skein/server/cluster/start_check.h>
+#include <skein/server/sentinel/config_lines.h>
+
+#include "config_files.h"
+#include "listen_settings.h"
+#include "node/certificates.h"
+
+namespace skein {
+
+namespace {
+
+Result<void> check_client_listeners(const Settings& settings) {
+  auto checked = check_listen_settings(settings);
+  if (checked) checked = Listeners::check_tcp(settings.bind, settings.port);
+  if (checked) checked = Listeners::check_tcp(settings.bind, settings.tls_port);
+  if (!checked || settings.unixsocket.empty()) return checked;
+  if (auto usable = Listeners::check_unix(settings.unixsocket); !usable) return usable;
+  checked = check_creatable(settings.unixsocket);
+  return checked ? checked : checked.error().within("unixsocket " + settings.unixsocket);
+}
+
+Result<void> check_aof_directory(const Settings& settings) {
+  std::error_code unseen;
+  if (!settings.appendonly || std::filesystem::is_directory(settings.appenddirname, unseen)) return {};
+  const auto made = std::filesystem::exists(settings.appenddirname, unseen)
+                        ? Error("Not a directory")
+                        : check_creatable(settings.appenddirname);
+  return made ? made : made.error().within("appenddirname " + settings.appenddirname);
+}
+
+}  // namespace
+
+Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_line,
+                       const std::string& start_directory) {
+  const Settings& settings = loaded.config.settings();
+  if (auto entered = DiskConfigFiles().enter_directory(settings.dir); !entered)
+    return entered.error().within(settings.dir);
+  if (!settings.logfile.empty()) {
+    if (auto writable = check_writable(settings.logfile); !writable)
+      return writable.error().within("logfile " + settings.logfile);
+  }
+  if (settings.uses_tls()) {
+    if (auto certificates = read_certificates(settings); !certificates) return certificates.error();
+  }
+  auto checked = check_client_listeners(settings);
+  if (checked && settings.cluster_enabled) checked = check_cluster_start(settings);
+  if (checked && command_line.sentinel) {
+    if (command_line.config_file.empty()) return Error("Sentinel needs config file on disk to save state");
+    checked = check_sentinel_start(loaded, std::filesystem::path(start_directory) / command_line.config_file);
+  }
+  return checked ? check_aof_directory(settings) : checked;
+}
+
+Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings) {
+  Certificates::Found found = Certificates::look(tls_options(settings), {});
+  if (found.context == nullptr) return Error(found.trouble);
+  return std::move(found.context);
+}
+
+}  // namespace skein
