@@ -78,7 +78,12 @@ void ReplicationLog::close() {
 void ReplicationLog::restart(ReplOffset at) {
   SKEIN_ASSERT(readers_.empty());
   blocks_.clear();
-  end_ = opened_at_ = at;
+  end_ = opened_at_ = latest_start_ = no_writes_from_ = no_writes_until_ = at;
+}
+
+void ReplicationLog::note_no_writes(ReplOffset begin, ReplOffset end) {
+  if (begin != no_writes_until_) no_writes_from_ = begin;
+  no_writes_until_ = end;
 }
 
 void ReplicationLog::set_backlog(std::size_t bytes) {
@@ -93,6 +98,7 @@ ReplOffset ReplicationLog::backlog_start() const {
 
 ReplicationLog::Reader ReplicationLog::read_from(ReplOffset at) {
   SKEIN_ASSERT(at == end_ || holds(at));
+  latest_start_ = std::max(latest_start_, at);
   return Reader(*this, at);
 }
 

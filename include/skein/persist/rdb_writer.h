@@ -37,6 +37,9 @@ struct RdbFacts {
     ReplOffset former_until{};
   };
   std::optional<Replication> replication;
+  // Set instead for an AOF that has commands after its last checksum record. Their length gives the offset,
+  // which is good for comparing data with a replica's, but is not trusted for a partial resync.
+  std::optional<Replication> unsealed_end;
   std::vector<std::string> functions;  // libraries' code, kept as it came
   bool aof_base = false;
 };

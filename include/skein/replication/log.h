@@ -34,6 +34,8 @@ class ReplicationLog {
     void pieces(std::size_t limit, std::vector<std::string_view>& into) const;
     // Moves the reader on by the `bytes` that it has taken.
     void advance(std::size_t bytes);
+    // Returns the highest offset at which any reader of this log has started.
+    [[nodiscard]] ReplOffset latest_start() const { return log_->latest_start_; }
 
    private:
     friend class ReplicationLog;
@@ -74,6 +76,11 @@ class ReplicationLog {
   void note_asides_in(LogAsides* asides) { asides_ = asides; }
   [[nodiscard]] LogAsides* asides() const { return asides_; }
 
+  // Records that the stream changes no data between these offsets. Ranges must be given in order.
+  void note_no_writes(ReplOffset begin, ReplOffset end);
+  // Returns an offset after which the stream is known to have no writes.
+  [[nodiscard]] ReplOffset last_write() const { return no_writes_until_ == end_ ? no_writes_from_ : end_; }
+
   void append(std::string_view bytes);
   // Room in the block that is being filled, for a caller that can write there at once; null when it has less.
   // Bytes written there are in the log once `grow` has been told of them.
@@ -110,6 +117,9 @@ class ReplicationLog {
   bool open_ = false;
   ReplOffset end_;
   ReplOffset opened_at_;  // nothing before it is in the backlog
+  ReplOffset latest_start_;
+  ReplOffset no_writes_from_;
+  ReplOffset no_writes_until_;
   std::deque<Block> blocks_;
   std::vector<Reader*> readers_;
   LogAsides* asides_ = nullptr;

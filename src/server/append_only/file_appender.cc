@@ -44,9 +44,26 @@ void FileAppender::begin(Source from, std::unique_ptr<Increment> file, bool wait
   owner_.on_kept(told_kept_);
 }
 
-void FileAppender::take_file(std::unique_ptr<Increment> file) {
+// A cluster's primary that restarts compares the offset of its AOF with the last write of its replicas.
+void FileAppender::use_file(std::unique_ptr<Increment> file) {
   file_ = std::move(file);
   size_ = file_->size();
+  if (parts_.settings.cluster_enabled) file_->keep_offset_exact();
+}
+
+// A replica that has just synced does not know where the last write before its starting offset was. If the
+// AOF ended before that offset, the replica would seem to be ahead, though only pings lie between the two.
+void FileAppender::record_replica_start() {
+  const auto recorded = file_->end_offset();
+  if (!parts_.settings.cluster_enabled || !recorded ||
+      *recorded >= std::min(stream_->latest_start(), written_))
+    return;
+  if (auto written = file_->record_position({history_->id, written_}); !written) return fail(written.error());
+  size_ = file_->size();
+}
+
+void FileAppender::take_file(std::unique_ptr<Increment> file) {
+  use_file(std::move(file));
   begins_at_ = written_ = stream_->at();
   base_end_ = synced_ = {};
 }
@@ -256,10 +273,7 @@ void FileAppender::take_outcome(FileJob& job) {
 void FileAppender::take_made(FileJob& job) {
   Result<void> outcome = job.synced;
   if (outcome && !job.made) outcome = job.made.error();
-  if (outcome) {
-    file_ = std::move(*job.made);
-    size_ = file_->size();
-  }
+  if (outcome) use_file(std::move(*job.made));
   job.on_made(std::move(outcome));
 }
 
@@ -359,6 +373,7 @@ void FileAppender::on_cron(MonoTime now, bool may_sync) {
     judge_guard();
   }
   if (is_at_work()) return;
+  if (trouble_.empty()) record_replica_start();
   if (!trouble_.empty()) return try_again(now);
   const bool syncs = is_always() || (may_sync && parts_.settings.appendfsync != AppendFsync::kNo);
   const bool is_done = file_->is_sealed() && (!syncs || synced_ == written_);

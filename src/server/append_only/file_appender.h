@@ -142,6 +142,8 @@ class FileAppender final : public FileGuard {
   void take_made(FileJob& job);
   void note_written(ReplOffset end);
   void note_safe();
+  void use_file(std::unique_ptr<Increment> file);
+  void record_replica_start();
   void take_file(std::unique_ptr<Increment> file);
   void fail(const Error& error);
   void try_again(MonoTime now);

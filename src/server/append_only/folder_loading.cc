@@ -176,6 +176,19 @@ Error FolderLoading::refuse_file(const File& file, std::string_view why) const {
           : ""));
 }
 
+namespace {
+
+// In cluster mode the bytes after the last checksum record are those of the replication stream (increment.h).
+std::optional<RdbFacts::Replication> find_unsealed_end(const append_only::LogReader& reader) {
+  const auto& seal = reader.last_seal();
+  const auto id = seal ? ReplicationId::parse(seal->replid) : std::nullopt;
+  if (!id || reader.whole_until() < reader.block_begin()) return std::nullopt;
+  const auto tail = static_cast<std::int64_t>(reader.whole_until() - reader.block_begin());
+  return RdbFacts::Replication{.id = *id, .offset = seal->offset + tail};
+}
+
+}  // namespace
+
 Result<void> FolderLoading::end_file() {
   const File& file = files_[next_];
   const append_only::LogReader& reader = replay_->file().reader();
@@ -205,6 +218,7 @@ Result<void> FolderLoading::end_file() {
   note_edits(file, reader.edits());
   if (file.size == file.at) return {};
   facts_.replication.reset();
+  facts_.unsealed_end = find_unsealed_end(reader);
   if (whole == file.size) take_history(reader);
   return {};
 }
@@ -268,6 +282,7 @@ void FolderLoading::end(Result<void> outcome) {
   }
   // A part of a data set stands nowhere in its history.
   if (!is_whole_) facts_.replication.reset();
+  if (!is_whole_ || begins_history || facts_.replication) facts_.unsealed_end.reset();
   const auto done = std::exchange(done_, {});
   done({.outcome = std::move(outcome),
         .facts = std::move(facts_),

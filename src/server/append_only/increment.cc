@@ -39,10 +39,14 @@ Result<void> Increment::write(std::vector<std::string_view>& pieces, const Stand
     pieces.insert(pieces.begin(), {begin_, select_});
     block.add(select_);
   }
+  std::int64_t length = 0;
   for (const std::string_view piece : std::span(pieces).subspan(in_front)) {
+    length += static_cast<std::int64_t>(piece.size());
     block.add(piece);
     seals = seals || may_look_lost(piece);
   }
+  const bool is_exact = end_offset_ && *end_offset_ + length == end.offset;
+  seals = seals || (keeps_offset_exact_ && length > 0 && !is_exact);
   std::string seal;
   if (seals) {
     seal = block.seal(secret_, end.id.view(), end.offset, synced_.load());
@@ -54,16 +58,22 @@ Result<void> Increment::write(std::vector<std::string_view>& pieces, const Stand
   if (!written) return written;
   block_ = block;
   is_sealed_ = seals;
+  if (seals || length > 0) end_offset_ = end.offset;
   has_begun_ = true;
   return {};
 }
 
-Result<void> Increment::close(const Stand& end) {
+Result<void> Increment::record_position(const Stand& end) {
   std::vector<std::string_view> nothing;
   if (auto written = write(nothing, end, true); !written) return written;
   // Should anything follow after all, it says so first.
   has_begun_ = false;
   select_.clear();
+  return {};
+}
+
+Result<void> Increment::close(const Stand& end) {
+  if (auto written = record_position(end); !written) return written;
   return sync(size());
 }
 

@@ -35,6 +35,13 @@ class Increment {
   Result<void> write(std::vector<std::string_view>& pieces, const Stand& end, bool seals);
   // All of it is on the disk: says so at its end, so that what is wrong there later is damage.
   Result<void> close(const Stand& end);
+  // From now on a write is also sealed if its length differs from that of the stream it covers, as when pings
+  // are left out. After a crash the last seal and the length of what follows it then give the exact offset.
+  void keep_offset_exact() { keeps_offset_exact_ = true; }
+  // Returns the stream offset at the end of the last write, or nullopt before the first.
+  [[nodiscard]] std::optional<ReplOffset> end_offset() const { return end_offset_; }
+  // Writes a seal with this position, even if there are no new commands.
+  Result<void> record_position(const Stand& end);
   [[nodiscard]] bool is_sealed() const { return is_sealed_; }
   // After an error it is not to be written any more. May run beside `write`: `size` is what was written
   // before.
@@ -51,6 +58,8 @@ class Increment {
   bool has_begun_ = false;
   std::atomic<std::uint64_t> synced_{0};
   bool is_sealed_ = false;
+  bool keeps_offset_exact_ = false;
+  std::optional<ReplOffset> end_offset_;
 };
 
 }  // namespace skein

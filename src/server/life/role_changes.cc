@@ -33,7 +33,7 @@ void RoleChanges::begin() {
 // A cluster's primary whose data are gone, or older than its replicas', must not make them copy that.
 void RoleChanges::hold_back_without_newest_data() {
   if (!parts_.role.is_in_cluster()) return;
-  const auto& loaded = parts_.replication.history().former;
+  const auto& loaded = parts_.replication.loaded_position();
   if (parts_.keyspace.total_keys() == 0) {
     parts_.role.cluster().node().hold_back_without_data(read_clocks());
   } else if (loaded) {

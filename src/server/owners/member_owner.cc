@@ -81,7 +81,9 @@ DataFacts MemberOwner::data_facts() const {
                   .is_whole = !parts_.loading.shuts_gate() && !parts_.replication.is_data_lost(),
                   .replicas_in_sync = parts_.replication.replicas_in_sync(parts_.front.facts.now),
                   .replicas_copying = parts_.replication.replicas_copying(),
-                  .disk_fails = parts_.front.gates.shuts(gate::kDisk)};
+                  .disk_fails = parts_.front.gates.shuts(gate::kDisk),
+                  .lacks_writes = parts_.replication.lacks_writes(),
+                  .last_write = parts_.replication.last_write()};
   // Data without a place in a history (still being loaded, or from a dump that names none) is more
   // than no data: a primary that has lost its own must not take this replica for an empty one.
   const bool has_place = facts.offset != ReplOffset{} || facts.primary_link_up;
@@ -93,7 +95,7 @@ DataFacts MemberOwner::data_facts() const {
 }
 
 bool MemberOwner::goes_on_after(const DataPlace& place) const {
-  return parts_.replication.offset() > place.offset &&
+  return parts_.replication.last_write() > place.offset &&
          parts_.replication.history().includes(place.history, place.offset);
 }
 

@@ -72,6 +72,8 @@ void Replication::start() {
 }
 
 void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
+  if (const auto& end = facts.replication ? facts.replication : facts.unsealed_end; end && !as_replica)
+    loaded_position_ = {end->id, end->offset};
   if (!facts.replication) return;
   const auto& stood = *facts.replication;
   log_.restart(stood.offset);

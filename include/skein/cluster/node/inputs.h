@@ -62,6 +62,9 @@ struct DataFacts {
   std::optional<std::size_t> replicas_in_sync = std::nullopt;
   std::size_t replicas_copying = 0;  // of a primary: whose full sync is under way
   bool disk_fails = false;           // so that writes are refused, or would be as a primary
+  bool lacks_writes = false;         // of a replica: it has skipped writes of its primary that failed here
+  // The offset after the last write: the rest of the stream is pings and messages. Unset means `offset`.
+  std::optional<ReplOffset> last_write = std::nullopt;
 };
 
 // How far a replica has acknowledged this primary's stream: newer than what its packets say. 0: it is

@@ -109,6 +109,8 @@ class PrimaryLink {
   [[nodiscard]] milliseconds silence() const;
   // The old data went for a new set that could not be loaded.
   [[nodiscard]] bool is_data_lost() const;
+  // Returns whether writes of the primary have failed here and were skipped.
+  [[nodiscard]] bool lacks_writes() const;
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const;

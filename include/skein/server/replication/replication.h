@@ -129,6 +129,10 @@ class Replication final : public ReplicationActions,
   ReplOffset ask_for_last_acknowledgements();
   [[nodiscard]] bool has_enough_replicas(Now now) const;
   [[nodiscard]] ReplOffset offset() const { return log_.end(); }
+  [[nodiscard]] ReplOffset last_write() const { return log_.last_write(); }
+  [[nodiscard]] bool lacks_writes() const { return link_.lacks_writes(); }
+  // The position in the stream that the data of a primary had reached when they were loaded at startup.
+  [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
   // The history and the offset, as a snapshot records them.
   [[nodiscard]] std::optional<RdbFacts::Replication> facts_for_snapshot() const;
 
@@ -164,6 +168,7 @@ class Replication final : public ReplicationActions,
   PrimaryLink link_;
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
+  std::optional<History::Former> loaded_position_;
   Handover handover_;
   Rate input_rate_;
   Rate output_rate_;

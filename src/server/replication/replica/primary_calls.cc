@@ -125,7 +125,7 @@ bool PrimaryCalls::gather() {
         // Asides are noted in their order, so the batch runs first and this request is parsed again.
         if (!batch_.empty()) return has_work_ = true;
         batch_begins_at_ = parsed_ + parser_.consumed();
-        if (parts_.log.asides() != nullptr) note_aside(parsed_, batch_begins_at_);
+        note_aside(parsed_, batch_begins_at_);
       }
     } else if (input.substr(0, parser_.consumed()).find_first_not_of("\r\n") != std::string_view::npos) {
       // An empty array: passed over it would count in the offset.
@@ -148,7 +148,7 @@ bool PrimaryCalls::run_batch() {
     batch_.fetch_ahead(i);
     const RequestBatch::Item& item = batch_[i];
     session_->last_command = item.request.command;
-    if (item.request.command->traits.is_for_replicas && parts_.log.asides() != nullptr) [[unlikely]]
+    if (item.request.command->traits.is_for_replicas) [[unlikely]]
       note_aside(i == 0 ? batch_begins_at_ : batch_[i - 1].end, item.end);
     if (!told_of_producers_ && names_producer(item.request)) [[unlikely]]
       tell_of_producers();
@@ -218,6 +218,7 @@ void PrimaryCalls::note_executed() {
   while (!asides_.empty() && asides_.front().second <= end) {
     if (parts_.log.asides() != nullptr)
       parts_.log.asides()->add(asides_.front().first, asides_.front().second);
+    parts_.log.note_no_writes(asides_.front().first, asides_.front().second);
     asides_.pop_front();
   }
   parts_.log.append({bytes_.get() + logged_, executed_ - logged_});

@@ -36,6 +36,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   void keep_alive(MonoTime now);
   void apply_settings();
   [[nodiscard]] milliseconds silence(MonoTime now) const;
+  [[nodiscard]] bool lacks_writes() const { return stream_.lacking_writes() > 0; }
   [[nodiscard]] bool is_data_lost() const { return data_lost_; }
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   void select_db(int db);

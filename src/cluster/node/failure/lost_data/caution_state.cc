@@ -61,7 +61,8 @@ std::optional<HeldData> CautionState::answer_about_data(const Arrival& arrival) 
   if (!place || !arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
   HeldData held = own_held_data();
   const milliseconds silence = data_age_.at(shared_.last_tick);
-  const bool followed_to_the_end = silence != milliseconds::max() && data_.offset > place->offset &&
+  const bool followed_to_the_end = silence != milliseconds::max() &&
+                                   data_.last_write.value_or(data_.offset) > place->offset &&
                                    silence - place->running <= settings_.node_timeout + kLongestAbsence;
   held.is_ahead = held.is_whole && held.keys > 0 && (followed_to_the_end || keys_.go_on_after(*place));
   return held;
