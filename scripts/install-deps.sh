@@ -19,7 +19,7 @@ case ${1:-all} in
   all)
     packages+=(
       ccache clang clang-format clang-tidy libclang-rt-14-dev libgtest-dev libgmock-dev libbenchmark-dev
-      redis-server redis-sentinel git iproute2 openssl procps python3 python3-redis util-linux pyflakes3 shellcheck
+      redis-server redis-sentinel git iproute2 iptables openssl procps python3 python3-redis util-linux pyflakes3 shellcheck
       build-essential debhelper lintian python3-yaml tcl tcl-tls
     )
     # By command: a node or npm that did not come from Debian does as well.

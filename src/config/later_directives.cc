@@ -56,7 +56,6 @@ constexpr LaterDirective kLater[] = {
     tuning("array-sparse-kmin", "Redis 8.8", "5"),
     tuning("slowlog-entry-max-argc", "Redis 8.8", "32"),
     tuning("slowlog-entry-max-string-len", "Redis 8.8", "128"),
-    tuning("availability-zone", "Valkey 8.1", ""),
     feature("cluster-announce-client-ipv4", "Valkey 8.1", "", kOneAddress),
     feature("cluster-announce-client-ipv6", "Valkey 8.1", "", kOneAddress),
     tuning("cluster-blacklist-ttl", "Valkey 8.1", "60"),

@@ -10,6 +10,7 @@ namespace skein {
 inline constexpr std::string_view kDisklessLoadWords[] = {"disabled", "on-empty-db", "swapdb"};
 inline constexpr std::string_view kPropagationWords[] = {"ignore", "panic", "panic-on-replicas"};
 inline constexpr std::string_view kEndpointWords[] = {"ip", "hostname", "unknown-endpoint"};
+inline constexpr std::string_view kFailbackWords[] = {"no", "restart", "yes"};
 inline constexpr std::string_view kTlsAuthWords[] = {"no", "yes", "optional"};
 inline constexpr std::string_view kSecretModeWords[] = {"accept", "require"};
 
@@ -127,6 +128,13 @@ inline constexpr std::array kClusterRows{
     boolean<&S::cluster_handover_on_shutdown>("cluster-handover-on-shutdown", "yes")
         .acts()
         .noted("not redis's: a primary that ends lets a replica in sync take over first"),
+    choice<&S::cluster_failback>("cluster-failback", "restart", kFailbackWords)
+        .acts()
+        .noted(
+            "not redis's: this replica takes over if that evens out the primaries across hosts; restart: only the role that it gave up at its own shutdown"),
+    text<&S::availability_zone>("availability-zone", "")
+        .acts()
+        .noted("Valkey's: nodes of one zone count as one host for cluster-failback and CLUSTER DOCTOR"),
     boolean<&S::notify_cluster_wide>("notify-cluster-wide", "no")
         .acts()
         .noted("not redis's: what notify-keyspace-events tells is heard on each node of the cluster"),

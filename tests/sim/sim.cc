@@ -109,7 +109,10 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.mark_packets = shape.marks_packets;
   settings.replica_no_failover = !shape.elections;
   settings.wish = shape.wish;
+  settings.failback = shape.failback;
   for (std::uint32_t i = 0; i < shape.nodes(); ++i) {
+    if (shape.zones > 0)
+      settings.availability_zone = std::to_string((i % shape.primaries + i / shape.primaries) % shape.zones);
     HostClocks clocks;
     clocks.up_before = draw_between(random_, 1s, 1000h);
     // Crystals differ by some fifty parts in a million.

@@ -50,6 +50,9 @@ struct ClusterShape {
   bool gives_epochs = true;  // SET-CONFIG-EPOCH, as redis-cli does; else the clash rule has work
   bool marks_packets = true;
   forming::Wish wish{};
+  // With zones, primary i is in zone i, and its replicas are in the zones after that one.
+  std::uint32_t zones = 0;
+  FailbackMode failback = FailbackMode::kRestart;
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
 };

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <skein/base/endpoint_type.h>
+#include <skein/base/failback_mode.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/server_address.h>
 #include <skein/base/time.h>
@@ -301,6 +302,8 @@ struct ClusterSettings {
   bool cluster_allow_pubsubshard_when_down{};
   bool cluster_allow_replica_migration{};
   int cluster_migration_barrier{};
+  FailbackMode cluster_failback{};
+  std::string availability_zone;
   bool cluster_replica_no_failover{};
   int cluster_replica_validity_factor{};
   std::uint64_t cluster_link_sendbuf_limit{};

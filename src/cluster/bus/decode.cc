@@ -114,6 +114,16 @@ bool are_open_slots_sound(std::string_view value) {
   return true;
 }
 
+std::optional<Placement> decode_placement(std::string_view value) {
+  if (value.size() < sizeof(wire::Placement)) return std::nullopt;
+  const auto& head = wire::view<wire::Placement>(value);
+  const std::string_view zone = value.substr(sizeof(head), wire::number(head.zone_length));
+  if (zone.size() != wire::number(head.zone_length)) return std::nullopt;
+  const auto mode = static_cast<FailbackMode>(wire::number(head.failback));
+  // A mode of a later version counts as none.
+  return Placement{mode <= FailbackMode::kYes ? mode : FailbackMode::kNo, zone};
+}
+
 std::optional<Doubts> decode_doubts(std::string_view value) {
   if (value.size() < sizeof(wire::Doubts)) return std::nullopt;
   const auto& head = wire::view<wire::Doubts>(value);
@@ -178,6 +188,9 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     auto doubts = decode_doubts(value);
     if (!doubts) return false;
     packet.doubts = std::move(*doubts);
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kPlacement)) {
+    packet.placement = decode_placement(value);
+    return packet.placement.has_value();
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kForming)) {
     packet.forming = value.substr(0, value.find('\0'));
   }
@@ -330,6 +343,7 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   const auto own_flags = static_cast<std::uint8_t>(packet.marked ? header.own_flags[0] : 0);
   packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
   packet.port_is_tls = (own_flags & wire::kPortIsTls) != 0;
+  packet.answers_ping = (own_flags & wire::kAnswersPing) != 0;
   packet.disk_fails = (own_flags & wire::kDiskFails) != 0;
   if (packet.marked ? !is_checksum_right(bytes, header) : has_damaged_mark(header))
     return PacketFault::kChecksum;

@@ -49,9 +49,9 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   if (from.forced) flags |= wire::kForceAck;
   if (from.understands_extensions) flags |= wire::kExtensionData;
   header.message_flags[0] = static_cast<char>(flags);
-  header.own_flags[0] =
-      static_cast<char>((from.hears_key_events ? wire::kHearsKeyEvents : 0) |
-                        (from.disk_fails ? wire::kDiskFails : 0) | (from.port_is_tls ? wire::kPortIsTls : 0));
+  header.own_flags[0] = static_cast<char>(
+      (from.hears_key_events ? wire::kHearsKeyEvents : 0) | (from.disk_fails ? wire::kDiskFails : 0) |
+      (from.port_is_tls ? wire::kPortIsTls : 0) | (from.answers_ping ? wire::kAnswersPing : 0));
   return bytes;
 }
 
@@ -146,6 +146,16 @@ void append_doubts(std::string& bytes, const Doubts& doubts) {
   append_extension(bytes, wire::Extension::kDoubts, value);
 }
 
+void append_placement(std::string& bytes, const Placement& placement) {
+  SKEIN_ASSERT(placement.zone.size() <= Placement::kMaxZone);
+  wire::Placement head{};
+  wire::set_number(head.failback, static_cast<std::uint8_t>(placement.failback));
+  wire::set_number(head.zone_length, placement.zone.size());
+  std::string value;
+  append(value, head);
+  append_extension(bytes, wire::Extension::kPlacement, value.append(placement.zone));
+}
+
 std::size_t append_extensions(std::string& bytes, const Extensions& extensions) {
   std::size_t count = 0;
   if (!extensions.hostname.empty()) {
@@ -167,6 +177,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
   }
   if (!extensions.forming.empty()) {
     append_extension(bytes, wire::Extension::kForming, extensions.forming);
+    ++count;
+  }
+  if (extensions.placement) {
+    append_placement(bytes, *extensions.placement);
     ++count;
   }
   if (extensions.heir_question) {

@@ -157,6 +157,13 @@ struct Doubts {
 };
 static_assert(sizeof(Doubts) == 8);
 
+// Followed by the zone.
+struct Placement {
+  Bytes<1> failback;
+  Bytes<1> zone_length;
+};
+static_assert(sizeof(Placement) == 2);
+
 struct Update {
   Bytes<8> config_epoch;
   Bytes<40> node;
@@ -194,7 +201,8 @@ enum class Extension : std::uint16_t {
   kHeirQuestion = 0x5302,
   kHeirAnswer = 0x5303,
   kDoubts = 0x5306,
-  kForming = 0x5307
+  kForming = 0x5307,
+  kPlacement = 0x5308
 };
 
 // Bits of the first message flag byte.
@@ -211,6 +219,7 @@ inline constexpr std::uint8_t kHearsKeyEvents = 1;
 inline constexpr std::uint8_t kDiskFails = 2;
 inline constexpr std::uint8_t kPortIsTls = 4;
 inline constexpr std::uint8_t kOffersToSign = 8;  // link_guard.h
+inline constexpr std::uint8_t kAnswersPing = 16;
 
 // Bits of Seal's flags.
 inline constexpr std::uint8_t kIsSigned = 1;

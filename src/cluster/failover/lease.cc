@@ -66,21 +66,28 @@ Lease::Row& Lease::row(NodeIndex node) {
   return rows_[node.value];
 }
 
-void Lease::on_ping(NodeIndex node, std::uint64_t link, MonoTime sent) {
+void Lease::on_ping(NodeIndex node, std::uint64_t link, MonoTime sent, LinkDirection direction) {
   Row& at = row(node);
-  if (at.link != link) {
-    at.link = link;
-    at.unanswered = {};
-  }
-  at.unanswered.add(sent);
+  LinkPings& pings = at.links[static_cast<std::size_t>(direction)];
+  if (pings.link != link) pings = {link, {}};
+  pings.unanswered.add(sent);
   at.last_sent = sent;
 }
 
 void Lease::on_answer(NodeIndex node, std::uint64_t link) {
   Row& from = row(node);
-  if (from.link != link || from.unanswered.empty()) return;
-  from.answered = std::max(from.answered, from.unanswered.take());
-  has_news_ = has_news_ || from.votes;
+  for (LinkPings& pings : from.links) {
+    if (pings.link != link || pings.unanswered.empty()) continue;
+    from.answered = std::max(from.answered, pings.unanswered.take());
+    has_news_ = has_news_ || from.votes;
+  }
+}
+
+bool Lease::awaits_answer(NodeIndex node, std::uint64_t link) const {
+  return node.value < rows_.size() &&
+         std::ranges::any_of(rows_[node.value].links, [&](const LinkPings& pings) {
+           return pings.link == link && !pings.unanswered.empty();
+         });
 }
 
 void Lease::on_doubts(NodeIndex node, bool is_unsure, std::vector<NodeIndex> named) {
@@ -304,7 +311,7 @@ void Lease::judge_renewal(const Topology& topology, Epoch current_epoch, MonoTim
 }
 
 bool Lease::responds(const Row& row, MonoTime now) const {
-  return row.unanswered.empty() || now - row.unanswered.oldest() < period_ / kPingsPerTimeout;
+  return row.unanswered().empty() || now - row.unanswered().oldest() < period_ / kPingsPerTimeout;
 }
 
 const std::vector<NodeIndex>& Lease::choose_among_candidates(MonoTime now, milliseconds next_look) {
@@ -326,14 +333,14 @@ const std::vector<NodeIndex>& Lease::choose_among_candidates(MonoTime now, milli
     // Before the lease lapsed is too early; what the link does not carry off needs no more of it.
     const bool due =
         asked.last_sent < fresh_after_ || asked.last_sent + period_ / kPingsPerTimeout <= now + next_look;
-    return !due || asked.unanswered.full();
+    return !due || asked.unanswered().full();
   });
   return candidates_;
 }
 
 bool Lease::is_out_of_step(NodeIndex node, MonoTime heard) const {
   if (node.value >= rows_.size()) return false;
-  const UnansweredPings& unanswered = rows_[node.value].unanswered;
+  const UnansweredPings& unanswered = rows_[node.value].unanswered();
   // One that was lost makes the others look a ping older, a third of the period, which the lease bears.
   return !unanswered.empty() && heard - unanswered.oldest() > period_ / 4;
 }

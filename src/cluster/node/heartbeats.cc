@@ -23,7 +23,7 @@ constexpr milliseconds kLongestSave{500};
 }  // namespace
 
 void Heartbeats::ping(NodeIndex index, Now now) {
-  send_heartbeat(MessageType::kPing, links(index).out, index, now);
+  send_heartbeat(MessageType::kPing, links(index).sending(), index, now);
 }
 
 void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Talk& talk) {
@@ -33,6 +33,10 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now
   std::vector<GossipEntry> gossip;
   gossip.reserve(chosen.size());
   for (const NodeIndex index : chosen) gossip.push_back(gossip_about(index, now));
+
+  // A node that returns learns from this entry that it was marked FAIL, which rules out its failback.
+  if (!to.is_none() && topology_.node(to).has_failed() && std::ranges::find(chosen, to) == chosen.end())
+    gossip.push_back(gossip_about(to, now));
 
   // Redis 7.0 would log each packet that tells what is forgotten.
   const bool understands = !to.is_none() && (health(to).marks_packets || !health(to).shard.is_none());
@@ -45,7 +49,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                 std::span<const GossipEntry> gossip, std::span<const ForgottenNode> forgotten,
                                 Now now, const Talk& talk) {
   if (uses_.caution_state.is_silent()) return ask_as_nobody(type, link, to, now);
-  if (type != MessageType::kPong && !to.is_none()) note_ping(to, now.mono);
+  if (type != MessageType::kPong && !to.is_none()) note_ping(to, link, now.mono);
   // A ping that waits already keeps its time, or silence would never last.
   if (type == MessageType::kPing && !to.is_none() && !health(to).ping_pending())
     health(to).ping_sent = now.mono;
@@ -63,7 +67,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
     header.slots = uses_.open_slots.saved_claims().slots.wire();
   }
   // A pong by the other's link counts as an answer there, also one that no ping has asked for.
-  const bool is_answer = type == MessageType::kPong && link.is_inbound();
+  const bool is_answer = type == MessageType::kPong && (link.is_inbound() || talk.answers_ping);
+  header.answers_ping = is_answer && !link.is_inbound() && settings_.mark_packets;
   // The host name goes to everybody, as with redis 7.0: one without a name of its own never
   // says that it understands extensions, and yet it does.
   auto bytes = encode_heartbeat(header, gossip,
@@ -76,11 +81,18 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                  .heir_answer = talk.answer,
                                  .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
                                  .shard = shard_id_for(to),
-                                 .forming = talk.forming},
+                                 .forming = talk.forming,
+                                 .placement = placement_for(to)},
                                 settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
           : send(link, type, std::move(shared), worth_until(now.mono));
+}
+
+// Only Skein nodes know the extension.
+std::optional<Placement> Heartbeats::placement_for(NodeIndex to) const {
+  if (to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets) return std::nullopt;
+  return Placement{health_.at(kSelf).failback, health_.at(kSelf).zone};
 }
 
 // A member that goes by shard ids, and has started from a nodes.conf without them, leaves a primary out of
@@ -101,9 +113,9 @@ void Heartbeats::ask_as_nobody(MessageType type, LinkId link, NodeIndex to, Now 
   outbox_.push(SendPacket{link, MessageType::kPing, std::move(bytes)});
 }
 
-void Heartbeats::note_ping(NodeIndex to, MonoTime now) {
+void Heartbeats::note_ping(NodeIndex to, LinkId link, MonoTime now) {
   // The ping is made now and may leave later, behind a save. So its time is early, which is the safe side.
-  if (const LinkId link = links(to).out; !link.is_none()) lease_.on_ping(to, link.value(), now);
+  if (!link.is_none()) lease_.on_ping(to, link.value(), now, direction_of(link));
 }
 
 GossipEntry Heartbeats::gossip_about(NodeIndex index, Now now) const {
@@ -124,7 +136,9 @@ void Heartbeats::tell_about(MessageType type, NodeIndex to, std::span<const Node
   std::vector<GossipEntry> gossip;
   gossip.reserve(about.size());
   for (const NodeIndex index : about) gossip.push_back(gossip_about(index, now));
-  send_heartbeat(type, links(to).out, to, gossip, {}, now);
+  // The member takes any PONG on its own link for the answer to a ping, so news go there as a PING.
+  send_heartbeat(links(to).sends_inbound() ? MessageType::kPing : type, links(to).sending(), to, gossip, {},
+                 now);
 }
 
 std::uint32_t Heartbeats::wire_seconds(MonoTime time, Now now) const {
@@ -180,16 +194,16 @@ bool Heartbeats::may_speak_by(LinkId link) const {
 
 void Heartbeats::send_bare(MessageType type, NodeIndex to, MonoTime deadline) {
   auto bytes = encode_bare(own_header(type), settings_.mark_packets);
-  send(links(to).out, type, std::make_shared<const std::string>(std::move(bytes)), deadline);
+  send(links(to).sending(), type, std::make_shared<const std::string>(std::move(bytes)), deadline);
 }
 
 void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now) {
-  if (!links(to).out_is_up) return;
+  if (!links(to).can_send()) return;
   const SlotBitmap slots = topology_.slots_of(about);
   const Node& node = topology_.node(about);
   auto bytes = encode_update(own_header(MessageType::kUpdate), {node.id, node.config_epoch, slots.wire()},
                              settings_.mark_packets);
-  send(links(to).out, MessageType::kUpdate, std::make_shared<const std::string>(std::move(bytes)),
+  send(links(to).sending(), MessageType::kUpdate, std::make_shared<const std::string>(std::move(bytes)),
        worth_until(now));
 }
 
@@ -197,8 +211,8 @@ void Heartbeats::broadcast_fail(NodeIndex failed, MonoTime now) {
   const auto bytes = std::make_shared<const std::string>(
       encode_fail(own_header(MessageType::kFail), topology_.node(failed).id, settings_.mark_packets));
   each_other([&](NodeIndex index) {
-    if (links(index).out_is_up && !topology_.node(index).in_handshake()) {
-      send(links(index).out, MessageType::kFail, bytes, worth_until(now));
+    if (links(index).can_send() && !topology_.node(index).in_handshake()) {
+      send(links(index).sending(), MessageType::kFail, bytes, worth_until(now));
     }
   });
 }
@@ -213,19 +227,18 @@ void Heartbeats::broadcast_pong(Now now) {
       encode_heartbeat(header, {}, {.hostname = self().hostname, .forgotten = {}, .open_slots = open_slots},
                        settings_.mark_packets));
   each_other([&](NodeIndex index) {
-    if (!links(index).out_is_up || topology_.node(index).in_handshake()) return;
+    if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
     const bool knows_less = !open_slots.empty() && !health(index).marks_packets;
-    if (knows_less || uses_.open_slots.shows_open_slots_to(index)) {
-      return send_heartbeat(MessageType::kPong, links(index).out, index, {}, {}, now);
-    }
-    send(links(index).out, MessageType::kPong, bytes, worth_until(now.mono));
+    if (knows_less || links(index).sends_inbound() || uses_.open_slots.shows_open_slots_to(index))
+      return tell_about(MessageType::kPong, index, {}, now);
+    send(links(index).sending(), MessageType::kPong, bytes, worth_until(now.mono));
   });
 }
 
 void Heartbeats::show_open_slots(Now now) {
   each_other([&](NodeIndex index) {
-    if (!uses_.open_slots.shows_open_slots_to(index) || !links(index).out_is_up) return;
-    send_heartbeat(MessageType::kPong, links(index).out, index, {}, {}, now);
+    if (!uses_.open_slots.shows_open_slots_to(index) || !links(index).can_send()) return;
+    tell_about(MessageType::kPong, index, {}, now);
   });
 }
 

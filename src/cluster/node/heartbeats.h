@@ -18,6 +18,7 @@ struct Talk {
   std::optional<HeirAnswer> answer{};
   std::optional<HeldData> held{};  // by which a replica answers where its primary's data end
   std::string forming{};           // the answer to a node that asks its seeds
+  bool answers_ping = false;
 };
 
 class Heartbeats final : public Part {
@@ -54,7 +55,8 @@ class Heartbeats final : public Part {
  private:
   [[nodiscard]] NodeId shard_id_for(NodeIndex to) const;
   void ask_as_nobody(MessageType type, LinkId link, NodeIndex to, Now now);
-  void note_ping(NodeIndex to, MonoTime now);  // for the lease: a PING or MEET leaves by our link
+  void note_ping(NodeIndex to, LinkId link, MonoTime now);  // for the lease: a PING or MEET leaves
+  [[nodiscard]] std::optional<Placement> placement_for(NodeIndex to) const;
   [[nodiscard]] GossipEntry gossip_about(NodeIndex index, Now now) const;
   [[nodiscard]] bool may_speak_by(LinkId link) const;
   [[nodiscard]] MonoTime worth_until(MonoTime now) const;

@@ -44,6 +44,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
   if (saved) resume(*saved, now.mono);
   inquiries.remember_electorate();
   own_address.start();
+  failback.apply_zone();
   settle_input(now);
 }
 
@@ -53,6 +54,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
   epochs.restore(saved);
+  failback.restore(saved.handed_over_to);
   forming.restore(saved.forming, now);
   rows.resume(now);
 }
@@ -60,6 +62,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
 void Member::on_settings(NodeSettings settings, Now now) {
   const NodeSettings before = std::exchange(settings_, std::move(settings));
   own_address.on_settings(before.announce_ip);
+  failback.apply_zone();
   shared_.state_revision = 0;
   settle_input(now);
 }
@@ -76,6 +79,7 @@ void Member::on_tick(Now now) {
   takeovers.run_takeover(now);
   elections.run_election(now);
   migration.follow_orphan(now);
+  failback.on_tick(now);
   caution.watch_caution(now);
   examination.watch_ports(now);
   messages.on_tick(now);
@@ -142,6 +146,7 @@ void Member::settle_input(Now now) {
   following.refresh_replication();
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
   decisions.tell_decisions(now);
+  failback.remember_handover(now.mono);
   outbox_.begin_save(now.mono, [&] {
     open_slots.on_save_begins();
     return unsaved_state(now);
@@ -150,7 +155,7 @@ void Member::settle_input(Now now) {
 
 UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
-                        write_lease.sure_epoch(), forming.memory()},
+                        write_lease.sure_epoch(), forming.memory(), failback.handed_over_to()},
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

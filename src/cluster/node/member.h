@@ -43,6 +43,7 @@
 #include "shown/views.h"
 #include "slots/claims.h"
 #include "slots/epochs.h"
+#include "slots/failback.h"
 #include "slots/following.h"
 #include "slots/open_slots.h"
 #include "slots/owners.h"
@@ -128,6 +129,7 @@ class Member final : private KnowledgeOwner, public Part {
   Takeovers takeovers{owned,
                       {caution, caution_state, decisions, elections, epochs, heartbeats, promotion, roles,
                        takeover, write_lease}};
+  Failback failback{owned, {decisions, heartbeats, takeover, takeovers}};
   Commands commands{owned,
                     {bans, decisions, epochs, following, forming, hearsay, heartbeats, moves, newcomers,
                      owners, removal, roles, rows, views}};

@@ -54,7 +54,21 @@ struct NodeLinks {
   MonoTime out_lost{};                // when `out`, having been up, last broke
   std::vector<ShownSlot> open_slots;  // on their way, as it shows everybody
   MonoTime open_since{};              // when that last changed
+  // Set while the member answers pings on the inbound link only: when `out` stopped delivering them.
+  std::optional<MonoTime> out_failing_since;
+  MonoTime in_probed{};  // when an overdue ping was last repeated on the inbound link
+
+  [[nodiscard]] bool sends_inbound() const { return out_failing_since && !in.is_none(); }
+  // The link for this node's pings, votes and announcements. Pub/Sub messages always use `out`, so that they
+  // stay in order.
+  [[nodiscard]] LinkId sending() const { return sends_inbound() ? in : out; }
+  [[nodiscard]] bool can_send() const { return out_is_up || sends_inbound(); }
+  [[nodiscard]] bool accepts_connections() const { return out_is_up && !out_failing_since; }
 };
+
+[[nodiscard]] inline LinkDirection direction_of(LinkId link) {
+  return link.is_inbound() ? LinkDirection::kInbound : LinkDirection::kOutbound;
+}
 
 // A packet of a member, as the handlers see it.
 struct Arrival {
@@ -65,6 +79,8 @@ struct Arrival {
   bool sender_is_settled = false;  // known, and past its handshake
   Now now;
 
+  // The member that sent this PONG. `sender` is still none for the one that completes a handshake.
+  [[nodiscard]] NodeIndex responder() const { return link_node.is_none() ? sender : link_node; }
   // The address that the sender announces, or else calls from.
   // Only a Skein says of which kind its base port is; that of others is of the kind of the bus.
   [[nodiscard]] NodeAddress sender_address(const NodeSettings& settings) const {
@@ -109,9 +125,8 @@ struct Knowledge {
   std::uint64_t state_revision = 0;  // of the topology when the state was last judged; 0: judge it again
   bool has_served = false;           // the state was ok before
   MonoTime started{};
-  MonoTime restarted{};      // of a member that has lived before
-  MonoTime promoted{};       // of a replica that has taken over
-  bool was_elected = false;  // a majority stands behind this primary
+  MonoTime restarted{};  // of a member that has lived before
+  MonoTime promoted{};   // of a replica that has taken over
   struct Replaced {
     NodeId id;
     Epoch epoch;

@@ -119,6 +119,11 @@ bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {
 }
 MonoTime ClusterNode::write_lease_end() const { return member_->write_lease.write_lease_end(); }
 LeaseFigures ClusterNode::lease_figures() const { return member_->knowledge().lease.figures(); }
+std::string_view ClusterNode::failback_state() const { return member_->failback.state_name(); }
+std::size_t ClusterNode::count_inbound_only_peers() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(member_->knowledge().links, &member::NodeLinks::sends_inbound));
+}
 std::uint64_t ClusterNode::lease_renewals() const { return member_->knowledge().lease.renewals(); }
 bool ClusterNode::is_holding_back() const { return member_->caution_state.is_holding_back(); }
 bool ClusterNode::gives_data_to_primary() const { return member_->caution_state.gives_data_to_primary(); }

@@ -55,6 +55,17 @@ constexpr seconds kBetweenLeaps{1};
 // A packet without the mark is a damaged one where marked ones came by the same link, unless it goes on so.
 constexpr std::uint8_t kUnmarkedUntilBelieved = 3;
 
+// A PONG may be a broadcast, which carries no placement. A PING without one is from a program that does not
+// fail back, or from a Skein node that has just started.
+void learn_placement(NodeHealth& sender, const Packet& heartbeat) {
+  if (heartbeat.placement) {
+    sender.failback = heartbeat.placement->failback;
+    sender.zone = heartbeat.placement->zone;
+  } else if (heartbeat.type == MessageType::kPing) {
+    sender.failback = FailbackMode::kNo;
+  }
+}
+
 }  // namespace
 
 void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now now) {
@@ -177,7 +188,7 @@ void Packets::learn_epochs(const Arrival& arrival) {
 void Packets::on_vote_request(const Arrival& arrival) {
   uses_.takeover.on_asked(arrival.sender);
   // A vote that cannot be sent would be spent for nothing.
-  if (!links(arrival.sender).out_is_up || uses_.caution_state.is_silent()) return;
+  if (!is_reachable_candidate(shared_, arrival.sender) || uses_.caution_state.is_silent()) return;
   const bool is_primary = arrival.packet.replica_of.is_none() && topology_.node(arrival.sender).is_primary();
   is_primary ? uses_.confirmations.on_confirmation_request(arrival) : uses_.votes.on_vote_request(arrival);
 }
@@ -186,7 +197,7 @@ void Packets::on_heartbeat(Arrival& arrival) {
   const Packet& packet = arrival.packet;
   if (uses_.confirmations.is_overruled(arrival)) return;
   if (packet.type != MessageType::kPong) {
-    uses_.own_address.learn_own_ip(arrival);
+    if (arrival.origin.link.is_inbound()) uses_.own_address.learn_own_ip(arrival);
     if (packet.type == MessageType::kMeet && arrival.sender.is_none())
       uses_.newcomers.start_handshake_with_sender(arrival);
     if (arrival.sender.is_none()) uses_.forgetting.learn_again(arrival);
@@ -194,7 +205,8 @@ void Packets::on_heartbeat(Arrival& arrival) {
                                     arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
                                     {.answer = uses_.inquiries.answer_to(arrival),
                                      .held = uses_.caution_state.answer_about_data(arrival),
-                                     .forming = uses_.forming.answer_to(arrival)});
+                                     .forming = uses_.forming.answer_to(arrival),
+                                     .answers_ping = true});
   }
   if (!arrival.link_node.is_none() && !on_answer_by_own_link(arrival)) return;
   uses_.spare_search.on_heartbeat(arrival);
@@ -203,7 +215,7 @@ void Packets::on_heartbeat(Arrival& arrival) {
     uses_.rows.set_no_failover(arrival.sender, packet.flags.has(NodeFlag::kNoFailover));
     if (packet.type == MessageType::kPing) uses_.addresses.update_address(arrival);
   }
-  if (!arrival.link_node.is_none() && packet.type == MessageType::kPong) {
+  if (uses_.watch.is_answer(arrival)) {
     uses_.write_lease.note_answer(arrival);
     uses_.open_votes.on_answer(arrival);
     uses_.inquiries.on_answer(arrival);
@@ -212,10 +224,13 @@ void Packets::on_heartbeat(Arrival& arrival) {
   if (!arrival.sender_is_settled) return;
   health(arrival.sender).shard = packet.shard;
   health(arrival.sender).is_valkey = packet.is_of_valkey;
+  learn_placement(health(arrival.sender), packet);
   uses_.caution.learn_held_data(arrival);
   packet.paused ? uses_.takeovers.on_paused_primary(arrival) : uses_.takeovers.on_unpaused_primary(arrival);
 
   uses_.messages.on_heartbeat(arrival);
+  if (uses_.claims.predates_promotion(arrival)) return;
+  uses_.claims.learn_role_swap(arrival);
   const NodeIndex former = topology_.node(arrival.sender).primary;
   uses_.epochs.learn_config_epoch(arrival);
   uses_.roles.learn_role(arrival);

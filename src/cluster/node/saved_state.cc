@@ -179,6 +179,7 @@ struct Vars {
   Epoch last_vote_epoch;
   std::optional<Epoch> sure_epoch;
   forming::Memory forming;
+  NodeId handed_over_to;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
 };
 
@@ -202,6 +203,12 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       const auto vote = parse_open_vote(fields[i + 1]);
       if (!vote) return Error(fmt::format("malformed open vote '{}'", fields[i + 1]));
       vars.open_votes.push_back(*vote);
+      continue;
+    }
+    if (fields[i] == "handedOverTo") {
+      const auto id = NodeId::parse(fields[i + 1]);
+      if (!id) return Error(fmt::format("malformed handedOverTo '{}'", fields[i + 1]));
+      vars.handed_over_to = *id;
       continue;
     }
     Epoch* named = nullptr;
@@ -312,6 +319,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.last_vote_epoch = vars.last_vote_epoch;
   state.sure_epoch = vars.sure_epoch;
   state.forming = vars.forming;
+  state.handed_over_to = vars.handed_over_to;
   for (const auto& [primary, candidate] : vars.open_votes) {
     const OpenVote vote{state.topology.find(primary), state.topology.find(candidate)};
     // A line that was taken out of the file is a node that was forgotten.

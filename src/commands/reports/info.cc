@@ -35,6 +35,8 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
   FindingCounts findings = count_findings(examine(from.services.process.condition()));
   if (from.services.cluster != nullptr) {
     write_lease(from, to);
+    to.field("cluster_inbound_only_peers", from.services.cluster->count_inbound_only_peers());
+    to.field("cluster_failback_state", from.services.cluster->failback_state());
     findings.add(from.services.cluster->count_findings(from.call.now));
   }
   to.field("cluster_doctor_findings", findings.all);

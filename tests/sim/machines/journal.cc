@@ -63,6 +63,7 @@ std::string_view fault_name(FaultKind kind) {
     case FaultKind::kEmptyPrimaries: return "restarts of several primaries without data";
     case FaultKind::kPowerCut: return "power cuts of all";
     case FaultKind::kWholeRestart: return "restarts of the whole cluster";
+    case FaultKind::kFirewall: return "connections blocked one way";
     case FaultKind::kCount: break;
   }
   return "?";

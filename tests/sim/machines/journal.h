@@ -67,6 +67,7 @@ enum class FaultKind : std::uint8_t {
   kEmptyPrimaries,
   kPowerCut,
   kWholeRestart,
+  kFirewall,
   kCount
 };
 [[nodiscard]] std::string_view event_name(EventKind kind);

@@ -104,7 +104,8 @@ void Network::try_connect(ConnectionId id, std::string ip, std::uint16_t bus_por
   }
   const MachineId from = connection->ends[0].machine;
   const auto to = listener_at(ip, bus_port);
-  const bool is_answered = to && is_passable(from, *to) && is_passable(*to, from);
+  const bool is_answered =
+      to && is_passable(from, *to) && is_passable(*to, from) && firewall_rule(from, *to) != Firewall::kDrop;
   if (!is_answered) {
     if (attempt + 1 == kConnectAttempts) return drop_end(id, 0);
     queue_.after(seconds{1 << attempt}, [this, id, ip = std::move(ip), bus_port, attempt] {
@@ -112,7 +113,7 @@ void Network::try_connect(ConnectionId id, std::string ip, std::uint16_t bus_por
     });
     return;
   }
-  if (at(*to).peer == nullptr) {  // the machine is there, nobody listens
+  if (at(*to).peer == nullptr || firewall_rule(from, *to)) {  // the connection is refused
     queue_.after(draw_delay(*to), [this, id] { drop_end(id, 0); });
     return;
   }
@@ -215,7 +216,12 @@ void Network::pump(ConnectionId id, int side) {
   const End& to = connection->ends[1 - side];
   if (flow.parcels.empty() && !flow.is_closing) return;
   if (flow.stalled_until > queue_.now()) return pump_later(id, side, flow.stalled_until - queue_.now());
-  if (!is_passable(from.machine, to.machine)) {
+  const auto rule = firewall_rule(connection->ends[0].machine, connection->ends[1].machine);
+  if (rule == Firewall::kReject && connection->was_accepted) {
+    drop_end(id, 0);
+    return drop_end(id, 1);
+  }
+  if (rule || !is_passable(from.machine, to.machine)) {
     const auto wait = kFirstRetry * (1 << std::min(flow.retries++, kMaxRetryDoublings));
     return pump_later(id, side, wait);
   }
@@ -345,6 +351,11 @@ void Network::stall_links(MachineId machine, nanoseconds span) {
 Network::Connection* Network::find(ConnectionId id) {
   const auto found = connections_.find(id.value);
   return found == connections_.end() ? nullptr : &found->second;
+}
+
+std::optional<Network::Firewall> Network::firewall_rule(MachineId from, MachineId to) const {
+  const auto found = firewall_.find({from, to});
+  return found == firewall_.end() ? std::nullopt : std::optional(found->second);
 }
 
 bool Network::is_passable(MachineId from, MachineId to) const {

@@ -82,7 +82,18 @@ class Network {
   // What befalls it.
   void cut(MachineId from, MachineId to) { cuts_[{from, to}] = true; }
   void mend(MachineId from, MachineId to) { cuts_.erase({from, to}); }
-  void mend_all() { cuts_.clear(); }
+  // A firewall rule against the bus connections that `from` opens to `to`. Those that `to` opens still carry
+  // bytes both ways.
+  enum class Firewall : std::uint8_t {
+    kDrop,    // their bytes are held back, and new attempts get no answer
+    kReject,  // they are reset when used, and new attempts are refused
+  };
+  void block_connections(MachineId from, MachineId to, Firewall rule) { firewall_[{from, to}] = rule; }
+  void allow_connections(MachineId from, MachineId to) { firewall_.erase({from, to}); }
+  void mend_all() {
+    cuts_.clear();
+    firewall_.clear();
+  }
   [[nodiscard]] bool is_cut(MachineId from, MachineId to) const { return cuts_.contains({from, to}); }
   // Whether bytes get from one machine to the other now.
   [[nodiscard]] bool is_passable(MachineId from, MachineId to) const;
@@ -145,6 +156,7 @@ class Network {
   [[nodiscard]] Connection* find(ConnectionId id);
   [[nodiscard]] const Machine& body(MachineId machine) const { return at(at(machine).body); }
   [[nodiscard]] std::optional<MachineId> listener_at(const std::string& ip, std::uint16_t bus_port) const;
+  [[nodiscard]] std::optional<Firewall> firewall_rule(MachineId from, MachineId to) const;
   [[nodiscard]] PacketBytes flip_bits(const std::string& bytes);
 
   void try_connect(ConnectionId id, std::string ip, std::uint16_t bus_port, int attempt);
@@ -165,6 +177,7 @@ class Network {
   std::map<std::pair<std::string, std::uint16_t>, MachineId> addresses_;
   std::unordered_map<std::uint64_t, Connection> connections_;  // never walked: its order is no one's
   std::map<std::pair<MachineId, MachineId>, bool> cuts_;
+  std::map<std::pair<MachineId, MachineId>, Firewall> firewall_;
   std::uint64_t next_connection_ = 1;
   std::uint64_t bytes_delivered_ = 0;
 };

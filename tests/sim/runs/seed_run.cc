@@ -38,12 +38,14 @@ ClusterShape draw_shape(Random& random, Trouble::Mixture mixture) {
   if (mixture == Trouble::Mixture::kStorm) shape.node_timeout = random.one_in(8) ? 15s : 1s;
   shape.gives_epochs = !random.one_in(4);
   shape.marks_packets = !random.one_in(8);
+  if (mixture == Trouble::Mixture::kFirewalls) shape.zones = 3;
   return shape;
 }
 
 std::uint64_t draw_faults(Random& random, Trouble::Mixture mixture) {
   switch (mixture) {
     case Trouble::Mixture::kAnything: return kFewestFaults + random.below(10);
+    case Trouble::Mixture::kFirewalls:
     case Trouble::Mixture::kFailovers: return kFewestFaults + random.below(20);
     case Trouble::Mixture::kLostData: return kFewestFaults + random.below(8);
     case Trouble::Mixture::kStorm:

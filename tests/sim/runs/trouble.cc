@@ -50,7 +50,8 @@ constexpr FaultKind kRestartKinds[] = {FaultKind::kKill,     FaultKind::kPowerLo
 std::vector<FaultKind> kinds_of(Trouble::Mixture mixture) {
   if (mixture == Trouble::Mixture::kRestarts) return {std::begin(kRestartKinds), std::end(kRestartKinds)};
   if (mixture == Trouble::Mixture::kStorm) return {std::begin(kStormKinds), std::end(kStormKinds)};
-  if (mixture == Trouble::Mixture::kFailovers) return {std::begin(kFailoverKinds), std::end(kFailoverKinds)};
+  if (mixture == Trouble::Mixture::kFailovers || mixture == Trouble::Mixture::kFirewalls)
+    return {std::begin(kFailoverKinds), std::end(kFailoverKinds)};
   if (mixture == Trouble::Mixture::kHeirs) return {std::begin(kHeirKinds), std::end(kHeirKinds)};
   if (mixture == Trouble::Mixture::kLostData) return {std::begin(kLostDataKinds), std::end(kLostDataKinds)};
   std::vector<FaultKind> all;
@@ -71,6 +72,8 @@ std::vector<FaultKind> draw_kinds(Random& random, Trouble::Mixture mixture) {
   // A third of what happens, as nothing else tells of it.
   if (mixture == Trouble::Mixture::kRestarts)
     kinds.insert(kinds.end(), kinds.size() / 2, FaultKind::kWholeRestart);
+  if (mixture == Trouble::Mixture::kFirewalls)
+    kinds.insert(kinds.end(), kinds.size() / 2, FaultKind::kFirewall);
   return kinds;
 }
 
@@ -128,6 +131,7 @@ void Trouble::strike(FaultKind kind) {
     case FaultKind::kEmptyPrimaries: return empty_primaries();
     case FaultKind::kPowerCut: return cut_power();
     case FaultKind::kWholeRestart: return restart_all();
+    case FaultKind::kFirewall: return block_connections();
     case FaultKind::kCount: return;
   }
 }
@@ -240,6 +244,22 @@ void Trouble::cut_for_a_while(FaultKind kind) {
     for (const auto& [from, to] : cuts) sim_.network().mend(from, to);
     sim_.journal().note("a cut is mended");
   });
+}
+
+// Blocks the outbound or the inbound bus connections of one node, with most of its peers.
+void Trouble::block_connections() {
+  sim_.journal().count(FaultKind::kFirewall);
+  const MachineId victim = any_victim().machine();
+  const bool outbound = random_.one_in(2);
+  const auto rule = random_.one_in(2) ? Network::Firewall::kDrop : Network::Firewall::kReject;
+  const nanoseconds span = 2 * draw_span();
+  for (const auto& peer : sim_.hosts()) {
+    if (random_.one_in(5)) continue;
+    const MachineId from = outbound ? victim : peer->machine();
+    const MachineId to = outbound ? peer->machine() : victim;
+    sim_.network().block_connections(from, to, rule);
+    sim_.queue().after(span, [this, from, to] { sim_.network().allow_connections(from, to); });
+  }
 }
 
 void Trouble::worsen_weather(FaultKind kind) {

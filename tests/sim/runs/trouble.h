@@ -16,7 +16,8 @@ class Trouble {
   // A storm is failures of primaries and nothing else. Heirs: replicas change whom they follow, and have no
   // copy of it yet when it fails, too. Lost data: several primaries at once come back without theirs.
   // Restarts: all members stop at one moment, and elections are under way.
-  enum class Mixture { kAnything, kFailovers, kStorm, kHeirs, kLostData, kRestarts };
+  // Firewalls: failovers and failbacks while some nodes can connect to each other in one direction only.
+  enum class Mixture { kAnything, kFailovers, kStorm, kHeirs, kLostData, kRestarts, kFirewalls };
   Trouble(Sim& sim, std::uint64_t seed, Mixture mixture = Mixture::kAnything);
   Trouble(Sim& sim, std::uint64_t seed, std::vector<FaultKind> kinds);
 
@@ -48,6 +49,7 @@ class Trouble {
   void cut_power();
   void restart_all();
   void stop_all_for_a_moment();
+  void block_connections();
   void cut_minority();
   void cut_replication();
   void move_replica();

@@ -18,7 +18,9 @@ inline std::string fixture(const std::string& name) {
 
 // What redis does not have.
 inline constexpr std::string_view kOwnDirectives[] = {"acl-filter-keys",
+                                                      "availability-zone",
                                                       "cluster-databases",
+                                                      "cluster-failback",
                                                       "cluster-handover-on-shutdown",
                                                       "cluster-seeds",
                                                       "cluster-shards",

@@ -131,9 +131,9 @@ TEST(Parse, LaterNamesMeanTheOldDirective) {
 }
 
 TEST(Parse, ARewrittenFileCanGoBackToALaterVersion) {
-  const std::string text = "availability-zone a\nprimaryauth secret\n";
+  const std::string text = "cluster-blacklist-ttl 30\nprimaryauth secret\n";
   EXPECT_THAT(rewrite_config(text, parsed(text).config),
-              testing::StartsWith("availability-zone a\nmasterauth \"secret\"\n"));
+              testing::StartsWith("cluster-blacklist-ttl 30\nmasterauth \"secret\"\n"));
 }
 
 TEST(Parse, WrongValuesAreShown) {

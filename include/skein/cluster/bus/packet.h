@@ -15,6 +15,7 @@
 #include <variant>
 #include <vector>
 
+#include <skein/base/failback_mode.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/message_type.h>
@@ -131,6 +132,13 @@ struct Doubts {
   friend bool operator==(const Doubts&, const Doubts&) = default;
 };
 
+// The sender's availability zone, and whether it is ready to fail back (failover/host_balance.h).
+struct Placement {
+  static constexpr std::size_t kMaxZone = 255;
+  FailbackMode failback = FailbackMode::kNo;
+  std::string_view zone;
+};
+
 struct FailBody {
   NodeId failed;
 };
@@ -171,6 +179,8 @@ struct PacketHeader {
   bool hears_key_events = false;
   bool port_is_tls = false;  // and `other_port` is without TLS. Of marked packets alone
   bool disk_fails = false;   // as a primary the sender would refuse writes. Of marked packets alone
+  // This PONG on the sender's own link answers a PING that came on it. Only marked packets say so.
+  bool answers_ping = false;
 };
 
 // A view: it lives as long as the bytes it was decoded from.
@@ -189,6 +199,7 @@ struct Packet : PacketHeader {
   std::optional<HeirQuestion> heir_question;
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
+  std::optional<Placement> placement;
   std::string_view forming;  // a question or its answer: cluster/forming/talk.h
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
@@ -233,6 +244,7 @@ struct Extensions {
   Doubts doubts{};
   NodeId shard{};
   std::string_view forming{};
+  std::optional<Placement> placement{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

@@ -4,7 +4,7 @@
 // timeout. It writes while it knows that this cannot be so yet: until node-timeout after the
 // sending time of the newest ping that each of a majority of voters, itself counted, has
 // answered. Sending times, because the voter heard nothing later than it answered; answers
-// by this node's own link, because what others tell of a voter says nothing of what that
+// to this node's own pings, because what others tell of a voter says nothing of what that
 // voter has heard.
 //
 // A lease that has lapsed is renewed only by answers to pings sent after that was noticed: a
@@ -73,6 +73,9 @@ class UnansweredPings {
   std::uint32_t more_ = 0;
 };
 
+// A member is pinged on the link that it has opened when this node's own link does not work.
+enum class LinkDirection : std::uint8_t { kOutbound, kInbound };
+
 struct LeaseFigures {
   LeaseVerdict verdict = LeaseVerdict::kNotNeeded;
   std::size_t voters = 0;     // this one counted
@@ -87,9 +90,16 @@ struct LeaseFigures {
 class Lease {
  public:
   // A ping, or MEET, was made for `node`, to leave by the link of that number.
-  void on_ping(NodeIndex node, std::uint64_t link, MonoTime sent);
+  void on_ping(NodeIndex node, std::uint64_t link, MonoTime sent,
+               LinkDirection direction = LinkDirection::kOutbound);
   // A pong has come by it.
   void on_answer(NodeIndex node, std::uint64_t link);
+  // The owner sends its regular pings to `node` in this direction from now on.
+  void use_link(NodeIndex node, LinkDirection direction) {
+    row(node).in_use = static_cast<std::size_t>(direction);
+  }
+  // Returns whether a ping that was sent to `node` on that link is still unanswered.
+  [[nodiscard]] bool awaits_answer(NodeIndex node, std::uint64_t link) const;
   // What the last pong of `node` has said; of kSelf, what this node's own pongs say of others.
   void on_doubts(NodeIndex node, bool is_unsure, std::vector<NodeIndex> named);
   // The place in the table is free, for another node perhaps.
@@ -185,9 +195,16 @@ class Lease {
   [[nodiscard]] std::uint64_t renewals() const { return renewals_; }
 
  private:
-  struct Row {
+  struct LinkPings {
     std::uint64_t link = 0;
     UnansweredPings unanswered;
+  };
+  struct Row {
+    [[nodiscard]] const UnansweredPings& unanswered() const { return links[in_use].unanswered; }
+
+    // By LinkDirection. Answers keep their order only within one link.
+    std::array<LinkPings, 2> links;
+    std::size_t in_use = 0;  // the link that the owner sends its regular pings on
     MonoTime last_sent{};
     MonoTime answered{};  // sending time of the newest ping it has answered
     bool votes = false;

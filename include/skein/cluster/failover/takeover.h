@@ -42,6 +42,7 @@ class TakeoverBid {
   void end() { phase_ = Phase::kNone; }
 
   [[nodiscard]] bool is_under_way() const { return phase_ != Phase::kNone; }
+  [[nodiscard]] bool awaits_offset() const { return phase_ == Phase::kAsked; }
   [[nodiscard]] bool is_catching_up() const { return phase_ == Phase::kCatchingUp; }
   [[nodiscard]] bool may_elect() const { return phase_ == Phase::kReady; }
 

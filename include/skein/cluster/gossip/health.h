@@ -5,8 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
+#include <skein/base/failback_mode.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/cluster/topology/topology.h>
@@ -24,7 +26,7 @@ struct NodeHealth {
   MonoTime ping_sent{};      // of the ping that waits for its pong; never: none waits
   MonoTime pong_received{};  // own, or newer ones other members told
   MonoTime data_received{};  // any packet of it
-  MonoTime failed_at{};      // when it became FAIL
+  MonoTime failed_at{};      // when it became FAIL; for this node, when it last heard that it is
   ReplOffset offset;
   // Of a replica: `in_step_at` is the last time at which it is known to have had all that its primary had
   // written a moment before, and `goal` what the primary had then.
@@ -41,6 +43,9 @@ struct NodeHealth {
   NodeId shard;                   // as well; whoever names one also passes FORGET on
   bool is_valkey = false;         // as well
   bool disk_fails = false;        // as its newest packet says
+  // From its heartbeats: its availability zone, and under which rule it is ready to fail back.
+  std::string zone;
+  FailbackMode failback = FailbackMode::kNo;
   // Others have named it, and it has not answered by this node's link yet: such a node is neither
   // believed, nor saved, nor told on.
   bool hearsay = false;

@@ -77,6 +77,7 @@ struct LinkFacts {
   // The slots that the member shows as on their way, as far as everybody is told, and since when that is so.
   std::span<const ShownSlot> open_slots = {};
   MonoTime open_since{};
+  std::optional<MonoTime> out_failing_since{};  // set while the member answers only on its own link
 };
 
 // A MEET that nobody answered, or not as a node of a cluster does.

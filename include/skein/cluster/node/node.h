@@ -128,6 +128,9 @@ class ClusterNode {
   // MonoTime::max() when nobody could replace it; in the past while in doubt.
   [[nodiscard]] MonoTime write_lease_end() const;
   [[nodiscard]] LeaseFigures lease_figures() const;
+  [[nodiscard]] std::string_view failback_state() const;
+  // Returns how many members answer only on the link that they have opened.
+  [[nodiscard]] std::size_t count_inbound_only_peers() const;
   // Whether what this node says of slots is its own to say. Not without the lease, and not while it
   // has just started, when it may have been replaced: others believe it, and a new epoch in its old
   // name would take back everything its successor has. Where the cluster is down otherwise it is the

@@ -33,6 +33,8 @@ struct SavedState {
   // Of a primary that does not know whether a later epoch was won in its place.
   std::optional<Epoch> sure_epoch{};
   forming::Memory forming{};
+  // The node that holds the primary role which this one gave up at its shutdown, and may take back.
+  NodeId handed_over_to{};
 };
 
 // What a node's line shows that the topology does not hold.

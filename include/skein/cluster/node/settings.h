@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/failback_mode.h>
 #include <skein/base/time.h>
 #include <skein/cluster/forming/plan.h>
 #include <skein/cluster/topology/topology.h>
@@ -35,6 +36,8 @@ struct NodeSettings {
   bool require_full_coverage = true;
   bool replica_no_failover = false;
   bool allow_replica_migration = true;
+  FailbackMode failback = FailbackMode::kRestart;
+  std::string availability_zone;
   int migration_barrier = 1;         // replicas a primary keeps before one may migrate away
   int replica_validity_factor = 10;  // of the node timeout; 0: data of any age may be promoted
   seconds replica_ping_period{10};   // repl-ping-replica-period

@@ -114,7 +114,6 @@ Severity severity_of(Ailment ailment) {
     case Ailment::kNoWriteLease:
     case Ailment::kDuplicateId: return Severity::kCritical;
     case Ailment::kSameHost:
-    case Ailment::kMajorityOnOneHost:
     case Ailment::kTooFewPrimaries:
     case Ailment::kFailedNodeKnown:
     case Ailment::kNodeTimeoutLow: return Severity::kNotice;

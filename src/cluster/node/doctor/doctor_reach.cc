@@ -8,6 +8,7 @@
 #include <skein/base/host_text.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/cluster/gossip/health.h>
+#include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/gossip/judgement.h>
 
 #include "doctor_parts.h"
@@ -62,7 +63,8 @@ Findings closed_bus_ports(const Patient& p) {
   Findings found;
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || !is_settled(node) || node.has_failed() || p.links(index).out_is_up) return;
-    const auto silent = silence(p, index);
+    const auto failing_since = p.links(index).out_failing_since;
+    const nanoseconds silent = failing_since ? p.now - *failing_since : silence(p, index);
     if (silent < p.settings.node_timeout / 2) return;
     const NodeHealth& health = p.health.at(index);
     // A process that ends takes our link with it, and what it had sent until then is read afterwards.
@@ -190,29 +192,29 @@ Findings suspected(const Patient& p) {
   return found;
 }
 
-std::set<std::string> hosts_of(const Patient& p) {
-  std::set<std::string> hosts;
-  p.topology.for_each_node([&](NodeIndex, const Node& node) {
-    if (is_settled(node) && !node.address.ip.empty()) hosts.insert(node.address.ip);
+std::set<std::string_view> hosts_of(const Patient& p, const HostNames& names) {
+  std::set<std::string_view> hosts;
+  p.topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (is_settled(node) && !names.of(index).empty()) hosts.insert(names.of(index));
   });
   return hosts;
 }
 
 Findings shared_hosts(const Patient& p) {
-  const std::size_t hosts = hosts_of(p).size();
+  const HostNames names(p.topology, p.health);
+  const std::size_t hosts = hosts_of(p, names).size();
   if (hosts < 2) return {};
   Findings found;
   Nodes together;
-  std::map<std::string, Nodes> primaries;
+  std::map<std::string_view, Nodes> primaries;
   const Nodes voters =
       nodes_that(p, [](NodeIndex, const Node& n) { return n.is_voter() && !n.has_failed(); });
   for (const NodeIndex index : voters) {
-    const std::string& ip = p.topology.node(index).address.ip;
-    primaries[ip].push_back(index);
+    const std::string_view host = names.of(index);
+    primaries[host].push_back(index);
     const Nodes replicas = p.topology.replicas_of(index);
-    if (!replicas.empty() && std::all_of(replicas.begin(), replicas.end(), [&](NodeIndex replica) {
-          return p.topology.node(replica).address.ip == ip;
-        })) {
+    if (!replicas.empty() && std::all_of(replicas.begin(), replicas.end(),
+                                         [&](NodeIndex replica) { return names.of(replica) == host; })) {
       together.push_back(index);
     }
   }
@@ -222,13 +224,13 @@ Findings shared_hosts(const Patient& p) {
                      "CLUSTER REPLICATE at replicas, so that those of two hosts change places"});
   }
   // With two hosts one always has half of the primaries or more.
-  for (const auto& [ip, nodes] : primaries) {
+  for (const auto& [host, nodes] : primaries) {
     if (hosts < 3 || voters.size() < kFewestPrimaries || nodes.size() < voters.size() / 2 + 1) continue;
     found.push_back(
         {Ailment::kMajorityOnOneHost,
          fmt::format("{} of {} primaries with slots are on {}: without that host nothing can fail over: {}",
-                     nodes.size(), voters.size(), ip, list_nodes(p, nodes)),
-         "CLUSTER FAILOVER at a replica of one of them that is on another host"});
+                     nodes.size(), voters.size(), host, list_nodes(p, nodes)),
+         "CLUSTER FAILOVER at a replica of one of them that is on another host; with CONFIG SET cluster-failback yes on every node, replicas do that by themselves"});
   }
   return found;
 }

@@ -50,7 +50,7 @@ void Confirmations::ask_to_be_confirmed(Now now) {
         now);
   }
   each_other([&](NodeIndex index) {
-    if (!topology_.node(index).is_voter() || !links(index).out_is_up || !health(index).marks_packets) return;
+    if (!topology_.node(index).is_voter() || !links(index).can_send() || !health(index).marks_packets) return;
     if (confirmation_.has_vote_of(index, now.mono)) return;
     send_in_epoch(MessageType::kAuthRequest, index, *confirmation_.round(),
                   now.mono + settings_.node_timeout);
@@ -71,7 +71,7 @@ std::uint64_t Confirmations::place_among_voters() {
 void Confirmations::send_in_epoch(MessageType type, NodeIndex to, Epoch epoch, MonoTime deadline) {
   auto header = uses_.heartbeats.own_header(type);
   header.current_epoch = epoch;
-  uses_.heartbeats.send(links(to).out, type,
+  uses_.heartbeats.send(links(to).sending(), type,
                         std::make_shared<const std::string>(encode_bare(header, settings_.mark_packets)),
                         deadline);
 }

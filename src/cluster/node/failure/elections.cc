@@ -137,7 +137,7 @@ void Elections::ask_rivals(MonoTime now) {
   rivals_asked_ = now;
   const Now both{now, {}};
   for (const NodeIndex rival : rival_replicas(topology_)) {
-    if (links(rival).out_is_up) uses_.heartbeats.tell_about(MessageType::kPing, rival, {}, both);
+    if (links(rival).can_send()) uses_.heartbeats.tell_about(MessageType::kPing, rival, {}, both);
   }
 }
 
@@ -172,8 +172,8 @@ void Elections::repeat_request(Now now) {
 }
 
 void Elections::send_request(NodeIndex to, MonoTime now) {
-  const LinkId link = links(to).out;
-  if (!links(to).out_is_up) return;
+  const LinkId link = links(to).sending();
+  if (!links(to).can_send()) return;
   const NodeIndex primary = self().primary;
   // Ahead of the question on the same link, so that no voter has yet to hear of the failure.
   // Only while it is news: it must not fail a primary that has come back.

@@ -21,9 +21,9 @@ bool Inquiries::inquire(Now now) {
     return true;
   }
   for (const NodeIndex index : inquiry_.whom_to_ask(topology_, now.mono)) {
-    if (!links(index).out_is_up || !health(index).marks_packets) continue;
+    if (!links(index).can_send() || !health(index).marks_packets) continue;
     inquiry_.on_asked(index, now.mono);
-    uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).out, index, {}, {}, now,
+    uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).sending(), index, {}, {}, now,
                                     {.question = inquiry_.question(topology_)});
   }
   return false;
@@ -45,7 +45,7 @@ std::optional<HeirAnswer> Inquiries::answer_to(const Arrival& arrival) const {
 }
 
 void Inquiries::on_answer(const Arrival& arrival) {
-  if (!arrival.packet.heir_answer || arrival.link_node != arrival.sender) return;
+  if (!arrival.packet.heir_answer || arrival.sender.is_none()) return;
   inquiry_.on_answer(arrival.sender, *arrival.packet.heir_answer, arrival.packet.replica_of == self().id);
 }
 

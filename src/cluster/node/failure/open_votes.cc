@@ -73,11 +73,11 @@ void OpenVotes::on_answer(const Arrival& pong) {
   for (const NodeId& id : doubts.voted_out) {
     if (const NodeIndex index = topology_.find(id); !index.is_none()) named.push_back(index);
   }
-  lease_.on_doubts(pong.link_node, doubts.is_unsure, each_once(std::move(named)));
+  lease_.on_doubts(pong.responder(), doubts.is_unsure, each_once(std::move(named)));
   if (doubts.is_unsure) return;
   // The primary is sure of its place after the vote, or is a program that never says otherwise.
   close_if([&](const Given& given) {
-    return given.vote.primary == pong.link_node && lease_.answered(pong.link_node) > given.at;
+    return given.vote.primary == pong.responder() && lease_.answered(pong.responder()) > given.at;
   });
 }
 

@@ -40,7 +40,6 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
     log(EventLevel::kWarning, fmt::format("configEpoch set to {} after successful failover", epoch->value));
     uses_.epochs.take_won_epoch(*epoch);
     // This node was elected by a majority, so it has neither to wait for one nor for news of a failover.
-    shared_.was_elected = true;
     shared_.minority_at = {};
   }
   slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });

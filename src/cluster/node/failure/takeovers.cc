@@ -16,6 +16,7 @@
 #include "failure/takeovers.h"
 #include "failure/write_lease.h"
 #include "heartbeats.h"
+#include "members/links.h"
 #include "shown/decisions.h"
 #include "slots/epochs.h"
 #include "slots/roles.h"
@@ -38,8 +39,8 @@ Result<void> Takeovers::failover(Args options, Now now) {
   }
   if (self().is_primary()) return refusal("You should send CLUSTER FAILOVER to a replica");
   if (self().primary.is_none()) return refusal("I'm a replica but my master is unknown to me");
-  const bool reachable = !topology_.node(self().primary).has_failed() && !links(self().primary).out.is_none();
-  if (!reachable && !force) return refusal("Master is down or failed, please use CLUSTER FAILOVER FORCE");
+  if (!force && is_primary_down())
+    return refusal("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   // The other one would follow this replica, and copy the void.
   const NodeIndex rival = uses_.elections.rival_with_data();
   const bool was_in_sync = data_.offset.value != 0 && data_age_.at(now.mono) != milliseconds::max();
@@ -63,10 +64,30 @@ Result<void> Takeovers::failover(Args options, Now now) {
     uses_.elections.run_election(now);
   } else {
     uses_.decisions.decide(EventLevel::kWarning, "kRequested", "Manual failover user request accepted.", now);
-    uses_.takeover.bid().ask(now.mono);
-    uses_.heartbeats.send_bare(MessageType::kMfStart, self().primary, now.mono + kTakeoverLimit);
+    request_failover(now);
   }
   return {};
+}
+
+// Bus links are opened at the next tick, so replication can be up while there is none.
+bool Takeovers::is_primary_down() const {
+  if (topology_.node(self().primary).has_failed()) return true;
+  const NodeLinks& link = links(self().primary);
+  const bool replicates = data_.primary_link_up && data_.primary_silence < settings_.node_timeout;
+  return link.sending().is_none() && link.out_created != MonoTime{} && !replicates;
+}
+
+void Takeovers::request_failover(Now now) {
+  uses_.takeover.bid().ask(now.mono);
+  is_request_unsent_ = true;
+  send_request(now.mono);
+}
+
+void Takeovers::send_request(MonoTime now) {
+  if (!is_request_unsent_ || !uses_.takeover.bid().awaits_offset()) return;
+  if (self().primary.is_none() || !links(self().primary).can_send()) return;
+  is_request_unsent_ = false;
+  uses_.heartbeats.send_bare(MessageType::kMfStart, self().primary, now + kTakeoverLimit);
 }
 
 void Takeovers::run_takeover(Now now) {
@@ -74,6 +95,7 @@ void Takeovers::run_takeover(Now now) {
     uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
     uses_.elections.stop();
   }
+  send_request(now.mono);
   pursue_bid(now);
   if (!uses_.takeover.yield().is_under_way()) return;
   const bool was_handover = uses_.takeover.yield().is_handover();
@@ -127,7 +149,7 @@ void Takeovers::on_takeover_wish(const Arrival& arrival) {
 // At once when the offset is that of the last write, and with each tick.
 void Takeovers::show_pause(MonoTime now) {
   const NodeIndex replica = uses_.takeover.yield().replica();
-  if (replica.is_none() || !uses_.takeover.yield().is_paused_towards(replica) || !links(replica).out_is_up)
+  if (replica.is_none() || !uses_.takeover.yield().is_paused_towards(replica) || !links(replica).can_send())
     return;
   uses_.heartbeats.tell_about(MessageType::kPing, replica, {}, {now, {}});
 }
@@ -187,8 +209,8 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
       // Without our data set what its packets say is a place in another history.
       offset = known.offset.value == 0 ? known.offset : std::max(offset, known.offset);
     }
-    replicas.push_back(
-        {index, links(index).out_is_up, health(index).marks_packets, offset, health(index).disk_fails});
+    replicas.push_back({index, is_reachable_candidate(shared_, index), health(index).marks_packets, offset,
+                        health(index).disk_fails});
   }
   const auto choice = choose_successor(topology_, replicas);
   const auto end = [&](std::string why) {
@@ -241,7 +263,7 @@ void Takeovers::abandon_handover(Now now) {
   const NodeIndex replica = uses_.takeover.yield().replica();
   uses_.takeover.yield().end();
   // Without the mark: it is not to stand any more.
-  if (links(replica).out_is_up) uses_.heartbeats.ping(replica, now);
+  if (links(replica).can_send()) uses_.heartbeats.ping(replica, now);
   uses_.write_lease.doubt_after_yield(uses_.takeover.yield().begun_in(), now);
   outbox_.push(ResumeWriters{});
   outbox_.push(HandoverEnded{false, "it was abandoned", {}});

@@ -33,6 +33,8 @@ class Takeovers final : public Part {
   Takeovers(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   Result<void> failover(Args options, Now now);
+  // Starts a manual failover at this replica. MFSTART is sent as soon as there is a link to the primary.
+  void request_failover(Now now);
   void begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged);
   void abandon_handover(Now now);
 
@@ -44,10 +46,13 @@ class Takeovers final : public Part {
   void on_unpaused_primary(const Arrival& arrival);  // a PING of our primary that does not
 
  private:
+  [[nodiscard]] bool is_primary_down() const;
+  void send_request(MonoTime now);
   void pursue_bid(Now now);
   void show_pause(MonoTime now);
 
   const Uses uses_;
+  bool is_request_unsent_ = false;
   bool needs_no_data_ = false;  // the primary that yields has none
   bool is_leaving_ = false;     // a replica that asks is handed over to
 };

@@ -51,7 +51,7 @@ void UrgentNews::tell_suspicions(Now now) {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf) return;
     if (node.is_suspected() && !health(index).hearsay) suspects.push_back(index);
-    if (node.is_voter() && !node.is_suspected() && !node.has_failed() && links(index).out_is_up)
+    if (node.is_voter() && !node.is_suspected() && !node.has_failed() && links(index).can_send())
       voters.push_back(index);
   });
   if (suspects.empty()) return;

@@ -21,6 +21,9 @@ constexpr std::uint64_t kTicksPerRandomPing = 10;
 constexpr std::size_t kLinksPerTick = 64;
 // Other members' clocks may be this far ahead before their pong times are not believed.
 constexpr milliseconds kClockTolerance{500};
+// An answer is overdue after this time, or after a quarter of the node timeout if that is shorter. The write
+// lease then has more than a third of the node timeout left.
+constexpr milliseconds kLongestAnswerTime{1000};
 
 bool shows_failure(NodeFlags flags) { return flags.has_any(NodeFlag::kPfail | NodeFlag::kFail); }
 
@@ -36,7 +39,7 @@ void Watch::ping_members(Now now) {
     }
   });
   if (shared_.ticks % kTicksPerRandomPing == 0) {
-    const auto has_link = [&](NodeIndex index) { return links(index).out_is_up; };
+    const auto has_link = [&](NodeIndex index) { return links(index).can_send(); };
     const NodeIndex oldest = choose_random_ping(topology_, health_, has_link, random_);
     if (!oldest.is_none()) uses_.heartbeats.ping(oldest, now);
   }
@@ -74,18 +77,43 @@ void Watch::watch_member(NodeIndex index, Now now) {
   const bool is_nowhere = topology_.node(index).flags.has(NodeFlag::kNoAddress);
   if (is_nowhere && !heard.ping_pending()) heard.ping_sent = now.mono;
   const auto& link = links(index);
-  if (!link.out.is_none() && should_reopen_link(heard, link.out_created, now.mono, settings_.node_timeout)) {
+  probe_inbound_link(index, now);
+  const bool retries_out =
+      link.out_failing_since &&
+      now.mono - std::max(link.out_created, *link.out_failing_since) > settings_.node_timeout;
+  if (!link.out.is_none() &&
+      (retries_out || should_reopen_link(heard, link.out_created, now.mono, settings_.node_timeout))) {
     uses_.bus_links.close_out_link(index, now.mono);
     uses_.bus_links.open_link(index, now.mono);
   }
-  if (link.out_is_up && should_ping(heard, now.mono, settings_.node_timeout))
+  if (link.can_send() && should_ping(heard, now.mono, settings_.node_timeout))
     return uses_.heartbeats.ping(index, now);
   // The member speaks, but a ping of ours was lost: with a process that did not answer then, perhaps.
   const bool is_lost = heard.ping_pending() && heard.data_received > heard.ping_sent &&
                        now.mono - heard.ping_sent > settings_.node_timeout / 2;
-  if (link.out_is_up && is_lost && shared_.ticks % kTicksPerRandomPing == 0)
+  if (link.can_send() && is_lost && shared_.ticks % kTicksPerRandomPing == 0)
     return uses_.heartbeats.ping(index, now);
   if (is_silent(heard, now.mono, settings_.node_timeout)) suspect(index, now);
+}
+
+bool Watch::is_overdue(MonoTime ping_sent, MonoTime now) const {
+  return ping_sent != MonoTime{} &&
+         now - ping_sent > std::min(settings_.node_timeout / 4, kLongestAnswerTime);
+}
+
+// A firewall can block the connections that this node opens and let those of the member through. The member
+// then keeps hearing this node and never calls it failed, while this node would lose its write lease for
+// good. So an overdue ping is repeated on the member's link, and if only that one is answered, this node
+// sends on that link until its own works again (on_pong).
+void Watch::probe_inbound_link(NodeIndex index, Now now) {
+  NodeLinks& link = links(index);
+  const NodeHealth& heard = health(index);
+  if (link.in.is_none() || heard.hearsay || !is_overdue(heard.ping_sent, now.mono)) return;
+  // A silent member gets one probe, so that none pile up for a stopped process.
+  const bool repeats = heard.data_received > link.in_probed && is_overdue(link.in_probed, now.mono);
+  if (link.in_probed >= heard.ping_sent && !repeats) return;
+  link.in_probed = now.mono;
+  uses_.heartbeats.send_heartbeat(MessageType::kPing, link.in, index, now);
 }
 
 void Watch::on_link_up(LinkId link, Now now) {
@@ -101,25 +129,45 @@ void Watch::on_link_down(LinkId link, Now now) {
   if (!link.is_inbound()) return uses_.bus_links.note_out_link_down(link, now.mono);
   for (const NodeIndex index : uses_.bus_links.note_inbound_link_down(link)) {
     // The member's end of the connection is gone: ask at once whether the member is, too.
-    if (links(index).out_is_up && !health(index).ping_pending()) uses_.heartbeats.ping(index, now);
+    if (links(index).can_send() && !health(index).ping_pending()) uses_.heartbeats.ping(index, now);
   }
 }
 
+// On its own link a member also sends PONGs that answer nothing. Skein flags the ones that do. Redis cannot,
+// but it sends the other kind only when roles or slots change.
+bool Watch::is_answer(const Arrival& arrival) const {
+  if (arrival.packet.type != MessageType::kPong) return false;
+  if (!arrival.link_node.is_none()) return true;
+  return arrival.sender_is_settled && (arrival.packet.answers_ping || !arrival.packet.marked) &&
+         lease_.awaits_answer(arrival.sender, arrival.origin.link.value());
+}
+
 void Watch::on_pong(const Arrival& arrival) {
-  NodeHealth& heard = health(arrival.link_node);
+  const NodeIndex member = arrival.responder();
+  NodeHealth& heard = health(member);
+  if (!arrival.origin.link.is_inbound()) {
+    uses_.bus_links.set_out_failing(member, std::nullopt);
+  } else if (!links(member).out_failing_since) {
+    // The outbound link has delivered its answer meanwhile.
+    if (!is_overdue(heard.ping_sent, arrival.now.mono)) return;
+    uses_.bus_links.set_out_failing(member, heard.ping_sent);
+  }
   heard.pong_received = arrival.now.mono;
   heard.ping_sent = {};
-  const Node& node = topology_.node(arrival.link_node);
+  const Node& node = topology_.node(member);
   if (node.is_suspected()) {
-    uses_.rows.set_suspected(arrival.link_node, false);
+    uses_.rows.set_suspected(member, false);
   } else if (node.has_failed()) {
-    clear_fail_if_due(arrival.link_node, arrival.now.mono);
+    clear_fail_if_due(member, arrival.now.mono);
   }
 }
 
 void Watch::on_fail(const Arrival& arrival, const FailBody& body) {
   const NodeIndex failed = topology_.find(body.failed);
-  if (failed == kSelf) uses_.write_lease.expect_election(arrival.now);
+  if (failed == kSelf) {
+    health(kSelf).failed_at = arrival.now.mono;
+    uses_.write_lease.expect_election(arrival.now);
+  }
   if (failed.is_none() || failed == kSelf || topology_.node(failed).has_failed()) return;
   log(EventLevel::kNotice, fmt::format("FAIL message received from {} about {}", arrival.packet.sender.view(),
                                        body.failed.view()));
@@ -131,6 +179,7 @@ void Watch::on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeInde
   const Node& sender = topology_.node(arrival.sender);
   const bool failing = shows_failure(entry.flags);
   NodeHealth& heard = health(index);
+  if (index == kSelf && entry.flags.has(NodeFlag::kFail)) heard.failed_at = now;
   if (index != kSelf && arrival.sender != index && sender.is_primary()) {
     if (failing) {
       if (add_fail_report(heard, arrival.sender, now)) {

@@ -29,13 +29,17 @@ class Watch final : public Part {
   void on_link_up(LinkId link, Now now);
   void on_link_down(LinkId link, Now now);
 
-  void on_pong(const Arrival& arrival);  // by this node's own link
+  // Returns whether the packet is a PONG that answers one of this node's pings.
+  [[nodiscard]] bool is_answer(const Arrival& arrival) const;
+  void on_pong(const Arrival& arrival);  // one that is an answer
   void on_fail(const Arrival& arrival, const FailBody& body);
   void on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeIndex index);  // about a known node
 
  private:
   void open_missing_links(MonoTime now);
   void watch_member(NodeIndex index, Now now);
+  [[nodiscard]] bool is_overdue(MonoTime ping_sent, MonoTime now) const;
+  void probe_inbound_link(NodeIndex index, Now now);
   void suspect(NodeIndex index, Now now);
   void mark_failed_if_agreed(NodeIndex index, MonoTime now);
   void clear_fail_if_due(NodeIndex index, MonoTime now);

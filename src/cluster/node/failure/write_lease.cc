@@ -18,7 +18,7 @@
 namespace skein::member {
 
 void WriteLease::note_answer(const Arrival& arrival) {
-  lease_.on_answer(arrival.link_node, arrival.origin.link.value());
+  lease_.on_answer(arrival.responder(), arrival.origin.link.value());
 }
 
 // Before this node is back in everybody's eyes, voters that do not ask themselves whether they
@@ -37,11 +37,13 @@ void WriteLease::keep_lease(Now now) {
   if (!lease_.is_needed()) return;
   each_other([&](NodeIndex index) {
     const auto& link = links(index);
-    if (!link.out_is_up || !topology_.node(index).is_voter()) return;
-    if (now.mono - link.out_created <= settings_.node_timeout) return;
+    if (!link.can_send() || !topology_.node(index).is_voter()) return;
+    if (now.mono - (link.sends_inbound() ? link.in_created : link.out_created) <= settings_.node_timeout)
+      return;
     if (!lease_.is_out_of_step(index, health(index).data_received)) return;
     log(EventLevel::kVerbose, fmt::format("Link to node {} opened anew: pings or answers were lost on it",
                                           topology_.node(index).id.view()));
+    if (link.sends_inbound()) return uses_.bus_links.close_in_link(index);
     uses_.bus_links.close_out_link(index, now.mono);
     uses_.bus_links.open_link(index, now.mono);
   });
@@ -147,7 +149,7 @@ void WriteLease::tell_lease(LeaseVerdict before, Now now) {
 void WriteLease::ping_for_lease(Now now, milliseconds next_look) {
   // A node that asks as nobody in particular earns no lease by it, and would ask again with each answer.
   if (uses_.caution_state.is_silent()) return;
-  const auto usable = [&](NodeIndex index) { return topology_.contains(index) && links(index).out_is_up; };
+  const auto usable = [&](NodeIndex index) { return topology_.contains(index) && links(index).can_send(); };
   for (const NodeIndex index : lease_.choose_pings(usable, now.mono, next_look)) {
     // While somebody is suspected every packet helps to agree on it.
     if (topology_.census().suspected > 0 && !health(index).ping_pending()) {
@@ -160,7 +162,7 @@ void WriteLease::ping_for_lease(Now now, milliseconds next_look) {
 
 // The header alone: these are many in a large cluster, and the answers bring the gossip.
 void WriteLease::ping_without_gossip(NodeIndex index, Now now) {
-  uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).out, index, {}, {}, now);
+  uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).sending(), index, {}, {}, now);
 }
 
 MonoTime WriteLease::write_lease_end() const { return lease_.end(); }

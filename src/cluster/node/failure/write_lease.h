@@ -30,7 +30,7 @@ class WriteLease final : public Part {
   };
   WriteLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void note_answer(const Arrival& arrival);         // a PONG has come by our link
+  void note_answer(const Arrival& arrival);         // a ping was answered
   void expect_election(Now now);                    // a member calls this node FAIL, or may do so
   void keep_lease(Now now);                         // each tick
   void judge_lease(Now now);                        // after each input

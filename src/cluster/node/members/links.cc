@@ -18,6 +18,17 @@ bool has_address(const Node& node) {
 
 }  // namespace
 
+bool is_reachable_candidate(const Knowledge& shared, NodeIndex replica) {
+  const NodeLinks& link = shared.links[replica.value];
+  const Topology& topology = shared.topology();
+  const NodeIndex primary = topology.node(replica).primary;
+  if (!link.sends_inbound() || primary.is_none()) return link.can_send();
+  return std::ranges::none_of(topology.replicas_of(primary), [&](NodeIndex sibling) {
+    return shared.links[sibling.value].accepts_connections() &&
+           !topology.node(sibling).flags.has_any(NodeFlag::kPfail | NodeFlag::kFail | NodeFlag::kNoFailover);
+  });
+}
+
 bool Links::open_link(NodeIndex index, MonoTime now) {
   const Node& node = topology_.node(index);
   if (index == kSelf || !links(index).out.is_none() || !has_address(node)) return false;
@@ -48,6 +59,22 @@ void Links::close_links(NodeIndex index) {
   link.out = {};
   link.out_is_up = false;
   link.in = {};
+  set_out_failing(index, std::nullopt);
+}
+
+void Links::close_in_link(NodeIndex index) {
+  outbox_.push(CloseLink{links(index).in});
+  set_in_link(index, {});
+}
+
+void Links::set_in_link(NodeIndex index, LinkId link) {
+  links(index).in = link;
+  lease_.use_link(index, direction_of(links(index).sending()));
+}
+
+void Links::set_out_failing(NodeIndex index, std::optional<MonoTime> since) {
+  links(index).out_failing_since = since;
+  lease_.use_link(index, direction_of(links(index).sending()));
 }
 
 void Links::close_out_link(NodeIndex index, MonoTime now) {
@@ -96,7 +123,7 @@ std::vector<NodeIndex> Links::note_inbound_link_down(LinkId link) {
   std::vector<NodeIndex> members;
   each_other([&](NodeIndex index) {
     if (links(index).in != link) return;
-    links(index).in = {};
+    set_in_link(index, {});
     members.push_back(index);
   });
   return members;
@@ -110,7 +137,7 @@ void Links::note_inbound_link(const Arrival& arrival) {
   if (link.in == id) return;
   // The sender's older link is half open: the node would not have made another otherwise.
   if (!link.in.is_none()) outbox_.push(CloseLink{link.in});
-  link.in = id;
+  set_in_link(arrival.sender, id);
   link.in_created = arrival.now.mono;
   link.in_at = arrival.origin.local_ip;
   if (arrival.sender_is_settled) outbox_.push(TrustLink{id});

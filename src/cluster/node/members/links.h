@@ -10,6 +10,10 @@ namespace skein::member {
 class OwnAddress;
 class Rows;
 
+// Returns whether this node should help `replica` become a primary, as far as the links show. Clients may be
+// unable to reach a replica that accepts no connection from here, so it comes after any sibling that does.
+[[nodiscard]] bool is_reachable_candidate(const Knowledge& shared, NodeIndex replica);
+
 class Links final : public Part {
  public:
   struct Uses {
@@ -22,6 +26,9 @@ class Links final : public Part {
   [[nodiscard]] LinkId new_link(NodeIndex index);
   void close_links(NodeIndex index);
   void close_out_link(NodeIndex index, MonoTime now);
+  void close_in_link(NodeIndex index);  // the member opens a new one
+  // Chooses the link to send on: the inbound one while `since` is set. See NodeLinks::sending.
+  void set_out_failing(NodeIndex index, std::optional<MonoTime> since);
   void lose_address(NodeIndex index, MonoTime now);  // another node answers there
 
   // The member to which this node's link has just come up; none for any other link.
@@ -43,6 +50,7 @@ class Links final : public Part {
     MonoTime since;
     std::string at;  // at which address of this node it ends
   };
+  void set_in_link(NodeIndex index, LinkId link);
   void note_caller(const Arrival& arrival);
 
   const Uses uses_;

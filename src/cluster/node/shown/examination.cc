@@ -10,12 +10,13 @@ namespace skein::member {
 
 LinkFacts Examination::link_facts(NodeIndex index) const {
   const NodeLinks& link = links(index);
-  return {.out_is_up = link.out_is_up,
+  return {.out_is_up = link.accepts_connections(),
           .in_exists = !link.in.is_none(),
           .out_created = link.out_created,
           .out_lost = link.out_lost,
           .open_slots = link.open_slots,
-          .open_since = link.open_since};
+          .open_since = link.open_since,
+          .out_failing_since = link.out_failing_since};
 }
 
 template <typename Look>

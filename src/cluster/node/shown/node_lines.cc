@@ -100,6 +100,7 @@ std::string UnsavedState::text() const {
   text += fmt::format("vars currentEpoch {} lastVoteEpoch {}", state.current_epoch.value,
                       state.last_vote_epoch.value);
   if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);
+  if (!state.handed_over_to.is_none()) text += fmt::format(" handedOverTo {}", state.handed_over_to.view());
   for (const OpenVote& vote : state.open_votes) {
     text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
                         state.topology.node(vote.candidate).id.view());

@@ -74,6 +74,29 @@ void Claims::learn_claim(const Arrival& arrival, NodeIndex former) {
   judged.claim_stamp = stamp;
 }
 
+// Packets of one node arrive on two links and can overtake each other. If the late one were believed, the new
+// primary's slots would have no owner, and the cluster would be down until its next heartbeat.
+bool Claims::predates_promotion(const Arrival& arrival) const {
+  const Packet& packet = arrival.packet;
+  const Node& sender = topology_.node(arrival.sender);
+  if (packet.replica_of.is_none() || !sender.is_voter()) return false;
+  const NodeIndex former = topology_.find(packet.replica_of);
+  return !former.is_none() && !topology_.node(former).is_voter() &&
+         packet.config_epoch < sender.config_epoch &&
+         arrival.now.mono - health_.at(arrival.sender).follows_since < settings_.node_timeout;
+}
+
+// The old primary can be heard before the new one, above all if that one has just started and lacks links. A
+// replica's header has the epoch and the slots of its primary, so it says as much as an UPDATE would.
+void Claims::learn_role_swap(const Arrival& arrival) {
+  const Packet& packet = arrival.packet;
+  const Node& sender = topology_.node(arrival.sender);
+  if (packet.replica_of.is_none() || !sender.is_voter() || packet.config_epoch <= sender.config_epoch) return;
+  const NodeIndex successor = topology_.find(packet.replica_of);
+  if (!successor.is_none() && topology_.node(successor).primary == arrival.sender)
+    on_update(arrival, {packet.replica_of, packet.config_epoch, packet.slots});
+}
+
 void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
   const NodeIndex about = topology_.find(body.node);
   if (about.is_none() || about == kSelf || health(about).hearsay) return;

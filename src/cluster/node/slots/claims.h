@@ -29,6 +29,10 @@ class Claims final : public Part {
   Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void learn_claim(const Arrival& arrival, NodeIndex former);
+  // Returns whether the heartbeat dates from before its sender's promotion, which this node already knows of.
+  [[nodiscard]] bool predates_promotion(const Arrival& arrival) const;
+  // Moves the slots of a primary to its replica if the heartbeat shows that the two have swapped roles.
+  void learn_role_swap(const Arrival& arrival);
   void on_update(const Arrival& arrival, const UpdateBody& body);
   void note_heir(NodeIndex former, NodeIndex heir, MonoTime now);  // of a place, after its claim
 

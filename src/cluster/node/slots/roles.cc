@@ -75,7 +75,6 @@ void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime n
     uses_.elections.end_election();
   }
   heir_ = {};
-  shared_.was_elected = false;
   shared_.replaced.reset();
   uses_.news.note_new_primary();
   if (self().is_primary()) {

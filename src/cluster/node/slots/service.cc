@@ -15,7 +15,7 @@ constexpr milliseconds kStartDelay{2000};
 }  // namespace
 
 bool Service::is_starting(MonoTime now) const {
-  return now - shared_.started < kStartDelay && !shared_.was_elected &&
+  return now - shared_.started < kStartDelay && shared_.promoted == MonoTime{} &&
          shared_.unchallenged_at < shared_.started;
 }
 

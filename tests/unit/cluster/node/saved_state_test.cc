@@ -158,6 +158,12 @@ TEST(NodesConf, ADoubtAboutEpochsIsKept) {
   EXPECT_FALSE(parse_nodes_conf(before + "\n").value().sure_epoch) << "as redis-server and earlier versions";
   EXPECT_EQ(parse_nodes_conf(before + " sureEpoch 4\n").value().sure_epoch, Epoch{4});
   EXPECT_EQ(error_of(before + " sureEpoch x\n"), "line 2: malformed epoch 'x'");
+
+  const std::string successor(NodeId::kSize, 'f');
+  EXPECT_TRUE(parse_nodes_conf(before + "\n").value().handed_over_to.is_none());
+  EXPECT_EQ(parse_nodes_conf(before + " handedOverTo " + successor + "\n").value().handed_over_to.view(),
+            successor);
+  EXPECT_EQ(error_of(before + " handedOverTo x\n"), "line 2: malformed handedOverTo 'x'");
 }
 
 TEST(NodesConf, NoDamageCrashesOrLosesSlotsSilently) {

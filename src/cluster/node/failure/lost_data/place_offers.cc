@@ -57,7 +57,7 @@ void Caution::ask_replicas(Now now) {
   if (now.mono - asked_at_ < kAskEvery) return;
   asked_at_ = now.mono;
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
-    if (links(index).out_is_up) uses_.heartbeats.ping(index, now);
+    if (links(index).can_send()) uses_.heartbeats.ping(index, now);
   }
 }
 
@@ -113,7 +113,7 @@ void Caution::offer_place(std::span<const FormerReplica> known, Now now) {
   note_refusal(now);
   if (now.mono < next_offer_ || !lease_.is_good(now.mono)) return;
   const FormerReplica* heir = choose_heir(known);
-  if (heir == nullptr || !links(heir->index).out_is_up) return;
+  if (heir == nullptr || !links(heir->index).can_send()) return;
   const bool tells = heir->held.has_value();
   if (!tells && now.mono - spoke_at_ < kTellLimit) return;
   // Found on a disk, the data may be older than those of a replica that is still being started.
