@@ -226,10 +226,11 @@ Result<void> FolderLoading::end_file() {
 void FolderLoading::take_history(const append_only::LogReader& reader) {
   const auto& seal = reader.last_seal();
   const auto id = seal ? ReplicationId::parse(seal->replid) : std::nullopt;
-  if (!id || !reader.ends_sealed()) return;
+  const auto db = replay_->selected_db();
+  if (!id || !db || !reader.ends_sealed()) return;
   breaks_history_ = is_changed_;
   if (is_changed_) return;
-  facts_.replication = {.id = *id, .offset = seal->offset, .selected_db = replay_->selected_db()};
+  facts_.replication = {.id = *id, .offset = seal->offset, .selected_db = *db};
 }
 
 void FolderLoading::note_edits(const File& file, const append_only::Edits& edits) {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/text.h>
 #include <skein/dispatch/stream_calls.h>
 #include <skein/resp/reply_errors.h>
 
@@ -61,14 +62,31 @@ void LogReplay::note_failure(const FailedCall& failed, std::uint64_t offset) {
     refusal_ = fmt::format("{}. {}", text(), kCureForForeignCommands);
 }
 
+// Each file starts by selecting the database of the last write, even if that database is empty by then. A
+// failed SELECT is therefore an error only if a write follows, which would go to the wrong database.
+void LogReplay::run(const Prepared& request, std::uint64_t offset) {
+  const Command& command = *request.command;
+  if (failed_select_ && (command.is(flag::kWrite) || command.traits.runs_script))
+    return note_failure(failed_select_->call, failed_select_->offset);
+  parts_.dispatcher.apply(session_, request);
+  const bool selects = command.changes_connection && equals_ignore_case(command.name, "select");
+  if (selects) failed_select_.reset();
+  for (const FailedCall& failed : parts_.dispatcher.failures()) {
+    if (selects) {
+      failed_select_ = FailedSelect{failed, offset};
+    } else {
+      note_failure(failed, offset);
+    }
+  }
+}
+
 void LogReplay::run_batch() {
   if (batch_.empty()) return;
   batch_.start();
   parts_.dispatcher.begin_batch();
   for (std::size_t i = 0; i < batch_.size(); ++i) {
     batch_.fetch_ahead(i);
-    parts_.dispatcher.apply(session_, batch_[i].request);
-    for (const FailedCall& failed : parts_.dispatcher.failures()) note_failure(failed, batch_[i].end);
+    run(batch_[i].request, batch_[i].end);
   }
   session_.suspended.reset();
   session_.output().clear();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,7 +27,10 @@ class LogReplay final : public Peer {
   Result<bool> step();
 
   [[nodiscard]] const CommandFile& file() const { return file_; }
-  [[nodiscard]] int selected_db() const { return session_.db; }
+  // Returns nullopt if the last SELECT named a database that this server does not have.
+  [[nodiscard]] std::optional<int> selected_db() const {
+    return failed_select_ ? std::nullopt : std::optional(session_.db);
+  }
   // Commands that were answered with an error: they would not have been written.
   [[nodiscard]] std::uint64_t errors() const { return errors_; }
   [[nodiscard]] const std::string& first_error() const { return first_error_; }
@@ -39,6 +43,7 @@ class LogReplay final : public Peer {
   LogReplay(Parts parts, CommandFile file);
   void take(const Arguments& command);
   void run_batch();
+  void run(const Prepared& request, std::uint64_t offset);
   // A call that is not understood ends the loading, as an unknown command does.
   void note_failure(const FailedCall& failed, std::uint64_t offset);
   [[nodiscard]] Error at_offset(std::string_view what) const;
@@ -50,6 +55,11 @@ class LogReplay final : public Peer {
   std::uint64_t errors_ = 0;
   std::string first_error_;
   std::string refusal_;
+  struct FailedSelect {
+    FailedCall call;
+    std::uint64_t offset = 0;
+  };
+  std::optional<FailedSelect> failed_select_;
 };
 
 }  // namespace skein
