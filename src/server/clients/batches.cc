@@ -197,7 +197,7 @@ void Batches::run_batch() {
 void Batches::finish_batch(bool may_have_written) {
   for (const RequestBatch::Item& item : batch_) {
     Client& client = Client::of(*item.session);
-    if (may_have_written) parts_.judge.note_write(client, item.request.command);
+    if (may_have_written) parts_.judge.note_batched_write(client, item.request.command);
     if (parts_.settings.maxmemory != 0) [[unlikely]]
       parts_.clients.count_unsent(client);
     parts_.clients.count_queued(client);

@@ -1,6 +1,16 @@
 #include <skein/server/clients/reply_judge.h>
 
+#include <skein/dispatch/transactions.h>
+
 namespace skein {
+
+// The reply to EXEC needs the lease only if one of the queued commands does. redis-cli gives a node its first
+// slot in a transaction, and the node cannot have a lease at the end of that.
+void ReplyJudge::before_exec(Client& client, const Prepared& request) {
+  if (may_write() && judged_by_calls(client.session, *request.command, gate::kLease) != 0)
+    gate_.on_write(client);
+  if (guard_ != nullptr) note_unsafe(client, request);
+}
 
 void ReplyJudge::note_unsafe(Client& client, const Prepared& request) const {
   client.turn.shows_unsafe = client.turn.shows_unsafe || guard_->shows_unsafe(client.session, &request);

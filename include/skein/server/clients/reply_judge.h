@@ -28,10 +28,14 @@ class ReplyJudge {
   void note_write(Client& client, const Command* command) {
     if (command != nullptr && (command->gates & gate::kLease) != 0) gate_.on_write(client);
   }
+  // Like note_write, for a request that has passed before_request, which has dealt with EXEC.
+  void note_batched_write(Client& client, const Command* command) {
+    if (command != nullptr && !command->traits.executes) note_write(client, command);
+  }
   // Around each request. EXEC is looked at before it runs, as its calls are gone afterwards.
-  void before_request(Client& client, const Prepared& request) const {
-    if (guard_ != nullptr && request.command != nullptr && request.command->traits.executes) [[unlikely]]
-      note_unsafe(client, request);
+  void before_request(Client& client, const Prepared& request) {
+    if (request.command != nullptr && request.command->traits.executes) [[unlikely]]
+      before_exec(client, request);
   }
   void after_request(Client& client, const Prepared& request) const {
     if (guard_ != nullptr) [[unlikely]]
@@ -46,6 +50,7 @@ class ReplyJudge {
   [[nodiscard]] std::vector<Client*> release_from_file(ReplOffset safe);
 
  private:
+  void before_exec(Client& client, const Prepared& request);
   void note_unsafe(Client& client, const Prepared& request) const;
   void judge(Client& client, bool may_acknowledge);
 
