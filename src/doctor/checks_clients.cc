@@ -64,8 +64,9 @@ std::optional<Complaint> slow_script(const NodeCondition& node) {
                                         : "SENTINEL FAILOVER, or REPLICAOF NO ONE at a replica, then ";
   return Complaint{
       text + "; it has written, and cannot be killed",
-      fmt::format("wait for its end, or {}SHUTDOWN NOSAVE: no replica and no file has any of its writes",
-                  handover)};
+      fmt::format(
+          "wait for its end, or {}SHUTDOWN NOSAVE: no replica and no file has any of its writes. Without an AOF or a failover, that also loses all writes since the last snapshot",
+          handover)};
 }
 
 std::optional<Complaint> failing_over(const NodeCondition& node) {
@@ -89,7 +90,7 @@ std::optional<Complaint> end_refused(const NodeCondition& node) {
       fmt::format("a shutdown was refused {} s ago, since the data could not be saved",
                   whole_seconds(*node.end_refused_before)),
       "the log says what failed; mend that and stop it again. SHUTDOWN NOSAVE, or SHUTDOWN FORCE, "
-      "ends it without the save"};
+      "ends it without the save, and loses the writes that are only in memory"};
 }
 
 constexpr Check kClientChecks[] = {

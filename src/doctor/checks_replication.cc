@@ -44,15 +44,16 @@ std::optional<Complaint> primary_lost(const NodeCondition& node) {
   text += lost.down_seconds < 0 ? ", and has not had its data yet: do not promote it"
                                 : fmt::format(", for {} s", lost.down_seconds);
   if (!lost.trouble.empty()) text += fmt::format("; its last full sync was in vain: {}", lost.trouble);
-  if (!lost.trouble.empty()) {
-    return Complaint{
-        std::move(text),
-        "mend what the text names, mostly here (a full disk: make room in dir): the next attempt comes by "
-        "itself. REPLICAOF NO ONE makes this server a primary"};
+  std::string cure =
+      lost.trouble.empty()
+          ? "see that the primary runs, that its port is open, and that masterauth here fits its requirepass; the log says what failed"
+          : "fix what the text names, mostly here (a full disk: make room in dir): the next attempt comes by itself";
+  // A failed full sync shows that the primary runs, and a replica that never synced lacks its data.
+  if (lost.trouble.empty() && lost.down_seconds >= 0) {
+    cure +=
+        ". Only if the primary is stopped for good and no Sentinel manages it: REPLICAOF NO ONE, which loses the writes that this replica lacks";
   }
-  return Complaint{std::move(text),
-                   "see that the primary runs, that its port is open, and that masterauth here fits its "
-                   "requirepass; the log says what failed. REPLICAOF NO ONE makes this server a primary"};
+  return Complaint{std::move(text), std::move(cure)};
 }
 
 std::optional<Complaint> writes_lacking(const NodeCondition& node) {

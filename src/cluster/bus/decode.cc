@@ -342,6 +342,7 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   packet.marked = wire::text(header.mark) == wire::kSkeinMark;
   const auto own_flags = static_cast<std::uint8_t>(packet.marked ? header.own_flags[0] : 0);
   packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
+  packet.has_functions = (own_flags & wire::kHasFunctions) != 0;
   packet.port_is_tls = (own_flags & wire::kPortIsTls) != 0;
   packet.answers_ping = (own_flags & wire::kAnswersPing) != 0;
   packet.disk_fails = (own_flags & wire::kDiskFails) != 0;

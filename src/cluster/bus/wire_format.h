@@ -220,6 +220,7 @@ inline constexpr std::uint8_t kDiskFails = 2;
 inline constexpr std::uint8_t kPortIsTls = 4;
 inline constexpr std::uint8_t kOffersToSign = 8;  // link_guard.h
 inline constexpr std::uint8_t kAnswersPing = 16;
+inline constexpr std::uint8_t kHasFunctions = 32;
 
 // Bits of Seal's flags.
 inline constexpr std::uint8_t kIsSigned = 1;

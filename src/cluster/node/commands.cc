@@ -10,6 +10,7 @@
 #include "commands.h"
 #include "heartbeats.h"
 #include "members/bans.h"
+#include "members/forgetting.h"
 #include "members/forming.h"
 #include "members/hearsay.h"
 #include "members/newcomers.h"
@@ -81,13 +82,14 @@ Result<void> Commands::meet(Args args, Now now) {
 
 Result<void> Commands::check_slot_edit(SlotEdit edit, Slot first, Slot last, SlotBitmap& seen) const {
   // Redis lets a replica own slots in its own view, which nobody else ever sees.
-  if (edit == SlotEdit::kAdd && self().is_replica() && topology_.owner(first).is_none()) {
+  if (edit == SlotEdit::kAdd && self().is_replica() && uses_.forgetting.is_assignable(first)) {
     return refusal("Slots can only be added to masters");
   }
   for (std::uint16_t s = first.value; s <= last.value; ++s) {
     const bool owned = !topology_.owner({s}).is_none();
     if (edit == SlotEdit::kDelete && !owned) return refusal("Slot {} is already unassigned", s);
-    if (edit == SlotEdit::kAdd && owned) return refusal("Slot {} is already busy", s);
+    if (edit == SlotEdit::kAdd && !uses_.forgetting.is_assignable({s}))
+      return refusal("Slot {} is already busy", s);
     if (seen.has({s})) return refusal("Slot {} specified multiple times", s);
     seen.set({s});
   }
@@ -264,8 +266,7 @@ Result<void> Commands::forget(std::string_view text, Now now) {
   if (!named) return named.error();
   if (*named == kSelf) return Error("ERR I tried hard but I can't forget myself...");
   if (self().is_replica() && self().primary == *named) return Error("ERR Can't forget my master!");
-  uses_.bans.command(topology_.node(*named).id, now.mono);
-  uses_.removal.remove_node(*named);
+  uses_.forgetting.forget(*named, now);
   return {};
 }
 

@@ -9,6 +9,7 @@ namespace skein::member {
 class Decisions;
 class Epochs;
 class Following;
+class Forgetting;
 class Forming;
 class Hearsay;
 class Heartbeats;
@@ -27,6 +28,7 @@ class Commands final : public Part {
     Decisions& decisions;
     Epochs& epochs;
     Following& following;
+    Forgetting& forgetting;
     Forming& forming;
     Hearsay& hearsay;
     Heartbeats& heartbeats;

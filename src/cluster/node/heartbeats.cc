@@ -170,6 +170,7 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.bus_port = node.address.bus_port;
   header.flags = node.flags;
   header.state_ok = shared_.state == ClusterState::kOk;
+  header.has_functions = data_.has_functions;
   header.hears_key_events = hears_key_events_;
   header.disk_fails = data_.disk_fails;
   return header;

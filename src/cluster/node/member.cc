@@ -137,6 +137,7 @@ void Member::on_saved(SaveTicket ticket, Now now) {
 }
 
 void Member::settle_input(Now now) {
+  forgetting.finish_deferred(now.mono);
   news.tell_suspicions(now);
   news.tell_new_primary(now);
   open_votes.close_decided();

@@ -130,10 +130,10 @@ class Member final : private KnowledgeOwner, public Part {
                       {caution, caution_state, decisions, elections, epochs, heartbeats, promotion, roles,
                        takeover, write_lease}};
   Failback failback{owned, {decisions, heartbeats, takeover, takeovers}};
+  Forgetting forgetting{owned, {bans, decisions, heartbeats, newcomers, removal}};
   Commands commands{owned,
-                    {bans, decisions, epochs, following, forming, hearsay, heartbeats, moves, newcomers,
-                     owners, removal, roles, rows, views}};
-  Forgetting forgetting{owned, {bans, newcomers, removal}};
+                    {bans, decisions, epochs, following, forgetting, forming, hearsay, heartbeats, moves,
+                     newcomers, owners, removal, roles, rows, views}};
   Watch watch{owned, {bus_links, heartbeats, newcomers, news, rows, write_lease}};
   Packets packets{owned,
                   {addresses, bus_links, caution,     caution_state, claims,     confirmations, decisions,

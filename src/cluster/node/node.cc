@@ -163,6 +163,9 @@ Epoch ClusterNode::current_epoch() const { return member_->knowledge().voter().c
 Epoch ClusterNode::last_vote_epoch() const { return member_->knowledge().voter().last_vote_epoch; }
 bool ClusterNode::is_saving() const { return member_->knowledge().outbox.is_waiting(); }
 bool ClusterNode::is_hearsay(NodeIndex index) const { return member_->knowledge().health.at(index).hearsay; }
+std::vector<NodeIndex> ClusterNode::primaries_with_functions() const {
+  return find_primaries_with_functions(topology(), member_->knowledge().health);
+}
 std::uint64_t ClusterNode::refused_packets() const { return member_->packets.refused(); }
 const NodeSettings& ClusterNode::settings() const { return member_->knowledge().settings; }
 

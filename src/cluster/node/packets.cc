@@ -177,6 +177,7 @@ void Packets::learn_epochs(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   uses_.epochs.learn_current_epoch(packet.current_epoch);
   health(arrival.sender).offset = packet.offset;
+  health(arrival.sender).has_functions = packet.has_functions;
   health(arrival.sender).disk_fails = packet.disk_fails;
   if (const NodeIndex primary = topology_.node(arrival.sender).primary; !primary.is_none()) {
     note_progress(health(arrival.sender), packet.offset, uses_.views.shown_offset(primary), arrival.now.mono);
@@ -210,6 +211,7 @@ void Packets::on_heartbeat(Arrival& arrival) {
   }
   if (!arrival.link_node.is_none() && !on_answer_by_own_link(arrival)) return;
   uses_.spare_search.on_heartbeat(arrival);
+  if (!arrival.link_node.is_none()) uses_.addresses.note_answer(arrival.link_node);
 
   if (arrival.sender_is_settled) {
     uses_.rows.set_no_failover(arrival.sender, packet.flags.has(NodeFlag::kNoFailover));

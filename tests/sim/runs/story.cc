@@ -98,6 +98,13 @@ const std::vector<Story::Step>& Story::steps() {
                            [&](ClusterNode& node, Now now) { return node.replicate(id.view(), now); }),
                        "it is refused");
        }},
+      {R"(an operator tells ([A-Z]) to forget ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         const NodeId id = story.named(words[2]).node().id();
+         return unless(story.named(words[1]).operate(
+                           [&](ClusterNode& node, Now now) { return node.forget(id.view(), now); }),
+                       "it is refused");
+       }},
       {R"(then shard (\d+) still belongs to ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
          // It may be down, so by its address.
@@ -327,6 +334,13 @@ const std::vector<Story::Step>& Story::steps() {
            return !of.is_none() && topology.node(of).id == primary.node().id();
          };
          return unless(story.sim_.run_until(is_so, parse_span(words[1])), "it is not");
+       }},
+      {R"(within (\w+) ([A-Z]) has forgotten ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         const auto is_so = [&] {
+           return entry_for(story.named(words[2]), story.named(words[3])) == nullptr;
+         };
+         return unless(story.sim_.run_until(is_so, parse_span(words[1])), "it has not");
        }},
       {R"(within (\w+) ([A-Z]) stops serving)",
        [](Story& story, Words words) -> Outcome {

@@ -175,6 +175,7 @@ struct PacketHeader {
   bool paused = false;  // writes are held for a manual failover
   bool forced = false;  // the vote is asked for although the primary is up
   bool understands_extensions = false;
+  bool has_functions = false;  // The sender has function libraries. Only in marked packets.
   // Clients of the sender listen to what happens to keys. Of marked packets alone.
   bool hears_key_events = false;
   bool port_is_tls = false;  // and `other_port` is without TLS. Of marked packets alone

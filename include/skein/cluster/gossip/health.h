@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,17 @@ struct NodeHealth {
   // believed, nor saved, nor told on.
   bool hearsay = false;
   MonoTime named_at{};
+  bool has_functions = false;  // According to its newest packet.
+  // Set while a CLUSTER FORGET of this node waits for a failover.
+  std::optional<MonoTime> forget_deadline;
+  // The host at which it last answered a connection from this node.
+  std::string answered_at;
+  // Set while it announces no address and connects from an IP other than `answered_at`, as behind source NAT.
+  struct UnverifiedSource {
+    std::string ip;
+    MonoTime since;
+  };
+  std::optional<UnverifiedSource> unverified_source;
 
   [[nodiscard]] bool ping_pending() const { return ping_sent != MonoTime{}; }
 };

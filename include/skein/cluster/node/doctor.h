@@ -36,6 +36,7 @@ enum class Ailment {
   kHoldingBack,
   kNoWriteLease,
   kDuplicateId,
+  kSourceNat,
   kBusPortClosed,
   kOwnBusPortClosed,
   kUnansweredMeet,
@@ -50,11 +51,13 @@ enum class Ailment {
   kOpenSlots,
   kOpenSlotsElsewhere,
   kEqualEpochs,
+  kForgetDeferred,
   kNoReplica,
   kSameHost,
   kMajorityOnOneHost,
   kTooFewPrimaries,
   kFailedNodeKnown,
+  kNoFunctions,
   kNodeTimeoutLow  // the last one
 };
 [[nodiscard]] std::string_view ailment_name(Ailment ailment);
@@ -115,9 +118,14 @@ struct Patient {
 };
 
 [[nodiscard]] std::vector<Finding> examine(const Patient& patient);
-// Of these the bus ports that nobody reaches, this node's or others': kBusPortClosed and kOwnBusPortClosed.
+// Of these the bus ports that nobody reaches, this node's or others': kSourceNat, kBusPortClosed and
+// kOwnBusPortClosed.
 [[nodiscard]] std::vector<Finding> examine_bus_ports(const Patient& patient);
 [[nodiscard]] FindingCounts count_findings(std::span<const Finding> findings);
+
+// Returns the other primaries that own slots and report having function libraries, reachable ones first.
+[[nodiscard]] std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology,
+                                                                   const HealthTable& health);
 
 // "127.0.0.1:7001 (9cf28549)": a node as findings name it.
 [[nodiscard]] std::string name_node(const Node& node);

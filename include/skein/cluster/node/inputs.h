@@ -65,6 +65,7 @@ struct DataFacts {
   bool lacks_writes = false;         // of a replica: it has skipped writes of its primary that failed here
   // The offset after the last write: the rest of the stream is pings and messages. Unset means `offset`.
   std::optional<ReplOffset> last_write = std::nullopt;
+  bool has_functions = false;
 };
 
 // How far a replica has acknowledged this primary's stream: newer than what its packets say. 0: it is

@@ -179,6 +179,8 @@ class ClusterNode {
   [[nodiscard]] bool is_saving() const;
   // Others have named it, and it has not answered yet.
   [[nodiscard]] bool is_hearsay(NodeIndex index) const;
+  // Returns the other primaries that own slots and report having function libraries.
+  [[nodiscard]] std::vector<NodeIndex> primaries_with_functions() const;
   // Packets refused because they broke a rule of the format.
   [[nodiscard]] std::uint64_t refused_packets() const;
   [[nodiscard]] const NodeSettings& settings() const;

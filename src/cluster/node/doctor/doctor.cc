@@ -53,6 +53,54 @@ VotersAway voters_away(const Patient& p) {
   return found;
 }
 
+bool is_heard(const Patient& p, NodeIndex index) {
+  const MonoTime last = p.health.at(index).data_received;
+  return last != MonoTime{} && p.now - last < p.settings.node_timeout;
+}
+
+ReplOffset offset_of(const Patient& p, NodeIndex index) {
+  return index == kSelf ? p.data.offset : p.health.at(index).offset;
+}
+
+Nodes replicas_by_offset(const Patient& p, NodeIndex primary) {
+  Nodes replicas = p.topology.replicas_of(primary);
+  std::erase_if(replicas, [&](NodeIndex replica) { return is_unreachable(p.topology.node(replica)); });
+  std::ranges::stable_sort(replicas,
+                           [&](NodeIndex a, NodeIndex b) { return offset_of(p, a) > offset_of(p, b); });
+  return replicas;
+}
+
+std::string failover_advice(const Patient& p, NodeIndex primary) {
+  const Node& node = p.topology.node(primary);
+  if (is_heard(p, primary))
+    return "the primary is running: wait for the other nodes to reach it, or fix the network between them";
+  const Nodes replicas = replicas_by_offset(p, primary);
+  if (replicas.empty()) {
+    return fmt::format(
+        "start it again, or one of its replicas. Only if the files of all of them are lost: redis-cli --cluster "
+        "fix {} --cluster-fix-with-unreachable-masters, which serves the slots EMPTY and makes a node that "
+        "returns delete its keys",
+        own_address(p));
+  }
+  const NodeIndex best = replicas.front();
+  const std::string command = cli_at(p.topology.node(best)) + " CLUSTER FAILOVER";
+  const std::string_view loss = offset_of(p, best) == ReplOffset{}
+                                    ? "That replica reports no data, so the shard may be EMPTY afterwards"
+                                    : "Writes that this replica lacks are lost";
+  if (voters_away(p).is_majority()) {
+    return fmt::format(
+        "start the primary or fix the network. Only after checking on its host that it is stopped for good, and "
+        "that no other replica has replaced it: {} TAKEOVER. {}",
+        command, loss);
+  }
+  if (node.has_failed())
+    return fmt::format("start the primary; if it is gone for good: {} FORCE. {}", command, loss);
+  return fmt::format(
+      "the other primaries have not marked it FAIL and may still reach it: check the network. Only if it is "
+      "stopped for good and their CLUSTER NODES no longer lists it, so that they cannot vote: {} TAKEOVER. {}",
+      command, loss);
+}
+
 milliseconds silence(const Patient& p, NodeIndex index) {
   const NodeHealth& heard = p.health.at(index);
   if (!heard.ping_pending()) return milliseconds{0};
@@ -79,6 +127,7 @@ std::string_view ailment_name(Ailment ailment) {
     case Ailment::kHoldingBack: return "kHoldingBack";
     case Ailment::kNoWriteLease: return "kNoWriteLease";
     case Ailment::kDuplicateId: return "kDuplicateId";
+    case Ailment::kSourceNat: return "kSourceNat";
     case Ailment::kBusPortClosed: return "kBusPortClosed";
     case Ailment::kOwnBusPortClosed: return "kOwnBusPortClosed";
     case Ailment::kUnansweredMeet: return "kUnansweredMeet";
@@ -93,11 +142,13 @@ std::string_view ailment_name(Ailment ailment) {
     case Ailment::kOpenSlots: return "kOpenSlots";
     case Ailment::kOpenSlotsElsewhere: return "kOpenSlotsElsewhere";
     case Ailment::kEqualEpochs: return "kEqualEpochs";
+    case Ailment::kForgetDeferred: return "kForgetDeferred";
     case Ailment::kNoReplica: return "kNoReplica";
     case Ailment::kSameHost: return "kSameHost";
     case Ailment::kMajorityOnOneHost: return "kMajorityOnOneHost";
     case Ailment::kTooFewPrimaries: return "kTooFewPrimaries";
     case Ailment::kFailedNodeKnown: return "kFailedNodeKnown";
+    case Ailment::kNoFunctions: return "kNoFunctions";
     case Ailment::kNodeTimeoutLow: return "kNodeTimeoutLow";
   }
   return "";
@@ -116,6 +167,7 @@ Severity severity_of(Ailment ailment) {
     case Ailment::kSameHost:
     case Ailment::kTooFewPrimaries:
     case Ailment::kFailedNodeKnown:
+    case Ailment::kNoFunctions:
     case Ailment::kNodeTimeoutLow: return Severity::kNotice;
     default: return Severity::kWarning;
   }
@@ -125,6 +177,17 @@ FindingCounts count_findings(std::span<const Finding> findings) {
   FindingCounts counts;
   for (const Finding& finding : findings) counts.add(severity_of(finding.ailment));
   return counts;
+}
+
+std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology, const HealthTable& health) {
+  std::vector<NodeIndex> found;
+  topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index != kSelf && node.is_voter() && node.address.is_known() && health.at(index).has_functions)
+      found.push_back(index);
+  });
+  std::stable_partition(found.begin(), found.end(),
+                        [&](NodeIndex index) { return !doctor::is_unreachable(topology.node(index)); });
+  return found;
 }
 
 std::string name_node(const Node& node) {

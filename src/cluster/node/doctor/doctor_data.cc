@@ -27,8 +27,9 @@ Findings own_primary_link(const Patient& p) {
   const Node& self = p.topology.self();
   if (!self.is_replica()) return {};
   if (self.primary.is_none()) {
-    return {{Ailment::kPrimaryLinkDown, "this replica does not know its primary",
-             "CLUSTER REPLICATE <id of a primary>"}};
+    return {
+        {Ailment::kPrimaryLinkDown, "this replica does not know its primary",
+         "CLUSTER REPLICATE <id of a primary>, which replaces the keys here: back them up first if no other node has them"}};
   }
   if (p.data.primary_link_up) return {};
   // A copy that comes is what a new replica is to have; one that comes again and again in vain is not.
@@ -55,23 +56,17 @@ Findings own_primary_link(const Patient& p) {
       "see INFO replication and the log here, masterauth against requirepass of the primary, and "
       "whether {} connects",
       cli_at(primary));
-  if (is_unreachable(primary) && !never) {
-    cure = fmt::format(
-        "start the primary; if it is gone for good and this data will do: CLUSTER FAILOVER {} here",
-        voters_away(p).is_majority() ? "TAKEOVER" : "FORCE");
-  }
+  if (is_unreachable(primary)) cure = failover_advice(p, self.primary);
   if (!p.data.sync_trouble.empty() && !is_unreachable(primary)) {
     cure =
-        "what this node cannot take has to go from the primary, or the two need the same commands under the same names "
-        "(rename-command); the link is tried again by itself, INFO replication tells when";
+        "fix what the text names: a full disk here, data of a type that this node does not support, or different "
+        "rename-command settings. The sync is retried automatically; INFO replication shows when";
   }
   return {{Ailment::kPrimaryLinkDown, std::move(text), std::move(cure)}};
 }
 
 Findings replicas_without_data(const Patient& p) {
-  const auto offset = [&](NodeIndex index) {
-    return index == kSelf ? p.data.offset : p.health.at(index).offset;
-  };
+  const auto offset = [&](NodeIndex index) { return offset_of(p, index); };
   const Nodes empty = nodes_that(p, [&](NodeIndex index, const Node& node) {
     return index != kSelf && node.is_replica() && is_settled(node) && !is_unreachable(node) &&
            !node.primary.is_none() && (node.primary != kSelf || p.data.replicas_copying == 0) &&
@@ -91,9 +86,7 @@ Findings replicas_without_data(const Patient& p) {
 // By what its packets and its primary's say: their offsets are those of one stream.
 Findings lagging_replicas(const Patient& p) {
   Findings found;
-  const auto offset = [&](NodeIndex index) {
-    return index == kSelf ? p.data.offset : p.health.at(index).offset;
-  };
+  const auto offset = [&](NodeIndex index) { return offset_of(p, index); };
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || node.primary.is_none() || !is_settled(node) || is_unreachable(node)) return;
     const Node& primary = p.topology.node(node.primary);
@@ -195,7 +188,8 @@ Findings open_slots(const Patient& p) {
            "slots are open at this node: {}. Normal while somebody moves them, else a move was broken off",
            fmt::join(parts, "; ")),
        fmt::format(
-           "redis-cli --cluster fix {}; to leave one where it is: CLUSTER SETSLOT {} STABLE at both nodes",
+           "if no resharding is running: redis-cli --cluster fix {0}. CLUSTER SETSLOT {1} STABLE at both nodes cancels "
+           "the move, but loses keys unless CLUSTER COUNTKEYSINSLOT {1} is 0 at the importing node",
            own_address(p), first)}};
 }
 
@@ -232,7 +226,20 @@ Findings open_slots_elsewhere(const Patient& p) {
            fmt::format("a move of slots has stood still for {}: {}", span_text(since),
                        list(
                            parts, [](const std::string& part) { return part; }, "; ")),
-           fmt::format("redis-cli --cluster fix {}", own_address(p))}};
+           fmt::format("if no resharding is running: redis-cli --cluster fix {}", own_address(p))}};
+}
+
+Findings no_functions(const Patient& p) {
+  if (!p.topology.self().is_voter() || p.data.has_functions || !p.data.is_whole) return {};
+  const Nodes others = find_primaries_with_functions(p.topology, p.health);
+  if (others.empty()) return {};
+  return {
+      {Ailment::kNoFunctions,
+       fmt::format("FCALL fails on this shard: it has no function libraries, unlike {}",
+                   list_nodes(p, others)),
+       fmt::format("FUNCTION LOAD them here; {} FUNCTION LIST WITHCODE shows them. If an automatic copy has "
+                   "failed, the log says why",
+                   cli_at(p.topology.node(others.front())))}};
 }
 
 }  // namespace
@@ -240,7 +247,7 @@ Findings open_slots_elsewhere(const Patient& p) {
 Findings examine_data(const Patient& patient) {
   constexpr Examination kExaminations[] = {
       own_primary_link, replicas_without_data, lagging_replicas, missing_links, no_replica,
-      open_slots,       open_slots_elsewhere,
+      open_slots,       open_slots_elsewhere,  no_functions,
   };
   return collect(kExaminations, patient);
 }

@@ -49,6 +49,14 @@ struct VotersAway {
   [[nodiscard]] bool is_majority() const { return voters > 0 && voters - away.size() < needed(); }
 };
 [[nodiscard]] VotersAway voters_away(const Patient& p);
+// Whether a packet from the node has arrived within the node timeout, which proves that it was running.
+[[nodiscard]] bool is_heard(const Patient& p, NodeIndex index);
+[[nodiscard]] ReplOffset offset_of(const Patient& p, NodeIndex index);
+// Returns the reachable replicas of `primary`, the one with the most data first.
+[[nodiscard]] Nodes replicas_by_offset(const Patient& p, NodeIndex primary);
+// Returns the advice for an unreachable primary. It includes a command that can lose data only
+// if there is no sign that the primary runs, and says what to check first and what is lost.
+[[nodiscard]] std::string failover_advice(const Patient& p, NodeIndex primary);
 // For how long an answer has been due.
 [[nodiscard]] milliseconds silence(const Patient& p, NodeIndex index);
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 
 #include <skein/base/host_text.h>
@@ -27,11 +28,13 @@ Findings duplicate_ids(const Patient& p) {
     if (p.now - twin.at > kMemory) continue;
     found.push_back(
         {Ailment::kDuplicateId,
-         fmt::format("two processes answer as {}: {} and {} (last seen {} ago). A folder was copied with its "
-                     "nodes.conf",
-                     twin.id.view(), twin.one, twin.other, span_text(p.now - twin.at)),
-         "stop the copy, delete its cluster-config-file (nodes.conf) and its data, start it, then redis-cli "
-         "--cluster add-node"});
+         fmt::format(
+             "node ID {} answers at both {} and {} (last seen {} ago): either nodes.conf was copied, or one "
+             "node has two addresses",
+             twin.id.view(), twin.one, twin.other, span_text(p.now - twin.at)),
+         "compare run_id in INFO server at both addresses. If it is the same, set cluster-announce-ip on that "
+         "node. If it differs, stop the copy and keep its files, which may hold writes; start it with a new, empty dir "
+         "and add it with redis-cli --cluster add-node"});
   }
   return found;
 }
@@ -59,9 +62,31 @@ bool others_hear(const Patient& p, NodeIndex silent) {
   return voters.size() >= needed && reports + own < needed;
 }
 
+// A node that really has moved answers at its new address within moments.
+std::optional<Finding> source_nat(const Patient& p, NodeIndex index) {
+  constexpr seconds kTimeToAnswer{2};
+  const NodeHealth& health = p.health.at(index);
+  const auto& source = health.unverified_source;
+  if (!source || health.answered_at.empty() || !is_heard(p, index) ||
+      health.data_received - source->since < kTimeToAnswer)
+    return std::nullopt;
+  return Finding{
+      Ailment::kSourceNat,
+      fmt::format(
+          "node {} has answered at {}, but its connections come from {}, where it does not answer, as "
+          "happens behind source NAT or a proxy. It announces no address, so nodes and clients are sent there",
+          p.topology.node(index).id.view().substr(0, 8), health.answered_at, source->ip),
+      fmt::format(
+          "on that node: CONFIG SET cluster-announce-ip {}, then CONFIG REWRITE. If it has moved to {}, "
+          "open its bus port there instead",
+          health.answered_at, source->ip),
+      index};
+}
+
 Findings closed_bus_ports(const Patient& p) {
   Findings found;
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (auto nat = source_nat(p, index)) return found.push_back(std::move(*nat));
     if (index == kSelf || !is_settled(node) || node.has_failed() || p.links(index).out_is_up) return;
     const auto failing_since = p.links(index).out_failing_since;
     const nanoseconds silent = failing_since ? p.now - *failing_since : silence(p, index);
@@ -127,6 +152,11 @@ Findings unanswered_meets(const Patient& p) {
              "see that the node runs with cluster-enabled yes, open TCP port {} on {} in every firewall, then "
              "CLUSTER MEET {} {} {}",
              at.bus_port, at.ip, at.ip, at.port, at.bus_port)});
+    if (lost.by_stranger) {
+      found.back().cure += fmt::format(
+          ". If {} is the address of a NAT gateway or proxy, set cluster-announce-ip on every node instead",
+          at.ip);
+    }
   }
   return found;
 }
@@ -135,12 +165,14 @@ Findings unknown_addresses(const Patient& p) {
   Findings found;
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || !node.flags.has(NodeFlag::kNoAddress)) return;
+    std::string cure =
+        "if it runs: CLUSTER MEET <its ip> <its port>, and set its cluster-announce-ip to the address at which others reach it";
+    // Forgetting a node leaves its slots without an owner.
+    if (node.slot_count == 0 && !is_heard(p, index)) cure += "; if it is gone: " + forget_everywhere(p, node);
     found.push_back(
         {Ailment::kAddressUnknown,
          fmt::format("nobody knows where {} is: another node answered at its address", node.id.view()),
-         fmt::format("if it is gone: {}; if it runs: CLUSTER MEET <its ip> <its port>, and set its "
-                     "cluster-announce-ip if the address it announces is not the one to reach it by",
-                     forget_everywhere(p, node))});
+         std::move(cure)});
   });
   return found;
 }

@@ -51,11 +51,18 @@ Findings state_fail(const Patient& p) {
 Findings minority(const Patient& p) {
   const VotersAway gone = voters_away(p);
   if (!gone.is_majority()) return {};
-  return {
-      {Ailment::kMinority,
-       fmt::format("only {} of {} primaries with slots answer here, {} are needed; out of reach: {}",
-                   gone.voters - gone.away.size(), gone.voters, gone.needed(), list_nodes(p, gone.away)),
-       "start them or mend the network; CLUSTER MEET <new ip> <port> for each that runs at another address now; if they are gone for good, CLUSTER FAILOVER TAKEOVER at a replica of each"}};
+  std::string cure =
+      "start them or fix the network; CLUSTER MEET <new ip> <port> for each that runs at another address now";
+  if (std::ranges::none_of(gone.away, [&](NodeIndex index) { return is_heard(p, index); })) {
+    cure +=
+        ". They may still be serving on the other side of a partition. Only after checking on their hosts that "
+        "they are stopped for good: CLUSTER FAILOVER TAKEOVER at the replica of each that has the highest offset "
+        "in INFO replication. Writes that it lacks are lost";
+  }
+  return {{Ailment::kMinority,
+           fmt::format("only {} of {} primaries with slots answer here, {} are needed; out of reach: {}",
+                       gone.voters - gone.away.size(), gone.voters, gone.needed(), list_nodes(p, gone.away)),
+           std::move(cure)}};
 }
 
 Findings slots_without_owner(const Patient& p) {
@@ -80,9 +87,8 @@ Findings slots_without_owner(const Patient& p) {
   const std::string text =
       fmt::format("{} slots have no owner: {}", unowned.count(), describe_slots(unowned));
   // Gossip does not tell of a primary that has lost its address, so a newcomer knows only its replicas.
-  const Nodes orphans = nodes_that(p, [](NodeIndex, const Node& n) {
-    return n.is_replica() && n.primary.is_none() && !is_unreachable(n);
-  });
+  const Nodes orphans =
+      nodes_that(p, [](NodeIndex, const Node& n) { return n.is_replica() && n.primary.is_none(); });
   if (!orphans.empty()) {
     return {{Ailment::kSlotsWithoutOwner,
              fmt::format("{}; their keys may be at {}, replicas of primaries that are unknown here", text,
@@ -90,9 +96,22 @@ Findings slots_without_owner(const Patient& p) {
              fmt::format("{} CLUSTER DOCTOR; give the slots to nobody before, as those keys would be deleted",
                          cli_at(p.topology.node(orphans.front())))}};
   }
-  return {{Ailment::kSlotsWithoutOwner, text,
-           fmt::format("redis-cli --cluster fix {}, or CLUSTER ADDSLOTSRANGE <first> <last> at one primary",
-                       own_address(p))}};
+  // A node learns of slots only from packets of their owner.
+  const Nodes unheard = nodes_that(p, [&](NodeIndex index, const Node& node) {
+    return index != kSelf && !node.in_handshake() && (p.health.at(index).hearsay || is_unreachable(node));
+  });
+  if (!unheard.empty()) {
+    return {
+        {Ailment::kSlotsWithoutOwner,
+         fmt::format("{}; they may belong to a node that does not answer here: {}", text,
+                     list_nodes(p, unheard)),
+         "start those nodes or fix the network, or CLUSTER FORGET those whose files are lost; then ask again. "
+         "Assigning the slots now would make their owner delete its keys"}};
+  }
+  return {
+      {Ailment::kSlotsWithoutOwner, text,
+       fmt::format("redis-cli --cluster fix {}, which asks every primary for the slots and their keys first",
+                   own_address(p))}};
 }
 
 Findings failed_primaries(const Patient& p) {
@@ -100,37 +119,26 @@ Findings failed_primaries(const Patient& p) {
   for (const NodeIndex index :
        nodes_that(p, [](NodeIndex, const Node& n) { return n.has_failed() && n.slot_count > 0; })) {
     const Node& node = p.topology.node(index);
-    Nodes successors = p.topology.replicas_of(index);
-    std::erase_if(successors, [&](NodeIndex replica) { return is_unreachable(p.topology.node(replica)); });
+    const Nodes successors = replicas_by_offset(p, index);
     const auto since = p.health.at(index).failed_at;
     const std::string head =
         fmt::format("{} has failed{} and still owns {} slots", name_node(node),
                     since == MonoTime{} ? "" : fmt::format(" for {}", span_text(p.now - since)),
                     node.slot_count);
-    if (successors.empty()) {
-      found.push_back({Ailment::kFailedPrimary, head + "; no replica of it is up",
-                       fmt::format("start it again; if its data is lost: redis-cli --cluster fix {} "
-                                   "--cluster-fix-with-unreachable-masters",
-                                   own_address(p))});
-      continue;
-    }
-    const Node& first = p.topology.node(successors.front());
-    found.push_back(
-        {Ailment::kFailedPrimary,
-         fmt::format("{}; up are its replicas {}, whose logs and CLUSTER DOCTOR tell why none took over",
-                     head, list_nodes(p, successors)),
-         fmt::format("start it again, or {} CLUSTER FAILOVER FORCE (TAKEOVER if most primaries are gone)",
-                     cli_at(first))});
+    const std::string replicas =
+        successors.empty()
+            ? "; no replica of it is up"
+            : fmt::format("; up are its replicas {}, whose logs and CLUSTER DOCTOR tell why none took over",
+                          list_nodes(p, successors));
+    found.push_back({Ailment::kFailedPrimary, head + replicas, failover_advice(p, index)});
   }
   return found;
 }
 
 Findings holding_back(const Patient& p) {
   if (!p.holding_back) return {};
-  Nodes with_data = p.topology.replicas_of(kSelf);
-  std::erase_if(with_data, [&](NodeIndex replica) {
-    return is_unreachable(p.topology.node(replica)) || p.health.at(replica).offset == ReplOffset{};
-  });
+  Nodes with_data = replicas_by_offset(p, kSelf);
+  std::erase_if(with_data, [&](NodeIndex replica) { return offset_of(p, replica) == ReplOffset{}; });
   const std::string head = p.has_old_data
                                ? "this primary has started with older data than a replica, and serves nothing"
                                : "this primary has started without its data and serves nothing";
@@ -152,9 +160,9 @@ Findings holding_back(const Patient& p) {
       {Ailment::kHoldingBack,
        fmt::format("{}, so that one takes over that has them: {}", head, list_nodes(p, with_data)),
        fmt::format(
-           "it ends by itself once most primaries are in reach; else {} CLUSTER FAILOVER TAKEOVER, or, to "
-           "give the data up, {} CLUSTER RESET",
-           there, there)}};
+           "it ends by itself once most primaries are in reach. If they are stopped for good, and no other replica "
+           "has taken over: {} CLUSTER FAILOVER TAKEOVER",
+           there)}};
 }
 
 Findings no_majority_beside_the_voted_out(const Patient& p) {
@@ -167,7 +175,9 @@ Findings no_majority_beside_the_voted_out(const Patient& p) {
       "mend the network, and start what is down; it goes on by itself once all replicas of that primary answer, "
       "or most of the other primaries do";
   if (!silent.empty())
-    cure += fmt::format(". Only for a replica that is gone for good: {}", forget_all(p, silent));
+    cure += fmt::format(
+        ". Only after checking on its host that a replica is stopped for good, because the writes that it has acknowledged are lost: {}",
+        forget_all(p, silent));
   return {{Ailment::kNoWriteLease,
            fmt::format(
                "writes to this primary wait: a replica of {} was given votes and may serve where nobody here "
@@ -205,6 +215,20 @@ Findings equal_epochs(const Patient& p) {
   return found;
 }
 
+Findings deferred_forgets(const Patient& p) {
+  Findings found;
+  p.topology.for_each_node([&](NodeIndex index, const Node& node) {
+    const auto& deadline = p.health.at(index).forget_deadline;
+    if (!deadline) return;
+    found.push_back({Ailment::kForgetDeferred,
+                     fmt::format("CLUSTER FORGET of {} waits for a replica to take over its {} slots",
+                                 name_node(node), node.slot_count),
+                     fmt::format("none: the node is forgotten after the failover, or in {} at the latest",
+                                 span_text(std::max<nanoseconds>(*deadline - p.now, {})))});
+  });
+  return found;
+}
+
 Findings too_few_primaries(const Patient& p) {
   const std::size_t voters = p.topology.voter_count();
   if (p.topology.node_count() == 1 || voters == 0 || voters >= kFewestPrimaries) return {};
@@ -219,8 +243,8 @@ Findings too_few_primaries(const Patient& p) {
 }
 
 Findings failed_nodes_known(const Patient& p) {
-  const Nodes failed = nodes_that(p, [](NodeIndex, const Node& n) {
-    return n.has_failed() && n.slot_count == 0 && is_settled(n);
+  const Nodes failed = nodes_that(p, [&](NodeIndex index, const Node& n) {
+    return n.has_failed() && n.slot_count == 0 && is_settled(n) && !is_heard(p, index);
   });
   if (failed.empty()) return {};
   return {{Ailment::kFailedNodeKnown, fmt::format("failed and still known: {}", list_nodes(p, failed)),
@@ -243,8 +267,9 @@ Findings low_node_timeout(const Patient& p) {
 
 Findings examine_service(const Patient& patient) {
   constexpr Examination kExaminations[] = {
-      state_fail,     minority,     slots_without_owner, failed_primaries,   holding_back,
-      no_write_lease, equal_epochs, too_few_primaries,   failed_nodes_known, low_node_timeout,
+      state_fail,         minority,         slots_without_owner, failed_primaries,
+      holding_back,       no_write_lease,   equal_epochs,        too_few_primaries,
+      failed_nodes_known, low_node_timeout, deferred_forgets,
   };
   return collect(kExaminations, patient);
 }

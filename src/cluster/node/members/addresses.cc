@@ -22,7 +22,21 @@ void Addresses::update_address(const Arrival& arrival) {
   // Only a packet that comes by the sender's link to this node shows where it is; this node's link to it
   // goes where the table says.
   if (!arrival.origin.link.is_inbound()) return;
+  NodeHealth& heard = health(arrival.sender);
+  const std::string_view source = arrival.origin.remote_ip;
+  if (!arrival.packet.ip.empty() || source == heard.answered_at) {
+    heard.unverified_source.reset();
+  } else if (!heard.unverified_source || heard.unverified_source->ip != source) {
+    heard.unverified_source = NodeHealth::UnverifiedSource{std::string(source), arrival.now.mono};
+  }
   adopt_address(arrival.sender, arrival.sender_address(settings_), arrival.now.mono);
+}
+
+void Addresses::note_answer(NodeIndex index) {
+  NodeHealth& heard = health(index);
+  heard.answered_at = topology_.node(index).address.ip;
+  if (heard.unverified_source && heard.unverified_source->ip == heard.answered_at)
+    heard.unverified_source.reset();
 }
 
 void Addresses::learn_address_from(const GossipEntry& entry, NodeIndex index, MonoTime now) {

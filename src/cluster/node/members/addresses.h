@@ -21,6 +21,8 @@ class Addresses final : public Part {
   Addresses(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void update_address(const Arrival& arrival);
+  // Records that the node has answered at the address that this node has for it.
+  void note_answer(NodeIndex index);
   void learn_address_from(const GossipEntry& entry, NodeIndex index, MonoTime now);
   void adopt_address(NodeIndex index, const NodeAddress& address, MonoTime now);
 

@@ -3,13 +3,81 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
+#include <skein/cluster/gossip/judgement.h>
+
+#include "heartbeats.h"
 #include "members/bans.h"
 #include "members/forgetting.h"
 #include "members/newcomers.h"
 #include "members/removal.h"
+#include "shown/decisions.h"
 
 namespace skein::member {
+
+namespace {
+
+// Long enough to detect the failure and to hold an election, with one retry.
+milliseconds longest_forget_delay(milliseconds node_timeout) { return 3 * node_timeout + seconds(5); }
+
+}  // namespace
+
+void Forgetting::forget(NodeIndex index, Now now) {
+  if (!can_fail_over(index)) return remove_and_ban(index, now.mono);
+  if (health(index).forget_deadline) return;
+  const milliseconds delay = longest_forget_delay(settings_.node_timeout);
+  health(index).forget_deadline = now.mono + delay;
+  has_deferred_ = true;
+  // A host that has just died still looks connected. If the node answers, no failover is coming.
+  if (links(index).out_is_up) uses_.heartbeats.ping(index, now);
+  uses_.decisions.decide(
+      EventLevel::kNotice, ailment_name(Ailment::kForgetDeferred),
+      fmt::format("CLUSTER FORGET of {} is deferred, because it owns slots and a replica may have to replace "
+                  "it. It takes effect after the failover, when the node answers, or in {} ms",
+                  name_node(topology_.node(index)), delay.count()),
+      now);
+}
+
+void Forgetting::finish_deferred(MonoTime now) {
+  if (!std::exchange(has_deferred_, false)) return;
+  each_other([&](NodeIndex index) {
+    auto& deadline = health(index).forget_deadline;
+    if (index == self().primary) deadline.reset();
+    if (!deadline) return;
+    const Node& node = topology_.node(index);
+    const bool is_up = links(index).out_is_up && !health(index).ping_pending() && !node.has_failed();
+    if (!is_up && now < *deadline && can_fail_over(index)) {
+      has_deferred_ = true;
+      return;
+    }
+    log(EventLevel::kNotice, fmt::format("The deferred CLUSTER FORGET of {} takes effect", name_node(node)));
+    remove_and_ban(index, now);
+  });
+}
+
+bool Forgetting::is_assignable(Slot slot) const {
+  const NodeIndex owner = topology_.owner(slot);
+  return owner.is_none() || health_.at(owner).forget_deadline.has_value();
+}
+
+// Whether the node owns slots, and a replica of it and a majority of the voters are reachable.
+bool Forgetting::can_fail_over(NodeIndex primary) const {
+  if (!topology_.node(primary).is_voter()) return false;
+  bool has_candidate = false;
+  std::size_t voters = 0;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == primary || node.has_failed() || node.is_suspected()) return;
+    if (node.is_voter()) ++voters;
+    if (node.primary == primary && !node.flags.has(NodeFlag::kNoFailover)) has_candidate = true;
+  });
+  return has_candidate && voters >= fail_quorum(topology_);
+}
+
+void Forgetting::remove_and_ban(NodeIndex index, MonoTime now) {
+  uses_.bans.command(topology_.node(index).id, now);
+  uses_.removal.remove_node(index);
+}
 
 void Forgetting::on_forgotten(const Arrival& arrival) {
   if (!arrival.packet.marked && arrival.packet.shard.is_none()) return;
@@ -39,6 +107,8 @@ void Forgetting::on_forgotten(const Arrival& arrival) {
 bool Forgetting::may_forget_unasked(NodeIndex index, MonoTime now) const {
   const Node& node = topology_.node(index);
   const NodeHealth& heard = health_.at(index);
+  if (can_fail_over(index) && now - heard.failed_at < longest_forget_delay(settings_.node_timeout))
+    return false;
   return node.slot_count == 0 || (node.has_failed() && now - heard.data_received > settings_.node_timeout);
 }
 

@@ -1,4 +1,7 @@
-// Nodes that other members say they have forgotten. The operator's FORGET is in commands.h.
+// CLUSTER FORGET, as a command and as other members pass it on.
+//
+// A voter that has forgotten a primary can neither mark it FAIL nor vote for its replica, which would leave
+// the slots without an owner. Forgetting a primary is therefore deferred while a replica may yet replace it.
 #pragma once
 
 #include "member_part.h"
@@ -6,6 +9,8 @@
 
 namespace skein::member {
 
+class Decisions;
+class Heartbeats;
 class Newcomers;
 class Removal;
 
@@ -13,18 +18,31 @@ class Forgetting final : public Part {
  public:
   struct Uses {
     Bans& bans;
+    Decisions& decisions;
+    Heartbeats& heartbeats;
     Newcomers& newcomers;
     Removal& removal;
   };
   Forgetting(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
+  // The operator's command. Removes and bans the node, at once or in finish_deferred.
+  void forget(NodeIndex index, Now now);
+  // Removes each deferred node that has been replaced, cannot be replaced, has proved to be up, or has
+  // reached its deadline. Called after every input.
+  void finish_deferred(MonoTime now);
+  // Whether ADDSLOTS may take the slot: it has no owner, or the operator has forgotten the owner.
+  [[nodiscard]] bool is_assignable(Slot slot) const;
+
   void on_forgotten(const Arrival& arrival);
   void learn_again(const Arrival& arrival);
 
  private:
+  [[nodiscard]] bool can_fail_over(NodeIndex primary) const;
+  void remove_and_ban(NodeIndex index, MonoTime now);
   [[nodiscard]] bool may_forget_unasked(NodeIndex index, MonoTime now) const;
 
   const Uses uses_;
+  bool has_deferred_ = false;  // Saves a scan of all nodes after each input.
 };
 
 }  // namespace skein::member

@@ -190,30 +190,31 @@ void Decisions::note_lost_handshake(NodeIndex index, bool by_stranger, MonoTime 
 
 void Decisions::note_twin(const NodeId& id, std::string one, std::string other, MonoTime now) {
   if (std::erase_if(twins_, [&](const TwinSighting& twin) { return twin.id == id; }) == 0) {
-    decide_soon("kDuplicateId", fmt::format("Two nodes answer as {}: {} and {}", id.view(), one, other));
+    decide_soon("kDuplicateId",
+                fmt::format("Node ID {} answers at two addresses: {} and {}", id.view(), one, other));
   }
   if (twins_.size() >= kKeptSightings) twins_.erase(twins_.begin());
   twins_.push_back({id, std::move(one), std::move(other), now});
 }
 
-// A packet in this node's own name. Its own ones come back when it is told to meet itself.
+// Handles a packet with this node's own ID. The node receives its own packets when it connects to itself, and
+// behind NAT they may come from any IP, so only a different bus port shows that another process sent it.
 void Decisions::note_own_name(const Arrival& arrival) {
   const PacketOrigin& origin = arrival.origin;
-  const bool own_place = origin.remote_ip == origin.local_ip || origin.remote_ip == self().address.ip;
-  if (own_place && arrival.packet.bus_port == self().address.bus_port) return;
+  if (arrival.packet.bus_port == self().address.bus_port) return;
   note_twin(self().id, address_text(self().address),
             fmt::format("{}:{}", origin.remote_ip, arrival.packet.port), arrival.now.mono);
 }
 
-// A node that goes to and fro between two addresses is two nodes. False when it is too early to
-// follow it back: each change makes the one that is left speak up, as fast as the network goes.
+// An ID that alternates between two addresses, and answers at both, may be two nodes. False when it is too
+// early to follow it back: each change makes the one that is left speak up, as fast as the network goes.
 bool Decisions::note_address(NodeIndex index, const NodeAddress& next, MonoTime now) {
   const Node& node = topology_.node(index);
   if (node.address.ip.empty()) return true;
   std::erase_if(left_addresses_, [&](const LeftAddress& left) { return now - left.at > kAddressMemory; });
   const auto was_left = [&](const NodeAddress& address) {
     return std::any_of(left_addresses_.begin(), left_addresses_.end(), [&](const LeftAddress& left) {
-      return left.id == node.id && left.address == address;
+      return left.id == node.id && left.address == address && left.has_answered;
     });
   };
   const bool just_left =
@@ -224,7 +225,7 @@ bool Decisions::note_address(NodeIndex index, const NodeAddress& next, MonoTime 
   if (was_left(next) && was_left(node.address))
     note_twin(node.id, address_text(node.address), address_text(next), now);
   if (left_addresses_.size() >= kKeptSightings) left_addresses_.erase(left_addresses_.begin());
-  left_addresses_.push_back({node.id, node.address, now});
+  left_addresses_.push_back({node.id, node.address, now, health(index).answered_at == node.address.ip});
   return true;
 }
 

@@ -48,6 +48,7 @@ class Decisions final : public Part {
     NodeId id;
     NodeAddress address;
     MonoTime at;
+    bool has_answered = false;  // The node has answered a connection to this address.
   };
   void decide_soon(std::string_view verdict, std::string text);  // warnings, told by tell_decisions
   void note_closed_slots();                                      // slots that are not on their way any more

@@ -61,6 +61,8 @@ class Doctor : public testing::Test {
   }
   void flag(char letter, NodeFlags flags) {
     topology_.edit(at(letter), [&](Node& node) { node.flags.set(flags); });
+    if (flags.has_any(NodeFlag::kFail | NodeFlag::kPfail | NodeFlag::kNoAddress))
+      health_.at(at(letter)).data_received = now_ - 30s;
   }
   void edit_address(char letter, const NodeAddress& address) {
     topology_.edit(at(letter), [&](Node& node) { node.address = address; });
@@ -146,6 +148,32 @@ TEST_F(Doctor, AFailedPrimaryAndWhoCouldReplaceIt) {
   EXPECT_THAT(found(Ailment::kFailedPrimary).cure, HasSubstr("--cluster-fix-with-unreachable-masters"));
 }
 
+TEST_F(Doctor, AForcedFailoverGoesToTheReplicaWithTheMostData) {
+  flag('b', NodeFlag::kFail);
+  health_.at(at('e')).offset = {};
+  EXPECT_THAT(found(Ailment::kFailedPrimary).cure, HasSubstr("EMPTY"));
+  topology_.edit(at('f'), [&](Node& node) { node.primary = at('b'); });
+  EXPECT_THAT(found(Ailment::kFailedPrimary).cure, HasSubstr("10.0.0.6 -p 7000 CLUSTER FAILOVER FORCE"));
+}
+
+TEST_F(Doctor, NothingDestructiveIsAdvisedAboutNodesThatStillSendPackets) {
+  flag('d', NodeFlag::kNoAddress);
+  for (const char letter : {'b', 'c', 'd', 'e'}) {
+    flag(letter, NodeFlag::kFail);
+    health_.at(at(letter)).data_received = now_;
+  }
+  EXPECT_THAT(names(), testing::IsSupersetOf({"kMinority", "kFailedPrimary", "kAddressUnknown"}));
+  for (const Finding& finding : examined())
+    EXPECT_THAT(finding.cure, Not(testing::ContainsRegex("TAKEOVER|FORCE|FORGET|cluster fix")));
+}
+
+TEST_F(Doctor, SlotsAreNotGivenAwayWhileAnUnheardNodeMayOwnThem) {
+  share(kNoNode, 5461, 10922);
+  health_.at(at('b')).hearsay = true;
+  EXPECT_THAT(found(Ailment::kSlotsWithoutOwner).text, HasSubstr("10.0.0.2"));
+  EXPECT_THAT(found(Ailment::kSlotsWithoutOwner).cure, Not(HasSubstr("--cluster fix")));
+}
+
 TEST_F(Doctor, AMinority) {
   flag('b', NodeFlag::kFail);
   flag('c', NodeFlag::kPfail);
@@ -179,7 +207,8 @@ TEST_F(Doctor, HoldingBackAndNoLease) {
 TEST_F(Doctor, AnIdThatIsTwoNodes) {
   twins_.push_back({id_of('b'), "10.0.0.2:7000", "10.0.0.9:7000", now_ - 10s});
   EXPECT_THAT(found(Ailment::kDuplicateId).text, HasSubstr("10.0.0.2:7000 and 10.0.0.9:7000"));
-  EXPECT_THAT(found(Ailment::kDuplicateId).cure, HasSubstr("nodes.conf"));
+  EXPECT_THAT(found(Ailment::kDuplicateId).cure, HasSubstr("compare run_id"));
+  EXPECT_THAT(found(Ailment::kDuplicateId).cure, Not(HasSubstr("delete")));
   now_ += 400s;
   for (auto& link : links_) link.out_created = now_ - 60s;
   EXPECT_THAT(names(), Not(testing::Contains("kDuplicateId"))) << "long ago";
@@ -267,9 +296,9 @@ TEST_F(Doctor, AReplicaWithoutItsPrimary) {
   topology_.edit(at('d'), [](Node& node) { node.flags.clear(NodeFlag::kReplica).set(NodeFlag::kPrimary); });
   share(at('d'), 0, 100);
   flag('b', NodeFlag::kFail);
-  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("CLUSTER FAILOVER FORCE here"));
+  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("10.0.0.1 -p 7000 CLUSTER FAILOVER FORCE"));
   flag('c', NodeFlag::kFail);
-  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("CLUSTER FAILOVER TAKEOVER here"));
+  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("10.0.0.1 -p 7000 CLUSTER FAILOVER TAKEOVER"));
   topology_.edit(at('b'), [](Node& node) { node.flags.clear(NodeFlag::kFail); });
   topology_.edit(at('c'), [](Node& node) { node.flags.clear(NodeFlag::kFail); });
   data_.primary_silence = milliseconds::max();
@@ -282,7 +311,7 @@ TEST_F(Doctor, AReplicaWithoutItsPrimary) {
       "the data set cannot be held here: key \"l\" is of type 1 (list), which is not supported";
   EXPECT_THAT(found(Ailment::kPrimaryLinkDown).text,
               HasSubstr("key \"l\" is of type 1 (list), which is not supported"));
-  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("has to go from the primary"));
+  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("fix what the text names"));
 }
 
 TEST_F(Doctor, AReplicaThatIsBehindForLong) {

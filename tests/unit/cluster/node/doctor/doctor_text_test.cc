@@ -55,7 +55,7 @@ TEST(DoctorText, AnIdCopiedToAnotherPlaceIsTold) {
   net.run_for(10000ms);
   std::string all;
   for (std::size_t i = 0; i < 4; ++i) all += net.node(i).doctor_text(net.now());
-  EXPECT_THAT(all, HasSubstr("two processes answer as " + net.id(1)));
+  EXPECT_THAT(all, HasSubstr(net.id(1) + " answers at both"));
 }
 
 // redis-cli tells a third primary of the next slot before the packet about the first one is there.

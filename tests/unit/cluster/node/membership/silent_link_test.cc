@@ -10,7 +10,7 @@
 namespace skein {
 namespace {
 
-constexpr std::string_view kSaved =
+constexpr std::string_view kSavedWithSilentPeer =
     "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460\n"
     "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 127.0.0.1:7001@17001 master - 0 0 2 connected 5461-10922\n"
     "cccccccccccccccccccccccccccccccccccccccc 127.0.0.1:7002@17002 master - 0 0 3 connected 10923-16383\n"
@@ -19,7 +19,8 @@ constexpr std::string_view kSaved =
 // Runs one member alone for `span`, letting every connection attempt hang.
 class SilentNetwork {
  public:
-  SilentNetwork() : node_(settings(), parse_nodes_conf(kSaved).value(), Random{1}, keys_, now_) {
+  SilentNetwork()
+      : node_(settings(), parse_nodes_conf(kSavedWithSilentPeer).value(), Random{1}, keys_, now_) {
     carry_out();
   }
 
