@@ -54,6 +54,9 @@ void reset(Call& call, ClusterNode& member) {
     return;
   }
   conclude(call, member.reset(own_arguments(call), call.now));
+  // A replica's reset is propagated as FLUSHALL, and the reply waits for the AOF like that of any write.
+  call.propagate_nothing();
+  call.session.written = services_of(call).replication.replication_facts().offset;
 }
 
 void saveconfig(Call& call, ClusterNode& member) {

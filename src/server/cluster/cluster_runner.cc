@@ -369,11 +369,7 @@ void ClusterRunner::follow_source() {
   changed_ = true;
 }
 
-void ClusterRunner::carry_out(const EmptyDataset&) {
-  auto tables = keyspace_.flush(-1);
-  keyspace_.libraries().clear();
-  owner_.free_later(std::move(tables));
-}
+void ClusterRunner::carry_out(const EmptyDataset&) { owner_.discard_data(); }
 
 void ClusterRunner::carry_out(const PauseWriters& effect) {
   owner_.pause_writers(effect.until);

@@ -14,7 +14,6 @@
 #include "life/role_changes.h"
 #include "life/shutdown.h"
 #include "node/gatekeeper.h"
-#include "node/lazy_free.h"
 #include "node/lease_watch.h"
 #include "node/role.h"
 #include "node/writer_holds.h"
@@ -65,6 +64,7 @@ void MemberOwner::on_cluster_changed() {
     const bool is_in_vain = !left.empty() || parts_.role.cluster().node().state() != ClusterState::kOk;
     if (is_in_vain && parts_.front.waiting.has(SuspendReason::kKeys))
       parts_.front.resume_later(SuspendReason::kKeys);
+    function_copy_.on_cluster_changed();
   }
   parts_.lease.follow();
   parts_.role_changes.route_key_notices();
@@ -83,7 +83,8 @@ DataFacts MemberOwner::data_facts() const {
                   .replicas_copying = parts_.replication.replicas_copying(),
                   .disk_fails = parts_.front.gates.shuts(gate::kDisk),
                   .lacks_writes = parts_.replication.lacks_writes(),
-                  .last_write = parts_.replication.last_write()};
+                  .last_write = parts_.replication.last_write(),
+                  .has_functions = !parts_.keyspace.libraries().all().empty()};
   // Data without a place in a history (still being loaded, or from a dump that names none) is more
   // than no data: a primary that has lost its own must not take this replica for an empty one.
   const bool has_place = facts.offset != ReplOffset{} || facts.primary_link_up;
@@ -101,9 +102,7 @@ bool MemberOwner::goes_on_after(const DataPlace& place) const {
 
 void MemberOwner::on_losing(Slot slot) { parts_.replication.tell_removal_of(slot); }
 
-void MemberOwner::free_later(std::vector<DetachedTables> tables) {
-  parts_.lazy_free.free_tables(std::move(tables));
-}
+void MemberOwner::discard_data() { parts_.replication.discard_data(); }
 
 void MemberOwner::pause_writers(MonoTime until) { parts_.writers.hold_for_takeover(until); }
 

@@ -7,6 +7,8 @@
 
 #include <skein/server/cluster/cluster_owner.h>
 
+#include "node/function_copy.h"
+
 namespace skein {
 
 class Config;
@@ -43,7 +45,9 @@ class MemberOwner final : public ClusterOwner {
     RoleChanges& role_changes;
     Shutdown& shutdown;
   };
-  explicit MemberOwner(Parts parts) : parts_(parts) {}
+  explicit MemberOwner(Parts parts)
+      : parts_(parts),
+        function_copy_({parts.loop, parts.config, parts.log, parts.keyspace, parts.role, parts.front}) {}
 
   void log(EventLevel level, std::string_view text) override;
   void log_outsider(std::string_view cause, EventLevel level, std::string_view text) override;
@@ -52,7 +56,7 @@ class MemberOwner final : public ClusterOwner {
   [[nodiscard]] DataFacts data_facts() const override;
   [[nodiscard]] bool goes_on_after(const DataPlace& place) const override;
   void on_losing(Slot slot) override;
-  void free_later(std::vector<DetachedTables> tables) override;
+  void discard_data() override;
   void pause_writers(MonoTime until) override;
   void resume_writers() override;
   void on_handover_ended(const HandoverEnded& outcome) override;
@@ -62,6 +66,7 @@ class MemberOwner final : public ClusterOwner {
 
  private:
   Parts parts_;
+  FunctionCopy function_copy_;
   std::shared_ptr<TakeoverRequest> place_offer_;  // to a replica that has what this node has lost
 };
 

@@ -7,6 +7,8 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/disk/file_stamp.h>
+#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
 
@@ -123,6 +125,7 @@ void Replication::begin_new_history() {
 void Replication::change_id() { history_ = History::begin(random_); }
 
 bool Replication::follow(std::string_view host, std::uint16_t port) {
+  discards_after_loading_ = false;
   if (follows_primary() && link_.host() == host && link_.port() == port) {
     link_.stay();
     return false;
@@ -161,6 +164,7 @@ void Replication::stop_following() {
   // The replicas come back and are told the new history's id.
   replicas_.disconnect_all("this node is a primary now");
   refresh_feed();
+  if (discards_after_loading_) discard_data();
   owner_.on_replication_changed();
 }
 
@@ -248,11 +252,42 @@ void Replication::apply_settings() {
 }
 
 void Replication::tell_removal_of(Slot slot) {
+  // If a crash brought these keys back, redis-cli --cluster fix would move them to the slot's new owner.
+  if (!parts_.config->save.empty() && parts_.keyspace.db(0).count_in_slot(slot) > 0)
+    parts_.snapshots.schedule_save();
   if (!tells_effects()) return;
   for (const std::string& key : parts_.keyspace.db(0).keys_in_slot(slot, SIZE_MAX)) {
     const std::string_view removal[] = {"DEL", key};
     feed_.add(0, removal);
   }
+}
+
+void Replication::discard_data() {
+  static constexpr std::string_view kFlushKeys[] = {"FLUSHALL"};
+  static constexpr std::string_view kFlushFunctions[] = {"FUNCTION", "FLUSH"};
+  owner_.free_later(parts_.keyspace.flush(-1));
+  discards_after_loading_ = follows_primary();
+  if (discards_after_loading_) return;
+  parts_.dispatcher.tell(0, kFlushKeys, nullptr);
+  if (!parts_.keyspace.libraries().all().empty()) {
+    parts_.keyspace.libraries().clear();
+    parts_.dispatcher.tell(0, kFlushFunctions, nullptr);
+  }
+  overwrite_own_dump();
+}
+
+// A full sync leaves an RDB file even without save points, and the next start would load it. A file that an
+// operator has put there is left alone.
+void Replication::overwrite_own_dump() {
+  if (parts_.snapshots.is_saving()) parts_.snapshots.kill_child();
+  const std::string dump = parts_.snapshots.path();
+  if (parts_.config->dbfilename.empty() || !FileStamp::of(dump) ||
+      parts_.snapshots.dumps().judge(dump) == OldDump::kOfOthers)
+    return;
+  if (parts_.snapshots.save()) return;
+  parts_.logger.warning(fmt::format(
+      "Could not overwrite {} after CLUSTER RESET. A restart may load the old keys; fix the error and run SAVE.",
+      dump));
 }
 
 void Replication::tell_owed_removals() { skein::tell_owed_removals(parts_.keyspace.context(), feed_); }

@@ -2,10 +2,8 @@
 #pragma once
 
 #include <string_view>
-#include <vector>
 
 #include <skein/cluster/node/inputs.h>
-#include <skein/keyspace/database.h>
 
 namespace skein {
 
@@ -29,7 +27,8 @@ class ClusterOwner {
   [[nodiscard]] virtual bool goes_on_after(const DataPlace& place) const = 0;
   // The keys of a slot that was lost are about to be deleted.
   virtual void on_losing(Slot slot) = 0;
-  virtual void free_later(std::vector<DetachedTables> tables) = 0;
+  // CLUSTER RESET has made this replica a primary. Deletes its keys and functions, in memory and on disk.
+  virtual void discard_data() = 0;
 
   // A replica takes over on request: writes wait, until then at most.
   virtual void pause_writers(MonoTime until) = 0;

@@ -92,6 +92,9 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] std::size_t memory_beyond_backlog() const { return log_.memory_beyond_backlog(); }
   // The keys of a slot are about to be deleted without a command: their removal is an effect.
   void tell_removal_of(Slot slot);
+  // Deletes all keys and functions of a former replica, so that a restart does not bring them back. If a full
+  // sync is still loading, its data is deleted too, when it has loaded.
+  void discard_data();
 
   // This node's append-only file is on the disk up to there; nothing: there is none.
   void on_file_kept(std::optional<ReplOffset> until);
@@ -139,6 +142,7 @@ class Replication final : public ReplicationActions,
  private:
   [[nodiscard]] bool tells_effects() const;
   void refresh_feed();
+  void overwrite_own_dump();
   void begin_new_history();
   void end_failover(std::string_view why);
   void judge_failover(MonoTime now);
@@ -170,6 +174,7 @@ class Replication final : public ReplicationActions,
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   std::optional<History::Former> loaded_position_;
   Handover handover_;
+  bool discards_after_loading_ = false;
   Rate input_rate_;
   Rate output_rate_;
 };

@@ -1,0 +1,130 @@
+#include "function_copy.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include <skein/base/redis_version.h>
+#include <skein/cluster/node/doctor.h>
+#include <skein/config/config.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/persist/dump_payload.h>
+#include <skein/resp/reply_errors.h>
+#include <skein/resp/request_text.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+
+#include "front.h"
+#include "role.h"
+
+namespace skein {
+
+namespace {
+
+constexpr seconds kFunctionCopyTimeout{10};
+constexpr seconds kFunctionCopyRetry{1};
+
+}  // namespace
+
+void FunctionCopy::on_cluster_changed() {
+  const ClusterNode& node = parts_.role.cluster().node();
+  const Topology& topology = node.topology();
+  const bool is_spare =
+      topology.self().is_primary() && topology.self().slot_count == 0 && topology.importing().empty();
+  if (std::exchange(was_spare_, is_spare) && !is_spare && !parts_.config->cluster_seeds.empty())
+    start_attempt();
+}
+
+bool FunctionCopy::is_needed() const {
+  return !was_spare_ && !parts_.role.is_replica() && parts_.keyspace.libraries().all().empty();
+}
+
+void FunctionCopy::start_attempt() {
+  disconnect();
+  const ClusterNode& node = parts_.role.cluster().node();
+  const std::vector<NodeIndex> sources = node.primaries_with_functions();
+  if (!is_needed() || sources.empty()) return;
+  const Node& source = node.topology().node(sources[attempts_++ % sources.size()]);
+  source_ = name_node(source);
+  reader_.emplace(parts_.config->proto_max_bulk_len, 1);
+  timer_.expires_after(kFunctionCopyTimeout);
+  timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled && socket_ != nullptr) retry_later("timed out");
+  });
+  socket_ = std::make_shared<PrimarySocket>(parts_.loop, static_cast<PrimarySocket::Owner&>(*this));
+  socket_->connect(source.address.ip, source.address.port_for(node.settings().replication_port_kind()),
+                   {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication},
+                   seconds{0});
+}
+
+void FunctionCopy::on_socket_up() {
+  const Settings& settings = parts_.config.settings();
+  std::string requests;
+  awaits_auth_reply_ = !settings.masterauth.empty();
+  if (awaits_auth_reply_) {
+    const std::string user = settings.masteruser.empty() ? "default" : settings.masteruser;
+    request_text::append(requests, {"AUTH", user, settings.masterauth});
+  }
+  request_text::append(requests, {"FUNCTION", "DUMP"});
+  socket_->send(requests);
+  socket_->read(buffer_);
+}
+
+void FunctionCopy::on_socket_read(std::size_t bytes) {
+  std::optional<Reply> last;
+  Result<void> outcome = reader_->read({buffer_.data(), bytes}, [&](const Reply& reply) {
+    const bool is_auth_ok = std::exchange(awaits_auth_reply_, false) && reply.kind != Reply::Kind::kError;
+    if (!is_auth_ok && !last) last = reply;
+  });
+  if (outcome && !last) return socket_->read(buffer_);
+  disconnect();
+  if (!is_needed()) return;
+  if (last) outcome = install(*last);
+  if (!outcome) retry_later(outcome.error().message());
+}
+
+Result<void> FunctionCopy::install(const Reply& dump) {
+  if (dump.kind == Reply::Kind::kError) return Error(std::string(errors::shown(dump.text, 256)));
+  if (!is_dump_payload(dump.text)) return Error("the reply is not a FUNCTION DUMP payload");
+  const auto codes = restore_libraries(dump.text);
+  if (!codes) return codes.error();
+  if (codes->empty()) return Error("it has none any more");
+  if (!holds_functions(std::max(parts_.config->oldest_peer(), parts_.front.facts.oldest_replica)))
+    return Error("oldest-peer does not allow functions");
+  // The replication offset must not move during a manual failover, nor in the middle of a script.
+  if (parts_.keyspace.context().rules.is_held_by_call ||
+      (parts_.front.facts.gates & (gate::kPauseAll | gate::kPauseWrite | gate::kLoading)) != 0)
+    return Error("writes are paused on this node");
+
+  parts_.keyspace.libraries().add_texts(*codes);
+  parts_.keyspace.count_library_change();
+  const std::string payload = dump_libraries(*codes, parts_.config->rdbcompression);
+  const std::string_view effect[] = {"FUNCTION", "RESTORE", payload, "REPLACE"};
+  parts_.front.dispatcher.tell(0, effect, nullptr);
+  parts_.log.notice(fmt::format("Copied {} function libraries from {}", codes->size(), source_));
+  return {};
+}
+
+void FunctionCopy::retry_later(const std::string& why) {
+  if (std::exchange(last_error_, why) != why) {
+    parts_.log.warning(fmt::format(
+        "Could not copy the function libraries from {}: {}. FCALL fails on this shard until a retry succeeds "
+        "or you load them with FUNCTION LOAD. The copy uses masteruser and masterauth, and needs +function|dump",
+        source_, why));
+  }
+  disconnect();
+  timer_.expires_after(kFunctionCopyRetry);
+  timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled) start_attempt();
+  });
+}
+
+void FunctionCopy::disconnect() {
+  if (socket_ != nullptr) socket_->drop();
+  socket_.reset();
+  reader_.reset();
+}
+
+}  // namespace skein

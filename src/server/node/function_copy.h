@@ -1,0 +1,67 @@
+// Copies the function libraries to a new shard. redis-cli --cluster add-node does this for the nodes that it
+// adds, so a node that joins through cluster-seeds has to do it itself.
+//
+// The copy is made when the first slot arrives, not when the node joins, because a spare may wait for a long
+// time and the libraries may change meanwhile.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+#include <skein/resp/reply.h>
+#include <skein/server/replication/primary_link_socket.h>
+
+namespace skein {
+
+class Config;
+class Front;
+class Keyspace;
+class Log;
+class Role;
+
+class FunctionCopy final : private PrimarySocket::Owner {
+ public:
+  struct Parts {
+    asio::io_context& loop;
+    const Config& config;
+    Log& log;
+    Keyspace& keyspace;
+    const Role& role;
+    Front& front;
+  };
+  explicit FunctionCopy(Parts parts) : parts_(parts), timer_(parts.loop) {}
+  ~FunctionCopy() override { disconnect(); }
+
+  // Starts the copy if this node has just got its first slot, has no libraries, and another primary has
+  // some. A failed copy is retried for as long as the last two hold. Requires cluster mode.
+  void on_cluster_changed();
+
+ private:
+  [[nodiscard]] bool is_needed() const;
+  void start_attempt();
+  void on_socket_up() override;
+  void on_socket_read(std::size_t bytes) override;
+  void on_socket_down(const std::string& why) override { retry_later(why); }
+  [[nodiscard]] Result<void> install(const Reply& dump);
+  void retry_later(const std::string& why);
+  void disconnect();
+
+  Parts parts_;
+  asio::steady_timer timer_;  // The timeout of an attempt, or the delay before the next one.
+  bool was_spare_ = false;
+  std::size_t attempts_ = 0;
+  std::string source_;
+  std::string last_error_;
+  std::shared_ptr<PrimarySocket> socket_;
+  std::optional<ReplyReader> reader_;
+  bool awaits_auth_reply_ = false;
+  std::array<char, 4096> buffer_{};
+};
+
+}  // namespace skein
