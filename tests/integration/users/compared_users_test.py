@@ -169,7 +169,7 @@ class Compared(unittest.TestCase):
         self.assertGreater(refused, USERS)
 
     def test_files_with_faults_are_refused_in_the_same_words(self):
-        for text in ["# comment\n", "user\n", "USER a\n", "user a +x\nuser b ~* ~a\n\nuser c (+get\nuser a\nuser d (+x)\n", "user a\ton\n",
+        for text in ["; comment\n", "user\n", "USER a\n", "user a +x\nuser b ~* ~a\n\nuser c (+get\nuser a\nuser d (+x)\n", "user a\ton\n",
                      " user a  on \r\n", 'user a ">b c"\n', "user a +x +y foo\n", "user a foo bar\nuser a\n", "user a <secret\n",
                      "user a >a #b\n", "user a (+get\nfoo\n", "user a +@x", "user a on\t>b\n"]:
             replies = []
