@@ -136,6 +136,7 @@ void ClientNet::turn(std::span<const epoll_event> events) {
   }
   const MonoTime began = on_read ? read_boot_clock() : MonoTime{};
   ready_.swap(listed_);
+  input_before_turn_ = input_memory_;
   if (events.size() >= kWorthABatch) receive_together(events);
   for (const epoll_event& event : events) {
     auto& connection = *static_cast<ClientConnection*>(event.data.ptr);
@@ -227,7 +228,10 @@ void ClientNet::collect(ClientConnection& connection, std::uint32_t what) {
 void ClientNet::collect_input(ClientConnection& connection) {
   // The connection has requests to be served first.
   if (connection.listed_ && !connection.input().empty()) return;
-  const auto result = connection.read();
+  const bool is_postponed = input_growth_per_turn_ != 0 &&
+                            input_memory_ > input_before_turn_ + input_growth_per_turn_ &&
+                            connection.unread() != 0;
+  const auto result = is_postponed ? ClientConnection::ReadResult::kNothing : connection.read();
   switch (result) {
     case ClientConnection::ReadResult::kData:
       if (!connection.listed_) ready_.push_back(&connection);

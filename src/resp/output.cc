@@ -12,7 +12,11 @@ namespace skein {
 namespace {
 // With its header a block fills a size class of the allocator.
 constexpr std::size_t kFirstBlock = 1024;
-constexpr std::size_t kLargestBlock = 16 * 1024;
+// The largest of jemalloc's small size classes. Each larger allocation occupies an extra page that is not
+// counted anywhere, which adds a quarter to a block of 16 KiB.
+constexpr std::size_t kLargestBlock = std::size_t{14} * 1024;
+// From this size on, the extra page does not matter.
+constexpr std::size_t kWorthExtraPage = std::size_t{64} * 1024;
 // Whether there is memory for more is asked once for so much.
 constexpr std::size_t kProbed = 1024 * 1024;
 
@@ -69,6 +73,14 @@ void Output::add_block(std::size_t at_least) {
   link(make_block(size));
   cursor_ = tail_->data();
   end_ = cursor_ + tail_->room;
+  // Short replies are not worth reporting.
+  if (size > kFirstBlock && !report_growth(size)) [[unlikely]]
+    open_scrap(at_least);
+}
+
+bool Output::report_growth(std::size_t bytes) {
+  if (observer_ != nullptr) observer_->on_output_grown(bytes);
+  return passed_at_ == 0;
 }
 
 // As the tail, from now on.
@@ -91,6 +103,8 @@ void Output::share(const SharedText& shared, std::string_view bytes) {
   ++shared_blocks_;
   link(block);
   cursor_ = end_ = const_cast<char*>(bytes.data() + bytes.size());
+  if (observer_ != nullptr) [[unlikely]]
+    report_growth(sizeof(Block) + (bytes.size() + shared.room()) / shared.users());
 }
 
 void Output::end_at(std::size_t size) {
@@ -119,7 +133,11 @@ void Output::append_in_pieces(std::string_view bytes) {
   // A text that is larger than the bound alone is not begun.
   if (bound_ != 0 && passed_at_ == 0 && size() + bytes.size() > bound_) end_at(size() + bytes.size());
   while (!bytes.empty() && passed_at_ == 0) {
-    if (cursor_ == end_) add_block(std::min(bytes.size(), kProbed));
+    if (cursor_ == end_) {
+      const bool avoids_extra_page = bytes.size() < kWorthExtraPage && own_ >= kWorthExtraPage;
+      add_block(std::min(bytes.size(), avoids_extra_page ? kLargestBlock - sizeof(Block) : kProbed));
+      if (passed_at_ != 0) return free_scrap();
+    }
     const std::size_t piece = std::min(bytes.size(), static_cast<std::size_t>(end_ - cursor_));
     std::memcpy(cursor_, bytes.data(), piece);
     cursor_ += piece;
@@ -189,6 +207,7 @@ void Output::copy_loans() {
       own->next = block;
       (before == nullptr ? head_ : before->next) = own;
       before = own;
+      if (!report_growth(own->room + sizeof(Block))) return;
     }
     before->next = block->next;
     free_block(block);

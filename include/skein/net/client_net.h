@@ -77,6 +77,10 @@ class ClientNet {
   std::uint64_t reads = 0;
   std::uint64_t writes = 0;
 
+  // Once input buffers have grown by `bytes` in a turn, unfinished requests are read further only in the next
+  // turn, so that the handler can enforce a memory limit in between. 0 means no limit.
+  void limit_input_growth(std::size_t bytes) { input_growth_per_turn_ = bytes; }
+
  private:
   friend class ClientConnection;
   class Front;
@@ -103,6 +107,8 @@ class ClientNet {
   std::unique_ptr<SocketBatch> batch_;
   std::uint64_t turns_alone_ = 0;  // until batches are tried again
   std::uint64_t patience_ = 64;    // with the next failure, in turns
+  std::size_t input_before_turn_ = 0;
+  std::size_t input_growth_per_turn_ = 0;
   std::size_t input_memory_ = 0;
   std::vector<ClientConnection*> listed_;  // for the next turn
   std::vector<ClientConnection*> ready_;   // of the turn under way

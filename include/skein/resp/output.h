@@ -23,6 +23,16 @@
 
 namespace skein {
 
+// Is notified when an output takes more memory, so that a limit can act in the middle of a command.
+class OutputObserver {
+ public:
+  // `bytes` is an estimate. The observer may call `end_at` on any output, including the one that grew.
+  virtual void on_output_grown(std::size_t bytes) = 0;
+
+ protected:
+  ~OutputObserver() = default;
+};
+
 class Output {
  public:
   Output() = default;
@@ -55,6 +65,8 @@ class Output {
     std::swap(shared_blocks_, other.shared_blocks_);
   }
 
+  // Null removes the observer. It stays with this object when the contents are moved or swapped.
+  void set_observer(OutputObserver* observer) { observer_ = observer; }
   // How much may wait here, as from now; 0: any amount. Looked at when a block is full, so that up to
   // a block more may be held, or the rest of a shared text.
   void set_bound(std::size_t bytes) { bound_ = bytes; }
@@ -164,6 +176,8 @@ class Output {
   void free_block(Block* block);
   [[nodiscard]] std::size_t shared_memory() const;
   void add_block(std::size_t at_least);
+  // Returns false if the observer has ended this output.
+  bool report_growth(std::size_t bytes);
   void link(Block* block);
   void lend(std::string_view bytes);
   void share(const SharedText& shared, std::string_view bytes);
@@ -186,6 +200,7 @@ class Output {
   bool lending_ = false;
   bool loans_ = false;      // some block is lent, or was a moment ago
   Block* scrap_ = nullptr;  // once it was: where everything is written, one over the other
+  OutputObserver* observer_ = nullptr;
 };
 
 }  // namespace skein

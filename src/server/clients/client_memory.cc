@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/memory.h>
 #include <skein/command/session_line.h>
 
 namespace skein {
@@ -19,6 +20,16 @@ bool may_go(const Client& client) {
          client.life != Client::Life::kClosed;
 }
 
+std::size_t growth_between_checks(std::size_t limit) {
+  constexpr std::size_t kLeast = std::size_t{1024} * 1024;
+  return std::max(limit / 32, kLeast);
+}
+
+std::size_t resident_but_unused() {
+  const AllocatorFigures figures = read_allocator_figures();
+  return figures.resident - std::min(figures.active, figures.resident);
+}
+
 }  // namespace
 
 std::size_t client_memory_limit(const Settings& settings) {
@@ -31,29 +42,68 @@ void ClientMemory::set_limit(std::size_t bytes) {
   if (bytes == limit_) return;
   const bool was_limited = is_limited();
   limit_ = bytes;
+  clients_.net().limit_input_growth(is_limited() ? growth_between_checks(limit_) : 0);
   is_in_vain_ = false;
   if (is_limited() == was_limited) return;
   held_ = 0;
-  clients_.each([](Client& client) { client.held = 0; });
+  clients_.each([](Client& client) {
+    client.held = 0;
+    client.session.output().set_observer(nullptr);
+  });
   if (is_limited()) count_all();
 }
 
 void ClientMemory::count(Client& client) {
-  const bool counts = client.life != Client::Life::kClosed && !client.session.is_replica();
+  Output& output = client.session.output();
+  const bool is_closed = client.life == Client::Life::kClosed;
+  // A closed client is destroyed only after the turn, but its replies can be freed now.
+  if (is_closed && !output.empty()) output.end_at(output.size());
+  client.counted_by = this;
+  output.set_observer(&client);
+  const bool counts = !is_closed && !client.session.is_replica();
   const std::size_t now = counts ? sizeof client.session + memory_of(client.session) : 0;
   const std::size_t before = std::exchange(client.held, now);
   held_ += now - before;  // modulo 2^64: it may also be less
   if (now > before && may_go(client)) is_in_vain_ = false;
+  if (now > before) grown_ += now - before;
+}
+
+void ClientMemory::on_grown(Client& client, std::size_t bytes) {
+  client.held += bytes;
+  held_ += bytes;
+  grown_ += bytes;
+  if (may_go(client) || client.life == Client::Life::kClosed) is_in_vain_ = false;
+  enforce();
+}
+
+// jemalloc keeps freed pages resident for several seconds, and does not split a long run of them for a small
+// block. So new replies take fresh pages while those of an evicted client are still resident. This returns
+// the free pages to the kernel when they and the clients' buffers together exceed the limit.
+void ClientMemory::purge_if_due() {
+  const std::size_t step = growth_between_checks(limit_);
+  if (grown_ < step || held_ < step) return;
+  grown_ = 0;
+  if (held_ + resident_but_unused() <= limit_ + step + allocator_metadata_) return;
+  give_back_unused_memory();
+  allocator_metadata_ = resident_but_unused();
 }
 
 void ClientMemory::count_all() {
   clients_.each([this](Client& client) { count(client); });
 }
 
-void ClientMemory::forget(Client& client) { held_ -= std::exchange(client.held, 0); }
+void ClientMemory::forget(Client& client) {
+  client.session.output().set_observer(nullptr);
+  held_ -= std::exchange(client.held, 0);
+}
 
 void ClientMemory::enforce() {
-  if (held_ <= limit_ || is_in_vain_ || !is_limited()) return;
+  if (!is_limited()) return;
+  purge_if_due();
+  if (held_ <= limit_ || is_in_vain_) return;
+  // The running total includes estimates, and replies that have been sent since.
+  count_all();
+  if (held_ <= limit_) return;
   std::vector<Client*> guilty;
   clients_.each([&](Client& client) {
     if (may_go(client)) guilty.push_back(&client);
@@ -64,8 +114,8 @@ void ClientMemory::enforce() {
     log_("clients beyond maxmemory-clients", LogLevel::kNotice,
          fmt::format("Evicting client: {}", Clients::describe(client->session)));
     ++evicted_;
-    forget(*client);
     clients_.close(*client, false);
+    count(*client);
   }
   is_in_vain_ = held_ > limit_;
 }

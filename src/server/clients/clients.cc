@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <asio/post.hpp>
 
+#include <skein/server/clients/client_memory.h>
+
 namespace skein {
 
 void Client::close(bool after_replies) { clients_.close(*this, after_replies); }
@@ -17,6 +19,8 @@ Peer::InputFigures Client::input_figures() const {
 }
 
 OwnedBytes Client::take_argument(std::string_view argument) { return connection.take(argument); }
+
+void Client::on_output_grown(std::size_t bytes) { counted_by->on_grown(*this, bytes); }
 
 void Client::wake() { clients_.net().make_ready(connection); }
 

@@ -7,9 +7,10 @@
 
 namespace skein {
 
+class ClientMemory;
 class Clients;
 
-class Client final : public Peer {
+class Client final : public Peer, public OutputObserver {
  public:
   Client(Clients& clients, ClientNet& net, ByteStream stream, std::uint64_t id)
       : connection(net, std::move(stream)), session(id, this), clients_(clients) {
@@ -24,6 +25,7 @@ class Client final : public Peer {
   [[nodiscard]] bool waits_to_send() const override { return connection.waits_to_send(); }
   [[nodiscard]] bool lingers() const override { return life != Life::kClosed; }
   [[nodiscard]] OwnedBytes take_argument(std::string_view argument) override;
+  void on_output_grown(std::size_t bytes) override;
   void wake() override;
   void expect_push() override;
   [[nodiscard]] std::optional<std::vector<std::string>> take_request() override;
@@ -61,9 +63,10 @@ class Client final : public Peer {
   std::uint8_t held_for = 0;
 
   // As Clients has counted it last.
-  std::size_t unsent = 0;  // of its output
-  std::size_t queued = 0;  // of its transaction and of a call that waits
-  std::size_t held = 0;    // all of it, as ClientMemory has counted
+  std::size_t unsent = 0;              // of its output
+  std::size_t queued = 0;              // of its transaction and of a call that waits
+  std::size_t held = 0;                // all of it, as ClientMemory has counted
+  ClientMemory* counted_by = nullptr;  // receives the growth of its output
 
  private:
   Clients& clients_;

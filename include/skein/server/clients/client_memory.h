@@ -29,6 +29,9 @@ class ClientMemory {
   // Counts the memory that the client holds now: after each of its turns.
   void count(Client& client);
   void count_all();
+  // Enforces the limit while a command writes to the client's output. One command or one batch can
+  // produce far more than the limit, so the end of the turn is too late.
+  void on_grown(Client& client, std::size_t bytes);
   // The client has gone.
   void forget(Client& client);
   // Closes whom it has to.
@@ -39,10 +42,14 @@ class ClientMemory {
   void reset_statistics() { evicted_ = 0; }
 
  private:
+  void purge_if_due();
+
   Clients& clients_;
   ClientOutputs::LogOfClients log_;
   std::size_t limit_ = 0;
   std::size_t held_ = 0;
+  std::size_t grown_ = 0;               // since purge_if_due last asked the allocator
+  std::size_t allocator_metadata_ = 0;  // resident and unused even after the last purge
   // Nobody who could be closed has grown since it was last in vain.
   bool is_in_vain_ = false;
   std::uint64_t evicted_ = 0;
