@@ -192,7 +192,9 @@ class Examination {
       const Fitness fitness = judge_fitness(*replica, periods_, now_);
       has_heir = has_heir || fitness == Fitness::kFit;
       is_undecided = is_undecided || replica->rivalry == Rivalry::kBothWrote;
-      if (replica->is_down) {
+      if (replica->membership.verdict == MembershipVerdict::kUnrelated) {
+        add("kUnrelatedServer", false, describe_unrelated(*replica), advice_for_unrelated(*replica));
+      } else if (replica->is_down) {
         down.push_back(replica);
       } else if (!shard_.primary->is_down && replica->link_down > shard_.settings.down_after) {
         cut_off.push_back(replica);

@@ -19,6 +19,8 @@ constexpr seconds kHeardLately{7};
 // A replica is pinged each second, and not promoted after five without an answer: that is worth waiting for.
 constexpr milliseconds kSilentAfter{1500};
 constexpr seconds kUnfitAfter{5};
+// About half a second. A quorum that needs a redis-sentinel never agrees, because this node still answers it.
+constexpr int kMostOdownPolls = 25;
 
 Address address_of(std::string_view host, std::string_view port) {
   const auto number = parse_int64(port).value_or(0);
@@ -60,9 +62,10 @@ FailoverWish::Step FailoverWish::ask(Question question) {
       return {.request = {"SENTINEL", "GET-MASTER-ADDR-BY-NAME", shard_},
               .is_repeated = before == Question::kLeads};
     case Question::kWho:
+    case Question::kOdown:
     case Question::kLeads: break;
   }
-  return {.request = {"SENTINEL", "MASTER", shard_}};
+  return {.request = {"SENTINEL", "MASTER", shard_}, .is_repeated = before == Question::kOdown};
 }
 
 FailoverWish::Step FailoverWish::refuse(std::string why) {
@@ -77,7 +80,7 @@ FailoverWish::Step FailoverWish::on_reply(const Reply& reply) {
   const bool is_under_way = question_ == Question::kFailover && reply.text.starts_with("INPROG");
   if (reply.kind == Reply::Kind::kError && !is_under_way) return refuse(reply.text);
   switch (question_) {
-    case Question::kQuorum: return ask(Question::kReplicas);
+    case Question::kQuorum: return await_odown();
     case Question::kReplicas: return on_replicas(reply);
     case Question::kFailover: return ask(Question::kWhere);
     case Question::kWhere: return on_address(reply);
@@ -85,16 +88,24 @@ FailoverWish::Step FailoverWish::on_reply(const Reply& reply) {
   }
 }
 
+FailoverWish::Step FailoverWish::await_odown() {
+  return ask(is_only_sdown_ && ++odown_polls_ <= kMostOdownPolls ? Question::kOdown : Question::kReplicas);
+}
+
 FailoverWish::Step FailoverWish::on_facts(const Reply& reply) {
   const Address named = address_of(reply.field("ip"), reply.field("port"));
-  if (question_ == Question::kWho) {
+  const auto has_flag = [&](std::string_view flag) {
+    return reply.field("flags").find(flag) != std::string_view::npos;
+  };
+  if (question_ == Question::kWho || question_ == Question::kOdown) {
     // A former primary that has come back is greeted, too.
     if (reply.field("runid") != primary_.run_id) return refuse("it takes another server for the primary");
     own_ = named;
     known_replicas_ = parse_uint64(reply.field("num-slaves")).value_or(0);
-    return ask(Question::kQuorum);
+    is_only_sdown_ = has_flag("s_down") && !has_flag("o_down");
+    return question_ == Question::kWho ? ask(Question::kQuorum) : await_odown();
   }
-  const bool leads = reply.field("flags").find("failover_in_progress") != std::string_view::npos;
+  const bool leads = has_flag("failover_in_progress");
   if (!leads && named.is_same_place(own_)) return refuse("it has given the failover up; its log says why");
   return ask(Question::kWhere);
 }

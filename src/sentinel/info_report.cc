@@ -77,6 +77,8 @@ void read_history(std::string_view name, std::string_view value, History& histor
 void read_field(std::string_view name, std::string_view value, InfoReport& report) {
   if (name == "run_id") {
     if (value.size() >= kRunIdSize) report.run_id = value.substr(0, kRunIdSize);
+  } else if (name == "redis_version") {
+    report.restart_loses_id = leading_number(value) < 7;
   } else if (name == "uptime_in_seconds") {
     constexpr std::int64_t kLongest = 3'000'000'000;  // 95 years
     report.uptime = seconds(std::clamp<std::int64_t>(leading_number(value), 0, kLongest));
@@ -120,6 +122,7 @@ InfoReport read_info(std::string_view info) {
   }
   if (report.is_loading) report.has_keys.reset();
   if (report.logs_writes) report.end_of_data.reset();
+  report.restart_loses_id = report.restart_loses_id || report.logs_writes;
   history.is_untouched = unwritten == 2;
   history.has_keys = report.has_keys.value_or(false);
   if (!history.id.empty() && report.has_keys) report.history = std::move(history);

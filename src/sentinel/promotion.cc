@@ -55,6 +55,7 @@ bool somebody_has_data(const Shard& shard) {
 std::string_view fitness_text(Fitness fitness) {
   switch (fitness) {
     case Fitness::kFit: return "can be promoted";
+    case Fitness::kUnrelated: return "is not known to have the data of this primary";
     case Fitness::kDown: return "is down";
     case Fitness::kDisconnected: return "cannot be reached";
     case Fitness::kSilent: return "has not answered the last PINGs";
@@ -71,6 +72,7 @@ std::string_view fitness_text(Fitness fitness) {
 Fitness judge_fitness(const Instance& replica, const Periods& periods, MonoTime now) {
   const Shard& shard = replica.shard;
   const Instance& primary = *shard.primary;
+  if (replica.membership.is_excluded()) return Fitness::kUnrelated;
   if (replica.is_down) return Fitness::kDown;
   if (!replica.link->is_whole()) return Fitness::kDisconnected;
   if (now - replica.link->last_good > 5 * periods.ping) return Fitness::kSilent;

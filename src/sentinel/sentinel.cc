@@ -168,7 +168,7 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
       const std::string& text = parts[2].text;
       if (const auto leaving = read_goodbye(text); !leaving.empty()) parts_->judges.on_goodbye(leaving);
       if (const auto staying = read_stay(text); !staying.empty()) parts_->judges.on_stay(staying);
-      parts_->greetings.on_hello(text);
+      if (parts_->links.relays_hellos(*link)) parts_->greetings.on_hello(text);
     } else if (auto& waiting = link->messages.awaited; !waiting.empty()) {
       const Awaited awaited = std::move(waiting.front());
       waiting.pop_front();
@@ -226,7 +226,8 @@ void Sentinel::on_ping_answered(Instance& instance, const Reply& reply) {
     link.refusal.clear();
     parts_->judges.on_pong(instance);
     if (word == "PONG") instance.restarted.reset();
-  } else if (word == "BUSY" && instance.is_down && !std::exchange(instance.has_killed_script, true)) {
+  } else if (word == "BUSY" && instance.is_down && !instance.membership.is_excluded() &&
+             !std::exchange(instance.has_killed_script, true)) {
     parts_->links.ask(instance, AnswerUse::kNone, {"SCRIPT", "KILL"});
   } else if (word != "BUSY" && link.refusal != word) {
     constexpr std::size_t kLongest = 32;

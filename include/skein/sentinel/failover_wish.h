@@ -5,6 +5,9 @@
 //
 // SENTINEL FAILOVER needs no votes, so a Sentinel that is cut off with this node is not asked: its epoch
 // might undo what the majority has done. Both kinds of Sentinel answer all of it.
+//
+// If the Sentinel already counts this node as down, MASTER is polled after CKQUORUM until a quorum agrees.
+// Logs and notification scripts then see +sdown, +odown and +try-failover in the same order as with Redis.
 #pragma once
 
 #include <cstdint>
@@ -59,9 +62,10 @@ class FailoverWish {
   [[nodiscard]] bool may_be_granted() const { return question_ >= Question::kFailover && !is_refused_; }
 
  private:
-  enum class Question : std::uint8_t { kAuth, kWho, kQuorum, kReplicas, kFailover, kWhere, kLeads };
+  enum class Question : std::uint8_t { kAuth, kWho, kQuorum, kOdown, kReplicas, kFailover, kWhere, kLeads };
   Step ask(Question question);
   Step refuse(std::string why);
+  Step await_odown();
   Step on_facts(const Reply& reply);
   Step on_replicas(const Reply& reply);
   Step on_address(const Reply& reply);
@@ -71,6 +75,8 @@ class FailoverWish {
   Question question_ = Question::kAuth;
   Address own_;                       // as that Sentinel writes it
   std::uint64_t known_replicas_ = 0;  // to it, also those that it does not list
+  bool is_only_sdown_ = false;        // in its last reply to SENTINEL MASTER
+  int odown_polls_ = 0;
   bool is_refused_ = false;
 };
 

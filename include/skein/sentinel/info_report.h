@@ -30,6 +30,8 @@ struct InfoReport {
   std::optional<History> history;  // nothing: it does not say, or still loads its data
   bool is_loading = false;
   bool logs_writes = false;
+  // A restart may bring back its keys without their replication ID: it uses an AOF, or is older than 7.0.
+  bool restart_loses_id = false;
   bool disk_fails = false;  // the last snapshot, or the last write to its log
   seconds uptime{0};
 

@@ -13,6 +13,7 @@
 #include <skein/sentinel/address.h>
 #include <skein/sentinel/effects.h>
 #include <skein/sentinel/info_report.h>
+#include <skein/sentinel/membership.h>
 #include <skein/sentinel/rival_state.h>
 
 namespace skein::sentinel {
@@ -108,7 +109,9 @@ struct Instance : std::enable_shared_from_this<Instance> {
   int priority = 100;
   std::uint64_t offset = 0;
   bool is_announced = true;
-  MonoTime last_listed{};  // by the primary, as a replica
+  MonoTime last_listed{};        // by the primary, as a replica
+  bool is_newly_listed = false;  // The primary has reported this replica, which has not answered INFO yet.
+  Membership membership;
 
   // The last transaction that was to give it its role.
   struct RoleOrder {

@@ -15,6 +15,7 @@ namespace skein::sentinel {
 
 enum class Fitness : std::uint8_t {
   kFit,
+  kUnrelated,  // another server has its address
   kDown,
   kDisconnected,
   kSilent,         // no answer to the last five PINGs

@@ -20,6 +20,13 @@ void write_sentinel_section(const InfoSource& from, InfoText& to) {
            std::count_if(scripts.begin(), scripts.end(), [](const auto& script) { return script.runs; }));
   to.field("sentinel_scripts_queue_length", scripts.size());
   to.field("sentinel_simulate_failure_flags", sentinel.simulated_crashes());
+  std::ptrdiff_t unrelated = 0;
+  for (const auto& shard : sentinel.shards()) {
+    unrelated += std::ranges::count_if(shard->replicas, [](const auto& replica) {
+      return replica->membership.verdict == sentinel::MembershipVerdict::kUnrelated;
+    });
+  }
+  if (unrelated > 0) to.field("sentinel_unrelated_servers", unrelated);
   std::size_t number = 0;
   for (const auto& shard : sentinel.shards()) {
     const sentinel::Instance& primary = *shard->primary;

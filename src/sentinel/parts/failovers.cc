@@ -35,6 +35,10 @@ bool is_on_its_way(const Instance& replica) {
          replica.reconfiguration == Reconfiguration::kUnderWay;
 }
 
+bool can_be_reconfigured(const Instance& replica) {
+  return replica.link->is_whole() && replica.is_introduced() && !replica.membership.is_excluded();
+}
+
 }  // namespace
 
 std::string_view step_name(FailoverStep step) {
@@ -286,7 +290,7 @@ void Failovers::lead_replicas(Shard& shard) {
       replica->reconfiguration = Reconfiguration::kDone;
       continue;
     }
-    if (is_on_its_way(*replica) || !replica->link->is_whole() || !replica->is_introduced()) continue;
+    if (is_on_its_way(*replica) || !can_be_reconfigured(*replica)) continue;
     send_role(*replica, &shard.promoted->address);
     replica->reconfiguration = Reconfiguration::kSent;
     replica->reconfiguration_sent = state_.now.mono;
@@ -310,8 +314,7 @@ void Failovers::end_if_done(Shard& shard) {
   if (!is_late) return;
   for (const auto& replica : shard.replicas) {
     if (is_heir(*replica) || replica->reconfiguration == Reconfiguration::kDone ||
-        replica->reconfiguration == Reconfiguration::kSent || !replica->link->is_whole() ||
-        !replica->is_introduced())
+        replica->reconfiguration == Reconfiguration::kSent || !can_be_reconfigured(*replica))
       continue;
     send_role(*replica, &shard.promoted->address);
     replica->reconfiguration = Reconfiguration::kSent;

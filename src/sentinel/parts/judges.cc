@@ -37,6 +37,7 @@ void Judges::on_goodbye(std::string_view run_id) {
     primary.goodbye = state_.now.mono;
     state_.say(fmt::format("{} says that it ends", state_.describe(primary)));
     judge(primary);
+    ask_others(*shard, true);
     for (const auto& replica : shard->replicas) {
       if (replica->link->is_whole()) links_.ask(*replica, AnswerUse::kInfo, {"INFO"});
     }
@@ -65,7 +66,7 @@ bool Judges::leaves_it_to_primary(const Shard& shard) const {
 
 bool Judges::seems_down(const Instance& instance) const {
   const ShardSettings& settings = instance.shard.settings;
-  if (is_silent(instance) || instance.goodbye) return true;
+  if (is_silent(instance) || instance.goodbye || instance.membership.is_excluded()) return true;
   if (instance.kind != Instance::Kind::kPrimary) return false;
   if (instance.lost_data && state_.since(*instance.lost_data) < settings.failover_timeout) return true;
   // A server that says for long that it is a replica is of no use as a primary. Where another has taken over
@@ -107,6 +108,9 @@ void Judges::judge_with_others(Shard& shard) {
 }
 
 void Judges::ask_others(Shard& shard, bool at_once) {
+  // A primary that is shutting down blocks its writers until a quorum agrees that it is down.
+  const bool is_urgent = at_once || (shard.primary->goodbye && !shard.is_objectively_down &&
+                                     state_.since(*shard.primary->goodbye) < state_.periods.ask);
   for (const auto& sentinel : shard.sentinels) {
     const nanoseconds age = state_.since(sentinel->last_word);
     if (age > 5 * state_.periods.ask) {
@@ -114,7 +118,7 @@ void Judges::ask_others(Shard& shard, bool at_once) {
       sentinel->vote.clear();
     }
     if (!(shard.primary->is_down || shard.handback.is_reason) || !sentinel->link->is_whole()) continue;
-    if (!at_once && age < state_.periods.ask) continue;
+    if (!is_urgent && age < state_.periods.ask) continue;
     const Address& address = shard.primary->address;
     links_.ask(*sentinel, AnswerUse::kIsDown,
                {"SENTINEL", "is-master-down-by-addr", state_.shown(address), fmt::format("{}", address.port),
@@ -131,6 +135,7 @@ void Judges::on_word(Instance& sentinel, const Reply& reply) {
     return;
   sentinel.last_word = state_.now.mono;
   sentinel.says_down = parts[0].number == 1;
+  if (sentinel.shard.primary->goodbye && !state_.tilts()) judge_with_others(sentinel.shard);
   if (!is_run_id(parts[1].text)) return;
   const Epoch epoch{static_cast<std::uint64_t>(parts[2].number)};
   if (sentinel.vote_epoch != epoch) {

@@ -79,6 +79,15 @@ Link* Links::find(LinkId id) {
   return nullptr;
 }
 
+bool Links::relays_hellos(const Link& link) const {
+  for (const auto& shard : state_.shards) {
+    for (const auto& replica : shard->replicas) {
+      if (replica->link.get() == &link) return may_relay_hellos(*replica);
+    }
+  }
+  return true;
+}
+
 void Links::tend(Instance& instance) {
   Link& link = *instance.link;
   if (!link.is_whole() && instance.address.port != 0 && state_.since(link.last_try) >= state_.periods.ping) {
@@ -149,7 +158,7 @@ void Links::send_due(Instance& instance) {
   const bool closely = instance.kind == Instance::Kind::kReplica
                            ? shard.is_objectively_down || shard.fails_over() ||
                                  instance.link_down.count() != 0 || instance.lacks_data ||
-                                 instance.role == Role::kPrimary
+                                 instance.membership.is_excluded() || instance.role == Role::kPrimary
                            : instance.is_loading;
   // After a handover clients are led to nobody who takes writes until we know of it.
   const milliseconds info_period = shard.is_handed_over ? milliseconds{100}
@@ -166,7 +175,7 @@ void Links::send_due(Instance& instance) {
   // Where writers are paused, redis-server holds a PUBLISH back, and all that we send behind it.
   const bool is_paused = instance.kind == Instance::Kind::kPrimary && shard.handback.holds_writers();
   if (state_.since(instance.hello_sent) > state_.periods.publish && !is_paused &&
-      !awaits(instance, AnswerUse::kHello))
+      may_relay_hellos(instance) && !awaits(instance, AnswerUse::kHello))
     greet(instance);
 }
 

@@ -32,6 +32,8 @@ class Links {
   void greet_soon(Shard& shard);
 
   [[nodiscard]] Link* find(LinkId id);
+  // Returns whether hello messages that arrive on `link` are accepted.
+  [[nodiscard]] bool relays_hellos(const Link& link) const;
 
  private:
   void open(Instance& instance, Channel channel);

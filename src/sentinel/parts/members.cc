@@ -130,7 +130,8 @@ std::string Members::run_id_at(const Shard& shard, const Address& address) const
 }
 
 Instance* Members::add_replica(Shard& shard, const Address& address) {
-  if (address.port < 0 || address.port > 65535 || find_replica(shard, address) != nullptr) return nullptr;
+  // A primary lists a client that only fetches its data, such as redis-cli --rdb, as a replica at port 0.
+  if (address.port <= 0 || address.port > 65535 || find_replica(shard, address) != nullptr) return nullptr;
   if (shard.replicas.size() + shard.aliases.size() >= kMostReplicas) return nullptr;
   const std::string& host = state_.shown(address);
   const bool is_v6 = host.find(':') != std::string::npos;
@@ -216,7 +217,12 @@ void Members::switch_primary(Shard& shard, Address to) {
   // A promotion by hand is one beside the new primary, too.
   shard.primary->last_silent = state_.now.mono;
   for (const auto& one : known) {
-    if (const auto replica = find_replica(shard, one->address); replica != nullptr) replica->past = one->past;
+    if (const auto replica = find_replica(shard, one->address); replica != nullptr) {
+      replica->past = one->past;
+      replica->membership = one->membership;
+      // The run ID tells whether the same unrelated process still answers there.
+      if (one->membership.is_excluded()) replica->run_id = one->run_id;
+    }
   }
   if (const auto former = find_replica(shard, before); former != nullptr) former->past.was_replaced = true;
   state_.save();

@@ -66,7 +66,10 @@ void Reports::on_info(Instance& server, const std::string& text) {
   server.info = text.substr(0, kMostInfo);
   const InfoReport report = read_info(text);
   server.info_at = state_.now.mono;
+  const bool is_newcomer = std::exchange(server.is_newly_listed, false);
   if (aliases_.merge_by_run_id(server, report.run_id)) return;
+  if (is_newcomer) mark_vacated_addresses(server);
+  if (server.kind == Kind::kReplica && !update_membership(server, report)) return;
   rivals_.note(server, report);
   note(server, report);
   if (report.role) note_role(server, *report.role);
@@ -79,6 +82,38 @@ void Reports::on_info(Instance& server, const std::string& text) {
   follow_reconfiguration(server);
 }
 
+void Reports::mark_vacated_addresses(const Instance& newcomer) {
+  for (const auto& other : newcomer.shard.replicas) {
+    if (other->last_listed < newcomer.last_listed && !std::exchange(other->membership.is_vacated, true))
+      state_.save_soon();
+  }
+}
+
+bool Reports::update_membership(Instance& replica, const InfoReport& report) {
+  Membership& member = replica.membership;
+  const bool was_vacated = member.is_vacated;
+  const MembershipVerdict before = std::exchange(member.verdict, check_membership(replica, report));
+  if (member.verdict == MembershipVerdict::kConfirmed) {
+    member.run_id = report.run_id;
+    if (report.history) member.replication_id = report.history->id;
+    member.was_replica = report.role == Role::kReplica;
+    member.restart_loses_id = report.restart_loses_id;
+    member.is_vacated = false;
+  } else if (member.verdict == MembershipVerdict::kUnrelated && before != member.verdict) {
+    member.is_vacated = true;
+    state_.say(fmt::format("{}: {}", describe_unrelated(replica), advice_for_unrelated(replica)));
+  }
+  if (member.is_vacated != was_vacated) state_.save_soon();
+  if (!member.is_excluded()) return true;
+  // The address now looks like that of a replica that is down, so that no decision uses this server's data.
+  if (note_run_id(replica, report.run_id)) replica.has_come_back = true;
+  replica.role = Role::kReplica;
+  replica.link_is_up = false;
+  replica.history.reset();
+  replica.past.followed_until.reset();
+  return false;
+}
+
 void Reports::note(Instance& server, const InfoReport& report) {
   if (note_run_id(server, report.run_id)) server.has_come_back = true;
   note_sync(server, report);
@@ -87,7 +122,8 @@ void Reports::note(Instance& server, const InfoReport& report) {
     for (const InfoReport::Listed& listed : report.replicas) {
       const auto address = members_.read_address(listed.host, listed.port);
       if (!address) continue;
-      if (const Instance* replica = members_.add_replica(server.shard, *address)) {
+      if (Instance* replica = members_.add_replica(server.shard, *address)) {
+        replica->is_newly_listed = true;
         state_.tell(Level::kNotice, "+slave", *replica);
         state_.save();
       }

@@ -20,6 +20,10 @@ class Reports {
   void on_info(Instance& server, const std::string& text);
 
  private:
+  // Returns false if the report comes from a server that is excluded from the shard.
+  bool update_membership(Instance& replica, const InfoReport& report);
+  // Marks the addresses that `newcomer` may have moved from.
+  void mark_vacated_addresses(const Instance& newcomer);
   void note(Instance& server, const InfoReport& report);
   // Whether it is another process than before.
   bool note_run_id(Instance& server, const std::string& run_id);

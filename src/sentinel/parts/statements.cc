@@ -19,6 +19,8 @@ constexpr std::string_view kUnknown = "Unrecognized sentinel configuration state
 // have changed what is around it.
 constexpr std::string_view kPromotedByHand = "#skein:promoted-by-hand";
 constexpr std::string_view kUndecided = "undecided";
+// <name> <host> <port>: Membership::is_vacated.
+constexpr std::string_view kVacated = "#skein:vacated";
 constexpr std::string_view kNoSuchShard = "No such master with specified name.";
 
 constexpr std::array<std::string_view, 9> kGlobal{
@@ -183,12 +185,14 @@ Result<void> Statements::read_member(Shard& shard, const Words& words) {
 }
 
 void Statements::read_remark(const Words& words) {
-  if (words[0] != kPromotedByHand || words.size() < 4) return;
+  if (words.size() < 4) return;
   const Shard* const shard = members_.find(words[1]);
   const auto address = members_.read_address(words[2], static_cast<int>(number_of(words[3])));
   if (shard == nullptr || !address) return;
   const auto replica = members_.find_replica(*shard, *address);
   if (replica == nullptr) return;
+  if (words[0] == kVacated) replica->membership.is_vacated = true;
+  if (words[0] != kPromotedByHand) return;
   replica->past.was_promoted_by_hand = true;
   if (words.back() == kUndecided) replica->rivalry = Rivalry::kBothWrote;
 }
@@ -240,9 +244,11 @@ void Statements::write_shard(const Shard& shard, std::vector<Words>& lines) cons
     const Address& address =
         replica->address.is_same_place(primary) ? shard.primary->address : replica->address;
     lines.push_back({"known-replica", shard.name, state_.shown(address), fmt::format("{}", address.port)});
+    if (&address != &replica->address) continue;
+    if (replica->membership.is_vacated) lines.emplace_back(lines.back()).front() = kVacated;
     // Without a remark, a replica promoted by hand could not be told from a former primary that returns, once
     // both have been started anew.
-    if (!replica->past.was_promoted_by_hand || &address != &replica->address) continue;
+    if (!replica->past.was_promoted_by_hand) continue;
     Words& remark = lines.emplace_back(lines.back());
     remark.front() = kPromotedByHand;
     if (replica->rivalry == Rivalry::kBothWrote) remark.emplace_back(kUndecided);

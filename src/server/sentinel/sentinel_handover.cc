@@ -43,9 +43,7 @@ void SentinelHandover::ask_next() {
                                 .on_closed = [this] { pass_over("the connection has failed"); }},
       kMostParts);
   connection_->open(hello.host, static_cast<std::uint16_t>(hello.port));
-  later(kToAnswer, [this] {
-    if (!may_be_granted()) pass_over("it does not answer in time");
-  });
+  start_reply_timeout();
   take(wish_->begin());
 }
 
@@ -58,7 +56,16 @@ void SentinelHandover::take(sentinel::FailoverWish::Step step) {
     may_be_granted() ? resignation_.sign() : resignation_.withdraw();
   if (step.request.empty()) return pass_over(step.refusal);
   if (!step.is_repeated) return connection_->send(std::move(step.request));
-  later(kAskAgain, [this, request = std::move(step.request)] { connection_->send(request); });
+  later(kAskAgain, [this, request = std::move(step.request)] {
+    start_reply_timeout();
+    connection_->send(request);
+  });
+}
+
+void SentinelHandover::start_reply_timeout() {
+  later(kToAnswer, [this] {
+    if (!may_be_granted()) pass_over("it does not answer in time");
+  });
 }
 
 void SentinelHandover::pass_over(const std::string& why) {

@@ -40,6 +40,9 @@ sentinel parallel-syncs mymaster 1
 sentinel failover-timeout mymaster 180000
 sentinel deny-scripts-reconfig yes
 """
+FAILOVER_BEGINS = ("# +sdown master mymaster 192.168.56.11 6379",
+                   re.compile(r"# \+odown master mymaster 192.168.56.11 6379 #quorum [23]/2"),
+                   "# +new-epoch 1", "# +try-failover master mymaster 192.168.56.11 6379")
 COMPOSED_SERVER = "port {port}\nprotected-mode no\n"
 COMPOSED_SENTINEL = """port {port}
 sentinel monitor mymaster 127.0.0.1 6090 2
@@ -161,6 +164,10 @@ class FirstTutorial(OnHosts):
 class InAHurry(FirstTutorial):
     """The master is stopped while its replicas wait for their first full sync, with a key that has just been written."""
 
+    def stop(self, master):
+        """`systemctl stop redis` sends SIGTERM, unless the unit's ExecStop does what one of the subclasses does."""
+        os.kill(master.pid("redis_6379.pid"), signal.SIGTERM)
+
     def test_the_key_is_still_there(self):
         self.start_servers()
         self.start_sentinels()
@@ -168,12 +175,24 @@ class InAHurry(FirstTutorial):
         self.wait_shown(master, 26379, "sentinel", "master", "mymaster",
                         shows='(?s)"num-slaves"\n[^\n]*"2".*"num-other-sentinels"\n[^\n]*"2"')
         self.assertEqual("OK\n", master.cli(6379, "set", "k1", "123"))
-        os.kill(master.pid("redis_6379.pid"), signal.SIGTERM)
+        self.stop(master)
         wait_until(lambda: "+switch-master mymaster 192.168.56.11 6379" in "".join(host.log() for host in self.hosts), 100, "an heir")
+        leader, = (host for host in self.hosts if "+elected-leader" in host.log())
+        self.assert_lines(leader.log(), *FAILOVER_BEGINS)
         wait_until(lambda: not (master.folder / "run" / "redis_6379.pid").exists(), 20, "its end")
         self.assertEqual("", master.run("redis-server", master.folder / "redis.conf"))
         for host in self.hosts:
             self.wait_shown(host, 6379, "get", "k1", shows='^"123"$', timeout=60)
+
+
+class StoppedByShutdown(InAHurry):
+    def stop(self, master):
+        master.cli(6379, "shutdown")
+
+
+class StoppedBySigquit(InAHurry):
+    def stop(self, master):
+        os.kill(master.pid("redis_6379.pid"), signal.SIGQUIT)
 
 
 class OnThreeHosts(FirstTutorial):
@@ -236,8 +255,7 @@ class OnThreeHosts(FirstTutorial):
         heir, follower = f"slave {new}:6379 {new} 6379", f"slave {other}:6379 {other} 6379"
         here = "@ mymaster 192.168.56.11 6379"
         self.assert_lines(
-            leaders[0].log(), f"# +sdown {old}", "# +new-epoch 1",
-            f"# +try-failover {old}", re.compile(f"# \\+vote-for-leader {ID} 1"), f"# +elected-leader {old}",
+            leaders[0].log(), *FAILOVER_BEGINS, re.compile(f"# \\+vote-for-leader {ID} 1"), f"# +elected-leader {old}",
             f"# +failover-state-select-slave {old}", f"# +selected-slave {heir} {here}",
             f"* +failover-state-send-slaveof-noone {heir} {here}", f"* +failover-state-wait-promotion {heir} {here}",
             f"# +promoted-slave {heir} {here}", f"# +failover-state-reconf-slaves {old}",

@@ -29,6 +29,7 @@ class Server {
 
   // What CONFIG REWRITE has saved is there again.
   void start(Left left);
+  void forget_saved_primary() { saved_primary_.clear(); }
   void end() { runs = false; }
   // Replies to a request; EXEC's are those of the transaction.
   Reply answer(const Words& words, std::size_t client);

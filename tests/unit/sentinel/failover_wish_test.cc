@@ -56,6 +56,26 @@ TEST(FailoverWish, IsNotMadeWhereAReplicaThatLacksDataMightBeChosen) {
   EXPECT_EQ(begun().on_reply(replicas({"last-ok-ping-reply", "5001"})).request.at(1), "FAILOVER");
 }
 
+FailoverWish waiting_for_odown() {
+  FailoverWish wish("shop", {"own", "", {}});
+  EXPECT_EQ(wish.begin().request.at(1), "MASTER");
+  EXPECT_EQ(wish.on_reply(facts("own", "s_down,master")).request.at(1), "CKQUORUM");
+  EXPECT_EQ(wish.on_reply(ok()).request.at(1), "MASTER");
+  EXPECT_FALSE(wish.may_be_granted());
+  return wish;
+}
+
+TEST(FailoverWish, ChecksTheReplicasOnceAQuorumCountsThePrimaryAsDown) {
+  EXPECT_EQ(waiting_for_odown().on_reply(facts("own", "s_down,o_down,master")).request.at(1), "SLAVES");
+  EXPECT_FALSE(waiting_for_odown().on_reply(facts("another")).refusal.empty());
+}
+
+TEST(FailoverWish, ProceedsIfNoQuorumAgrees) {
+  FailoverWish wish = waiting_for_odown();
+  for (int poll = 1; poll < 25; ++poll) EXPECT_TRUE(wish.on_reply(facts("own", "s_down,master")).is_repeated);
+  EXPECT_EQ(wish.on_reply(facts("own", "s_down,master")).request.at(1), "SLAVES");
+}
+
 TEST(FailoverWish, EndsWithTheAddressOfTheHeir) {
   for (const Reply& answer : {ok(), error("INPROG Failover already in progress")}) {
     FailoverWish wish = uttered();

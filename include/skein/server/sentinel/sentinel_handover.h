@@ -43,6 +43,7 @@ class SentinelHandover {
   [[nodiscard]] bool may_be_granted() const { return wish_ && wish_->may_be_granted(); }
   void ask_next();
   void take(sentinel::FailoverWish::Step step);
+  void start_reply_timeout();
   void pass_over(const std::string& why);
   void later(milliseconds delay, std::function<void()> act);
   void end(const Result<sentinel::Address>& outcome);

@@ -1,0 +1,78 @@
+#include <skein/sentinel/membership.h>
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/sentinel/shard.h>
+
+namespace skein::sentinel {
+
+namespace {
+
+bool replicates_from(const InfoReport& report, const Instance& server) {
+  return report.primary_host && report.primary_port &&
+         server.address.is_same_place({*report.primary_host, *report.primary_host, *report.primary_port});
+}
+
+bool has_link_to_shard(const Instance& replica, const InfoReport& report) {
+  const Shard& shard = replica.shard;
+  const auto is_known = [&](const std::string& id) {
+    return !id.empty() &&
+           (id == replica.membership.replication_id || std::ranges::count(shard.histories, id) > 0);
+  };
+  if (!report.run_id.empty() && report.run_id == replica.membership.run_id) return true;
+  if (report.history && (is_known(report.history->id) || is_known(report.history->former_id))) return true;
+  return replicates_from(report, *shard.primary) || shard.primary->follows(replica.address);
+}
+
+// Returns whether the member could report this after a restart, although nothing links it to the shard.
+bool resembles_restarted_member(const Instance& replica, const InfoReport& report) {
+  const auto is_source = [&](const auto& other) {
+    return !other->membership.is_excluded() && replicates_from(report, *other);
+  };
+  if (replica.past.was_promoted_by_hand || std::ranges::any_of(replica.shard.replicas, is_source))
+    return true;
+  const Membership& member = replica.membership;
+  if (member.is_vacated) return false;
+  // A former primary restarts as a primary, and clients that remember its address may write to it.
+  if (!member.was_replica) return true;
+  return member.restart_loses_id && report.restart_loses_id;
+}
+
+}  // namespace
+
+MembershipVerdict check_membership(const Instance& replica, const InfoReport& report) {
+  if (has_link_to_shard(replica, report)) return MembershipVerdict::kConfirmed;
+  if (resembles_restarted_member(replica, report)) return MembershipVerdict::kPresumed;
+  if (report.is_loading) return MembershipVerdict::kLoading;
+  // Servers before Redis 4.0 report no replication ID.
+  if (!report.history) return MembershipVerdict::kPresumed;
+  // An unrelated server stays so when it is empty for a moment, as a queue often is.
+  const bool was_unrelated =
+      replica.membership.verdict == MembershipVerdict::kUnrelated && report.run_id == replica.run_id;
+  return report.history->has_keys || was_unrelated ? MembershipVerdict::kUnrelated
+                                                   : MembershipVerdict::kPresumed;
+}
+
+bool may_relay_hellos(const Instance& instance) {
+  return instance.kind != Instance::Kind::kReplica ||
+         (instance.is_introduced() && instance.membership.verdict == MembershipVerdict::kConfirmed);
+}
+
+std::string describe_unrelated(const Instance& replica) {
+  return fmt::format(
+      "{}:{} is the address of a former member, but the server there has data with an unknown replication ID. "
+      "It counts as down, and is neither reconfigured nor promoted",
+      replica.address.host, replica.address.port);
+}
+
+std::string advice_for_unrelated(const Instance& replica) {
+  const Address& primary = replica.shard.current_address();
+  return fmt::format(
+      "if it belongs to another application, run SENTINEL RESET {} on one Sentinel at a time while the primary "
+      "is up; if you know that it should be a replica, REPLICAOF {} {} there replaces its data",
+      replica.shard.name, primary.host, primary.port);
+}
+
+}  // namespace skein::sentinel
