@@ -113,8 +113,9 @@ std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
         "take that out of cluster-seeds; or, if its keys may go, FLUSHALL and CLUSTER RESET there"};
   }
   if (const Named seeds = whose_answer(survey, [](const Answer& its) { return !its.is_free(); })) {
-    return SurveyFinding{Verdict::kOtherCluster, "slots or other nodes are known at " + seeds.text,
-                         "take that out of cluster-seeds, or CLUSTER RESET there"};
+    return SurveyFinding{
+        Verdict::kOtherCluster, "slots or other nodes are known at " + seeds.text,
+        "take that out of cluster-seeds; or, if CLUSTER NODES there shows no cluster in use, CLUSTER RESET there"};
   }
   if (const Named seeds(survey, [](const SeedView& view) { return view.heard && !view.heard->answer; });
       seeds) {

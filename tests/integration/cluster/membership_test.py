@@ -2,6 +2,7 @@
 """Adding, removing and replacing the nodes of a cluster."""
 
 import os
+import signal
 import sys
 import unittest
 
@@ -60,15 +61,18 @@ class LostPrimary(Membership):
         wait_until(lambda: all(gone not in nodes(voter) for voter in voters), 15, "FORGET to take effect")
 
     def test_an_empty_node_takes_its_first_slot_while_the_cluster_is_down(self):
-        primary, other, _, spare = self.form(self.RANGES, 1)
+        primary, other, third, spare = self.form(self.RANGES, 1)
         primary.kill()
         wait_until(lambda: info(spare)["cluster_state"] == "fail", 15, "the failure")
+        third.signal(signal.SIGSTOP)  # Without this voter the spare cannot get a write lease.
         with spare.connect() as client:
             client.ask("MULTI")
             client.ask("CLUSTER", "DELSLOTS", 3300)
             client.ask("CLUSTER", "ADDSLOTS", 3300)
             client.ask("CLUSTER", "BUMPEPOCH")
             self.assertEqual(3, len(client.ask("EXEC")))
+        third.signal(signal.SIGCONT)
+        wait_until(lambda: all(nodes(server)[own_id(spare)]["slots"] for server in (other, third)), 15, "the claim")
         self.cluster.cli("--cluster", "fix", other.address, "--cluster-fix-with-unreachable-masters", given="yes\n")
         wait_until(lambda: reply(spare, "SET", "b", 1) == b"+OK\r\n", 15, "the slot to be served")
 

@@ -292,7 +292,8 @@ std::string Forming::name_lacking_primaries() const {
       if (heard->id != place.id) {
         lacking += " (gone for good: a new node is there)";
       } else if (heard->answer && heard->answer->members > 1 && !has_its_place(*heard)) {
-        lacking += " (in a cluster without this node, which CLUSTER RESET HARD and a restart make a new one)";
+        lacking +=
+            " (in a cluster without this node, which can join it after CLUSTER RESET HARD and a restart here; do not reset the other node)";
       }
     }
   }
