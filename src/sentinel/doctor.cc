@@ -124,8 +124,8 @@ class Examination {
     if (primary.link->refusal.empty()) {
       add("kPrimaryDown", true, fmt::format("{} is down, and nobody has taken over", place(address)),
           fmt::format(
-              "what the findings below say; it is tried again as soon as it can succeed, or at once by SENTINEL "
-              "FAILOVER {}",
+              "what the findings below say; the failover is retried automatically. Only after checking on its host that "
+              "the primary is stopped: SENTINEL FAILOVER {}, which loses the writes that the promoted replica lacks",
               shard_.name));
     }
     return true;
@@ -160,10 +160,13 @@ class Examination {
           fmt::format("{} of {} Sentinels can be used, and a failover takes {}: {} does not answer", usable,
                       all, needed, places(silent)),
           shard_.primary->is_down
-              ? fmt::format("start the others; SENTINEL FAILOVER {} has a replica take over without them",
-                            shard_.name)
+              ? fmt::format(
+                    "start the others or fix the network: the primary may still be serving on their side of a partition. "
+                    "Only after checking on its host that it is stopped: SENTINEL FAILOVER {}",
+                    shard_.name)
               : fmt::format(
-                    "start the others; if they are gone for good, SENTINEL RESET {} at one Sentinel after the other",
+                    "start the others or fix the network. Only after checking on their hosts that they are gone for good, "
+                    "because both sides of a partition could fail over afterwards: SENTINEL RESET {} at one Sentinel after the other",
                     shard_.name));
     } else if (!silent.empty()) {
       add("kSentinelDown", false, "Sentinels do not answer: " + places(silent),
