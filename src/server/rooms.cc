@@ -48,7 +48,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
                         replication, append_only, memory_limit, memory_owner, tuning, gatekeeper,
                         role_changes, certificates},
                        {std::move(loaded.as_read), loaded.renamed_commands, loaded.files}),
-      status({process, role, loading, replication, departure}),
+      status({process, role, loading, replication, departure, last_save}),
       cron({loop,       config,       log,         tick_clock,       front,       turn,         loading,
             snapshots,  replication,  append_only, sentinel,         tuning,      lease,        expiry,
             gatekeeper, role_changes, shutdown,    settings_effects, debug_forks, certificates, status}),

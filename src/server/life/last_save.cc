@@ -41,6 +41,8 @@ Result<void> LastSave::save_dump(const ShutdownRequest& request) {
     return {};
   }
   parts_.log.warning("Error trying to save the DB, can't exit.");
+  failure_ = Failure::kRdb;
+  dump_at_failure_ = parts_.snapshots.dumps().last();
   return refuse_to_end(fmt::format("The last snapshot could not be saved ({})", saved.error().message()));
 }
 
@@ -58,8 +60,23 @@ Result<void> LastSave::finish_append_only(const ShutdownRequest& request) {
                                  finished.error().message(), lacks,
                                  ends ? ". Exit anyway." : ", can't exit."));
   if (ends) return {};
+  failure_ = Failure::kAof;
   return refuse_to_end(fmt::format("The append-only file cannot be written ({}) and lacks {}",
                                    finished.error().message(), lacks));
+}
+
+bool LastSave::take_recovery() {
+  if (failure_ == Failure::kNone || !has_recovered()) return false;
+  failure_ = Failure::kNone;
+  return true;
+}
+
+bool LastSave::has_recovered() {
+  if (failure_ == Failure::kRdb)
+    return parts_.config->save.empty() || parts_.snapshots.dumps().last() != dump_at_failure_;
+  const AppendOnlyFacts aof = parts_.append_only.append_only_facts();
+  return !parts_.config->appendonly ||
+         (aof.trouble.empty() && aof.unwritten_told == 0 && aof.rewrites_failed_in_a_row == 0);
 }
 
 // Another node has all that this one has.

@@ -1,9 +1,13 @@
 // Puts the data on the disk before the node ends, and says whether it may end where that fails.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
+#include <skein/disk/file_stamp.h>
 
 namespace skein {
 
@@ -37,8 +41,13 @@ class LastSave {
 
   // The error is the reply to the client that asked for the end.
   [[nodiscard]] Result<void> save(const ShutdownRequest& request);
+  // Returns true, once, when the file that made `save` fail has been written or is no longer wanted.
+  [[nodiscard]] bool take_recovery();
 
  private:
+  enum class Failure : std::uint8_t { kNone, kRdb, kAof };
+
+  [[nodiscard]] bool has_recovered();
   [[nodiscard]] Result<void> save_dump(const ShutdownRequest& request);
   [[nodiscard]] Result<void> finish_append_only(const ShutdownRequest& request);
   [[nodiscard]] bool is_data_elsewhere() const;
@@ -46,6 +55,8 @@ class LastSave {
   [[nodiscard]] Error refuse_to_end(std::string_view why);
 
   Parts parts_;
+  Failure failure_ = Failure::kNone;
+  std::optional<FileStamp> dump_at_failure_;
 };
 
 }  // namespace skein

@@ -10,6 +10,7 @@
 #include <skein/server/snapshots/loading.h>
 
 #include "departure.h"
+#include "last_save.h"
 #include "node/role.h"
 #include "process_facts.h"
 
@@ -53,6 +54,8 @@ void ServiceStatus::refresh() {
   if (parts_.process.supervised != "systemd" || parts_.departure.is_final ||
       parts_.departure.ending.is_under_way())
     return;
+  // A refused shutdown has replaced the status line with its error.
+  if (parts_.last_save.take_recovery()) told_ = {};
   const std::string_view now = state();
   if (std::exchange(told_, now) != now)
     notify_supervisor(parts_.process.supervised, fmt::format("STATUS={}{}\n", now, reload_));

@@ -9,6 +9,7 @@
 
 namespace skein {
 
+class LastSave;
 class Loading;
 class Replication;
 class Role;
@@ -23,6 +24,7 @@ class ServiceStatus {
     const Loading& loading;
     const Replication& replication;
     const Departure& departure;
+    LastSave& last_save;
   };
   explicit ServiceStatus(Parts parts) : parts_(parts) {}
 
