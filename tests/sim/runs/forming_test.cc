@@ -209,6 +209,18 @@ TEST(Forming, AStoppingPrimaryRecruitsExactlyOneSpare) {
   }
 }
 
+TEST(Forming, AJoiningNodeRedirectsClientsAtOnceAndHasJoinedOnlyWithItsRole) {
+  Sim sim{Seed{1}};
+  set_up_seeds(sim, {.elections = false}, 3);
+  for (std::uint32_t i = 0; i < 3; ++i) sim.host({i}).start();
+  sim.run_for(15s);
+  Host& host = sim.host({3});
+  host.start();
+  EXPECT_TRUE(sim.run_until([&] { return host.node().state() == ClusterState::kOk; }, 1s, 10ms));
+  EXPECT_TRUE(sim.run_until([&] { return host.node().has_joined(); }, 10s, 10ms));
+  EXPECT_TRUE(host.node().topology().self().is_replica());
+}
+
 TEST(Forming, AHugeDnsAnswerIsRefusedUntilItShrinks) {
   Sim sim{Seed{1}};
   const ClusterShape shape{.elections = false};

@@ -47,9 +47,10 @@ void Service::refresh_state(MonoTime now) {
 
 ClusterState Service::judge_state(MonoTime now) {
   if (uses_.caution_state.is_holding_back() || uses_.caution.is_comparing(now)) return ClusterState::kFail;
-  // A new node that has just learned from others who owns every slot has no stale view to wait out.
-  const bool only_redirects =
-      shared_.restarted == MonoTime{} && self().slot_count == 0 && topology_.assigned_slots() == kSlotCount;
+  // A new node that has just learned through its seeds who owns every slot has no stale view to wait out.
+  // Nodes that are joined by hand keep the delay, because scripts written for Redis rely on it.
+  const bool only_redirects = !settings_.wish.seeds.empty() && shared_.restarted == MonoTime{} &&
+                              self().slot_count == 0 && topology_.assigned_slots() == kSlotCount;
   if (self().is_primary() && !only_redirects && shared_.state == ClusterState::kFail && is_starting(now))
     return shared_.state;
 
