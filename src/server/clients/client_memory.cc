@@ -73,7 +73,8 @@ void ClientMemory::on_grown(Client& client, std::size_t bytes) {
   held_ += bytes;
   grown_ += bytes;
   if (may_go(client) || client.life == Client::Life::kClosed) is_in_vain_ = false;
-  enforce();
+  // A short reply is normally sent before the check at the end of the turn, and should evict no client.
+  if (client.session.output().size() + bytes > kLittle) enforce();
 }
 
 // jemalloc keeps freed pages resident for several seconds, and does not split a long run of them for a small
