@@ -231,6 +231,15 @@ TEST(Legacy, IsReadAsItWasMeant) {
   EXPECT_EQ(read(read_zipmap, kZipmap), (std::vector<std::string>{"foo", "bar", "hello", "world"}));
 }
 
+// No server that we test with still writes zipmaps.
+TEST(Zipmaps, LengthsTakeFiveBytesFrom254On) {
+  const std::string shorter(253, 's');
+  const std::string longer(254, 'l');
+  const std::string bytes = from_hex("02fd") + shorter + from_hex("fefe00000000") + longer +
+                            from_hex("fefe000000") + longer + from_hex("fd00") + shorter + from_hex("ff");
+  EXPECT_EQ(read(read_zipmap, bytes), (std::vector{shorter, longer, longer, shorter}));
+}
+
 // Each in an allocation of its own size, so that the sanitizer sees a byte too far.
 void read_damaged(std::string_view bytes) {
   const std::vector<char> exact(bytes.begin(), bytes.end());
