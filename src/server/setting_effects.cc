@@ -67,6 +67,8 @@ void SettingEffects::apply_limits() {
   }
   context.rules.access.lfu_log_factor = settings.lfu_log_factor;
   context.rules.access.lfu_decay_minutes = settings.lfu_decay_time;
+  context.rules.removal = {.expired = settings.lazyfree_lazy_expire ? "UNLINK" : "DEL",
+                           .evicted = settings.lazyfree_lazy_eviction ? "UNLINK" : "DEL"};
   apply_value_rules(settings, context.rules.values);
 }
 

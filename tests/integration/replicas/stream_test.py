@@ -324,5 +324,24 @@ class WhatNoPrimarySends(unittest.TestCase):
             self.assertIn("which no primary sends", replica.log())
 
 
+class LazyRemovals(unittest.TestCase):
+    def test_expired_and_evicted_keys_are_unlinked_if_configured(self):
+        for kind in ("redis", "skein"):
+            for option, expected in (("lazyfree-lazy-expire", [b"UNLINK"] * 3 + [b"DEL"]),
+                                     ("lazyfree-lazy-eviction", [b"DEL"] * 3 + [b"UNLINK"])):
+                with self.subTest(kind=kind, option=option), server_of(kind) as server, BareReplica(server) as replica:
+                    server.ask("CONFIG", "SET", option, "yes")
+                    server.ask("MSET", "a", 1, "b", 1, "c", 1, "d", 1)
+                    server.ask("EXPIRE", "a", -1)
+                    server.ask("GETEX", "b", "PXAT", 1)
+                    server.ask("PEXPIRE", "c", 1)
+                    wait_until(lambda server=server: server.ask("DBSIZE") == 1)
+                    server.ask("CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", 1)
+                    wait_until(lambda server=server: server.ask("DBSIZE") == 0)
+                    server.ask("PUBLISH", "the", "end")
+                    names = [words[0] for words in replica.read_until([b"PUBLISH", b"the", b"end"])]
+                    self.assertEqual([name for name in names if name in (b"DEL", b"UNLINK")], expected)
+
+
 if __name__ == "__main__":
     unittest.main()
