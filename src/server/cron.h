@@ -68,7 +68,6 @@ class Cron {
   void start() { run_later(); }
   // DEBUG PAUSE-CRON.
   void pause(bool on) { is_paused_ = on; }
-  [[nodiscard]] const ServiceStatus& status() const { return parts_.status; }
   [[nodiscard]] int hz() const { return hz_; }
   // The most memory that a round, or a caller of this, has seen.
   std::uint64_t note_memory(std::uint64_t used) { return peak_memory_ = std::max(peak_memory_, used); }

@@ -15,7 +15,6 @@ class Config;
 class Front;
 class Gatekeeper;
 class Keyspace;
-class LazyFree;
 class LeaseWatch;
 class Loading;
 class Log;
@@ -38,7 +37,6 @@ class MemberOwner final : public ClusterOwner {
     Front& front;
     Loading& loading;
     Replication& replication;
-    LazyFree& lazy_free;
     LeaseWatch& lease;
     Gatekeeper& gatekeeper;
     WriterHolds& writers;

@@ -91,7 +91,7 @@ void InfoSource::fill_server(InfoFacts& facts) {
   facts.build_id = build_id(parts_.process.build);
   facts.config_file = parts_.process.config_file;
   facts.run_id = parts_.process.run_id;
-  if (const Readiness readiness = parts_.cron.status().readiness(); readiness != Readiness::kReady)
+  if (const Readiness readiness = parts_.status.readiness(); readiness != Readiness::kReady)
     facts.not_ready_reason = readiness_name(readiness);
   if (const auto& until = parts_.sentinels.resignation().refuses_until())
     facts.resigned_seconds =

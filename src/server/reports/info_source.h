@@ -22,6 +22,7 @@ class Migrations;
 class Replication;
 class Role;
 class SentinelHandover;
+class ServiceStatus;
 class Snapshots;
 struct Departure;
 struct ProcessFacts;
@@ -43,6 +44,7 @@ class InfoSource {
     LazyFree& lazy_free;
     ActiveExpiry& expiry;
     Cron& cron;
+    const ServiceStatus& status;
     const Departure& departure;
     const Certificates& certificates;
   };
