@@ -133,6 +133,8 @@ TEST(Failback, WaitsForReplicationAndForOpenSlots) {
 TEST(Failback, AFailedAttemptIsRetriedAfterAMinute) {
   Zones zones(1, FailbackMode::kRestart, 3, 1, seconds{15});
   Sim& sim = zones.sim;
+  // With this node timeout it takes a while until the primary has heard its replica's offset.
+  sim.run_for(seconds{10});
   zones.restart(0);
   // The candidate cannot save its epoch, so it asks for no votes.
   sim.host(HostId{0}).fill_disk(true);

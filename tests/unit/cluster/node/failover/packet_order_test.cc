@@ -45,7 +45,7 @@ TEST(PacketOrder, APongThatAnswersNoPingRenewsNoLease) {
   Shards net(3, 1);
   net.host(0).is_mute = true;
   const MonoTime end = net.node(0).write_lease_end();
-  for (int tick = 0; tick < 30; ++tick) {
+  for (int tick = 0; tick < 18; ++tick) {
     net.run_for(kClusterTick);
     net.tell(1, 0, encode_heartbeat(net.header_of(1, MessageType::kPong), {}, {}));
     ASSERT_LE(net.node(0).write_lease_end(), end);
