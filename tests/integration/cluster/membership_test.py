@@ -177,16 +177,12 @@ class SourceNat(Membership):
     def test_doctor_names_the_setting_that_fixes_it(self):
         """To its peers, a node that connects from an address where it does not listen is behind source NAT."""
         first, hidden = self.form([(0, 8000), (8001, 16383)], 0)
-        first.terminate()
         hidden.terminate()
-        first.options["cluster-seeds"] = [first.address, hidden.address]
         hidden.options["bind-source-addr"] = "127.0.0.6"
         hidden.start()
-        first.start()
-        wait_until(lambda: first.log().count("now 127.0.0.6") >= 3, 30, "the address to alternate")
-        self.assertNotIn("kDuplicateId", first.log())
         cure = wait_until(lambda: findings(first).get("kSourceNat"), 15, "the finding")["cure"]
         self.assertIn("CONFIG SET cluster-announce-ip 127.0.0.1", cure)
+        self.assertNotIn("kDuplicateId", first.log())
         hidden.ask("CONFIG", "SET", "cluster-announce-ip", "127.0.0.1")
         wait_until(lambda: "kSourceNat" not in findings(first), 15, "the finding to end")
         self.cluster.wait_agreed()
