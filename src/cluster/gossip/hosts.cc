@@ -14,4 +14,12 @@ HostNames::HostNames(const Topology& topology, const HealthTable& health)
   uses_zones_ = all_have_one && differ;
 }
 
+std::string_view HostNames::of(NodeIndex index) const {
+  const NodeHealth& heard = health_.at(index);
+  if (uses_zones_) return heard.zone;
+  // Behind source NAT the table has the gateway's address for every node.
+  if (heard.unverified_source && !heard.answered_at.empty()) return heard.answered_at;
+  return topology_.node(index).address.ip;
+}
+
 }  // namespace skein

@@ -15,9 +15,7 @@ class HostNames {
   // Both tables must outlive this object and the names that it returns, unchanged.
   HostNames(const Topology& topology, const HealthTable& health);
 
-  [[nodiscard]] std::string_view of(NodeIndex index) const {
-    return uses_zones_ ? health_.at(index).zone : topology_.node(index).address.ip;
-  }
+  [[nodiscard]] std::string_view of(NodeIndex index) const;
 
  private:
   const Topology& topology_;

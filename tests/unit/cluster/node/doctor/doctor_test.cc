@@ -435,6 +435,15 @@ TEST_F(Doctor, Hosts) {
               HasSubstr("2 of 3 primaries with slots are on 10.0.0.3"));
 }
 
+TEST_F(Doctor, ANatGatewayIsNoHost) {
+  for (const char name : {'b', 'c'}) {
+    health_.at(at(name)).answered_at = topology_.node(at(name)).address.ip;
+    health_.at(at(name)).unverified_source = NodeHealth::UnverifiedSource{"10.0.0.254", {}};
+    edit_address(name, {"10.0.0.254", 7000, 0, 17000});
+  }
+  for (const auto& finding : examined()) EXPECT_NE(finding.ailment, Ailment::kMajorityOnOneHost);
+}
+
 TEST_F(Doctor, TooFewPrimaries) {
   share(at('b'), 10923, 16383);
   EXPECT_THAT(found(Ailment::kTooFewPrimaries).text, HasSubstr("only two primaries"));
