@@ -15,6 +15,16 @@ bool replicates_from(const InfoReport& report, const Instance& server) {
          server.address.is_same_place({*report.primary_host, *report.primary_host, *report.primary_port});
 }
 
+// A replica that restarts with a former primary in its configuration can be promoted before it has synced.
+bool is_promoted_replica(const Instance& replica, const InfoReport& report) {
+  if (replica.membership.is_excluded() || report.run_id != replica.run_id || report.role != Role::kPrimary)
+    return false;
+  return &replica == replica.shard.promoted.get() ||
+         std::ranges::any_of(replica.shard.replicas, [&](const auto& other) {
+           return !other->membership.is_excluded() && replica.follows(other->address);
+         });
+}
+
 bool has_link_to_shard(const Instance& replica, const InfoReport& report) {
   const Shard& shard = replica.shard;
   const auto is_known = [&](const std::string& id) {
@@ -43,7 +53,8 @@ bool resembles_restarted_member(const Instance& replica, const InfoReport& repor
 }  // namespace
 
 MembershipVerdict check_membership(const Instance& replica, const InfoReport& report) {
-  if (has_link_to_shard(replica, report)) return MembershipVerdict::kConfirmed;
+  if (has_link_to_shard(replica, report) || is_promoted_replica(replica, report))
+    return MembershipVerdict::kConfirmed;
   if (resembles_restarted_member(replica, report)) return MembershipVerdict::kPresumed;
   if (report.is_loading) return MembershipVerdict::kLoading;
   // Servers before Redis 4.0 report no replication ID.

@@ -73,6 +73,17 @@ TEST_P(ReusedAddress, AnUnrelatedReplicaKeepsItsPrimaryAndIsNotPromoted) {
   EXPECT_EQ(world_.server(1).primary_ip, "10.9.9.9");
 }
 
+TEST_P(ReusedAddress, AReplicaOfAnotherMemberStaysAMemberWhenItIsPromoted) {
+  stop(1);
+  stop(2);
+  start_with_other_data(1);
+  world_.server(1).primary_ip = "10.0.0.3";  // server 2
+  world_.kill(0);
+  world_.run_for(seconds{60});
+  EXPECT_EQ(world_.primary(), 1U) << world_.last_lines();
+  EXPECT_EQ(std::ranges::count(world_.findings(0), "kUnrelatedServer"), 0);
+}
+
 TEST_P(ReusedAddress, NothingIsDecidedWhileTheServerLoads) {
   stop(1);
   start_with_other_data(1);
