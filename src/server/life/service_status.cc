@@ -1,9 +1,11 @@
 #include "service_status.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include <skein/base/clock.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/process/process.h>
 #include <skein/server/replication/replication.h>
@@ -16,16 +18,30 @@
 
 namespace skein {
 
+namespace {
+
+// A primary that this replica cannot replicate from may still be serving, behind a firewall for example.
+bool is_primary_up_on_bus(const ClusterNode* node) {
+  if (node == nullptr || node->topology().self().primary.is_none()) return false;
+  const Node& primary = node->topology().node(node->topology().self().primary);
+  return !primary.is_suspected() && !primary.has_failed() &&
+         std::ranges::any_of(node->links_view(read_clocks()),
+                             [&](const LinkView& link) { return link.node == primary.id && link.connected; });
+}
+
+}  // namespace
+
 Readiness ServiceStatus::readiness() const {
   const Replication& replication = parts_.replication;
   const ClusterNode* const node = parts_.role.is_in_cluster() ? &parts_.role.cluster().node() : nullptr;
   const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up();
-  return decide_readiness({.is_stopping = parts_.departure.is_final || parts_.departure.ending.is_under_way(),
-                           .is_loading = parts_.loading.shuts_gate(),
-                           .has_joined = node == nullptr || (node->has_joined() && !node->is_holding_back()),
-                           .is_link_down = is_link_down,
-                           .has_data = is_link_down && replication.has_replica_data(),
-                           .is_primary_down = is_link_down && replication.is_primary_down()});
+  return decide_readiness(
+      {.is_stopping = parts_.departure.is_final || parts_.departure.ending.is_under_way(),
+       .is_loading = parts_.loading.shuts_gate(),
+       .has_joined = node == nullptr || (node->has_joined() && !node->is_holding_back()),
+       .is_link_down = is_link_down,
+       .has_data = is_link_down && replication.has_replica_data(),
+       .is_primary_down = is_link_down && replication.is_primary_down() && !is_primary_up_on_bus(node)});
 }
 
 std::string_view ServiceStatus::state() const {

@@ -15,6 +15,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Cluster, Server, free_ports, wait_until  # noqa: E402
 from testbed.clusters import have_agreed, info  # noqa: E402
+from testbed.ports import deaf_port  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 from testbed.tls import tls_server  # noqa: E402
 
@@ -138,7 +139,6 @@ class WithoutDisks(unittest.TestCase):
         primary, (replica,) = self.form(3, 1)
         replica.terminate()
         new = self.add_node()
-        wait_until(lambda: "This node joins" in new.log())
         self.assert_hands_over(primary, new)
 
     def test_the_primary_hands_over_to_a_spare_before_its_replica_is_marked_fail(self):
@@ -168,6 +168,15 @@ class WithoutDisks(unittest.TestCase):
         primary.ask("SET", "b", "again")
         self.assertEqual("ready", readiness(primary))
         self.assertEqual(0, primary.terminate())
+
+    def test_a_replica_that_reaches_its_primary_only_on_the_bus_is_not_ready(self):
+        primary, (replica,) = self.form(1, 1)
+        wait_until(lambda: replica.ask("DBSIZE") == 1)
+        primary.ask("CONFIG", "SET", "cluster-announce-port", deaf_port())
+        wait_until(lambda: "Connection refused" in replica.log(), 15, "a failed attempt to replicate")
+        self.assertEqual("syncing", readiness(replica))
+        primary.kill()
+        wait_until(lambda: readiness(replica) == "ready", 15, "the replica to find its primary down")
 
     def test_every_node_is_replaced_when_the_previous_one_is_ready(self):
         self.form(3, 1)

@@ -21,11 +21,13 @@ constexpr seconds kSpareSearchTimeout{5};
 // A joining node queries its seeds once a second.
 constexpr seconds kJoinerTimeout{2};
 constexpr seconds kSpareReplyTimeout{2};
+// A node that has just started answers clients before its first query has reached its seeds.
+constexpr milliseconds kFirstQueryDelay{500};
 
 }  // namespace
 
 void SpareSearch::start(Now now) {
-  search_ = Search{now.mono + kSpareSearchTimeout};
+  search_ = Search{now.mono, now.mono + kSpareSearchTimeout};
   on_tick(now);
 }
 
@@ -50,6 +52,8 @@ NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
 
 bool SpareSearch::expects_replica(MonoTime now) const {
   if (search_ && now >= search_->deadline) return false;
+  const bool has_just_begun = !search_ || now < search_->begun + kFirstQueryDelay;
+  if (has_just_begun && !settings_.wish.seeds.empty() && keys_.total_keys() > 0) return true;
   if (now < joiner_expected_until_) {
     const NodeIndex joiner = topology_.find(joiner_);
     if (joiner.is_none() || health_.at(joiner).hearsay) return true;

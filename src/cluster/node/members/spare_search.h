@@ -32,6 +32,7 @@ class SpareSearch final : public Part {
 
  private:
   struct Search {
+    MonoTime begun;
     MonoTime deadline;
     NodeId asked{};
     bool has_agreed = false;  // `asked` has
