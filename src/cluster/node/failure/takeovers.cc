@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+
+#include <algorithm>
 #include <utility>
 
 #include <skein/base/text.h>
@@ -24,6 +26,9 @@
 namespace skein::member {
 
 namespace {
+
+// This leaves most of the time limit of a manual failover for the failover itself.
+constexpr milliseconds kLongestJoinWait{2000};
 
 Error refusal(std::string_view text) { return Error("ERR " + std::string(text)); }
 
@@ -79,15 +84,50 @@ bool Takeovers::is_primary_down() const {
 
 void Takeovers::request_failover(Now now) {
   uses_.takeover.bid().ask(now.mono);
-  is_request_unsent_ = true;
-  send_request(now.mono);
+  unsent_since_ = now.mono;
+  introduced_to_.clear();
+  send_request(now);
 }
 
-void Takeovers::send_request(MonoTime now) {
-  if (!is_request_unsent_ || !uses_.takeover.bid().awaits_offset()) return;
+// A replica can be in sync before gossip has connected it with all members. If it were promoted then, it
+// would count too few voters and lack the other shards' slots, and members that do not know it would ignore
+// its claim. Both would answer CLUSTERDOWN. This speeds up the introductions and returns whether they are
+// done.
+bool Takeovers::finish_joining(Now now) {
+  const auto is_new = [&](NodeIndex index) {
+    return shared_.restarted != health(index).added &&
+           now.mono - health(index).added < settings_.node_timeout;
+  };
+  bool is_done = true;
+  if (is_new(self().primary) && topology_.assigned_slots() < kSlotCount) {
+    is_done = false;
+    // The answer's gossip names more members.
+    if (!health(self().primary).ping_pending()) uses_.heartbeats.ping(self().primary, now);
+  }
+  each_other([&](NodeIndex index) {
+    const NodeLinks& link = links(index);
+    const Node& node = topology_.node(index);
+    if (!is_new(index) || link.out.is_none() || node.is_suspected() || node.has_failed()) return;
+    // A member connects to this node when it learns of it, and trusts it once it has had an answer.
+    if (!link.in.is_none() && !health(index).hearsay && now.mono - link.in_created >= kClusterTick) return;
+    is_done = false;
+    if (!link.in.is_none() || !link.out_is_up || health(index).hearsay || node.in_handshake() ||
+        std::ranges::find(introduced_to_, node.id) != introduced_to_.end())
+      return;
+    introduced_to_.push_back(node.id);
+    uses_.heartbeats.send_heartbeat(MessageType::kMeet, link.out, index, now);
+  });
+  return is_done;
+}
+
+void Takeovers::send_request(Now now) {
+  if (!unsent_since_ || !uses_.takeover.bid().awaits_offset()) return;
   if (self().primary.is_none() || !links(self().primary).can_send()) return;
-  is_request_unsent_ = false;
-  uses_.heartbeats.send_bare(MessageType::kMfStart, self().primary, now + kTakeoverLimit);
+  if (now.mono - *unsent_since_ < kLongestJoinWait && !finish_joining(now)) return;
+  // Members that have only just met this node need its role before they can vote for it.
+  if (now.mono != *unsent_since_) uses_.heartbeats.broadcast_pong(now);
+  unsent_since_.reset();
+  uses_.heartbeats.send_bare(MessageType::kMfStart, self().primary, now.mono + kTakeoverLimit);
 }
 
 void Takeovers::run_takeover(Now now) {
@@ -95,7 +135,7 @@ void Takeovers::run_takeover(Now now) {
     uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
     uses_.elections.stop();
   }
-  send_request(now.mono);
+  send_request(now);
   pursue_bid(now);
   if (!uses_.takeover.yield().is_under_way()) return;
   const bool was_handover = uses_.takeover.yield().is_handover();

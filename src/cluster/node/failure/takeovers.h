@@ -33,7 +33,7 @@ class Takeovers final : public Part {
   Takeovers(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   Result<void> failover(Args options, Now now);
-  // Starts a manual failover at this replica. MFSTART is sent as soon as there is a link to the primary.
+  // Starts a manual failover at this replica. MFSTART is sent once the bus links that it needs are up.
   void request_failover(Now now);
   void begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged);
   void abandon_handover(Now now);
@@ -47,14 +47,16 @@ class Takeovers final : public Part {
 
  private:
   [[nodiscard]] bool is_primary_down() const;
-  void send_request(MonoTime now);
+  [[nodiscard]] bool finish_joining(Now now);
+  void send_request(Now now);
   void pursue_bid(Now now);
   void show_pause(MonoTime now);
 
   const Uses uses_;
-  bool is_request_unsent_ = false;
-  bool needs_no_data_ = false;  // the primary that yields has none
-  bool is_leaving_ = false;     // a replica that asks is handed over to
+  std::optional<MonoTime> unsent_since_;  // of a request for a manual failover
+  std::vector<NodeId> introduced_to_;     // the members that were sent MEET for it
+  bool needs_no_data_ = false;            // the primary that yields has none
+  bool is_leaving_ = false;               // a replica that asks is handed over to
 };
 
 }  // namespace skein::member
