@@ -32,7 +32,8 @@ Result<void> ReadinessFile::create() {
   if (!may_call(RiskyCall::kMemfdCreate)) return Error("a system call filter forbids memfd_create");
   descriptor_ = ::memfd_create("skein-readiness", MFD_CLOEXEC);
   void* mapping = MAP_FAILED;
-  if (descriptor_ >= 0 && ::ftruncate(descriptor_, kReadinessLineSize) == 0)
+  // Writing the last byte allocates the page now, so that `publish` cannot fail later.
+  if (descriptor_ >= 0 && ::pwrite(descriptor_, "\n", 1, kReadinessLineSize - 1) == 1)
     mapping = ::mmap(nullptr, kReadinessLineSize, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor_, 0);
   if (mapping == MAP_FAILED) return Error(std::generic_category().message(errno));
   line_ = static_cast<char*>(mapping);
