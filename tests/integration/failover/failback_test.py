@@ -47,7 +47,7 @@ class Failback(unittest.TestCase):
         finally:
             writer.stop()
         self.cluster.wait_agreed()
-        kept = {key.decode() for server in filter(is_primary, servers) for _, key in server.ask("KEYS", "written*")}
+        kept = {key for server in filter(is_primary, servers) for _, key in server.ask("KEYS", "written*")}
         self.assertTrue(writer.acknowledged)
         self.assertEqual([], [key for _, key in writer.acknowledged if key not in kept])
         self.assertNotIn("kMajorityOnOneHost", findings(servers[0]))
