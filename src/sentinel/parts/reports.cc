@@ -68,7 +68,10 @@ void Reports::on_info(Instance& server, const std::string& text) {
   server.info_at = state_.now.mono;
   const bool is_newcomer = std::exchange(server.is_newly_listed, false);
   if (aliases_.merge_by_run_id(server, report.run_id)) return;
-  if (is_newcomer) mark_vacated_addresses(server);
+  // A known replica that announces another address replaces no member.
+  const auto is_same_process = [&](const auto& alias) { return alias->run_id == report.run_id; };
+  if (is_newcomer && std::ranges::none_of(server.shard.aliases, is_same_process))
+    mark_vacated_addresses(server);
   if (server.kind == Kind::kReplica && !update_membership(server, report)) return;
   rivals_.note(server, report);
   note(server, report);

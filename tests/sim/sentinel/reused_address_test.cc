@@ -84,6 +84,17 @@ TEST_P(ReusedAddress, AReplicaOfAnotherMemberStaysAMemberWhenItIsPromoted) {
   EXPECT_EQ(std::ranges::count(world_.findings(0), "kUnrelatedServer"), 0);
 }
 
+TEST_P(ReusedAddress, ASecondAddressOfAReplicaDoesNotLockTheFormerPrimaryOut) {
+  stop(0);
+  world_.announce(1, true);
+  world_.announce(2, true);
+  world_.run_for(seconds{30});
+  // A primary that restarts from an AOF has a new replication ID.
+  start_with_other_data(0);
+  world_.run_for(seconds{60});
+  EXPECT_FALSE(world_.server(0).is_primary()) << world_.last_lines();
+}
+
 TEST_P(ReusedAddress, NothingIsDecidedWhileTheServerLoads) {
   stop(1);
   start_with_other_data(1);
