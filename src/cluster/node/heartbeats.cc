@@ -89,9 +89,14 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
           : send(link, type, std::move(shared), worth_until(now.mono));
 }
 
-// Only Skein nodes know the extension.
+// Redis logs a warning for this extension. After a reconnect the member may be a Redis that has replaced
+// Skein, so a marked packet must have come on one of the current links.
 std::optional<Placement> Heartbeats::placement_for(NodeIndex to) const {
   if (to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets) return std::nullopt;
+  const NodeLinks& link = links(to);
+  const bool is_skein =
+      (!link.in.is_none() && link.in == link.marked_in) || (link.out_is_up && link.out == link.marked_out);
+  if (!is_skein) return std::nullopt;
   return Placement{health_.at(kSelf).failback, health_.at(kSelf).zone};
 }
 
