@@ -1,5 +1,3 @@
-include(CheckCXXCompilerFlag)
-
 # Of a library of commands, what knows specs is one piece and the rest another, which a change to specs leaves alone.
 function(skein_compile_specs_apart target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
@@ -56,11 +54,6 @@ function(skein_layer name)
     target_precompile_headers(${target} REUSE_FROM skein_pch)
   endif()
   if(ARG_SELDOM)
-    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
-    # From gcc 13 on -O2 sets these, and a precompiled header is taken only with the same.
-    check_cxx_compiler_flag(-munroll-only-small-loops SKEIN_UNROLLS_SMALL_LOOPS)
-    if(SKEIN_UNROLLS_SMALL_LOOPS AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O[23]")
-      target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-munroll-only-small-loops;-mvzeroupper>")
-    endif()
+    skein_optimize_less(${target} -O1)
   endif()
 endfunction()

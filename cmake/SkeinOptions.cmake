@@ -1,10 +1,16 @@
-# Compiler flags and third-party libraries every target shares.
+# Compiler flags that every target shares.
 set(SKEIN_SANITIZE "" CACHE STRING "Comma-separated sanitizers, e.g. address,undefined")
 option(SKEIN_TESTS "Build the tests, which need GoogleTest and python3" ON)
 option(SKEIN_FUZZ "Build the libFuzzer drivers (clang only)" OFF)
+option(SKEIN_WERROR "Treat compiler warnings as errors (for CI and developers)" OFF)
 
+# The first configuration decides. Otherwise, installing ccache later would change every command and rebuild everything.
 find_program(CCACHE_PROGRAM ccache)
-if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+if(CCACHE_PROGRAM)
+  set(ccache_found ON)
+endif()
+option(SKEIN_CCACHE "Compile through ccache" ${ccache_found})
+if(SKEIN_CCACHE AND CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # The sloppiness and -fpch-preprocess below are what it takes to cache anything beside a precompiled header; with
   # paths relative to the checkout one in another folder is served too.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
@@ -15,33 +21,23 @@ endif()
 set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcTs <TARGET> <LINK_FLAGS> <OBJECTS>")
 set(CMAKE_CXX_ARCHIVE_FINISH "")
 
-find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(nlohmann_json REQUIRED)
-# Compiled as C++, so that its errors unwind our frames; static, as calls into it are most of a short script.
-find_library(LUA_LIBRARY liblua5.1-c++.a REQUIRED)
-add_library(skein_lua INTERFACE)
-target_link_libraries(skein_lua INTERFACE ${LUA_LIBRARY})
-# Redirects Lua's calls of luaS_newlstr to src/scripting/engine/string_interning.cc. This needs a static library
-# that was built without link-time optimization.
-target_link_options(skein_lua INTERFACE LINKER:--wrap=_Z12luaS_newlstrP9lua_StatePKcm)
-
 add_library(skein_flags INTERFACE)
 target_compile_options(skein_flags INTERFACE
-  -Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor
+  -Wall -Wextra -Wshadow -Wnon-virtual-dtor
   # What a designated initializer leaves out has its default.
   -Wno-missing-field-initializers
   # gcc 12 finds these in its own std::string and std::vector, where nothing is wrong.
   -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-maybe-uninitialized
+  # A fused multiply-add, which compilers use on ARM64, rounds differently and changes GEO results.
+  -ffp-contract=off
   -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+if(SKEIN_WERROR)
+  target_compile_options(skein_flags INTERFACE -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(skein_flags INTERFACE -fpch-preprocess)
   # gcc spends a fifth of its time collecting garbage, from 128 MB on. Where each job can have it, from 1 GB on.
-  cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
-  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-  math(EXPR megabytes_a_job "${megabytes} / (${cores} + 2)")
-  if(megabytes_a_job GREATER 1800)
+  if(SKEIN_LARGE_COMPILER_HEAP)
     target_compile_options(skein_flags INTERFACE --param=ggc-min-heapsize=1048576)
   endif()
 endif()
@@ -78,6 +74,25 @@ if(SKEIN_FUZZ)
   # Lets libFuzzer see which code an input has reached.
   target_compile_options(skein_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
+
+# gcc accepts a precompiled header only with the machine options that it was compiled with, and -O2 turns these on.
+# With an option missing here, gcc warns and parses the header again.
+include(CheckCXXCompilerFlag)
+set(SKEIN_O2_MACHINE_OPTIONS "")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O[23]")
+  foreach(flag -munroll-only-small-loops -mvzeroupper -mearly-ra=all)
+    string(MAKE_C_IDENTIFIER SKEIN_HAS${flag} supported)
+    check_cxx_compiler_flag(${flag} ${supported})
+    if(${supported})
+      list(APPEND SKEIN_O2_MACHINE_OPTIONS ${flag})
+    endif()
+  endforeach()
+endif()
+
+# Compiles `target` at a lower optimization level than the precompiled header that it uses.
+function(skein_optimize_less target level)
+  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${level};${SKEIN_O2_MACHINE_OPTIONS}>")
+endfunction()
 
 # What nearly every source includes, parsed once for all libraries and once more for all
 # test programs: as many as there are targets, they took a fifth of a clean build.
