@@ -1,74 +1,240 @@
 #!/usr/bin/env bash
-# Installs what Skein needs on Debian 12. Running it again does nothing where everything is
-# there. Works as root or with sudo, and starts no service.
+# Makes sure that Skein's dependencies are present. Anything that is already installed in a sufficient version is used.
+# With apt and root or sudo, the script installs the rest, and neither starts nor enables Redis. Otherwise it lists
+# everything that is missing or too old, and fails.
 #
-#   scripts/install-deps.sh          to build and to test
-#   scripts/install-deps.sh build    to build, and redis-cli to talk to what was built
-#   scripts/install-deps.sh package  the same, and to make Debian packages
+#   scripts/install-deps.sh build         to build the server, plus redis-cli
+#   scripts/install-deps.sh package       the same, and to make Debian packages
+#   scripts/install-deps.sh test          to build and to run the quick scripts/test.sh
+#   scripts/install-deps.sh [all]         for all tests and linters
+#   scripts/install-deps.sh --list LEVEL  only prints the level's Debian packages and minimum versions
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 
-packages=(
-  cmake g++ ninja-build
-  libasio-dev libcli11-dev libfmt-dev libspdlog-dev libjemalloc-dev liblzf-dev libssl-dev liburing-dev libxxhash-dev
-  liblua5.1-0-dev nlohmann-json3-dev redis-tools
-)
-case ${1:-all} in
-  build) ;;
-  package) packages+=(build-essential debhelper) ;;
-  all)
-    packages+=(
-      ccache clang clang-format clang-tidy libclang-rt-14-dev libgtest-dev libgmock-dev libbenchmark-dev
-      redis-server redis-sentinel git iproute2 iptables openssl procps python3 python3-redis util-linux pyflakes3 shellcheck
-      build-essential debhelper lintian python3-yaml tcl tcl-tls
-    )
-    # By command: a node or npm that did not come from Debian does as well.
-    command -v node >/dev/null || packages+=(nodejs)
-    command -v npm >/dev/null || packages+=(npm)
-    ;;
-  *) echo "usage: $0 [build|package|all]" >&2; exit 2 ;;
-esac
+# Columns: level, Debian package, minimum version, and the probe_ function (with arguments) that finds a copy which
+# dpkg does not know. Most minimums are Debian 12's versions, the oldest that Skein is tested with.
+dependencies='
+build    g++                 12     compiler
+build    libc6-dev           2.34   glibc
+build    cmake               3.25   version cmake
+build    ninja-build         1.10   version ninja
+build    libasio-dev         1.20   library asio asio/version.hpp
+build    libcli11-dev        2.1    library CLI11 CLI/Version.hpp
+build    libfmt-dev          9.1    library fmt fmt/core.h
+build    libspdlog-dev       1.10   library spdlog spdlog/version.h
+build    libjemalloc-dev     5.3    library jemalloc jemalloc/jemalloc.h
+build    liblzf-dev          -      library liblzf liblzf/lzf.h lzf.h
+build    libssl-dev          3.0    library openssl openssl/core_names.h
+build    liburing-dev        2.3    library liburing liburing.h
+build    libxxhash-dev       0.8    library libxxhash xxhash.h
+build    nlohmann-json3-dev  3.11   library nlohmann_json nlohmann/json_fwd.hpp
+build    liblua5.1-0-dev     5.1.5  lua
+build    redis-tools         -      command redis-cli
+package  build-essential     -      none
+package  debhelper           13     none
+test     libgtest-dev        1.12   library gtest gtest/gtest.h
+test     libgmock-dev        1.12   library gmock gmock/gmock.h
+test     python3             3.11   version /usr/bin/python3
+test     python3-redis       4.3    python redis
+test     redis-server        7.0    version redis-server
+test     redis-sentinel      7.0    version redis-sentinel
+test     openssl             -      command openssl
+test     procps              -      command pgrep
+test     iproute2            -      command ip
+test     util-linux          -      command unshare
+all      ccache              -      command ccache
+all      clang               14     version clang++
+all      clang-format        14     version clang-format
+all      clang-tidy          14     version clang-tidy
+all      libclang-rt-dev     -      none
+all      libbenchmark-dev    1.7    library benchmark benchmark/benchmark.h
+all      git                 -      command git
+all      iptables            -      command iptables
+all      lintian             -      command lintian
+all      mypy                1.0    version mypy
+all      pyflakes3           -      command pyflakes3
+all      shellcheck          -      command shellcheck
+all      python3-yaml        -      python yaml
+all      tcl                 -      command tclsh
+all      tcl-tls             -      none
+all      nodejs              -      command node
+all      npm                 -      command npm
+'
+redis_services=(redis-server redis-sentinel)
+read -ra compiler <<<"${CXX:-c++}"
 
-missing=()
-for package in "${packages[@]}"; do
-  state=$(dpkg-query --show --showformat='${db:Status-Status}' "$package" 2>/dev/null || true)
-  [ "$state" = installed ] || missing+=("$package")
-done
+# A probe fails if the dependency is absent. It prints the version if it can determine one.
+probe_none() { false; }
+probe_command() { command -v "$1" >/dev/null; }
+probe_version() { "$1" --version; }
+probe_compiler() { "${compiler[@]}" -dumpversion; }
+probe_glibc() { getconf GNU_LIBC_VERSION && { ! probe_command "${compiler[0]}" || has_header execinfo.h; }; }
+probe_python() { /usr/bin/python3 -c "import $1; print($1.__version__)"; }
+
+has_header() { "${compiler[@]}" -std=c++20 -E -x c++ -include "$1" /dev/null >/dev/null; }
+
+# Arguments: the pkg-config name, then headers to try if pkg-config does not know the library.
+probe_library() {
+  local header
+  pkg-config --modversion "$1" && return
+  for header in "${@:2}"; do has_header "$header" && return; done
+  return 1
+}
+
+# See cmake/SkeinLibraries.cmake for why an ordinary Lua library is not enough.
+probe_lua() {
+  if [ -n "${SKEIN_LUA_SOURCE:-}" ]; then
+    grep 'define LUA_RELEASE' "$SKEIN_LUA_SOURCE/src/lua.h"
+  else
+    [[ $("${compiler[@]}" -print-file-name=liblua5.1-c++.a) == /* ]]
+  fi
+}
+
+# Prints the first version number in a text, without Debian's epoch. Fails if there is none.
+version_in() { [[ $1 =~ ([0-9]+:)?([0-9]+(\.[0-9]+)*) ]] && echo "${BASH_REMATCH[2]}"; }
+
+# Arguments: a package and a version of it.
+is_recent() { [ "${minimum[$1]}" = - ] || printf '%s\n' "${minimum[$1]}" "$2" | sort --version-sort --check=quiet; }
+
+installed_version() {
+  version_in "$(dpkg-query --show --showformat='${db:Status-Status} ${Version}\n' "$1" 2>/dev/null | grep '^installed ')"
+}
+
+# Sets `missing` to the packages that are absent or too old, and `problem` to the reason for each.
+find_missing() {
+  local package version output
+  local -a call
+  missing=()
+  for package in "${packages[@]}"; do
+    version=$(installed_version "$package") && is_recent "$package" "$version" && continue
+    read -ra call <<<"probe_${probe[$package]}"
+    if output=$("${call[@]}" 2>/dev/null); then
+      # A copy of unknown version is accepted, unless dpkg has just reported an old one.
+      version=$(version_in "$output" || echo "$version")
+      if [ -z "$version" ] || is_recent "$package" "$version"; then continue; fi
+    fi
+    missing+=("$package")
+    problem[$package]="not found"
+    [ -z "$version" ] || problem[$package]="found $version"
+  done
+}
+
+print_requirement() {
+  local wanted="${minimum[$1]} or later"
+  [ "${minimum[$1]}" != - ] || wanted="any version"
+  printf '  %-20s %-15s %s\n' "$1" "$wanted" "${problem[$1]:-}"
+}
+
+# Argument: the reason why this script does not install what is missing.
+fail_with_list() {
+  local package
+  echo "These dependencies are missing or too old (the names are Debian's):"
+  for package in "${missing[@]}"; do print_requirement "$package"; done
+  echo "$1"
+  if [[ ${missing[*]} == *liblua* ]]; then
+    echo "Only Debian and its derivatives ship Lua as a static C++ library. On other systems, unpack Lua's sources"
+    echo "and export SKEIN_LUA_SOURCE=/path/to/lua-${minimum[liblua5.1-0-dev]}."
+  fi
+  echo "Install them and try again, or build the container image, which needs none of them (see docs/guide/install.md):"
+  echo "  docker build -f packaging/container/Dockerfile -t skein ."
+  exit 1
+} >&2
 
 as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
 }
 
-# redis-server's package starts a server on 6379, which nobody asked for. A policy-rc.d that
-# says 101 is Debian's way to forbid that; one that is already there is left alone.
-policy=/usr/sbin/policy-rc.d
-forbid_services() {
-  [ -e "$policy" ] && return
-  printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
-  as_root chmod 755 "$policy"
-  trap 'as_root rm -f "$policy"' EXIT
+run_apt() {
+  local output
+  output=$(as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=120 "$@" 2>&1) && return
+  tail -n 40 <<<"$output" >&2
+  fail_with_list "apt-get $1 failed with the error above."
 }
 
-if [ ${#missing[@]} -gt 0 ]; then
+require_recent_candidates() {
+  local package version available=true
+  for package in "${missing[@]}"; do
+    version=$(version_in "$(LC_ALL=C apt-cache policy "$package" | grep Candidate:)") && is_recent "$package" "$version" && continue
+    problem[$package]+="; apt offers ${version:-no version}"
+    available=false
+  done
+  $available || fail_with_list "Nothing was installed, because apt cannot provide all of them."
+}
+
+# Debian's Redis packages must all have the same version, so installing one can upgrade another that is in use.
+# Refuses to do that, and sets `new_services` to the services that apt is about to add.
+plan_redis_services() {
+  local plan service
+  plan=$(apt-get --simulate install --no-install-recommends "${missing[@]}" 2>&1) || true
+  new_services=()
+  for service in "${redis_services[@]}"; do
+    grep -q "^Inst $service " <<<"$plan" || continue
+    if installed_version "$service" >/dev/null; then
+      fail_with_list "Nothing was installed, because apt would also upgrade your $service. To accept that: apt-get install ${missing[*]}"
+    fi
+    new_services+=("$service")
+  done
+}
+
+# Redis's packages start and enable servers on ports 6379 and 26379, which Skein's units need. A policy-rc.d that exits
+# with 101 prevents the start, but not the enabling. An existing policy is the administrator's and is left alone.
+policy=/usr/sbin/policy-rc.d
+created_policy=false
+forbid_service_starts() {
+  [ ! -e "$policy" ] || return 0
+  created_policy=true
+  as_root tee "$policy" >/dev/null <<<$'#!/bin/sh\nexit 101'
+  as_root chmod 755 "$policy"
+}
+
+finish_install() {
+  local service
+  if $created_policy; then as_root rm -f "$policy"; fi
+  for service in "${new_services[@]}"; do
+    # This disables both the systemd unit and the init script.
+    if installed_version "$service" >/dev/null; then as_root update-rc.d "$service" disable; fi
+  done
+}
+
+install_missing() {
+  { probe_command apt-get && probe_command dpkg-query; } || fail_with_list "This script can install packages only with apt."
+  as_root true 2>/dev/null || fail_with_list "Installing them needs root or sudo: apt-get install ${missing[*]}"
+  run_apt update
+  require_recent_candidates
+  plan_redis_services
   echo "Installing: ${missing[*]}"
-  forbid_services
-  log=$(mktemp)
-  if ! { as_root apt-get -qq update && as_root env DEBIAN_FRONTEND=noninteractive \
-         apt-get -qq -y --no-install-recommends install "${missing[@]}"; } >"$log" 2>&1; then
-    tail -n 40 "$log" >&2
-    rm -f "$log"
-    exit 1
-  fi
-  rm -f "$log"
-fi
+  trap finish_install EXIT
+  forbid_service_starts
+  run_apt install --no-install-recommends --no-remove "${missing[@]}"
+}
 
-[ "${1:-all}" = all ] || exit 0
+# Only client_libs_test needs this client, so a failure to fetch it is not an error here.
+install_ioredis() {
+  local prefix=$root/build/node
+  [ ! -d "$prefix/node_modules/ioredis" ] || return 0
+  mkdir -p "$prefix"
+  npm install --prefix "$prefix" --silent --no-audit --no-fund --no-save ioredis@5 >/dev/null 2>&1 ||
+    echo "note: ioredis could not be fetched; client_libs_test needs it" >&2
+}
 
-# The cluster client that the library test talks through, beside the builds. Without the
-# registry everything but that test still works, so its absence is not an error here.
-client=$root/build/node
-if [ ! -d "$client/node_modules/ioredis" ]; then
-  mkdir -p "$client"
-  npm install --prefix "$client" --silent --no-audit --no-fund --no-save ioredis@5 >/dev/null 2>&1 ||
-    echo "note: ioredis could not be fetched; client_libs_test will fail until it is there" >&2
+list_only=false
+if [ "${1:-}" = --list ]; then list_only=true; shift; fi
+level=${*:-all}
+[[ $level =~ ^(build|package|test|all)$ ]] || { echo "usage: $0 [--list] [build|package|test|all]" >&2; exit 2; }
+
+packages=()
+declare -A minimum probe problem
+while read -r needed_for package version method; do
+  [[ -n $package && ($needed_for == build || $needed_for == "$level" || $level == all) ]] || continue
+  packages+=("$package")
+  minimum[$package]=$version
+  probe[$package]=$method
+done <<<"$dependencies"
+
+if $list_only; then
+  for package in "${packages[@]}"; do print_requirement "$package"; done
+else
+  find_missing
+  [ ${#missing[@]} = 0 ] || install_missing
+  [ "$level" != all ] || install_ioredis
 fi
