@@ -24,14 +24,16 @@ Hmac::Hmac(std::string_view key) {
 }
 
 Hmac::Sum Hmac::of(std::initializer_list<std::string_view> pieces) const {
-  // Without a key it begins again with the one it has.
-  int done = EVP_MAC_init(context_.get(), nullptr, 0, nullptr);
+  // Work on a copy of the keyed context, because EVP_MAC_init without a key does not reset a used context
+  // before OpenSSL 3.0.3.
+  const std::unique_ptr<EVP_MAC_CTX, Free> copy(EVP_MAC_CTX_dup(context_.get()));
+  SKEIN_ASSERT(copy != nullptr);
+  int done = 1;
   for (const std::string_view piece : pieces)
-    done &=
-        EVP_MAC_update(context_.get(), reinterpret_cast<const unsigned char*>(piece.data()), piece.size());
+    done &= EVP_MAC_update(copy.get(), reinterpret_cast<const unsigned char*>(piece.data()), piece.size());
   Sum sum;
   std::size_t size = 0;
-  done &= EVP_MAC_final(context_.get(), reinterpret_cast<unsigned char*>(sum.data()), &size, sum.size());
+  done &= EVP_MAC_final(copy.get(), reinterpret_cast<unsigned char*>(sum.data()), &size, sum.size());
   SKEIN_ASSERT(done == 1);
   return sum;
 }

@@ -29,7 +29,7 @@ std::string overcommit_trouble(const SystemFacts& facts) {
   if (facts.overcommit_memory != 0) return "";
   return "Memory overcommit must be enabled: with vm.overcommit_memory = 0 the kernel may refuse the fork of a background "
          "save or a full sync although there is memory. Run 'sysctl vm.overcommit_memory=1', and put "
-         "'vm.overcommit_memory = 1' into /etc/sysctl.conf for the next boot.";
+         "'vm.overcommit_memory = 1' into /etc/sysctl.d/60-skein.conf for the next boot.";
 }
 
 std::string huge_page_trouble(const SystemFacts& facts) {

@@ -1,5 +1,6 @@
 #include <skein/base/allocator_settings.h>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <skein/base/memory.h>
@@ -15,7 +16,9 @@ class AllocatorSettings : public testing::Test {
 };
 
 TEST_F(AllocatorSettings, NumbersOfAnyWidthAreReadAndChanged) {
-  EXPECT_EQ(allocator_number("arenas.page", std::nullopt).value(), 4096);         // eight bytes
+  // jemalloc's page size is chosen when jemalloc is built, and may be larger than the kernel's.
+  EXPECT_THAT(allocator_number("arenas.page", std::nullopt).value().value(),
+              testing::AnyOf(4096, 16384, 65536));                                // eight bytes
   EXPECT_GE(allocator_number("opt.narenas", std::nullopt).value().value(), 1);    // four
   EXPECT_EQ(allocator_number("thread.tcache.enabled", std::nullopt).value(), 1);  // one
   EXPECT_EQ(allocator_number("thread.tcache.enabled", 0).value(), 1);
