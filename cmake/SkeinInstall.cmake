@@ -1,4 +1,4 @@
-# What `cmake --install` puts where: the server, configurations to copy, the documentation, the license,
+# What `cmake --install` puts where: the server, configurations to copy, the documentation, the licenses,
 # and completion for bash.
 #
 # The configurations go beside the documentation and not into /etc: a later install must not undo what was
@@ -26,4 +26,5 @@ configure_file(${CMAKE_SOURCE_DIR}/packaging/completion.bash ${CMAKE_BINARY_DIR}
 install(FILES ${CMAKE_BINARY_DIR}/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
         RENAME skein-server)
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/LICENSE
+              ${CMAKE_SOURCE_DIR}/packaging/THIRD-PARTY-LICENSES
         DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -1,19 +1,16 @@
 #!/usr/bin/env bash
 # Makes the Debian packages, for the release of Debian that it runs on.
 #
-#   scripts/package.sh                       builds, and leaves them in build/packages
-#   scripts/package.sh <build> <folder>      packs a build that is there
+#   scripts/package.sh                       builds a hardened server, and writes the packages to build/packages
+#   scripts/package.sh <build> <folder>      packages an existing build, with the flags that it was compiled with
 #
-# SKEIN_PACKAGE_SUFFIX stands behind the version, for packages that are to replace others of the same one.
+# SKEIN_PACKAGE_SUFFIX is appended to the package version.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 case $# in
   0)
-    "$root/scripts/install-deps.sh" package
-    cd "$root"
-    [ -f build/release/build.ninja ] || cmake --preset release -DSKEIN_TESTS=OFF >/dev/null
-    cmake --build --preset release --target skein-server
-    set -- build/release build/packages
+    "$root/scripts/build-hardened.sh"
+    set -- "$root/build/hardened" "$root/build/packages"
     ;;
   2) ;;
   *) echo "usage: $0 [<build> <folder>]" >&2; exit 2 ;;
@@ -26,7 +23,10 @@ stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 cp -r "$root/packaging" "$stage/skein"
 cd "$stage/skein"
-version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")${SKEIN_PACKAGE_SUFFIX:-}
+# apt ignores a package whose version is already installed, so the version includes the time at which the server was
+# linked. Unlike a commit's time or count, that also increases for uncommitted changes and in a tree without git history.
+release=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")
+version=$release+$(date --utc -r "$build/bin/skein-server" +%Y%m%d.%H%M%S)${SKEIN_PACKAGE_SUFFIX:-}
 cat >debian/changelog <<END
 skein ($version) unstable; urgency=medium
 

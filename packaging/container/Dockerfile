@@ -2,9 +2,8 @@
 FROM debian:12-slim AS build
 COPY . /skein
 WORKDIR /skein
-RUN scripts/install-deps.sh build
-RUN cmake --preset release -DSKEIN_TESTS=OFF && cmake --build --preset release --target skein-server
-RUN DESTDIR=/image cmake --install build/release --strip && rm -r /image/usr/local/share
+RUN scripts/build-hardened.sh
+RUN DESTDIR=/image cmake --install build/hardened --strip && rm -r /image/usr/local/share
 
 FROM debian:12-slim
 # The same ids as in the image of Redis, whose volumes are used as they are.
@@ -13,6 +12,7 @@ RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-
       libfmt9 libjemalloc2 liblzf1 libspdlog1.10 libssl3 liburing2 redis-tools && rm -rf /var/lib/apt/lists/*
 COPY --from=build /image/usr/local/bin /usr/local/bin
 COPY packaging/container/docker-entrypoint.sh packaging/container/skein-healthcheck /usr/local/bin/
+COPY LICENSE packaging/THIRD-PARTY-LICENSES /usr/local/share/doc/skein/
 RUN ln -s skein-server /usr/local/bin/redis-server && ln -s skein-server /usr/local/bin/redis-sentinel && \
     install -d -o skein -g skein /data
 # Who reaches a container's port is decided by what is published. A file or an option can say otherwise.

@@ -21,6 +21,7 @@ import yaml
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
+from hardening import missing_hardening  # noqa: E402
 from testbed import Connection, server_binary, wait_until  # noqa: E402
 from testbed.debian import Root, run  # noqa: E402
 from testbed.namespaces import run_on_hosts  # noqa: E402
@@ -57,8 +58,18 @@ def build(stage, afterwards, built=None):
         elif name == "COPY" and text.startswith("--from"):
             run("cp", "-aT", built / text.split()[1][1:], root.path / text.split()[2][1:])
         elif name == "COPY":
+            (root.path / text.split()[-1][1:]).mkdir(parents=True, exist_ok=True)
             run("cp", *text.split()[:-1], root.path / text.split()[-1][1:], cwd=REPOSITORY)
     return root.path
+
+
+def check_contents(image, kind):
+    """Fails unless the image has the license texts and, if the Dockerfile compiled it, a hardened server."""
+    for source in (REPOSITORY / "LICENSE", REPOSITORY / "packaging/THIRD-PARTY-LICENSES"):
+        assert (image / "usr/local/share/doc/skein" / source.name).read_bytes() == source.read_bytes(), source
+    if kind == "build":
+        missing = missing_hardening(image / "usr/local/bin/skein-server")
+        assert not missing, f"the image's server lacks: {missing}"
 
 
 def make_image(kind, afterwards):
@@ -70,7 +81,9 @@ def make_image(kind, afterwards):
     shutil.copy(server_binary(), programs / "skein-server")
     (programs / "skein-sentinel").symlink_to("skein-server")
     if kind:
-        return build(last, afterwards, build(first, afterwards) if kind == "build" else folder)
+        image = build(last, afterwards, build(first, afterwards) if kind == "build" else folder)
+        check_contents(image, kind)
+        return image
     (programs / "redis-server").symlink_to("skein-server")
     for script in ("docker-entrypoint.sh", "skein-healthcheck"):
         shutil.copy(FILES / script, programs)
@@ -165,6 +178,10 @@ class Containers(unittest.TestCase):
             return [word.replace("$$", "$") for word in (shlex.split(command) if isinstance(command, str) else command)]
         services = yaml.safe_load((FILES / name).read_text())["services"]
         return self.start({name: words(service["command"]) for name, service in services.items()}, **options)
+
+    def test_the_build_context_excludes_local_builds(self):
+        """Without BuildKit, Docker reads only this file. CMake refuses a build directory that was copied from another path."""
+        self.assertIn("build", (REPOSITORY / ".dockerignore").read_text().splitlines())
 
     def test_one_server_runs_as_skein_is_open_and_keeps_its_data(self):
         server, = self.compose("one.yaml").values()

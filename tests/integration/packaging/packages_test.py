@@ -7,6 +7,7 @@ import re
 import shutil
 import sys
 import tempfile
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -14,6 +15,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Server, server_binary  # noqa: E402
 from testbed.debian import make_packages, run  # noqa: E402
 from testbed.resp import texts  # noqa: E402
+from testbed.servers import REPOSITORY  # noqa: E402
 
 
 class Packages(unittest.TestCase):
@@ -30,6 +32,24 @@ class Packages(unittest.TestCase):
     def test_lintian_has_no_error_and_no_warning(self):
         self.assertEqual(["skein-as-redis", "skein-sentinel", "skein-server", "skein-tools"], [each.stem for each in self.packages])
         run("lintian", "--allow-root", "--fail-on", "error,warning", *self.packages)
+
+    def test_the_version_increases_with_each_build(self):
+        linked = time.strftime("%Y%m%d.%H%M%S", time.gmtime(os.stat(server_binary()).st_mtime))
+        for package in self.packages:
+            version = run("dpkg-deb", "--field", package, "Version").strip()
+            self.assertEqual(linked, version.partition("+")[2])
+            run("dpkg", "--compare-versions", version, "gt", "0.1.0")
+
+    def test_licenses_cover_every_library_of_the_build(self):
+        docs = self.root / "usr/share/doc/skein-server"
+        self.assertEqual((REPOSITORY / "LICENSE").read_text(), (docs / "LICENSE").read_text())
+        notices = (docs / "copyright").read_text().lower()
+        libraries = set(re.findall(r"^ +(?:lib)?([a-z]+)\S*-dev ", run(REPOSITORY / "scripts/install-deps.sh", "--list", "build"), re.MULTILINE))
+        self.assertIn("lua", libraries)
+        only_loaded = {"c", "jemalloc", "lzf", "ssl"}
+        for library in libraries - only_loaded:
+            self.assertRegex(notices, rf"{library}\S* +copyright")
+        self.assertIn("permission is hereby granted", notices)
 
     def test_only_one_has_files_of_redis(self):
         for package in self.packages:

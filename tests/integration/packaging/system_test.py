@@ -8,6 +8,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
+from hardening import missing_hardening  # noqa: E402
 from testbed import wait_until  # noqa: E402
 from testbed.debian import Booted, Root, make_packages  # noqa: E402
 from testbed.manual import script_of  # noqa: E402
@@ -162,6 +163,7 @@ class FromSource(unittest.TestCase):
         root.run(script_of("install", "Make the packages") + script_of("install", "Install the packages") +
                  script_of("install", "Without packages"), folder="/skein")
         self.assertIn("Skein server", root.run("/usr/bin/skein-server --version"))
+        self.assertEqual([], missing_hardening(root.path / "usr/bin/skein-server"))
 
 
 if __name__ == "__main__":
