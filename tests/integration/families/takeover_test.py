@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A running cluster of three and three is taken over by Skein node by node, and handed back, as docs/guide/from-redis.md says.
+"""A running cluster of three and three is taken over by Skein node by node, and handed back, as docs/guide/migrating-from-redis.md says.
 
 ioredis writes all the time. No write that was acknowledged may be lost. The errors that it hands to its caller are
 counted, and printed beside those of the same steps with the cluster's own program in Skein's place.
