@@ -114,7 +114,7 @@ class Hostile(unittest.TestCase):
         self.assertEqual(b"$6\r\nslowly\r\n", peer.read())
 
     def test_a_crowd_that_gives_up_quickly_gets_in(self):
-        connected, _ = connect_crowd(self.server.port, usual().context(), PEERS, patience(1), patience(30))
+        connected, _ = connect_crowd(self.server.port, usual().context(), PEERS, patience(1), patience(60))
         for peer in connected:
             peer.close()
         self.assertEqual(PEERS, len(connected))

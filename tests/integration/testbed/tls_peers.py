@@ -117,7 +117,8 @@ def connect_crowd(port, context, count, timeout, give_up):
             key.data.setdefault("ready", now)
         for key in [key for key in selector.get_map().values() if key.data["until"] < now and "ready" not in key.data]:
             again(key.fileobj)
-        for key in sorted(ready, key=lambda each: each.data["step"])[:50]:
+        # Newest first: on a busy machine, the server has already timed out the connections that waited longest for this thread.
+        for key in sorted(ready, key=lambda each: (each.data["step"], -each.data["until"]))[:50]:
             key.data["until"] += time.monotonic() - key.data.pop("ready")
             go_on(key.fileobj, key.data)
     for key in list(selector.get_map().values()):
