@@ -10,16 +10,18 @@ import pathlib
 import re
 import statistics
 import sys
+from typing import Iterable, Iterator, Mapping, TypeVar
 
 ROOT = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parent.parent).resolve()
 CODE = (".h", ".cc")
+Node = TypeVar("Node")
 
 
-def files_in(*folders, endings=CODE):
+def files_in(*folders: str, endings: tuple[str, ...] = CODE) -> list[pathlib.Path]:
     return sorted(path for folder in folders for path in (ROOT / folder).rglob("*") if path.suffix in endings)
 
 
-def included_by(path):
+def included_by(path: pathlib.Path) -> Iterator[pathlib.Path]:
     for bracket, name in re.findall(r'^#include ([<"])([^>"]+)', path.read_text(), re.M):
         places = [ROOT / "include"] if bracket == "<" else [up for up in path.parents if ROOT in up.parents]
         found = next((place / name for place in places if (place / name).is_file()), None)
@@ -27,7 +29,7 @@ def included_by(path):
             yield found
 
 
-def reached(start, edges):
+def reached(start: Node, edges: Mapping[Node, Iterable[Node]]) -> set[Node]:
     seen, left = set(), list(edges[start])
     while left:
         one = left.pop()
@@ -37,7 +39,7 @@ def reached(start, edges):
     return seen
 
 
-def members(body):
+def members(body: str) -> tuple[int, int]:
     """The public functions and the fields of a class."""
     functions = fields = 0
     is_public = False
@@ -51,24 +53,24 @@ def members(body):
     return functions, fields
 
 
-def count_classes(product):
+def count_classes(product: list[pathlib.Path]) -> None:
     classes = []
     for path in product:
         for name, body in re.findall(r"^class ([\w:]+)[^;{]*\{\n(.*?)^\};", path.read_text(), re.M | re.S):
-            classes.append((name, *members(body)))
-    for title, column in (("public functions", 1), ("fields", 2)):
-        largest = sorted(classes, key=lambda one: -one[column])[:6]
-        print(f"most {title}:", ", ".join(f"{one[0]} {one[column]}" for one in largest))
+            classes.append((name, members(body)))
+    for title, column in (("public functions", 0), ("fields", 1)):
+        largest = sorted(classes, key=lambda one: -one[1][column])[:6]
+        print(f"most {title}:", ", ".join(f"{one[0]} {one[1][column]}" for one in largest))
 
 
-def count_circles(includes):
+def count_circles(includes: Mapping[pathlib.Path, list[pathlib.Path]]) -> None:
     """A header and its source are one part, but for a layer's face with private parts behind it: those see its types."""
-    def part(path):
+    def part(path: pathlib.Path) -> str:
         name = re.sub(r"^(include/skein|src)/", "", str(path.relative_to(ROOT).with_suffix("")))
         has_parts = path.suffix == ".cc" and any(ROOT / "src" in other.parents for other in includes[path])
         return name + ".cc" if has_parts and not path.with_suffix(".h").exists() else name
 
-    edges = collections.defaultdict(set)
+    edges: dict[str, set[str]] = collections.defaultdict(set)
     for path, others in includes.items():
         edges[part(path)] |= {part(other) for other in others} - {part(path)}
     reach = {one: reached(one, edges) for one in list(edges)}
@@ -78,7 +80,7 @@ def count_circles(includes):
         print(f"  {len(circle)}:", " ".join(sorted(circle)[:4]), "..." * (len(circle) > 4))
 
 
-def main():
+def main() -> None:
     product = files_in("src", "include")
     includes = collections.defaultdict(list, {path: list(included_by(path)) for path in product})
     count_classes(product)

@@ -13,4 +13,9 @@ case ${1:-} in
 esac
 # The version of Debian 12: others lay out some lines differently.
 formatter=$(command -v clang-format-14 || command -v clang-format)
+if [[ $("$formatter" --version) != *"version 14."* ]]; then
+  echo "SKIPPED clang-format: the sources are formatted with version 14, which is not installed" >&2
+  [ "${1:-}" = --check ]
+  exit
+fi
 find src include tests \( -name '*.cc' -o -name '*.h' \) -print0 | xargs -0 -P "$(nproc)" -n 64 "$formatter" "${mode[@]}"
