@@ -1,52 +1,48 @@
 #!/usr/bin/env bash
-# What is too long for every change: all tests under ASan and TSan, libFuzzer, long runs of
-# the simulator and of the comparison with redis-server, redis's own tests, other versions of Redis and Valkey,
-# and the README's two commands on a fresh Debian 12. Takes hours on two cores; each part can be asked for alone.
+# Runs the tests that take too long for every change. Without arguments it runs all parts, which takes hours on two cores.
 #
-#   scripts/test-deep.sh [tidy] [sim] [fuzz] [differential] [trials] [conformance] [asan] [tsan] [hostile] [scripts] [families] [encryption] [packages] [fresh]
+#   scripts/test-deep.sh [PART...]
 #
-# Servers and their clients mostly wait: their parts go one after the other, and beside them, with the processor time that they
-# leave, what only computes. Each part writes to build/deep/. What has passed on the committed sources as they are, documents
-# aside, is not run again, so that a run may be broken off and gone on with; parts that are asked for by name always run.
+# docs/internals/tests.md describes the parts. Those that run servers mostly wait, so the parts that only compute run
+# beside them at low priority. Each part writes its log to build/deep/.
 #
-# SKEIN_FUZZ_SECONDS (60) for each fuzz target, SKEIN_DEEP_SEEDS (1000) for the simulator.
+# SKEIN_FUZZ_SECONDS (60) is the time for each fuzz target, and SKEIN_DEEP_SEEDS (1000) the number of simulator seeds.
 set -euo pipefail
-export SKEIN_SLOWNESS=${SKEIN_SLOWNESS:-4}  # what serves and what computes share the machine
+export SKEIN_SLOWNESS=${SKEIN_SLOWNESS:-4}  # Two parts share the machine.
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root"
-
-# One at a time in a folder: parts that go on side by side may want the same.
-build() {
-  mkdir -p build
-  (
-    flock 9
-    [ -f "build/$1/build.ninja" ] || cmake --preset "$1" >/dev/null
-    cmake --build --preset "$@"
-  ) 9>"build/$1.lock"
-}
+# shellcheck source=scripts/test-steps.sh
+. scripts/test-steps.sh
+results=$root/build/deep
 
 deep_tidy() { scripts/tidy.sh; }
 
-# One more than there are cores: those that may run beside others mostly wait.
+# This is the only part that runs the whole end-to-end suite. A sanitized server needs more CPU, so fewer tests run at once.
 deep_asan() {
-  build asan
-  # Members with mistakes in them show that the simulator finds mistakes, which the release build does ten times as fast.
-  ctest --test-dir build/asan -j "$(($(nproc) + 1))" -E '^sim_(planted|sentinel)_bugs$' --output-on-failure --timeout 1800
+  local status=0
+  build asan quick_test_programs area_fuzz_test_programs
+  run_in_process asan -L '^(quick|area_fuzz)$' || status=1
+  run_end_to_end asan -j "$((cores < 5 ? 2 * cores : 10))" || status=1
+  scripts/report-tests.py "$results"/asan.*.xml
+  return $status
 }
 
+# The main end-to-end tests, and the areas in which the server uses other threads: for files, TLS handshakes, DNS and
+# freeing memory.
 deep_tsan() {
-  # What is below them has one thread, its tests and the simulator too. Of the tutorials one: they move slots by the
-  # thousand, each of which looks at all slots, and that takes this build fifty times as long.
-  build tsan --target skein-server unit_net unit_disk unit_server
-  ctest --test-dir build/tsan -j "$(($(nproc) + 1))" -R '^(unit_(net|disk|server)$|integration)' \
-    -E '^integration_tutorial_(on|by_the|by_template)' \
-    --output-on-failure --timeout 1800
+  local status=0
+  build tsan skein-server unit_net unit_disk unit_server
+  run_in_process tsan -R '^unit_(net|disk|server)$' || status=1
+  run_end_to_end tsan -j "$((cores < 9 ? cores + 1 : 10))" \
+    -L '^(quick|area_(cluster|encryption|keyspace|persistence|process|replicas|scripts))$' || status=1
+  scripts/report-tests.py "$results"/tsan.*.xml
+  return $status
 }
 
 deep_fuzz() {
-  build fuzz --target help >/dev/null
+  configure fuzz
   mapfile -t programs < <(ninja -C build/fuzz -t targets all | sed -n 's/: phony$//p' | grep -E '^fuzz_.*_main$')
-  build fuzz --target "${programs[@]}"
+  build fuzz "${programs[@]}"
   # Each has one thread.
   # shellcheck disable=SC2016  # expanded by the inner shell
   printf '%s\n' "${programs[@]}" | SKEIN_ROOT=$root xargs -P "$(nproc)" -I{} bash -c '
@@ -67,10 +63,9 @@ deep_fuzz() {
 
 # It has one thread: each core takes its part of the seeds.
 deep_sim() {
-  local cores share first core status=0
+  local share first core status=0
   local -a runs=()
-  build release --target sim_tests sentinel_sim_tests sim_rewrite
-  cores=$(nproc)
+  build release sim_tests sentinel_sim_tests sim_rewrite
   share=$(((${SKEIN_DEEP_SEEDS:-1000} + cores - 1) / cores))
   # Seeds that have failed are run until they pass: others would hide what they found.
   [ -s build/deep/sim.first ] || echo $((RANDOM * 1000)) >build/deep/sim.first
@@ -93,7 +88,7 @@ deep_sim() {
 }
 
 deep_differential() {
-  build release --target skein-server
+  build release skein-server
   # A round at a time on each core; what it says stays together.
   # shellcheck disable=SC2016  # expanded by the inner shell
   printf '%s\n' 1 2 3 4 5 | xargs -P "$(nproc)" -I{} bash -c '
@@ -106,7 +101,7 @@ deep_differential() {
 
 # As often as is promised, where every change has a few.
 deep_trials() {
-  build release --target skein-server disk_recorder
+  build release skein-server disk_recorder
   # Not by ctest, which has limits for a few.
   # shellcheck disable=SC2016  # expanded by the inner shell
   printf '%s\n' append_only power_cut folder_damage |
@@ -119,20 +114,20 @@ deep_trials() {
 }
 
 deep_conformance() {
-  build release --target skein-server
+  build release skein-server
   # Its longest files take eight minutes beside other work.
   SKEIN_CONFORMANCE_SECONDS=${SKEIN_CONFORMANCE_SECONDS:-900} SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
 }
 
 deep_hostile() {
-  build release --target skein-server
+  build release skein-server
   SKEIN_HOSTILE_REQUESTS=200000 SKEIN_HOSTILE_PACKETS=20000 /usr/bin/python3 tests/integration/hostile/hostile_test.py
   SKEIN_HOSTILE_SCRIPTS=200000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/hostile/hostile_scripts_test.py
 }
 
 # Scripts as long and as many as is promised, and the applications that take long to install.
 deep_scripts() {
-  build release --target skein-server
+  build release skein-server
   SKEIN_SCRIPTS=100000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/scripts/compared_scripts_test.py
   SKEIN_SLOW_SCRIPT_SECONDS=20 /usr/bin/python3 tests/integration/scripts/slow_scripts_test.py InACluster
   /usr/bin/python3 tests/integration/scripts/applications_test.py
@@ -140,7 +135,7 @@ deep_scripts() {
 
 # Redis's own tests over TLS, and as many strangers as is promised.
 deep_encryption() {
-  build release --target skein-server
+  build release skein-server
   SKEIN_FORGED_PACKETS=20000 /usr/bin/python3 tests/integration/encryption/bus_secret_test.py Strangers
   SKEIN_TLS_PEERS=2000 /usr/bin/python3 tests/integration/encryption/hostile_tls_test.py
   deep_conformance --tls
@@ -149,7 +144,7 @@ deep_encryption() {
 # Skein beside other versions of Redis and Valkey. The tests of one that cannot be had are skipped, and it is named last.
 deep_families() {
   local got test status=0
-  build release --target skein-server
+  build release skein-server
   got=$(scripts/get-families.sh)
   for test in tests/integration/families/*_test.py tests/integration/process/takeover_check_test.py; do
     echo "== $test"
@@ -161,113 +156,48 @@ deep_families() {
 
 # The packages under a real systemd, the image by the steps of its Dockerfile, and a build on Debian 13.
 deep_packages() {
-  build release --target skein-server
+  build release skein-server
   /usr/bin/python3 tests/integration/packaging/system_test.py
   SKEIN_IMAGE=build /usr/bin/python3 tests/integration/packaging/container_test.py
 }
 
-# The README's commands in a Debian 12 that has nothing but what they install. It gets this
-# machine's apt configuration, so whatever mirror or proxy serves here serves there, and its compiler cache,
-# which has the quickstart build without one and what test.sh installs find what the same compiler made of the same files.
-deep_fresh() {
-  local fresh mirror
-  [ "$(id -u)" = 0 ] || { echo "fresh: needs root, for chroot" >&2; return 1; }
-  command -v debootstrap >/dev/null || apt-get -qq -y install debootstrap
-  fresh=$(mktemp -d)
-  chmod 755 "$fresh"  # a root directory that other users may enter, as everywhere
-  trap 'rm -rf --one-file-system "$fresh"' RETURN
-  # shellcheck disable=SC2016  # apt's own variable
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Codename: bookworm' | head -n 1)
-  debootstrap --variant=minbase bookworm "$fresh" "$mirror" >"$root/build/debootstrap.log" 2>&1 ||
-    { tail -n 20 "$root/build/debootstrap.log" >&2; return 1; }
-  cp -aT /etc/apt "$fresh/etc/apt"
-  cp -aT /usr/share/keyrings "$fresh/usr/share/keyrings"
-  cp -L /etc/resolv.conf /etc/hosts "$fresh/etc/"
-  # Whom this machine trusts: the registry may be behind a proxy. Not its openssl.cnf, which the package would ask about.
-  if [ -d /etc/ssl/certs ]; then
-    mkdir -p "$fresh/etc/ssl"
-    cp -rLT /etc/ssl/certs "$fresh/etc/ssl/certs"
-  fi
-  mkdir -p "$fresh/skein" "$fresh/root/.cache/ccache" ~/.cache/ccache
-  git archive HEAD | tar -x -C "$fresh/skein"
-  # shellcheck disable=SC2016  # Markdown's marks
-  sed -n '/^```sh/,/^```$/{/^```/!p}' docs/guide/start.md >"$fresh/start.sh"
-  # A mount namespace of its own: the mounts go when the command ends, however it ends.
-  # shellcheck disable=SC2016  # expanded by the shells inside
-  unshare --mount --pid --fork --kill-child sh -euc '
-    mount -t proc proc "$1/proc"
-    mount --rbind /dev "$1/dev"
-    mount --bind ~/.cache/ccache "$1/root/.cache/ccache"
-    exec chroot "$1" sh -euc "
-      cd /skein
-      bash -e /start.sh
-      scripts/test.sh"' - "$fresh"
-}
+# The README's two commands on minimal Debian 12 and 13 systems.
+deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py; }
+
+deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan trials conformance differential hostile scripts families encryption packages)
+serving=(fresh asan tsan trials conformance differential hostile scripts families encryption packages arm64)
 
-# What a part tests and how much, as one word; empty where something is not committed.
-sources() {
-  local -a others=(-e $'\tdocs/' -e '[.]md$')
-  # Mending a test does not ask again for the parts that do not run it.
-  case $1 in
-    tidy | sim | fuzz | conformance) others+=(-e $'\ttests/integration/.*[.]py$') ;;
-  esac
-  [[ $1 =~ ^(conformance|encryption|fresh)$ ]] || others+=(-e $'\ttests/conformance/' -e $'\tscripts/conformance.sh$')
-  # Nor does one of these build the simulator.
-  case $1 in
-    tsan | fuzz | trials | conformance | differential | hostile | scripts | families | encryption) others+=(-e $'\ttests/sim/') ;;
-  esac
-  # Or the fuzz targets and the tests without a process.
-  case $1 in
-    sim | trials | conformance | differential | hostile | scripts | families | encryption) others+=(-e $'\ttests/fuzz/[^/]*$' -e $'\ttests/\\(unit\\|command\\)/.*_test[.]cc$') ;;
-  esac
-  [ -z "$(git status --porcelain)" ] || return 0
-  { echo "${SKEIN_FUZZ_SECONDS:-60} ${SKEIN_DEEP_SEEDS:-1000}"; git ls-tree -r HEAD; } |
-    grep -v "${others[@]}" | sha1sum | cut -c 1-40
-}
-
-# Those of the names behind it that were asked for.
+# Runs those of the given parts that were requested.
 run_parts() {
-  local part begun status tested
+  local part begun status
   for part in "$@"; do
     [[ " ${parts[*]} " == *" $part "* ]] || continue
-    tested=$(sources "$part")
-    if [ "$named" = 0 ] && [ -n "$tested" ] && [ "$tested" = "$(cat "build/deep/$part.passed" 2>/dev/null)" ]; then
-      echo "=== $part: has passed before"
-      continue
-    fi
-    rm -f "build/deep/$part.passed"
     begun=$SECONDS
-    # Not behind ||, where bash would go on after a failed command.
+    # On the left of ||, bash would ignore `set -e` and continue after a failed command.
     set +e
-    (set -e; "deep_$part") >"build/deep/$part.log" 2>&1
+    (set -e; "deep_$part") >"$results/$part.log" 2>&1
     status=$?
     set -e
-    [ "$status" = 0 ] || echo "$part" >>build/deep/failed
-    # Nobody has changed them meanwhile.
-    [ "$status" != 0 ] || [ "$tested" != "$(sources "$part")" ] || echo "$tested" >"build/deep/$part.passed"
-    # In one piece, as others say something meanwhile.
+    [ "$status" = 0 ] || echo "$part" >>"$results/failed"
+    # One printf keeps the output of two parts from being interleaved.
     printf '=== %s, %s s: %s\n%s\n' "$part" "$((SECONDS - begun))" "$([ "$status" = 0 ] && echo passed || echo FAILED)" \
-      "$(tail -n 100 "build/deep/$part.log")"
+      "$(tail -n 100 "$results/$part.log")"
   done
 }
+computing_parts() { run_parts "${computing[@]}"; }
+serving_parts() { run_parts "${serving[@]}"; }
 
 parts=("$@")
-named=$#
 [ ${#parts[@]} -gt 0 ] || parts=("${computing[@]}" "${serving[@]}")
 for part in "${parts[@]}"; do
-  declare -F "deep_$part" >/dev/null || { echo "no such part: $part" >&2; exit 2; }
+  declare -F "deep_$part" >/dev/null ||
+    { echo "There is no part '$part'. The parts are: ${computing[*]} ${serving[*]}" >&2; exit 2; }
 done
 scripts/install-deps.sh
-mkdir -p build/deep
-rm -f build/deep/failed
-(
-  chrt --idle --pid 0 "$BASHPID"
-  run_parts "${computing[@]}"
-) &
-run_parts "${serving[@]}"
-wait
-[ ! -e build/deep/failed ] || { echo "FAILED: $(paste -s -d ' ' build/deep/failed)" >&2; exit 1; }
-echo "All of it passed on $(git describe --always --dirty): ${parts[*]}"
+mkdir -p "$results"
+rm -f "$results/failed" "$results"/*.xml
+side_by_side computing_parts serving_parts
+[ ! -e "$results/failed" ] || { echo "FAILED: $(paste -s -d ' ' "$results/failed")" >&2; exit 1; }
+echo "Passed: ${parts[*]}"

@@ -1,47 +1,84 @@
 #!/usr/bin/env bash
-# What every change has to pass, in under 35 minutes on two cores: everything in a release build (asserts are on in it),
-# a few of redis's own tests over TLS, under ASan and UBSan all layers with their unit tests, the simulator and the fuzz
-# corpora, and what the last commit changed under clang-tidy.
+# Installs what the tests need, builds them and runs them. See docs/internals/tests.md.
 set -euo pipefail
-root=$(cd "$(dirname "$0")/.." && pwd)
-cd "$root"
-scripts/install-deps.sh
+cd "$(dirname "$0")/.."
+# shellcheck source=scripts/test-steps.sh
+. scripts/test-steps.sh
 
-build() {
-  local preset=$1
-  shift
-  # A build made by the quickstart has no tests yet.
-  cmake --preset "$preset" -DSKEIN_TESTS=ON >/dev/null
-  cmake --build --preset "$preset" "$@"
+usage() {
+  cat <<'END'
+usage: scripts/test.sh          unit and command tests, short simulations and the main end-to-end tests
+       scripts/test.sh AREA     an incremental build and the tests of one area
+       scripts/test.sh --areas  list the areas
+       scripts/test.sh --all    what CI runs: all areas, ASan, clang-tidy and Redis's own tests
+END
 }
 
-build release
+list_areas() { ctest --test-dir build/release --print-labels | sed -n 's/^ *area_//p'; }
 
-# The end-to-end tests run with the release server.
-sanitized='^(unit_.*|command_tests|sim|sim_sentinel|sim_rewrite|fuzz_corpora)$'
-sanitize() {
-  local -a programs
-  cmake --preset asan >/dev/null
-  mapfile -t programs < <(ninja -C build/asan -t targets all | sed -n 's/: phony$//p' |
-    grep -E '^(unit_[a-z_]*|command_tests|sim_tests|sentinel_sim_tests|sim_rewrite|fuzz_corpora)$' | sort -u)
-  build asan --target "${programs[@]}"
+case $#:${1:-} in
+  0:) label=quick ;;
+  1:--all) label=all ;;
+  1:--areas | 1:[!-]*) label=area_$1 ;;
+  1:--help | 1:-h) usage; exit ;;
+  *) usage >&2; exit 2 ;;
+esac
+
+if [ "$label" = all ]; then
+  scripts/install-deps.sh all
+else
+  scripts/install-deps.sh test
+  export SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-3}
+fi
+configure release
+
+if [[ $label == area_* ]]; then
+  [ "$1" != --areas ] || { list_areas; exit; }
+  if ! grep -qxF -- "$1" <<<"$(list_areas)"; then
+    echo "There is no test area '$1'. The areas are: $(list_areas | paste -s -d ' ')" >&2
+    exit 2
+  fi
+  ! has_tests --test-dir build/release -L "^$label\$" -L extra_tools || scripts/install-deps.sh all
+fi
+
+results=$PWD/build/results
+rm -rf "$results"
+mkdir -p "$results"
+
+# step NAME COMMAND...: records a failure for the summary, so that the remaining steps still run.
+step() { "${@:2}" || echo "$1" >>"$results/failed"; }
+
+release_tests() { build release "${label}_test_programs" && run_in_process release -L "^$label\$"; }
+
+# Simulations that only count or measure run in the release build alone.
+sanitized_tests() {
+  build asan quick_test_programs area_fuzz_test_programs &&
+    SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-5} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
+      run_in_process asan -L '^(quick|area_fuzz)$'
 }
 
-# End-to-end tests mostly wait: the compilers get the processor time that they leave.
-(
-  chrt --idle --pid 0 "$BASHPID" || renice -n 19 "$BASHPID"
-  sanitize
-  scripts/tidy.sh --changed
-) >build/beside.log 2>&1 &
-beside=$!
+computing_steps() {
+  step "in-process tests" release_tests
+  [ "$label" = all ] || return 0
+  step "ASan and UBSan" sanitized_tests
+  step clang-tidy scripts/tidy.sh
+}
 
-failed=0
-# Two more than there are cores: those that may run beside others mostly wait.
-ctest --test-dir build/release -j "$(($(nproc) + 2))" --output-on-failure || failed=1
-scripts/conformance.sh --tls unit/tls unit/auth unit/pubsub unit/type/incr || failed=1
-wait "$beside" || failed=1
-cat build/beside.log
-# Of the simulator a few seeds and all stories; what only counts or measures is the release build's.
-SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-5} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
-  ctest --test-dir build/asan -j "$(nproc)" -R "$sanitized" --output-on-failure || failed=1
-exit "$failed"
+waiting_steps() {
+  step "end-to-end tests" run_end_to_end release -L "^$label\$"
+  [ "$label" = all ] || return 0
+  export SKEIN_SERVER=$PWD/build/release/bin/skein-server
+  step "Redis's test suite" scripts/conformance.sh --short
+  step "Redis's test suite over TLS" scripts/conformance.sh --tls unit/tls unit/auth unit/pubsub unit/type/incr
+}
+
+! has_tests --test-dir build/release -L "^$label\$" -L integration || build release integration_programs
+side_by_side computing_steps waiting_steps
+step "test report" scripts/report-tests.py "$results"/*.xml
+
+duration="$((SECONDS / 60)) min $((SECONDS % 60)) s"
+if [ -e "$results/failed" ]; then
+  echo "FAILED after $duration: $(paste -s -d , "$results/failed" | sed 's/,/, /g')" >&2
+  exit 1
+fi
+echo "Passed in $duration."

@@ -2,7 +2,10 @@
 # changing a layer rebuilds and reruns its own tests; beside them the in-process command
 # tests, the simulator, the fuzz corpora and the end-to-end tests.
 find_package(GTest REQUIRED)
-include(GoogleTest)
+include(SkeinTests)
+
+# python3-redis belongs to the system's interpreter, not to one found earlier on the PATH.
+find_program(DEBIAN_PYTHON python3 HINTS /usr/bin REQUIRED)
 
 skein_precompiled(skein_test_pch <gtest/gtest.h> <gmock/gmock.h>)
 target_link_libraries(skein_test_pch PRIVATE GTest::gmock GTest::gtest)
@@ -20,11 +23,13 @@ target_compile_options(skein_quick_test_pch PRIVATE -O0)
 set(optimized_tests unit_keyspace unit_keyspace_values unit_persist unit_layers)
 
 function(skein_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT;AREA" "SOURCES;LIBS" ${ARGN})
   if(NOT ARG_SOURCES)
     return()
   endif()
   add_executable(${name} ${ARG_SOURCES})
+  # Most of the compile time goes into the GoogleMock templates that the sources share.
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
   target_link_libraries(${name} PRIVATE ${ARG_LIBS} skein_source_root GTest::gmock GTest::gtest GTest::gtest_main)
   if(JEMALLOC_LIBRARY)
     target_link_libraries(${name} PRIVATE ${JEMALLOC_LIBRARY})
@@ -37,17 +42,32 @@ function(skein_test name)
     target_precompile_headers(${name} REUSE_FROM skein_quick_test_pch)
   endif()
   add_test(NAME ${name} COMMAND ${name})
+  list(LENGTH ARG_SOURCES cost)
+  skein_label_test(${name} AREA ${ARG_AREA} QUICK NEEDS ${name} COST ${cost})
   if(ARG_TIMEOUT)
     set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT})
   endif()
 endfunction()
 
-foreach(layer base resp doctor config stats keyspace/packed keyspace/values keyspace persist append_only replication sentinel cluster/topology cluster/bus cluster/gossip
-              cluster/failover cluster/forming cluster/node cluster/router command listening dispatch scripting/engine net disk)
-  file(GLOB sources CONFIGURE_DEPENDS unit/${layer}/*_test.cc)
-  string(REPLACE "/" "_" flat ${layer})
-  skein_test(unit_${flat} SOURCES ${sources} LIBS skein_${flat})
-endforeach()
+function(skein_unit_tests area)
+  foreach(layer ${ARGN})
+    file(GLOB sources CONFIGURE_DEPENDS unit/${layer}/*_test.cc)
+    string(REPLACE "/" "_" flat ${layer})
+    skein_test(unit_${flat} AREA ${area} SOURCES ${sources} LIBS skein_${flat})
+  endforeach()
+endfunction()
+skein_unit_tests(keyspace base keyspace/packed keyspace/values keyspace)
+skein_unit_tests(commands command dispatch stats)
+skein_unit_tests(clients resp listening net)
+skein_unit_tests(config config)
+skein_unit_tests(process doctor)
+skein_unit_tests(persistence persist append_only disk)
+skein_unit_tests(replicas replication)
+skein_unit_tests(sentinel sentinel)
+skein_unit_tests(cluster cluster/topology cluster/bus cluster/gossip cluster/forming cluster/node)
+skein_unit_tests(failover cluster/failover)
+skein_unit_tests(slots cluster/router)
+skein_unit_tests(scripts scripting/engine)
 
 # A member's tests are in folders by subject. Some are of small decisions that only its own sources see.
 file(GLOB member_sources CONFIGURE_DEPENDS unit/cluster/node/*/*_test.cc)
@@ -60,27 +80,33 @@ target_include_directories(unit_persist PRIVATE ${CMAKE_SOURCE_DIR}/src/persist)
 # Of the server what can be tested without sockets, some of it behind headers of its own.
 file(GLOB_RECURSE server_sources CONFIGURE_DEPENDS unit/server/*_test.cc)
 # The node without sockets that the command tests run on serves here, too.
-skein_test(unit_server SOURCES ${server_sources} command/fixture.cc LIBS skein_server)
+skein_test(unit_server AREA process SOURCES ${server_sources} command/fixture.cc LIBS skein_server)
 target_include_directories(unit_server PRIVATE ${CMAKE_SOURCE_DIR}/src/server ${CMAKE_SOURCE_DIR}/src/server/log
                                                unit/server)
 
 file(GLOB layer_sources CONFIGURE_DEPENDS unit/*_test.cc)
-skein_test(unit_layers SOURCES ${layer_sources} LIBS skein_base)
+skein_test(unit_layers AREA lint SOURCES ${layer_sources} LIBS skein_base)
 
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/scripts/format.sh --check)
 add_test(NAME lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint.sh)
+skein_label_test(format AREA lint EXTRA_TOOLS)
+skein_label_test(lint AREA lint EXTRA_TOOLS)
+
+# Tests of the tools that evaluate test results.
+file(GLOB tool_tests CONFIGURE_DEPENDS conformance/*_test.py tools/*_test.py)
+foreach(script ${tool_tests})
+  cmake_path(GET script STEM name)
+  add_test(NAME tools_${name} COMMAND ${DEBIAN_PYTHON} -B ${script})
+  skein_label_test(tools_${name} AREA lint EXTRA_TOOLS)
+endforeach()
 
 file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS command/*.cc)
-skein_test(command_tests SOURCES ${command_sources} LIBS skein_commands)
+skein_test(command_tests AREA commands SOURCES ${command_sources} LIBS skein_commands)
 target_include_directories(command_tests PRIVATE command)
 # Alone among its neighbours it reads specs: a change to what one holds is not to build them anew.
 set_source_files_properties(command/table/specs_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-# Many small sources that share one large fixture.
-set_target_properties(unit_server command_tests unit_cluster_node PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
-
-foreach(folder sim sim/rewrite fuzz integration bench)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+foreach(folder sim sim/rewrite fuzz integration)
+  add_subdirectory(${folder})
 endforeach()
+add_subdirectory(bench EXCLUDE_FROM_ALL)

@@ -87,3 +87,8 @@ skein_plant(planted_bugs_tests plant_bugs.cmake cluster_failover cluster_forming
 skein_sim_test(sim_sentinel_bugs sentinel_bugs_tests sentinel/sentinel_bugs_test.cc)
 target_link_libraries(sentinel_bugs_tests PRIVATE skein_sentinel_sim)
 skein_plant(sentinel_bugs_tests sentinel/plant_bugs.cmake sentinel)
+
+skein_label_test(sim AREA sim QUICK NEEDS sim_tests COST 300)
+skein_label_test(sim_sentinel AREA sentinel QUICK NEEDS sentinel_sim_tests COST 100)
+skein_label_test(sim_planted_bugs AREA planted-bugs NEEDS planted_bugs_tests COST 200)
+skein_label_test(sim_sentinel_bugs AREA planted-bugs NEEDS sentinel_bugs_tests)

@@ -195,8 +195,7 @@ class Streams(unittest.TestCase):
                 client.ask("SET", f"evict:{number}", "x" * 2000)
         server.ask("CONFIG", "SET", "maxmemory", 0)
         kept = {name for _, name in server.ask("KEYS", "evict:*")}
-        if len(kept) == 3000:
-            self.skipTest("nothing is evicted")
+        self.assertLess(len(kept), 3000, "6 MB were written into 2 MiB of free memory, and no key was evicted")
         server.ask("SET", "end", "1")
         alive = set()
         for words in replica.read_until([b"SET", b"end", b"1"]):

@@ -5,6 +5,7 @@ from .clusters import Cluster
 from .ports import free_port, free_ports
 from .reference import beyond_redis
 from .resp import Connection, parse_reply, request_bytes
+from .runner import report_skip
 from .servers import Server, reference_binary, server_binary
 from .waiting import wait_until
 
@@ -18,6 +19,7 @@ __all__ = [
     "parse_reply",
     "redis_cli",
     "reference_binary",
+    "report_skip",
     "request_bytes",
     "run_redis_cli",
     "server_binary",

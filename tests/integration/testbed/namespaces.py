@@ -8,6 +8,8 @@ import os
 import subprocess
 import sys
 
+from .runner import report_skip
+
 NETWORK = "10.213.77"
 
 
@@ -86,7 +88,7 @@ def run_on_hosts(count, run):
     try:
         namespaces.make()
     except OSError as refused:
-        print(f"SKIPPED: no host is cut off, network namespaces are not permitted here ({refused})")
+        report_skip("tests on several hosts", f"no network namespaces: {refused}")
         return run(None)
     try:
         words = namespaces.inside(namespaces.bridge, sys.executable, os.path.abspath(sys.argv[0]), *sys.argv[1:])

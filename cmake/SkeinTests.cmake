@@ -1,0 +1,32 @@
+# Sorts tests into the levels and areas that scripts/test.sh runs. Each selection is a ctest label, and the target
+# <label>_test_programs builds what its tests need.
+
+# skein_label_test(test AREA area [QUICK] [EXTRA_TOOLS] [NEEDS target...] [COST n])
+#   QUICK        The test is part of the quick level.
+#   EXTRA_TOOLS  The test needs more than `scripts/install-deps.sh test` installs, such as npm or clang.
+#   COST         ctest starts the tests with the highest cost first.
+function(skein_label_test test)
+  cmake_parse_arguments(ARG "QUICK;EXTRA_TOOLS" "AREA;COST" "NEEDS" ${ARGN})
+  if(NOT ARG_AREA OR ARG_UNPARSED_ARGUMENTS OR (ARG_QUICK AND ARG_EXTRA_TOOLS))
+    message(FATAL_ERROR "${test} needs an AREA, and cannot be both QUICK and EXTRA_TOOLS: ${ARGN}")
+  endif()
+  set(labels all area_${ARG_AREA})
+  if(ARG_QUICK)
+    list(APPEND labels quick)
+  endif()
+  foreach(label ${labels})
+    if(NOT TARGET ${label}_test_programs)
+      add_custom_target(${label}_test_programs)
+    endif()
+    if(ARG_NEEDS)
+      add_dependencies(${label}_test_programs ${ARG_NEEDS})
+    endif()
+  endforeach()
+  if(ARG_EXTRA_TOOLS)
+    list(APPEND labels extra_tools)
+  endif()
+  set_property(TEST ${test} APPEND PROPERTY LABELS ${labels})
+  if(ARG_COST)
+    set_tests_properties(${test} PROPERTIES COST ${ARG_COST})
+  endif()
+endfunction()

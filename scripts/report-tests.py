@@ -1,0 +1,73 @@
+#!/usr/bin/python3
+"""Summarizes ctest's JUnit files: the slowest tests, the simulators' exemptions, skipped tests and failures.
+
+    scripts/report-tests.py build/results/release.unit.xml ...
+
+A file's name starts with the name of its build. The exit status is 1 if a test failed or none ran. If the environment
+variable CI is set, a skip that tests/allowed-skips.txt does not list is also a failure.
+"""
+import fnmatch
+import os
+import pathlib
+import re
+import sys
+from typing import Iterator, NamedTuple
+from xml.etree import ElementTree
+
+ALLOWED_SKIPS = pathlib.Path(__file__).resolve().parent.parent / "tests" / "allowed-skips.txt"
+
+
+class Test(NamedTuple):
+    name: str
+    seconds: float
+    passed: bool
+    output: str
+
+
+def read_tests(path: pathlib.Path) -> Iterator[Test]:
+    build = path.name.partition(".")[0]
+    for case in ElementTree.parse(path).iter("testcase"):
+        yield Test(f"{build}/{case.get('name')}", float(case.get("time", 0)), case.get("status") == "run",
+                   case.findtext("system-out", ""))
+
+
+def find_skips(test: Test) -> Iterator[str]:
+    for skip in re.findall(r"^SKIPPED (.*)$", test.output, re.MULTILINE):
+        yield f"{test.name} {skip}"
+    for section in test.output.split("[ RUN      ] ")[1:]:
+        case = section.partition("\n")[0]
+        output, skipped, _ = section.partition(f"[  SKIPPED ] {case}")
+        if skipped:
+            reason = output.rpartition(": Skipped\n")[2]
+            yield f"{test.name} {case}: {' '.join(reason.split())}"
+
+
+def print_section(title: str, lines: list[str]) -> None:
+    if lines:
+        print(f"\n{title}:", *lines, sep="\n  ")
+
+
+def main() -> int:
+    try:
+        tests = [test for name in sys.argv[1:] for test in read_tests(pathlib.Path(name))]
+    except (OSError, ElementTree.ParseError) as error:
+        print(f"Cannot read the test results: {error}", file=sys.stderr)
+        return 1
+    patterns = [line for line in ALLOWED_SKIPS.read_text().splitlines() if line and not line.startswith("#")]
+    skips = [skip for test in tests for skip in find_skips(test)]
+    unlisted = [skip for skip in skips if not any(fnmatch.fnmatchcase(skip, pattern) for pattern in patterns)]
+    failed = [test.name for test in tests if not test.passed]
+
+    slowest = sorted(tests, key=lambda test: -test.seconds)[:5]
+    print_section("Slowest tests", [f"{test.seconds:4.0f} s  {test.name}" for test in slowest])
+    print_section("Exemptions from the simulators' checks",
+                  [f"{test.name} {line}" for test in tests for line in re.findall(r"^EXEMPT (.*)$", test.output, re.MULTILINE)])
+    print_section("Skipped as expected", [skip for skip in skips if skip not in unlisted])
+    print_section("Skipped on this machine (an error in CI, see tests/allowed-skips.txt)", unlisted)
+    print_section("FAILED", failed)
+    print(f"\n{len(tests) - len(failed)} of {len(tests)} test programs passed. Skipped test cases: {len(skips)}.")
+    return int(bool(failed or not tests or (unlisted and os.environ.get("CI"))))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
