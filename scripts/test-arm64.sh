@@ -1,0 +1,108 @@
+#!/usr/bin/env bash
+# Cross-builds Skein for ARM64 with Debian 13's gcc 14 into build/arm64, and tests it under qemu-user. The tools live in
+# a chroot, so the script needs root. qemu-user does not reproduce ARM's weak memory ordering, io_uring or seccomp.
+#
+#   scripts/test-arm64.sh                    runs the next three steps
+#   scripts/test-arm64.sh prepare            creates or updates the chroot, and configures the build
+#   scripts/test-arm64.sh build [TARGET...]  builds the server, the unit tests and the command tests
+#   scripts/test-arm64.sh test [NAME...]     runs those test programs and "cluster", a failover of real servers
+#   scripts/test-arm64.sh exec COMMAND...    runs a command in the chroot
+set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd -P)
+cd "$root"
+build=$root/build/arm64
+system=$root/build/debian/arm64-cross
+
+# These tests compare the stderr of a crashing process, to which qemu adds its own "uncaught target signal" line.
+excluded=OwnProcess.ACrashIsReportedWithTheBuildAndEndsByItsOwnSignal
+excluded+=:OwnProcess.TheReportAndTheSignalOfAPanicCanEachBeSwitchedOff
+
+# The checkout has the same path inside. Mounts and processes end with the command. /proc/sys is read-only because
+# installing procps would otherwise change the host's kernel settings.
+in_chroot() {
+  [ -d "$system" ] || { echo "Run '$0 prepare' first." >&2; exit 1; }
+  mkdir -p "$system$root"
+  # shellcheck disable=SC2016  # The inner shell expands these.
+  unshare --mount --pid --fork --kill-child bash -euc '
+    mount -t proc proc "$1/proc"
+    mount --bind -o ro "$1/proc/sys" "$1/proc/sys"
+    mount --rbind /dev "$1/dev"
+    mount --bind "$PWD" "$1$PWD"
+    mount --bind "$PWD/build" "$1$PWD/build"
+    chroot "$@" || exit' - "$system" env --ignore-environment --chdir="$root" HOME=/root PATH=/usr/sbin:/usr/bin \
+    DEBIAN_FRONTEND=noninteractive "$@"
+}
+
+install_packages() {
+  local package
+  local -a packages=(g++-aarch64-linux-gnu qemu-user)
+  while read -r package _; do
+    case $package in
+      g++ | redis-server | redis-sentinel) ;;
+      libasio-dev | libcli11-dev) packages+=("$package") ;;  # Header-only, and the same for all architectures.
+      lib*-dev) packages+=("$package:arm64") ;;
+      *) packages+=("$package") ;;
+    esac
+  done < <(scripts/install-deps.sh --list test)
+  [ "$(cat "$system/installed-packages" 2>/dev/null)" != "${packages[*]}" ] || return 0
+  echo "Installing into $system: ${packages[*]}"
+  in_chroot dpkg --add-architecture arm64
+  in_chroot apt-get -qq update
+  in_chroot apt-get -qq -y --no-install-recommends install "${packages[@]}" >"$build/apt.log" 2>&1 ||
+    { tail -n 40 "$build/apt.log" >&2; exit 1; }
+  in_chroot apt-get clean
+  echo "${packages[*]}" >"$system/installed-packages"
+}
+
+step_prepare() {
+  mkdir -p "$build"
+  [ -d "$system" ] || TMPDIR=$build PYTHONPATH=tests/integration /usr/bin/python3 -B -c \
+    'import sys; from testbed.debian import Root; Root("trixie").path.rename(sys.argv[1])' "$system"
+  install_packages
+  in_chroot cmake --preset release -B "$build" -DSKEIN_WERROR=ON -DSKEIN_TESTS=ON -DCMAKE_SYSTEM_NAME=Linux \
+    -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_CXX_COMPILER=aarch64-linux-gnu-g++ -DCMAKE_CROSSCOMPILING_EMULATOR=qemu-aarch64
+  printf '#!/bin/bash\nexec qemu-aarch64 %q "$@"\n' "$build/bin/skein-server" >"$build/emulated-server"
+  chmod +x "$build/emulated-server"
+}
+
+# Sets `programs` to the unit and command test programs. Fails if there are none.
+find_programs() {
+  local names
+  names=$(in_chroot ninja -C "$build" -t targets all | grep -oP '^bin/\K(unit_\w+|command_tests)(?=:)')
+  mapfile -t programs <<<"$names"
+}
+
+step_build() {
+  find_programs
+  [ $# -gt 0 ] || set -- skein-server "${programs[@]}"
+  in_chroot ninja -C "$build" -k 0 "$@"
+}
+
+run_test() {
+  if [ "$1" = cluster ]; then
+    in_chroot SKEIN_SERVER="$build/emulated-server" SKEIN_SLOWNESS=8 \
+      timeout 1800 python3 -B tests/integration/failover/failover_test.py AmongSkeins.test_killed
+  else
+    in_chroot env --chdir="$build/tests" timeout 1800 qemu-aarch64 "$build/bin/$1" --gtest_brief=1 --gtest_filter="-$excluded"
+  fi
+}
+
+step_test() {
+  local name failed=()
+  find_programs
+  [ $# -gt 0 ] || set -- "${programs[@]}" cluster
+  echo "Not run under qemu: ${excluded//:/ }"
+  for name in "$@"; do
+    echo "== $name on ARM64"
+    run_test "$name" || failed+=("$name")
+  done
+  [ ${#failed[@]} = 0 ] || { echo "Failed on ARM64: ${failed[*]}" >&2; exit 1; }
+}
+
+[ "$(id -u)" = 0 ] || { echo "$0 needs root, because it works in a chroot." >&2; exit 1; }
+case ${1:-} in
+  "") for step in prepare build test; do "step_$step"; done ;;
+  prepare | build | test) "step_$1" "${@:2}" ;;
+  exec) in_chroot "${@:2}" ;;
+  *) echo "usage: $0 [prepare | build [TARGET...] | test [NAME...] | exec COMMAND...]" >&2; exit 2 ;;
+esac
