@@ -1,167 +1,190 @@
 #!/usr/bin/env bash
-# Redis's own tests, from Debian's source package, with skein-server in place of redis-server. Nothing of them is kept here.
+# Runs the Tcl test suite of Redis 7.0.15 against skein-server. The first run downloads the suite from the configured Debian
+# mirror into build/conformance, where the logs are written too.
 #
-#   scripts/conformance.sh                    all files of tests/conformance/files.txt
-#   scripts/conformance.sh unit/type/list ... these files alone
-#   scripts/conformance.sh --tls ...          the same over TLS; unit/tls always is
+#   scripts/conformance.sh             every file in tests/conformance/files.txt
+#   scripts/conformance.sh FILE...     only these files, for example unit/type/list
+#   scripts/conformance.sh --short     the files marked "short" and any FILE; fails if fewer than 2,000 tests pass
+#   scripts/conformance.sh --tls ...   any of the above over TLS (unit/tls always uses TLS)
 #
-# What cannot pass, with its reason, stands in tests/conformance/exclusions.txt. How many tests pass in a file must not
-# become fewer (tests/conformance/passed.txt; SKEIN_WRITE_PASSED=1 writes it anew), and none may fail but those of
-# tests/conformance/failing.txt. SKEIN_SERVER may be another server.
-# Needs apt's sources.
-# shellcheck disable=SC2317  # functions that the inner shells call
+#   SKEIN_SERVER                the server to test; without it the script installs the dependencies and builds the server
+#   SKEIN_CONFORMANCE_SECONDS   the time limit for each file (default 900)
+#   SKEIN_CONFORMANCE_JOBS      how many files run at a time (default: one more than the number of cores, at most 4)
+#
+# tests/conformance/results.py decides whether a file has passed.
+# shellcheck disable=SC2317  # Some functions are only called through xargs.
 set -euo pipefail
+server=${SKEIN_SERVER:+$(realpath -ms "$SKEIN_SERVER")}
 cd "$(dirname "$0")/.."
-root=$PWD
-folder=$root/build/conformance
-limit=${SKEIN_CONFORMANCE_SECONDS:-300}  # for each file; SKEIN_CONFORMANCE_JOBS of them run at a time
+lists=$PWD/tests/conformance
+folder=$PWD/build/conformance
+suite=$folder/redis-7.0.15
+limit=${SKEIN_CONFORMANCE_SECONDS:-900}
+jobs=${SKEIN_CONFORMANCE_JOBS:-$(($(nproc) < 4 ? $(nproc) + 1 : 4))}
 
-# One list at a time: apt refuses two that name one archive with different keys, and others have no sources.
-fetch() {
-  local list own
-  mkdir -p "$folder/apt/lists/partial" "$folder/apt/none"
-  : >"$folder/fetch.log"
-  for list in /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list /etc/apt/sources.list.d/*.{sources,list}; do
-    [ -f "$list" ] || continue
-    own=$folder/apt/own.${list##*.}
-    sed '/^deb-src /d; s/^deb /deb-src /; s/^Types:.*/Types: deb-src/' "$list" >"$own"
-    local -a options=(-qq -o "Dir::Etc::sourcelist=$own" -o "Dir::Etc::sourceparts=$folder/apt/none"
-                      -o "Dir::State::lists=$folder/apt/lists")
-    (cd "$folder" && apt-get "${options[@]}" update && apt-get "${options[@]}" source redis) >>"$folder/fetch.log" 2>&1 &&
-      return
-  done
-  tail -n 20 "$folder/fetch.log" >&2
-  return 1
+die() {
+  echo "conformance.sh: $*" >&2
+  exit 2
 }
 
-scripts/install-deps.sh >/dev/null
-mkdir -p "$folder"  # a search in a folder that is not there fails
-suite=$(find "$folder" -maxdepth 1 -type d -name 'redis-7*' | head -n 1)
-if [ -z "$suite" ]; then
-  fetch
-  suite=$(find "$folder" -maxdepth 1 -type d -name 'redis-7*' | head -n 1)
-fi
-if [ -z "${SKEIN_SERVER:-}" ]; then
-  [ -f build/release/build.ninja ] || cmake --preset release >/dev/null
-  cmake --build --preset release --target skein-server >/dev/null
-fi
-for name in redis-server redis-sentinel; do
-  ln -sf "${SKEIN_SERVER:-$root/build/release/bin/skein-server}" "$suite/src/$name"
-done
-for tool in redis-cli redis-benchmark redis-check-rdb redis-check-aof; do
-  ln -sf "$(command -v "$tool")" "$suite/src/$tool"
-done
+# Prints apt source lines for Debian 12 (bookworm), which has Redis 7.0.15, on the mirrors that this system uses for its own release.
+bookworm_sources() {
+  local releases
+  releases="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)|bookworm|trixie|sid|oldstable|stable|testing|unstable"
+  # shellcheck disable=SC2016  # apt expands the fields.
+  apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 'Component: main' |
+    sed -nE "s#^(\S+) ($releases)(-security)?\$#deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] \1 bookworm\3 main#p" |
+    sort -u
+}
 
-over_tls=
-if [ "${1:-}" = --tls ]; then
-  over_tls=yes
-  shift
-fi
-# The suite's certificates are valid for a year. Its script would search for a prime, which takes minutes.
-if ! openssl x509 -in "$suite/tests/tls/redis.crt" -noout -checkend 86400 >/dev/null 2>&1; then
+# Uses a private apt state, so it needs neither root nor deb-src lines in the system's configuration.
+fetch_suite() {
+  local apt=$work/apt advice="Unpack Debian 12's redis source package, with its patches, as $suite and run this script again."
+  { command -v apt-get && command -v dpkg-source; } >/dev/null ||
+    die "downloading Redis's test suite needs apt-get and dpkg-source (package dpkg-dev). $advice"
+  mkdir -p "$apt/lists/partial" "$apt/empty"
+  bookworm_sources >"$apt/sources.list"
+  [ -s "$apt/sources.list" ] || die "apt has no Debian mirror to download Redis's test suite from. $advice"
+  local -a options=(-qq -o "Dir::Etc::sourcelist=$apt/sources.list" -o "Dir::Etc::sourceparts=$apt/empty"
+                    -o "Dir::State::lists=$apt/lists" -o "Dir::Cache=$apt" -o APT::Default-Release=)
+  # Third-party repositories use Debian's release names too, and their update fails. Only the download has to succeed.
+  apt-get "${options[@]}" update >"$folder/fetch.log" 2>&1 || true
+  if ! (cd "$apt" && apt-get "${options[@]}" source redis && mv -T "${suite##*/}" "$suite") >>"$folder/fetch.log" 2>&1; then
+    tail -n 20 "$folder/fetch.log" >&2
+    die "could not download the source of Redis 7.0.15 from apt's mirrors. $advice"
+  fi
+}
+
+# The certificates expire after a year. The suite's script would spend minutes generating DH parameters, so it gets a standard group.
+renew_certificates() {
+  openssl x509 -in "$suite/tests/tls/redis.crt" -noout -checkend 86400 >/dev/null 2>&1 && return
   mkdir -p "$suite/tests/tls"
   openssl genpkey -genparam -algorithm DH -pkeyopt group:ffdhe2048 -out "$suite/tests/tls/redis.dh"
   (cd "$suite" && bash utils/gen-test-certs.sh) >"$folder/certificates.log" 2>&1
-fi
-
-files=("$@")
-[ ${#files[@]} -gt 0 ] || mapfile -t files < <(sed 's/#.*//; /^[[:space:]]*$/d' "$root/tests/conformance/files.txt")
-# Its runner takes names alone.
-sed '/^#/d; /^$/d' "$root/tests/conformance/exclusions.txt" >"$folder/exclusions"
-
-passed_file=$root/tests/conformance/passed.txt
-passed_now=$folder/passed.txt
-: >"$passed_now"
-: >"$folder/failing.txt"
-rm -f "$folder/fewer"
-
-# In a network of its own, where that is allowed: the suite wants certain ports, above all port + 10000, and any outgoing
-# connection may have one of them.
-in_own_network() {
-  if unshare --net true 2>/dev/null; then
-    # shellcheck disable=SC2016  # expanded by the inner shell
-    exec unshare --net sh -c '
-      ip link set lo up
-      echo 52000 60999 >/proc/sys/net/ipv4/ip_local_port_range || true
-      exec "$@"' - "$@"
-  fi
-  exec "$@"
 }
 
-# One file, in the copy of the suite and on the ports of its slot: each run empties the suite's folder for servers.
-run_file() {
-  local file=$1 own=$folder/slot-$slot log=$folder/${1//\//_}.log code=0 begun=$SECONDS
-  local -a words=(tests/test_helper.tcl --single "$file" --clients 1 --durable --baseport $((21111 + 2000 * slot))
-                  --skipfile "$folder/exclusions")
-  case $file in cluster/* | sentinel/*) words=("tests/${file%/*}/run.tcl" --single "${file#*/}") ;; esac
-  if [ -n "$over_tls" ] || [ "$file" = unit/tls ]; then words+=(--tls); fi
-  (cd "$own" && in_own_network setsid timeout -k 5 "$limit" tclsh "${words[@]}") >"$log" 2>&1 </dev/null &
-  local session=$!
-  wait "$session" || code=$?
-  pkill -s "$session" || true  # servers that it left behind
-  local plain passed failed skipped before mark=
-  plain=$(sed 's/\x1b\[[0-9;]*m//g' "$log")
-  passed=$(grep -cE '^\[ok\]|: OK$' <<<"$plain" || true)
-  # By their names: a new failure beside a new success would leave the numbers as they were.
-  sed -nE 's/^\[err\]: (.*)$/\1/p; s/^[0-9:]+> (.*): FAILED.*$/\1/p' <<<"$plain" | sed -E 's/ in tests.*//; s/"sock[0-9a-f]+"/"sock"/' | cut -c1-70 |
-    sort -u >"$own/failed"
-  failed=$(wc -l <"$own/failed")
-  skipped=$(grep -c '^\[skip\]' <<<"$plain" || true)
-  # The suite itself has other tests over TLS in some files, which then have a number of their own.
-  echo "$file${over_tls:+/tls} $passed" >>"$folder/passed.txt"
-  before=$(sed -n "s|^$file${over_tls:+/tls} ||p" "$passed_file" 2>/dev/null || true)
-  before=${before:-$(sed -n "s|^$file ||p" "$passed_file" 2>/dev/null || true)}
-  if [ "$passed" -lt "${before:-0}" ]; then mark=" FEWER THAN $before"; touch "$folder/fewer"; fi
-  sed "s|^|$file: |" "$own/failed" >>"$folder/failing.txt"
-  if sed "s|^|$file: |" "$own/failed" | grep -qvxFf "$root/tests/conformance/failing.txt"; then
-    mark="$mark NEW FAILURES"
-    touch "$folder/fewer"
-  fi
-  if [ "$code" = 124 ]; then mark="$mark (time limit)"; fi
-  if grep -q '^\[exception\]' <<<"$plain"; then mark="$mark (ended by an exception)"; fi
-  printf '%-34s %4d s  passed %4d  failed %3d  excluded %3d%s\n' "$file" "$((SECONDS - begun))" "$passed" "$failed" "$skipped" "$mark"
-  sed 's/^/    /' "$own/failed"
-}
-export -f run_file in_own_network
-export folder limit over_tls passed_file root
+# Copies the suite to directory $1 and adapts the copy to Skein.
+# shellcheck disable=SC2016  # The dollar signs are Tcl's.
+adapt_suite() {
+  local copy=$1 name
+  mkdir -p "$copy/src"
+  cp -r "$suite"/{tests,utils,redis.conf,sentinel.conf} "$copy/"
+  for name in redis-server redis-sentinel; do ln -s "$server" "$copy/src/$name"; done
+  for name in "${redis_tools[@]}"; do ln -s "$(command -v "$name")" "$copy/src/$name"; done
 
-# The last one is the cluster's and the Sentinels' tests'.
-slots=${SKEIN_CONFORMANCE_JOBS:-$(nproc)}
-for ((slot = 0; slot <= slots; ++slot)); do
-  own=$folder/slot-$slot
-  rm -rf "$own"
-  mkdir "$own"
-  cp -a "$suite"/{tests,utils,redis.conf,sentinel.conf} "$own/"
-  ln -s "$suite/src" "$own/src"
-  # Manifests are compared as a whole, comments included, and ours have some.
-  # shellcheck disable=SC2016
-  sed -i 's/lappend lines \$line/if {![string match "#*" $line]} {lappend lines $line}/' "$own/tests/support/aofmanifest.tcl"
-  # And lines of ours between the commands.
-  # shellcheck disable=SC2016
+  # The cluster and Sentinel runner has no --skipfile option.
+  sed -i '/^proc test {descr code} {/a\    if {[search_pattern_list $descr $::excluded]} {puts "\\[skip\\]: $descr"; return}' \
+    "$copy/tests/instances.tcl"
+  printf '%s\n' 'set ::excluded [split [exec cat ../../../exclusions] "\n"]' >>"$copy/tests/instances.tcl"
+  # The tests compare AOF manifests line by line, and Skein's manifests contain comments.
+  sed -i 's/lappend lines \$line/if {![string match "#*" $line]} {lappend lines $line}/' "$copy/tests/support/aofmanifest.tcl"
+  # Skein's AOF has checksum records between the commands.
   sed -i 's/^    if {\[gets $fp count\] == -1} return ""/    while {[gets $fp count] != -1 \&\& [string match "#SKEIN*" $count]} {}\n    if {$count eq ""} {return ""}/' \
-    "$own/tests/support/util.tcl"
-  # The Sentinels' tests stop a primary by TERM to have it fail, which a handover would forestall.
-  sed -i 's/^\( *\)"enable-debug-command yes"/&\n\1"shutdown-timeout 0"/' "$own/tests/sentinel/run.tcl"
-  # A rewrite begins when the sync under way has ended: whoever wants its child waits for it.
-  sed -i 's/^ *# disable AOF and wait for the child to be killed/get_child_pid 0\n&/' "$own/tests/unit/aofrw.tcl"
-  cat >>"$own/tests/support/util.tcl" <<'END'
+    "$copy/tests/support/util.tcl"
+  # Skein starts an AOF rewrite only after the current fsync has finished, so a test must wait for the child process to appear.
+  sed -i 's/^ *# disable AOF and wait for the child to be killed/get_child_pid 0\n&/' "$copy/tests/unit/aofrw.tcl"
+  cat >>"$copy/tests/support/util.tcl" <<'END'
 rename get_child_pid child_pid_now
 proc get_child_pid {idx} {
     for {set tries 0} {[set pid [child_pid_now $idx]] eq "" && $tries < 100} {incr tries} {after 10}
     return $pid
 }
 END
+}
+
+# Prints the options with which unshare can give this user a network namespace, or nothing if the system does not allow it.
+find_unshare_options() {
+  local options
+  for options in -n -rn; do
+    if unshare "$options" ip link set lo up 2>/dev/null; then
+      printf %s "$options"
+      return
+    fi
+  done
+}
+
+# Executes a command in a new network namespace, if possible. The suite needs particular ports, such as port + 10000 for the
+# cluster bus, which another program or an outgoing connection could otherwise take.
+exec_isolated() {
+  [ -n "$unshare_options" ] || exec "$@"
+  # shellcheck disable=SC2016  # The inner shell expands it.
+  exec unshare "$unshare_options" sh -c '
+    ip link set lo up
+    echo 52000 60999 >/proc/sys/net/ipv4/ip_local_port_range || true
+    exec "$@"' - "$@"
+}
+
+# Runs one file in a fresh copy of the suite and records the result. $slot is unique among the files that are running.
+run_file() {
+  local file=$1 copy=$work/${slot:?} output=$folder/${1//\//_}${tls:+.tls} status=0
+  local -a command=(tests/test_helper.tcl --single "$file" --clients 1 --durable --skipfile exclusions)
+  case $file in
+    # These tests simulate a failure with SIGTERM. By default Skein would hand over to a replica first, and nothing would fail.
+    cluster/* | sentinel/*) command=("tests/${file%/*}/run.tcl" --single "${file#*/}" --config shutdown-timeout 0) ;;
+    *) [ -n "$unshare_options" ] || command+=(--baseport $((21111 + 2000 * slot))) ;;
+  esac
+  if [ -n "$tls" ] || [ "$file" = unit/tls ]; then command+=(--tls); fi
+  rm -rf "$copy" "$output.failed"
+  cp -a "$work/suite" "$copy"
+  sed -n "s|^$file: ||p" "$lists/exclusions.txt" >"$copy/exclusions"
+
+  (cd "$copy" && exec_isolated setsid timeout -k 5 "$limit" tclsh "${command[@]}" --dont-clean) >"$output.log" 2>&1 </dev/null &
+  local session=$!
+  trap 'pkill -KILL -s "$session"; exit 255' INT TERM HUP
+  wait "$session" || status=$?
+  pkill -KILL -s "$session" || true  # The runner may have left servers behind.
+  # The suite does not recognize Skein's crash reports, and would miss a crash that breaks no test.
+  grep -raF --include={stdout,stderr,log.txt,err.txt} '=== SKEIN BUG REPORT' "$copy/tests" >>"$output.log" || true
+  python3 "$lists/results.py" check "$file" "$output.log" --status "$status" --seconds "$SECONDS" --record "$work/record" ||
+    mv "$copy" "$output.failed"
+}
+
+# Runs the files named on standard input, $1 at a time. A file that cannot be run has no result, and so fails in the summary.
+run_files() {
+  # shellcheck disable=SC2016  # The inner shell expands it.
+  xargs -r -n 1 -P "$1" --process-slot-var=slot bash -euc 'run_file "$1"' - || true
+}
+
+tls=
+for argument in "$@"; do
+  case $argument in
+    --tls) tls=yes ;;
+    --short) ;;
+    -*) die "usage: scripts/conformance.sh [--short] [--tls] [FILE...]" ;;
+  esac
 done
-# Each has ten or twenty nodes, which mostly wait.
-printf '%s\n' "${files[@]}" | sed -nE '/^(cluster|sentinel)\//p' | slot=$slots xargs -r -I{} bash -c 'run_file {}' &
-printf '%s\n' "${files[@]}" | sed -E '/^(cluster|sentinel)\//d' | xargs -r -P "$slots" --process-slot-var=slot -I{} bash -c 'run_file {}'
-wait
-status=0
-[ ! -e "$folder/fewer" ] || status=1
-if [ -n "${SKEIN_WRITE_PASSED:-}" ]; then
-  # Files that did not run keep their numbers.
-  awk '{ if (!($1 in passed)) order[++n] = $1; passed[$1] = $2 } END { for (i = 1; i <= n; ++i) print order[i], passed[order[i]] }' \
-    "$passed_file" "$passed_now" >"$folder/merged.txt"
-  mv "$folder/merged.txt" "$passed_file"
+
+if [ -z "$server" ]; then
+  scripts/install-deps.sh >/dev/null
+  [ -f build/release/build.ninja ] || cmake --preset release >/dev/null
+  cmake --build --preset release --target skein-server >/dev/null
+  server=$PWD/build/release/bin/skein-server
 fi
-exit $status
+[ -x "$server" ] || die "$server is not an executable file"
+redis_tools=(redis-cli redis-benchmark redis-check-rdb redis-check-aof)
+missing=
+for program in tclsh python3 openssl pkill setsid "${redis_tools[@]}"; do
+  command -v "$program" >/dev/null || missing+=" $program"
+done
+[ -z "$missing" ] || die "missing programs:$missing. On Debian, scripts/install-deps.sh installs them."
+files=$(python3 "$lists/results.py" select "$@")
+
+mkdir -p "$folder"
+work=$(mktemp -d "$folder/XXXX")  # The name is short because the paths of Unix sockets below it are limited to 107 bytes.
+trap 'rm -rf "$work"' EXIT
+[ -d "$suite" ] || fetch_suite
+renew_certificates
+adapt_suite "$work/suite"
+: >"$work/record"
+
+unshare_options=$(find_unshare_options)
+export -f run_file exec_isolated
+export folder limit lists tls unshare_options work
+if [ -n "$unshare_options" ]; then
+  run_files "$jobs" <<<"$files"
+else
+  # All cluster and Sentinel files use the same ports.
+  sed -E '/^(cluster|sentinel)\//d' <<<"$files" | run_files "$jobs"
+  sed -E '/^(cluster|sentinel)\//!d' <<<"$files" | run_files 1
+fi
+python3 "$lists/results.py" summary --record "$work/record" "$@"
