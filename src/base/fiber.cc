@@ -1,6 +1,7 @@
 #include <skein/base/fiber.h>
 
 #include <sys/mman.h>
+#include <ucontext.h>
 
 #include <cstdint>
 #include <utility>
@@ -8,11 +9,9 @@
 #include <skein/base/assert.h>
 
 // swapcontext asks the kernel for the signal mask, twice a run, which would be a fifth of a short script's
-// time. It serves on other processors, and under ThreadSanitizer so that it is tested.
-#if defined(__x86_64__) && !defined(__SANITIZE_THREAD__) && !defined(__CET__)
+// time. It is used on other processors, with a shadow stack, and under ThreadSanitizer so that it is tested.
+#if defined(__x86_64__) && !defined(__SANITIZE_THREAD__)
 #define SKEIN_OWN_SWITCH 1
-#else
-#include <ucontext.h>
 #endif
 
 // A sanitizer has to know which stack is in use. These are null without one.
@@ -59,17 +58,25 @@ namespace {
 // Below the stack, and not to be touched: no frame is so large that it could reach over it.
 constexpr std::size_t kStackGuard = 256 * 1024;
 
+#ifdef SKEIN_OWN_SWITCH
+// Returns whether this thread has a hardware shadow stack, which only swapcontext can switch. This is checked
+// at run time because distributions compile with -fcf-protection, while glibc leaves shadow stacks off by
+// default.
+bool has_shadow_stack() {
+  std::uint64_t pointer = 0;
+  asm volatile("rdsspq %0" : "+r"(pointer));  // A no-op without a shadow stack, also on older processors.
+  return pointer != 0;
+}
+#endif
+
 // One side of a switch.
 struct StackSide {
-#ifdef SKEIN_OWN_SWITCH
-  void* top = nullptr;
-#else
-  ucontext_t context{};
-#endif
+  void* top = nullptr;  // Stays null if swapcontext is used.
   const void* bottom = nullptr;
   std::size_t size = 0;
   void* kept_by_asan = nullptr;
   void* known_to_tsan = nullptr;
+  ucontext_t context{};
 };
 
 }  // namespace
@@ -83,7 +90,11 @@ struct Fiber::State {
       __tsan_switch_to_fiber(to.known_to_tsan, 0);
     }
 #ifdef SKEIN_OWN_SWITCH
-    skein_switch_stack(this, &from.top, to.top);
+    if (to.top != nullptr) {
+      skein_switch_stack(this, &from.top, to.top);
+    } else {
+      swapcontext(&from.context, &to.context);
+    }
 #else
     swapcontext(&from.context, &to.context);
 #endif
@@ -108,11 +119,14 @@ struct Fiber::State {
     inside.size = size;
     if (__tsan_create_fiber != nullptr) inside.known_to_tsan = __tsan_create_fiber(0);
 #ifdef SKEIN_OWN_SWITCH
-    // From the top: a return address of 0, where backtraces end; `serve`; six registers.
-    void** const top = reinterpret_cast<void**>(bottom + size);
-    top[-2] = reinterpret_cast<void*>(serve);
-    inside.top = static_cast<void*>(top - 8);
-#else
+    if (!has_shadow_stack()) {
+      // From the top: a return address of 0, where backtraces end; `serve`; six registers.
+      void** const top = reinterpret_cast<void**>(bottom + size);
+      top[-2] = reinterpret_cast<void*>(serve);
+      inside.top = static_cast<void*>(top - 8);
+      return;
+    }
+#endif
     getcontext(&inside.context);
     inside.context.uc_stack = {.ss_sp = bottom, .ss_size = size};
     // Its arguments are ints.
@@ -122,7 +136,6 @@ struct Fiber::State {
     };
     makecontext(&inside.context, reinterpret_cast<void (*)()>(begin), 2, static_cast<unsigned>(address >> 32),
                 static_cast<unsigned>(address));
-#endif
   }
 
   std::function<void()> work;
