@@ -40,7 +40,11 @@ bool ClientOutputs::flush(Client& client) {
     client.is_throttled = client.is_throttled || output.size() > kThrottleAbove;
   }
   clients_.count_unsent(client);
-  if (client.is_throttled && output.size() <= kThrottleAbove / 2) client.is_throttled = false;
+  if (client.is_throttled && output.size() <= kThrottleAbove / 2) {
+    client.is_throttled = false;
+    // Reading resumes when the buffered requests have been executed.
+    if (std::exchange(client.is_stalled, false)) client.connection.set_reading(false);
+  }
   if (session.closing && output.empty()) clients_.close(client, false);
   return client.life != Client::Life::kClosed;
 }

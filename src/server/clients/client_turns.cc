@@ -11,6 +11,9 @@ namespace skein {
 
 namespace {
 
+// A throttled client that reads nothing for this long counts as stalled.
+constexpr milliseconds kStalledAfter{500};
+
 bool has_more(const Client& client) {
   return may_execute(client) && !client.turn.starved && !client.connection.input().empty();
 }
@@ -147,7 +150,19 @@ void ClientTurns::finish(Client& client) {
     return;
   }
   // Bytes that the client sends while nothing of it may be executed stay in its socket, and push back on it.
-  client.connection.set_reading(may_execute(client));
+  client.connection.set_reading(may_execute(client) || (client.is_stalled && may_buffer_more(client)));
+}
+
+// One read can double the buffer, so stopping at a quarter of the limit never gets the client disconnected.
+bool ClientTurns::may_buffer_more(Client& client) {
+  if (client.connection.unread() < parts_.settings.client_query_buffer_limit / 4) return true;
+  parts_.log(
+      "clients that do not read", LogLevel::kWarning,
+      fmt::format(
+          "A client keeps sending requests without reading replies. No more of its requests are accepted "
+          "until it reads. If it hangs, split its pipeline or raise client-query-buffer-limit: {}",
+          Clients::describe(client.session)));
+  return false;
 }
 
 // A queued transaction waits for EXEC as input waits for its turn, so both count.
@@ -295,6 +310,11 @@ void ClientTurns::check_limits(MonoTime now) {
       outputs_.cut_if_over_limit(client);
       // A client that waits and sends on is read a little at a time: behind what it sends may come its end.
       if (session->suspended != nullptr) client.connection.set_reading(true);
+      if (client.is_throttled && !client.is_stalled && client.held_for == 0 && session->authenticated() &&
+          now - session->last_active >= kStalledAfter) {
+        client.is_stalled = true;
+        client.connection.set_reading(may_buffer_more(client));
+      }
     }
   }
 }

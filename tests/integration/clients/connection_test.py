@@ -376,7 +376,7 @@ def send_until_it_pushes_back(server, client, request, most):
 
 @beyond_redis
 class NotRead(unittest.TestCase):
-    """Nothing is read of whom nothing may be executed."""
+    """The server buffers only a limited amount of input from a client whose requests cannot be executed yet."""
 
     PING = request_bytes("PING")
 
@@ -388,17 +388,36 @@ class NotRead(unittest.TestCase):
     def used(self):
         return int(self.server.info("memory")["used_memory"])
 
+    def test_a_large_pipeline_may_be_sent_before_any_reply_is_read(self):
+        value = b"v" * 4000
+        reply = b"$4000\r\n" + value + b"\r\n"
+        for half_close in (False, True):
+            with self.server.connect() as client:
+                client.send(request_bytes("ECHO", value) * 25_000)
+                if half_close:
+                    client.half_close()
+                for _ in range(250):
+                    self.assertEqual(reply * 100, client.read_exactly(len(reply) * 100))
+                if half_close:
+                    self.assertEqual(b"", client.socket.recv(1))
+                else:
+                    self.assertEqual(b"PONG", client.ask("PING"))
+
     def test_who_does_not_read_his_replies(self):
+        self.server.ask("CONFIG", "SET", "client-query-buffer-limit", "8mb")
         with Connection(self.server.port) as deaf:
             deaf.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
             sent = send_until_it_pushes_back(self.server, deaf, self.PING, 512 * MEBIBYTE)
             self.assertLess(sent, 256 * MEBIBYTE)
-            self.assertLess(self.used() - self.before, 48 * MEBIBYTE)
             # The request that was cut goes out whole, and everything is answered.
             rest = self.PING[sent % len(self.PING):] if sent % len(self.PING) else b""
-            sender = threading.Thread(target=deaf.send, args=(rest + request_bytes("ECHO", "last"),))
+            more = 8_000_000
+            sender = threading.Thread(target=deaf.send, args=(rest + self.PING * more + request_bytes("ECHO", "last"),))
+            deaf.socket.settimeout(300)
             sender.start()
-            pongs = -(-sent // len(self.PING))
+            wait_until(lambda: "raise client-query-buffer-limit" in self.server.log(), 30, "the request buffer to fill")
+            self.assertLess(self.used() - self.before, 48 * MEBIBYTE)
+            pongs = -(-sent // len(self.PING)) + more
             self.assertEqual(b"+PONG\r\n" * pongs, deaf.read_exactly(7 * pongs))
             self.assertEqual(b"$4\r\nlast\r\n", deaf.read_exactly(10))
             sender.join()

@@ -57,6 +57,9 @@ class Client final : public Peer, public OutputObserver {
   Life life = Life::kOpen;
   // Further requests wait until half of what it is owed has been read.
   bool is_throttled = false;
+  // The client is throttled and has stopped reading, perhaps because it is blocked while sending a pipeline.
+  // Its requests are buffered, but not executed, so that it can finish sending.
+  bool is_stalled = false;
   // There is something for it that is no reply, and leaves when the turn ends.
   bool is_pushed = false;
   // Why its replies may not leave: ReplyGate's reasons.

@@ -95,6 +95,7 @@ class ClientTurns final : public ClientHandler {
   void limit_memory(std::span<ClientConnection* const> served);
   void cut_for_input(Client& client);
   [[nodiscard]] static bool waits_for_node(const Client& client);
+  [[nodiscard]] bool may_buffer_more(Client& client);
   [[nodiscard]] bool has_sent_too_much(Client& client);
   [[nodiscard]] bool keep_arguments(Client& client);
 
