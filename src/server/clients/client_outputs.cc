@@ -1,5 +1,7 @@
 #include <skein/server/clients/client_outputs.h>
 
+#include <utility>
+
 #include <fmt/format.h>
 
 namespace skein {

@@ -41,13 +41,18 @@ const std::vector<Sick>& all_that_is_known() {
       {"kOtherHostsRefused", [](NodeCondition& node) { node.strangers_refused = 3; }},
       {"kRequirepassIdle", [](NodeCondition& node) { node.is_requirepass_idle = true; }},
       {"kLoading", [](NodeCondition& node) { node.loading_percent = 40; }},
-      {"kPaused", [](NodeCondition& node) { node.pause.emplace(); }},
+      {"kPaused", [](NodeCondition& node) { node.pause.emplace(NodeCondition::Pause{}); }},
+      {"kSlowScript",
+       [](NodeCondition& node) { node.script.emplace(NodeCondition::Script{}).refuses = true; }},
+      {"kOldestPeerLowered",
+       [](NodeCondition& node) { node.lowered_peer.emplace(NodeCondition::LoweredPeer{}); }},
       {"kFailingOver", [](NodeCondition& node) { node.is_failing_over = true; }},
       {"kEnding", [](NodeCondition& node) { node.ends_within = 9s; }},
       {"kEndRefused", [](NodeCondition& node) { node.end_refused_before = 9s; }},
       {"kTooFewReplicas", [](NodeCondition& node) { node.replicas_wanted = 2; }},
       {"kResigned", [](NodeCondition& node) { node.resigned_for = milliseconds{5}; }},
-      {"kPrimaryLinkDown", [](NodeCondition& node) { node.lost_primary.emplace(); }},
+      {"kPrimaryLinkDown",
+       [](NodeCondition& node) { node.lost_primary.emplace(NodeCondition::LostPrimary{}); }},
       {"kWritesLacking", [](NodeCondition& node) { node.lacking_writes = 1; }},
       {"kReplicasNotInSync", [](NodeCondition& node) { node.replicas = 2; }},
       {"kCertificateInvalid",
@@ -73,17 +78,18 @@ const std::vector<Sick>& all_that_is_known() {
          node.refused_calls = {{"a:1", "why"}};
          node.other_members = 2;
        }},
-      {"kPlainBusAccepted", [](NodeCondition& node) { node.plain_bus.emplace(); }},
+      {"kPlainBusAccepted", [](NodeCondition& node) { node.plain_bus.emplace(NodeCondition::PlainBus{}); }},
       {"kSecretNotShared",
        [](NodeCondition& node) { node.bus_secret = {.is_required = true, .members = {{"a"}}}; }},
-      {"kSecretNotRequired", [](NodeCondition& node) { node.bus_secret.emplace(); }},
+      {"kSecretNotRequired",
+       [](NodeCondition& node) { node.bus_secret.emplace(NodeCondition::BusSecret{}); }},
       {"kSecretInRotation",
        [](NodeCondition& node) { node.bus_secret = {.is_required = true, .has_second = true}; }},
       // In a cluster the member tells of the link.
       {"kStaleReadsRefused",
        [](NodeCondition& node) {
          node.in_cluster = true;
-         node.lost_primary.emplace().refuses_reads = true;
+         node.lost_primary.emplace(NodeCondition::LostPrimary{}).refuses_reads = true;
        }},
   };
   return kAll;
@@ -132,7 +138,7 @@ TEST(NodeCondition, WhatIsWrongIsOneFindingWithItsCureAndItsPageInTheManual) {
 TEST(NodeCondition, ACopyUnderWayIsNoFindingUnlessOneWasInVain) {
   NodeCondition node;
   node.is_replica = true;
-  node.lost_primary.emplace().is_copying = true;
+  node.lost_primary.emplace(NodeCondition::LostPrimary{}).is_copying = true;
   EXPECT_THAT(examine(node), IsEmpty());
   node.lost_primary->trouble = "a module's data";
   EXPECT_THAT(names(node), ElementsAre("kPrimaryLinkDown"));
