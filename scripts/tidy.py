@@ -23,7 +23,8 @@ from typing import NamedTuple
 BASELINES = {"8eb3cfa5": ("src", "include"), "413ed43c": ("tests",)}
 ROOT = pathlib.Path.cwd()
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "skein" / "tidy"
-CLANG_TIDY = pathlib.Path(shutil.which("clang-tidy-14") or shutil.which("clang-tidy") or "clang-tidy").resolve()
+# Debian 12 and 13 both have version 22. Unlike earlier versions it skips system headers, which saves most of the time.
+CLANG_TIDY = pathlib.Path(shutil.which("clang-tidy-22") or "clang-tidy-22").resolve()
 
 
 class Unit(NamedTuple):
@@ -89,7 +90,7 @@ def digest_of_file(path: str) -> str:
 
 def run_clang_tidy(unit: Unit, build: pathlib.Path) -> str:
     """Returns the findings for all of the project's files in `unit`, with paths relative to the checkout."""
-    options = ["--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=-*", "--checks=-bugprone-suspicious-include"]
+    options = ["--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=-*"]
     inputs = sorted(map(digest_of_file, [*unit.includes, ".clang-tidy", str(CLANG_TIDY)]))
     cached = CACHE / digest(repr([options, unit.command, inputs]).encode())
     if not cached.exists():
