@@ -45,7 +45,7 @@ test     util-linux          -      command unshare
 all      ccache              -      command ccache
 all      clang               14     version clang++
 all      clang-format        14     version clang-format
-all      clang-tidy          14     version clang-tidy
+all      clang-tidy-22       22     version clang-tidy-22
 all      libclang-rt-dev     -      none
 all      libbenchmark-dev    1.7    library benchmark benchmark/benchmark.h
 all      git                 -      command git

@@ -35,7 +35,7 @@ def _bootstrapped(suite):
         making = kept.with_suffix(".new")
         shutil.rmtree(making, ignore_errors=True)
         making.mkdir(parents=True)
-        mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").split()[0]
+        mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian").split()[0]
         run("debootstrap", "--variant=minbase", suite, making, mirror)
         making.rename(kept)
     return kept
