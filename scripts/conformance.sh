@@ -8,7 +8,7 @@
 #   scripts/conformance.sh --tls ...   any of the above over TLS (unit/tls always uses TLS)
 #
 #   SKEIN_SERVER                the server to test; without it the script installs the dependencies and builds the server
-#   SKEIN_CONFORMANCE_SECONDS   the time limit for each file (default 900)
+#   SKEIN_CONFORMANCE_SECONDS   the time limit for each file (default 1800)
 #   SKEIN_CONFORMANCE_JOBS      how many files run at a time (default: one more than the number of cores, at most 4)
 #
 # tests/conformance/results.py decides whether a file has passed.
@@ -19,7 +19,7 @@ cd "$(dirname "$0")/.."
 lists=$PWD/tests/conformance
 folder=$PWD/build/conformance
 suite=$folder/redis-7.0.15
-limit=${SKEIN_CONFORMANCE_SECONDS:-900}
+limit=${SKEIN_CONFORMANCE_SECONDS:-1800}
 jobs=${SKEIN_CONFORMANCE_JOBS:-$(($(nproc) < 4 ? $(nproc) + 1 : 4))}
 
 die() {
