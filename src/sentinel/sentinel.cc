@@ -100,6 +100,7 @@ Effects Sentinel::tick(Now now) {
   if (now.mono - last_tick_ > state.periods.tilt_trigger) {
     state.tilts_since = now.mono;
     state.tell_of(Level::kWarning, "+tilt", nullptr, "#tilt mode entered");
+    for (const auto& shard : state.shards) parts_->failovers.on_tilt(*shard);
   }
   last_tick_ = now.mono;
   for (const auto& shard : state.shards) watch(*shard);

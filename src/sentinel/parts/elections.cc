@@ -37,6 +37,8 @@ Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& ca
   const bool is_own = equals_ignore_case(candidate, state_.run_id);
   if (!is_own && (leads_another(shard, candidate) || would_lose_data(shard)))
     return {shard.vote, shard.vote_epoch};
+  // A vote for itself could also elect a second leader. `vote` is empty once the primary has been replaced.
+  if (is_own && !shard.vote.empty() && leads_another(shard, candidate)) return {shard.vote, shard.vote_epoch};
   if (shard.vote_epoch < epoch && state_.current_epoch <= epoch) {
     shard.vote = candidate;
     shard.vote_epoch = state_.current_epoch;

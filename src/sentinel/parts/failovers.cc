@@ -122,6 +122,15 @@ void Failovers::give_up(Shard& shard, std::string_view event) {
   shard.promoted.reset();
 }
 
+void Failovers::on_tilt(Shard& shard) {
+  if (!shard.fails_over() || shard.is_forced || shard.step > FailoverStep::kSendPromotion) return;
+  state_.say(fmt::format(
+      "Aborting the failover of '{}' because this Sentinel stalled and its votes expire during TILT. Another "
+      "Sentinel can fail over meanwhile; otherwise this one retries when TILT ends",
+      shard.name));
+  give_up(shard, "-failover-abort-not-elected");
+}
+
 void Failovers::go_on(Shard& shard) {
   switch (shard.step) {
     case FailoverStep::kNone:
@@ -159,6 +168,10 @@ void Failovers::wait_for_votes(Shard& shard) {
   }
   state_.tell(Level::kWarning, "+elected-leader", *shard.primary);
   if (state_.crashes_when_elected) state_.effects.emplace_back(Crash{});
+  start_selection(shard);
+}
+
+void Failovers::start_selection(Shard& shard) {
   enter(shard, FailoverStep::kSelectReplica);
   state_.tell(Level::kWarning, "+failover-state-select-slave", *shard.primary);
   for (const auto& replica : shard.replicas) {
@@ -169,15 +182,17 @@ void Failovers::wait_for_votes(Shard& shard) {
 void Failovers::choose(Shard& shard) {
   const auto replica = choose_replica(shard, state_.periods, state_.now.mono);
   const bool is_by_hand = replica != nullptr && replica == find_heir_by_hand(shard);
+  const bool is_late = state_.since(shard.step_since) > 3 * state_.periods.ping;
+  // If the replica that was selected before is the only candidate, it gets time to reconnect.
+  if (replica == nullptr && shard.promoted != nullptr && !is_late) return;
   if (replica == nullptr || (shard.handback.is_reason && !is_by_hand)) {
     state_.say(fmt::format("No replica of '{}' is promoted: {}", shard.name,
                            reasons_against(shard, state_.periods, state_.now.mono)));
     return give_up(shard, "-failover-abort-no-good-slave");
   }
   // A replica that fell silent together with its primary would take over when both are back, and all is well.
-  if (shard.primary->is_down && replica->info_at <= shard.step_since) {
-    if (state_.since(shard.step_since) > 3 * state_.periods.ping)
-      give_up(shard, "-failover-abort-no-good-slave");
+  if (!replica->is_introduced() || (shard.primary->is_down && replica->info_at <= shard.step_since)) {
+    if (is_late) give_up(shard, "-failover-abort-no-good-slave");
     return;
   }
   state_.tell(Level::kWarning, "+selected-slave", *replica);
@@ -195,6 +210,15 @@ void Failovers::promote(Shard& shard) {
   const bool answers = !primary.is_down && primary.role == Role::kPrimary && primary.link->is_whole();
   // A primary that is back would lose what it has taken since.
   if (answers && !shard.is_forced) return give_up(shard, "-failover-abort-master-is-back");
+  // The selection holds only for the process that answered INFO. A new connection may lead to one that has
+  // restarted without its data.
+  const Link::Connection& connection = shard.promoted->link->requests;
+  if (!connection.is_there || connection.since > shard.step_since) {
+    state_.say(fmt::format("Lost the connection to {} before promoting it: selecting a replica again",
+                           state_.describe(*shard.promoted)));
+    shard.promoted->is_promoted = false;
+    return start_selection(shard);
+  }
   // The only data may be where nobody answers for a moment.
   const bool is_unclear = shard.promoted->lacks_data && !primary.is_down && !answers;
   if (is_unclear || !shard.promoted->link->is_whole()) return wait_for_promotion(shard);

@@ -22,6 +22,9 @@ class Failovers {
   // An operator's wish needs no votes.
   void begin(Shard& shard, bool is_forced);
   void go_on(Shard& shard);
+  // Aborts an automatic failover that has not sent its promotion yet. TILT lasts longer than the voters wait,
+  // so another leader may have promoted another replica by the time it ends.
+  void on_tilt(Shard& shard);
   // The primary that was asked to hand over does not.
   void on_not_handed_over(Shard& shard, std::string_view why);
   // The chosen replica says that it is a primary.
@@ -40,6 +43,7 @@ class Failovers {
   void tell_of_lack(Shard& shard);
   void enter(Shard& shard, FailoverStep step);
   void wait_for_votes(Shard& shard);
+  void start_selection(Shard& shard);
   void choose(Shard& shard);
   void promote(Shard& shard);
   void ask_to_hand_over(Shard& shard);

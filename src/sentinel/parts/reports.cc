@@ -30,6 +30,16 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
          std::find(histories.begin(), histories.end(), report.history->id) == histories.end();
 }
 
+// Returns whether the replica is empty because it synced from another server than the primary. That happens
+// when it misses a failover and the former primary restarts without its data.
+bool was_emptied_by_another(const Shard& shard, const InfoReport& report) {
+  if (!report.history || report.history->has_keys || !shard.primary->has_keys || shard.histories.empty())
+    return false;
+  return std::ranges::none_of(shard.histories, [&](const std::string& id) {
+    return id == report.history->id || id == report.history->former_id;
+  });
+}
+
 // `had_keys`: the primary may have had some before its start.
 bool has_more(const Instance& replica, const Instance& primary, bool had_keys) {
   if (replica.is_down || replica.lacks_data) return false;
@@ -186,7 +196,8 @@ void Reports::note_sync(Instance& server, const InfoReport& report) {
   } else if (report.link_is_up) {
     if (server.has_come_back && !*report.has_keys) server.was_in_sync = false;
     if (*report.link_is_up || !report.was_never_linked) server.was_in_sync = true;
-    server.lacks_data = !*report.link_is_up && lacks_data(server, report);
+    server.lacks_data =
+        (!*report.link_is_up && lacks_data(server, report)) || was_emptied_by_another(server.shard, report);
   }
   if (lacked_data && !server.lacks_data) server.got_data = state_.now.mono;
 }

@@ -145,6 +145,9 @@ void Rivals::on_compared(Instance& server) {
 }
 
 void Rivals::compare(Shard& shard) {
+  // After a stall, the replies can be older than writes that the primary accepted when the pause expired.
+  if (state_.since(shard.step_since) > kPause / 2)
+    return give_up(shard, "the comparison did not finish in time");
   Instance& replica = *shard.promoted;
   judge(replica);
   const bool is_decided =
