@@ -29,12 +29,10 @@ class Story {
     if (chance_.one_in(2)) restart_undecided();
     is_undecided_ = world_.decide_what_is_left();
     for (std::size_t i = 0; i < servers_; ++i) world_.server(i).has_clients = true;
-    ByHandRun run;
-    run.broken = world_.run_until_agreed(seconds{300});
+    ByHandRun run{summarize(world_, world_.run_until_agreed(seconds{300}))};
     run.is_promoted = is_promoted_;
     run.is_undecided = is_undecided_;
     run.is_kept = is_promoted_ && world_.primary() == promoted_;
-    if (run.broken) run.last_lines = world_.last_lines();
     return run;
   }
 

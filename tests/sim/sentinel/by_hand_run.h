@@ -2,17 +2,15 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <string>
+
+#include "seed_run.h"
 
 namespace skein::sim {
 
-struct ByHandRun {
+struct ByHandRun : SentinelRun {
   bool is_promoted = false;   // by hand: no Sentinel was quicker
   bool is_undecided = false;  // both had been written to, and a person decided
   bool is_kept = false;       // the one that was promoted by hand is the primary in the end
-  std::optional<std::string> broken;
-  std::string last_lines;
 };
 [[nodiscard]] ByHandRun run_promotion_by_hand(std::uint64_t seed);
 

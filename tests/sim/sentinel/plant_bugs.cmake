@@ -38,4 +38,27 @@ plant(sentinel/parts/aliases.cc
   [[if (run_id.empty()) return false;]]
   [[if (run_id.empty() || sim::sentinel_bugs.count_twice) return false;]])
 
+plant(sentinel/parts/failovers.cc
+  [[void Failovers::on_tilt(Shard& shard) {]]
+  [[void Failovers::on_tilt(Shard& shard) {
+  if (sim::sentinel_bugs.promote_after_tilt) return;]])
+plant(sentinel/parts/failovers.cc
+  [[!connection.is_there || connection.since > shard.step_since]]
+  [[!sim::sentinel_bugs.keep_selection && (!connection.is_there || connection.since > shard.step_since)]])
+plant(sentinel/parts/elections.cc
+  [[(leads_another(shard, candidate) || would_lose_data(shard))]]
+  [[!sim::sentinel_bugs.vote_for_second_candidate && (leads_another(shard, candidate) || would_lose_data(shard))]])
+plant(sentinel/parts/elections.cc
+  [[is_own && !shard.vote.empty()]]
+  [[!sim::sentinel_bugs.vote_for_itself_too && is_own && !shard.vote.empty()]])
+plant(sentinel/parts/reports.cc
+  [[was_emptied_by_another(server.shard, report)]]
+  [[(!sim::sentinel_bugs.trust_any_sync && was_emptied_by_another(server.shard, report))]])
+plant(sentinel/parts/rivals.cc
+  [[state_.since(shard.step_since) > kPause / 2]]
+  [[!sim::sentinel_bugs.compare_after_pause && state_.since(shard.step_since) > kPause / 2]])
+plant(sentinel/rivalry.cc
+  [[if (past.was_replaced) return false;]]
+  [[if (past.was_replaced) return sim::sentinel_bugs.keep_replaced_primary;]])
+
 write_planted()

@@ -1,8 +1,60 @@
 #include "seed_run.h"
 
+#include <array>
+#include <utility>
+
 #include "world.h"
 
 namespace skein::sim {
+
+namespace {
+
+// Kills the primary and injects faults at one step of the failover. A step lasts about 100 ms, so faults at
+// random times rarely hit one.
+void interrupt_failover(SentinelWorld& world, Random& chance) {
+  using sentinel::FailoverStep;
+  constexpr std::array kSteps{FailoverStep::kWaitStart, FailoverStep::kSelectReplica,
+                              FailoverStep::kSendPromotion, FailoverStep::kWaitPromotion,
+                              FailoverStep::kReconfigureReplicas};
+  world.kill(world.primary());
+  const auto leader = world.run_until_step(kSteps[chance.below(kSteps.size())], seconds{5});
+  if (!leader) return;
+  const auto* selected = world.shard(*leader).promoted.get();
+  const std::size_t replica =
+      selected != nullptr ? world.machine_of(*selected) : chance.below(world.servers());
+  do {
+    world.run_for(milliseconds(chance.below(5)));
+    switch (chance.below(5)) {
+      case 0: world.pause(chance.one_in(2) ? *leader : replica, milliseconds(chance.below(8000))); break;
+      case 1: world.cut(*leader, replica, true); break;
+      case 2:
+        world.kill(replica);
+        world.start(replica, chance.one_in(2) ? Server::Left::kNothing : Server::Left::kAll);
+        break;
+      case 3:
+        for (std::size_t i = world.servers(); i < world.machines(); ++i) {
+          if (chance.one_in(2)) continue;
+          world.kill(i);
+          world.start(i);
+        }
+        break;
+      default:
+        for (std::size_t i = 0; i < world.machines(); ++i) {
+          if (i == *leader || i == replica) continue;
+          world.cut(*leader, i, true);
+          world.cut(replica, i, true);
+        }
+        break;
+    }
+  } while (chance.one_in(3));
+}
+
+}  // namespace
+
+SentinelRun summarize(SentinelWorld& world, std::optional<std::string> broken) {
+  std::string last_lines = broken ? world.last_lines() : "";
+  return {world.failovers(), world.checker().exceptions(), std::move(broken), std::move(last_lines)};
+}
 
 SentinelRun run_sentinels(std::uint64_t seed) {
   Random chance(seed);
@@ -12,9 +64,9 @@ SentinelRun run_sentinels(std::uint64_t seed) {
                              .quorum = static_cast<unsigned>(1 + chance.below(sentinels))});
   world.run_for(seconds{15});
   world.let_crash(chance.one_in(2) ? 5000 : 0);
-  for (int round = 0; round < 12 && world.broken().empty(); ++round) {
+  for (int round = 0; round < 14 && world.broken().empty(); ++round) {
     const std::size_t one = chance.below(world.machines());
-    switch (chance.below(7)) {
+    switch (chance.below(8)) {
       case 0:
         if (world.runs(world.primary())) world.kill(world.primary());
         break;
@@ -27,6 +79,7 @@ SentinelRun run_sentinels(std::uint64_t seed) {
                         seconds{static_cast<std::int64_t>(chance.below(200'000)) - 100'000});
         break;
       case 4: world.announce(chance.below(world.servers()), chance.one_in(2)); break;
+      case 5: interrupt_failover(world, chance); break;
       default: world.cut(one, chance.below(world.machines()), true); break;
     }
     world.run_for(milliseconds(chance.below(20'000)));
@@ -42,18 +95,15 @@ SentinelRun run_sentinels(std::uint64_t seed) {
   for (std::size_t i = 0; i < world.machines(); ++i) {
     if (!world.runs(i)) world.start(i);
   }
-  SentinelRun run;
-  run.broken = world.run_until_agreed(seconds{300});
-  // Two that clients were sent to, and nobody knows how that came about.
-  if (run.broken && world.broken().empty() && world.decide_what_is_left()) {
-    run.is_undecided = true;
-    run.broken = world.run_until_agreed(seconds{300});
+  auto broken = world.run_until_agreed(seconds{300});
+  for (std::size_t server = 0; broken && server < world.servers(); ++server) {
+    if (server == world.primary() || !world.server(server).is_primary() || !world.broken().empty()) continue;
+    // The operator follows DOCTOR's advice.
+    world.checker().on_second_primary(server);
+    world.decide(server, world.primary());
+    broken = world.run_until_agreed(seconds{300});
   }
-  run.failovers = world.failovers();
-  run.led_at_once = world.led_at_once();
-  run.empty_heirs = world.empty_heirs();
-  if (run.broken) run.last_lines = world.last_lines();
-  return run;
+  return summarize(world, std::move(broken));
 }
 
 }  // namespace skein::sim

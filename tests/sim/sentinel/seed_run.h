@@ -5,16 +5,18 @@
 #include <optional>
 #include <string>
 
+#include "failover_checker.h"
+
 namespace skein::sim {
 
 struct SentinelRun {
   std::uint64_t failovers = 0;
-  std::uint64_t led_at_once = 0;
-  std::uint64_t empty_heirs = 0;
-  bool is_undecided = false;          // a person had to choose between two primaries
+  ExceptionCounts exceptions;
   std::optional<std::string> broken;  // the rule, or what they do not agree about
   std::string last_lines;             // of all, then
 };
+// Collects the results of a finished run. `broken` is the result of run_until_agreed().
+[[nodiscard]] SentinelRun summarize(SentinelWorld& world, std::optional<std::string> broken);
 [[nodiscard]] SentinelRun run_sentinels(std::uint64_t seed);
 
 }  // namespace skein::sim

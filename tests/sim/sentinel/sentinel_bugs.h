@@ -4,15 +4,22 @@
 namespace skein::sim {
 
 struct SentinelBugs {
-  bool vote_twice = false;               // in one epoch
-  bool elect_without_majority = false;   // leads with its own vote
-  bool ignore_others = false;            // never takes over what another Sentinel has decided
-  bool keep_config_epoch = false;        // a failover looks no newer than what was before
-  bool leave_strays = false;             // replicas of another primary stay there
-  bool count_twice = false;              // a server with two addresses
-  bool never_recover = false;            // a primary that has come back still counts as down
-  bool undo_promotions_by_hand = false;  // as redis-sentinel does
-  bool overwrite_the_returning = false;  // a primary is made a replica although it was written to
+  bool vote_twice = false;                 // in one epoch
+  bool elect_without_majority = false;     // leads with its own vote
+  bool ignore_others = false;              // never takes over what another Sentinel has decided
+  bool keep_config_epoch = false;          // a failover looks no newer than what was before
+  bool leave_strays = false;               // replicas of another primary stay there
+  bool count_twice = false;                // a server with two addresses
+  bool never_recover = false;              // a primary that has come back still counts as down
+  bool undo_promotions_by_hand = false;    // as redis-sentinel does
+  bool overwrite_the_returning = false;    // a primary is made a replica although it was written to
+  bool promote_after_tilt = false;         // a leader uses votes from before a stall
+  bool keep_selection = false;             // a replica is promoted although it restarted
+  bool vote_for_second_candidate = false;  // right after voting for the first
+  bool vote_for_itself_too = false;        // right after voting for another candidate
+  bool trust_any_sync = false;             // a sync from any server counts as having the data
+  bool compare_after_pause = false;        // INFO replies are used after CLIENT PAUSE expired
+  bool keep_replaced_primary = false;      // a replaced primary counts as manually promoted
 };
 
 inline SentinelBugs sentinel_bugs;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "by_hand_run.h"
+#include "failover_scenarios.h"
 #include "seed_run.h"
 #include "sentinel_bugs.h"
 
@@ -13,13 +14,13 @@ namespace {
 
 constexpr std::uint64_t kMostSeeds = 400;
 
-bool is_broken_by_faults(std::uint64_t seed) { return run_sentinels(seed).broken.has_value(); }
-bool is_broken_by_hand(std::uint64_t seed) { return run_promotion_by_hand(seed).broken.has_value(); }
+SentinelRun run_by_hand(std::uint64_t seed) { return run_promotion_by_hand(seed); }
 
 struct Planted {
   const char* name;
   bool SentinelBugs::*bug;
-  bool (*is_broken)(std::uint64_t seed) = is_broken_by_faults;
+  SentinelRun (*run)(std::uint64_t seed) = run_sentinels;
+  const char* violation = "";  // part of the message of the check that must catch the bug
 };
 
 class SentinelBug : public testing::TestWithParam<Planted> {};
@@ -28,28 +29,40 @@ TEST_P(SentinelBug, IsFound) {
   std::uint64_t seed = 1;
   for (; seed <= kMostSeeds; ++seed) {
     sentinel_bugs.*GetParam().bug = true;
-    const bool is_broken = GetParam().is_broken(seed);
+    const auto broken = GetParam().run(seed).broken;
     sentinel_bugs = {};
-    if (is_broken) break;
+    if (broken && broken->find(GetParam().violation) != std::string::npos) break;
   }
   ASSERT_LE(seed, kMostSeeds) << "nobody has noticed";
-  EXPECT_FALSE(GetParam().is_broken(seed)) << "seed " << seed << " is broken without it, too";
+  EXPECT_FALSE(GetParam().run(seed).broken) << "seed " << seed << " is broken without it, too";
 }
 
-INSTANTIATE_TEST_SUITE_P(All, SentinelBug,
-                         testing::Values(Planted{"vote_twice", &SentinelBugs::vote_twice},
-                                         Planted{"elect_without_majority",
-                                                 &SentinelBugs::elect_without_majority},
-                                         Planted{"ignore_others", &SentinelBugs::ignore_others},
-                                         Planted{"keep_config_epoch", &SentinelBugs::keep_config_epoch},
-                                         Planted{"leave_strays", &SentinelBugs::leave_strays},
-                                         Planted{"count_twice", &SentinelBugs::count_twice},
-                                         Planted{"never_recover", &SentinelBugs::never_recover},
-                                         Planted{"undo_promotions_by_hand",
-                                                 &SentinelBugs::undo_promotions_by_hand, is_broken_by_hand},
-                                         Planted{"overwrite_the_returning",
-                                                 &SentinelBugs::overwrite_the_returning, is_broken_by_hand}),
-                         [](const auto& test) { return std::string(test.param.name); });
+INSTANTIATE_TEST_SUITE_P(
+    All, SentinelBug,
+    testing::Values(Planted{"vote_twice", &SentinelBugs::vote_twice},
+                    Planted{"elect_without_majority", &SentinelBugs::elect_without_majority},
+                    Planted{"ignore_others", &SentinelBugs::ignore_others},
+                    Planted{"keep_config_epoch", &SentinelBugs::keep_config_epoch},
+                    Planted{"leave_strays", &SentinelBugs::leave_strays},
+                    Planted{"count_twice", &SentinelBugs::count_twice},
+                    Planted{"never_recover", &SentinelBugs::never_recover},
+                    Planted{"undo_promotions_by_hand", &SentinelBugs::undo_promotions_by_hand, run_by_hand},
+                    Planted{"overwrite_the_returning", &SentinelBugs::overwrite_the_returning, run_by_hand},
+                    Planted{"promote_after_tilt", &SentinelBugs::promote_after_tilt, run_stalled_leader,
+                            "expired election"},
+                    Planted{"keep_selection", &SentinelBugs::keep_selection, run_selected_replica_restart,
+                            "empty replica promoted"},
+                    Planted{"vote_for_second_candidate", &SentinelBugs::vote_for_second_candidate,
+                            run_second_candidate, "two leaders at once"},
+                    Planted{"vote_for_itself_too", &SentinelBugs::vote_for_itself_too, run_voter_as_candidate,
+                            "two leaders at once"},
+                    Planted{"trust_any_sync", &SentinelBugs::trust_any_sync,
+                            run_sync_from_empty_former_primary, "no wait for the data"},
+                    Planted{"compare_after_pause", &SentinelBugs::compare_after_pause, run_stalled_comparison,
+                            "lacks some of its writes"},
+                    Planted{"keep_replaced_primary", &SentinelBugs::keep_replaced_primary, run_sentinels,
+                            "two primaries remain"}),
+    [](const auto& test) { return std::string(test.param.name); });
 
 }  // namespace
 

@@ -5,7 +5,10 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include <fmt/format.h>
+
 #include "by_hand_run.h"
+#include "failover_scenarios.h"
 #include "seed_run.h"
 #include "world.h"
 
@@ -24,6 +27,79 @@ constexpr std::uint64_t kByHandSeeds = 300;
 std::uint64_t number_from(const char* name, std::uint64_t otherwise) {
   const char* const text = std::getenv(name);
   return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
+}
+
+// Fails the test for each broken run, and adds up how often the documented exceptions applied.
+struct RunTotals {
+  void add(std::uint64_t seed, const SentinelRun& run) {
+    EXPECT_FALSE(run.broken) << "seed " << seed << ": " << *run.broken << "\n" << run.last_lines;
+    ++seeds;
+    failovers += run.failovers;
+    for (const auto& [name, count] : run.exceptions) exceptions[name] += count;
+  }
+  void print() const {
+    fmt::print("{} failovers in {} seeds; exceptions applied:{}\n", failovers, seeds,
+               exceptions.empty() ? " none" : "");
+    for (const auto& [name, count] : exceptions) fmt::print("  {}: {}\n", name, count);
+  }
+
+  std::uint64_t seeds = 0;
+  std::uint64_t failovers = 0;
+  ExceptionCounts exceptions;
+};
+
+void expect_scenario_passes(SentinelRun (*scenario)(std::uint64_t), std::uint64_t seeds = 10) {
+  RunTotals totals;
+  for (std::uint64_t seed = 0; seed < seeds && !testing::Test::HasFailure(); ++seed)
+    totals.add(seed, scenario(seed));
+  totals.print();
+}
+
+TEST(Sentinels, AbandonAnElectionAfterAStall) { expect_scenario_passes(run_stalled_leader); }
+
+TEST(Sentinels, RetryAnAbandonedElectionWhenTiltEnds) {
+  using enum sentinel::FailoverStep;
+  for (const auto step : {kWaitStart, kSelectReplica, kSendPromotion}) {
+    SentinelWorld world(1, {.quorum = 3, .failover_timeout = seconds{180}});
+    world.run_for(seconds{20});
+    world.kill(0);
+    const auto leader = world.run_until_step(step, seconds{120});
+    ASSERT_TRUE(leader);
+    world.pause(*leader, seconds{3});
+    world.run_for(seconds{36});
+    EXPECT_EQ(world.broken(), "");
+    EXPECT_EQ(world.failovers(), 1U) << world.last_lines();
+  }
+}
+
+TEST(Sentinels, SelectAgainWhenTheSelectedReplicaRestarts) {
+  expect_scenario_passes(run_selected_replica_restart);
+}
+
+TEST(Sentinels, PromoteTheOnlyReplicaWhenItReconnects) {
+  SentinelWorld world(1, {.servers = 2});
+  world.run_for(seconds{20});
+  world.kill(0);
+  ASSERT_TRUE(world.run_until_step(sentinel::FailoverStep::kSendPromotion, seconds{120}));
+  world.kill(1);
+  world.run_for(milliseconds{500});
+  world.start(1);
+  world.run_for(seconds{2});
+  EXPECT_EQ(world.primary(), 1U) << world.last_lines();
+}
+
+TEST(Sentinels, WaitForTheDataWhenAReplicaSyncedFromAnEmptyServer) {
+  expect_scenario_passes(run_sync_from_empty_former_primary);
+}
+
+TEST(Sentinels, RefuseASecondCandidateAfterVoting) { expect_scenario_passes(run_second_candidate); }
+
+TEST(Sentinels, DoNotVoteForThemselvesAfterVotingForAnother) {
+  expect_scenario_passes(run_voter_as_candidate);
+}
+
+TEST(Sentinels, DiscardAComparisonThatOutlastedClientPause) {
+  expect_scenario_passes(run_stalled_comparison);
 }
 
 TEST(Sentinels, ReplaceAPrimaryThatHasEnded) {
@@ -55,25 +131,7 @@ TEST(Sentinels, ReplaceAHeirThatEndsAtOnce) {
 
 // An attempt that promoted nobody is no reason to leave the next failure alone for minutes, whoever led it.
 TEST(Sentinels, ReplaceAPrimarySoonAfterABlip) {
-  std::string late;
-  std::size_t times_late = 0;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    for (const std::size_t lost : {2U, 3U, 4U}) {  // a Sentinel that fails with the primary
-      SentinelWorld world(seed, {.servers = 2, .failover_timeout = seconds{180}});
-      world.run_for(seconds{30});
-      for (const std::size_t server : {0U, 1U}) world.pause(server, seconds{5});
-      world.run_for(seconds{30});
-      ASSERT_EQ(world.failovers(), 0U) << world.last_lines();
-      world.kill(0);
-      world.kill(lost);
-      world.run_for(seconds{8});
-      if (world.failovers() == 1) continue;
-      ++times_late;
-      late = world.last_lines();
-    }
-  }
-  // The two that are left may ask each other for votes in the same moment: neither gets one then.
-  EXPECT_LE(times_late, 6U) << late;
+  expect_scenario_passes(run_failure_after_aborted_attempt, 60);
 }
 
 TEST(Sentinels, PromoteAReplicaThatComesBackLater) {
@@ -309,28 +367,11 @@ TEST(Sentinels, SayWhatIsWrong) {
 TEST(Sentinels, ComeToOneViewAfterFaults) {
   const std::uint64_t first = number_from("SKEIN_SIM_FIRST_SEED", 1);
   const std::uint64_t count = number_from("SKEIN_SIM_SEEDS", 0);
-  std::uint64_t failovers = 0;
-  std::uint64_t seeds = 0;
-  std::uint64_t undecided = 0;
-  std::uint64_t led_at_once = 0;
-  std::uint64_t empty_heirs = 0;
-  while (count == 0 ? failovers < kFailovers : seeds < count) {
-    const SentinelRun run = run_sentinels(first + seeds);
-    ASSERT_FALSE(run.broken) << "seed " << first + seeds << ": " << *run.broken << "\n" << run.last_lines;
-    failovers += run.failovers;
-    undecided += run.is_undecided ? 1 : 0;
-    led_at_once += run.led_at_once;
-    empty_heirs += run.empty_heirs;
-    ++seeds;
-  }
-  std::printf(
-      "%llu failovers in %llu seeds, %llu times two led at once, %llu empty heirs, %llu decided by a person\n",
-      static_cast<unsigned long long>(failovers), static_cast<unsigned long long>(seeds),
-      static_cast<unsigned long long>(led_at_once), static_cast<unsigned long long>(empty_heirs),
-      static_cast<unsigned long long>(undecided));
-  EXPECT_LE(led_at_once, 1 + failovers / 100);
-  EXPECT_LE(empty_heirs, failovers / 100);
-  EXPECT_LE(undecided, seeds / 100) << "nobody has promoted a server by hand";
+  RunTotals totals;
+  for (std::uint64_t seed = first;
+       count == 0 ? totals.failovers < kFailovers && !HasFailure() : totals.seeds < count; ++seed)
+    totals.add(seed, run_sentinels(seed));
+  totals.print();
 }
 
 TEST(Sentinels, LeaveBothAsTheyAreWhereWritersCannotBePaused) {
@@ -360,9 +401,10 @@ TEST(Sentinels, KeepWhatWasWrittenAfterAPromotionByHand) {
   std::uint64_t promoted = 0;
   std::uint64_t undecided = 0;
   std::uint64_t kept = 0;
+  RunTotals totals;
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     const ByHandRun run = run_promotion_by_hand(seed);
-    ASSERT_FALSE(run.broken) << "seed " << seed << ": " << *run.broken << "\n" << run.last_lines;
+    totals.add(seed, run);
     promoted += run.is_promoted ? 1 : 0;
     undecided += run.is_undecided ? 1 : 0;
     kept += run.is_kept && !run.is_undecided ? 1 : 0;
@@ -370,6 +412,7 @@ TEST(Sentinels, KeepWhatWasWrittenAfterAPromotionByHand) {
   std::printf("%llu promotions by hand: %llu kept by Sentinels, %llu decided by a person\n",
               static_cast<unsigned long long>(promoted), static_cast<unsigned long long>(kept),
               static_cast<unsigned long long>(undecided));
+  totals.print();
   if (count < 100) return;
   EXPECT_GT(kept, count / 20);
   EXPECT_GT(undecided, count / 20);

@@ -59,6 +59,7 @@ class Server {
   bool is_loading = false;    // it answers, and does not say what data it has
   bool may_be_paused = true;  // by CLIENT PAUSE
 
+  [[nodiscard]] bool has_synced() const { return was_linked_; }
   [[nodiscard]] const DataSet& data() const { return data_; }
   // FAILOVER has waited until the heir had everything.
   void take_over_from(const Server& primary);

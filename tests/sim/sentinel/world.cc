@@ -8,12 +8,13 @@
 namespace skein::sim {
 
 using sentinel::Channel;
+using namespace std::string_view_literals;
 
 namespace {
 
 constexpr int kServerPort = 6379;
 constexpr int kSentinelPort = 26379;
-constexpr std::size_t kLinesKept = 200;
+constexpr std::size_t kLinesKept = 1000;
 constexpr milliseconds kHeldBack{200};
 constexpr std::size_t kPerson = 0;  // as a client of servers
 
@@ -25,10 +26,17 @@ SentinelWorld::SentinelWorld(std::uint64_t seed, Size size)
     : random_(seed),
       lives_(size.servers + size.sentinels),
       paused_until_(size.servers + size.sentinels),
-      back_since_(size.servers + size.sentinels) {
+      started_at_(size.servers + size.sentinels),
+      cut_until_(lives_.size() * lives_.size()),
+      subscribers_(size.servers) {
+  for (std::size_t i = 0; i < lives_.size(); ++i) {
+    ips_.push_back(i < size.servers ? fmt::format("10.0.0.{}", i + 1)
+                                    : fmt::format("10.0.1.{}", i - size.servers + 1));
+    other_ips_.push_back(fmt::format("10.0.2.{}", i + 1));
+  }
   queue_.advance_to(WorldTime{seconds{1000}});
   for (std::size_t i = 0; i < size.servers; ++i) {
-    auto& server = *servers_.emplace_back(std::make_unique<Server>(fmt::format("10.0.0.{}", i + 1), random_));
+    auto& server = *servers_.emplace_back(std::make_unique<Server>(ip(i), random_));
     server.on_published = [this, i](const std::string& text) { publish(i, text); };
     server.on_told_to_follow = [this, i](const std::string& primary) { check_order(i, primary); };
     if (i > 0) {
@@ -52,41 +60,40 @@ Now SentinelWorld::now_of(const Watcher& watcher) const {
   return {MonoTime{since}, {std::chrono::duration_cast<milliseconds>(since + watcher.wall_ahead).count()}};
 }
 
-std::string SentinelWorld::ip(std::size_t machine) const {
-  return is_server(machine) ? servers_[machine]->ip : fmt::format("10.0.1.{}", machine - servers_.size() + 1);
-}
-
-std::string SentinelWorld::other_ip(std::size_t machine) const {
-  return fmt::format("10.0.2.{}", machine + 1);
-}
-
 void SentinelWorld::announce(std::size_t server, bool other) {
-  servers_[server]->announced = other ? other_ip(server) : ip(server);
+  servers_[server]->announced = other ? other_ips_[server] : ip(server);
 }
 
 std::optional<std::size_t> SentinelWorld::machine_at(const std::string& address) const {
   for (std::size_t i = 0; i < machines(); ++i) {
-    if (ip(i) == address || other_ip(i) == address) return i;
+    if (ip(i) == address || other_ips_[i] == address) return i;
   }
   return std::nullopt;
 }
 
 bool SentinelWorld::is_cut(std::size_t a, std::size_t b) const {
-  return cuts_.contains({std::min(a, b), std::max(a, b)});
+  return cut_until_[a * machines() + b] == WorldTime::max();
 }
 
 void SentinelWorld::cut(std::size_t a, std::size_t b, bool is_cut) {
-  const std::pair path{std::min(a, b), std::max(a, b)};
-  if (is_cut) {
-    cuts_.insert(path);
-  } else {
-    cuts_.erase(path);
-  }
+  if (is_cut == this->is_cut(a, b)) return;
+  note(a, (is_cut ? "PARTITIONED FROM " : "RECONNECTED TO ") + ip(b));
+  cut_until_[a * machines() + b] = cut_until_[b * machines() + a] = is_cut ? WorldTime::max() : now();
 }
 
 void SentinelWorld::mend_all() {
-  cuts_.clear();
-  std::fill(back_since_.begin(), back_since_.end(), queue_.now());
+  for (std::size_t a = 0; a < machines(); ++a) {
+    for (std::size_t b = a; b < machines(); ++b) cut(a, b, false);
+  }
+}
+
+WorldTime SentinelWorld::reachable_since(std::size_t from, std::size_t to) const {
+  if (!runs(to)) return now();
+  return std::min(now(), std::max({started_at_[to], paused_until_[to], cut_until_[from * machines() + to]}));
+}
+
+void SentinelWorld::fail(std::string violation) {
+  if (broken_.empty()) broken_ = std::move(violation);
 }
 
 bool SentinelWorld::runs(std::size_t machine) const {
@@ -108,28 +115,30 @@ void SentinelWorld::begin(std::size_t machine) {
   }
   carry_out(machine, one.process->start(kSentinelPort, now_of(one)));
   if (one.process == nullptr) return;
-  queue_.after(milliseconds{1}, [this, machine, life = lives_[machine]] { tick(machine, life); });
+  schedule_tick(machine, now() + milliseconds{1});
+}
+
+void SentinelWorld::schedule_tick(std::size_t machine, WorldTime when) {
+  // std::function stores a closure of 16 bytes without allocating.
+  queue_.at(when, [this, index = static_cast<std::uint32_t>(machine),
+                   life = static_cast<std::uint32_t>(lives_[machine])] { tick(index, life); });
 }
 
 void SentinelWorld::tick(std::size_t machine, std::uint64_t life) {
   if (lives_[machine] != life) return;
-  if (paused_until_[machine] > queue_.now()) {
-    queue_.at(paused_until_[machine], [this, machine, life] { tick(machine, life); });
-    return;
-  }
+  if (paused_until_[machine] > now()) return schedule_tick(machine, paused_until_[machine]);
   Watcher& one = watcher(machine);
   carry_out(machine, one.process->tick(now_of(one)));
   if (lives_[machine] != life) return;
-  queue_.after(one.process->until_next_tick(), [this, machine, life] { tick(machine, life); });
+  schedule_tick(machine, now() + one.process->until_next_tick());
 }
 
 void SentinelWorld::kill(std::size_t machine) {
   if (!runs(machine)) return;
   ++lives_[machine];
-  for (const auto& connection : connections_) {
-    if (connection->from == machine || connection->to == machine) break_connection(connection);
+  for (Connection& connection : connections_) {
+    if (connection.from == machine || connection.to == machine) break_connection(&connection);
   }
-  std::erase_if(connections_, [](const auto& connection) { return connection->is_closed; });
   if (is_server(machine)) {
     servers_[machine]->end();
   } else {
@@ -140,8 +149,8 @@ void SentinelWorld::kill(std::size_t machine) {
 }
 
 void SentinelWorld::start(std::size_t machine, Server::Left left) {
-  note(machine, "STARTED");
-  back_since_[machine] = queue_.now();
+  note(machine, left == Server::Left::kNothing ? "STARTED EMPTY" : "STARTED");
+  started_at_[machine] = queue_.now();
   if (is_server(machine)) {
     servers_[machine]->start(left);
   } else {
@@ -150,13 +159,13 @@ void SentinelWorld::start(std::size_t machine, Server::Left left) {
 }
 
 void SentinelWorld::pause(std::size_t machine, nanoseconds span) {
-  note(machine, "PAUSED");
+  note(machine, fmt::format("PAUSED FOR {} ms", span / milliseconds{1}));
   paused_until_[machine] = queue_.now() + span;
 }
 
 void SentinelWorld::carry_out(std::size_t machine, sentinel::Effects effects) {
   Watcher& one = watcher(machine);
-  for (const sentinel::Effect& effect : effects) {
+  for (sentinel::Effect& effect : effects) {
     if (crash_one_in_ != 0 && random_.one_in(crash_one_in_)) return kill(machine);
     if (const auto* open = std::get_if<sentinel::Open>(&effect)) {
       this->open(machine, *open);
@@ -165,18 +174,20 @@ void SentinelWorld::carry_out(std::size_t machine, sentinel::Effects effects) {
       if (found == one.connections.end()) continue;
       found->second->is_closed = true;
       one.connections.erase(found);
-    } else if (const auto* send = std::get_if<sentinel::Send>(&effect)) {
-      this->send(machine, *send);
+    } else if (auto* send = std::get_if<sentinel::Send>(&effect)) {
+      this->send(machine, std::move(*send));
     } else if (std::holds_alternative<sentinel::Save>(effect)) {
       one.disk = one.process->write_statements();
     } else if (const auto* event = std::get_if<sentinel::Event>(&effect)) {
       check_event(machine, *event);
+    } else if (const auto* say = std::get_if<sentinel::Say>(&effect)) {
+      note(machine, say->text);
     }
   }
 }
 
 void SentinelWorld::open(std::size_t machine, const sentinel::Open& open) {
-  auto connection = std::make_shared<Connection>();
+  Connection* const connection = &connections_.emplace_back();
   connection->from = machine;
   connection->link = open.link;
   connection->channel = open.channel;
@@ -185,13 +196,14 @@ void SentinelWorld::open(std::size_t machine, const sentinel::Open& open) {
   connection->to = to.value_or(machine);
   connection->life_of_to = lives_[connection->to];
   watcher(machine).connections[{open.link, open.channel}] = connection;
-  connections_.push_back(connection);
+  if (open.channel == Channel::kMessages && is_server(connection->to))
+    subscribers_[connection->to].push_back(connection);
   const bool is_right = to && open.to.port == (is_server(*to) ? kServerPort : kSentinelPort);
   // Refused: the other machine says that nobody listens.
-  if (!is_right || !runs(*to)) travel(connection, 1, [this, connection] { break_connection(connection); });
+  if (!is_right || !runs(*to)) travel(connection->replies, {});
 }
 
-void SentinelWorld::break_connection(const std::shared_ptr<Connection>& connection) {
+void SentinelWorld::break_connection(Connection* connection) {
   if (connection->is_closed) return;
   connection->is_closed = true;
   queue_.after(milliseconds{1}, [this, connection] {
@@ -204,34 +216,45 @@ void SentinelWorld::break_connection(const std::shared_ptr<Connection>& connecti
   });
 }
 
-void SentinelWorld::travel(const std::shared_ptr<Connection>& connection, int side,
-                           std::function<void()> arrive) {
-  WorldTime& last = connection->last_arrival[side];
-  last = std::max(last, queue_.now() + draw_between(random_, microseconds{100}, milliseconds{3}));
-  const auto try_it = [this, connection, side, arrive = std::move(arrive)](const auto& again) -> void {
-    if (connection->is_closed) return;
-    const std::size_t end = side == 0 ? connection->to : connection->from;
-    const WorldTime awake = paused_until_[end];
-    if (!is_cut(connection->from, connection->to) && awake <= queue_.now()) return arrive();
-    // What comes behind it must not overtake it.
-    const WorldTime next = std::max(awake, queue_.now() + kHeldBack);
-    connection->last_arrival[side] = std::max(connection->last_arrival[side], next);
-    queue_.at(next, [again] { again(again); });
-  };
-  queue_.at(last, [try_it] { try_it(try_it); });
+void SentinelWorld::travel(Pipe& pipe, Pipe::Message message) {
+  message.due = now() + draw_between(random_, microseconds{100}, milliseconds{3});
+  if (pipe.messages.empty()) queue_.at(message.due, [this, &pipe] { deliver(pipe); });
+  pipe.messages.push_back(std::move(message));
 }
 
-void SentinelWorld::send(std::size_t machine, const sentinel::Send& send) {
+void SentinelWorld::deliver(Pipe& pipe) {
+  Connection& connection = *pipe.connection;
+  const WorldTime awake = paused_until_[&pipe == &connection.requests ? connection.to : connection.from];
+  const bool is_blocked = awake > now() || is_cut(connection.from, connection.to);
+  while (!connection.is_closed && pipe.delivered < pipe.messages.size()) {
+    const WorldTime due = is_blocked ? std::max(awake, now() + kHeldBack) : pipe.messages[pipe.delivered].due;
+    if (due > now()) return queue_.at(due, [this, &pipe] { deliver(pipe); });
+    Pipe::Message message = std::move(pipe.messages[pipe.delivered++]);
+    if (message.reply != nullptr) {
+      Watcher& one = watcher(connection.from);
+      carry_out(connection.from,
+                one.process->on_reply(connection.link, connection.channel, *message.reply, now_of(one)));
+    } else if (!message.request.empty()) {
+      arrive(&connection, std::move(message.request));
+    } else {
+      break_connection(&connection);
+    }
+  }
+  pipe.messages.clear();
+  pipe.delivered = 0;
+}
+
+void SentinelWorld::send(std::size_t machine, sentinel::Send send) {
   const auto found = watcher(machine).connections.find({send.link, send.channel});
-  if (found == watcher(machine).connections.end()) return;
-  travel(found->second, 0,
-         [this, connection = found->second, words = send.words] { arrive(connection, words); });
+  if (found == watcher(machine).connections.end() || found->second->is_closed) return;
+  if (send.words[0] == "SLAVEOF"sv && send.words[1] == "NO")
+    checker_.on_promotion(machine, found->second->to);
+  travel(found->second->requests, {.request = std::move(send.words)});
 }
 
-void SentinelWorld::arrive(const std::shared_ptr<Connection>& connection, const Words& sent) {
+void SentinelWorld::arrive(Connection* connection, Words words) {
   const std::size_t to = connection->to;
   if (lives_[to] != connection->life_of_to || !runs(to)) return break_connection(connection);
-  Words words = sent;
   for (std::string& word : words) {
     if (const std::size_t at = word.find(sentinel::kOwnIp); at != std::string::npos)
       word.replace(at, std::string_view(sentinel::kOwnIp).size(), ip(connection->from));
@@ -239,19 +262,13 @@ void SentinelWorld::arrive(const std::shared_ptr<Connection>& connection, const 
   if (connection->channel == Channel::kMessages) return;  // it only listens
   if (is_server(to) && words[0] == "SLAVEOF" && machine_at(words[1]) == to)
     broken_ = fmt::format("{} is told to follow itself at {}", ip(to), words[1]);
-  if (is_server(to) && words[0] == "SLAVEOF" && words[1] == "NO") check_heir(connection->from, to);
   if (is_server(to))
     return reply(connection, servers_[to]->answer(words, connection->link.value * 100 + connection->from));
   if (auto answer = answer_as_sentinel(to, words)) reply(connection, std::move(*answer));
 }
 
-void SentinelWorld::reply(const std::shared_ptr<Connection>& connection, Reply reply) {
-  travel(connection, 1, [this, connection, reply = std::move(reply)] {
-    if (lives_[connection->from] != connection->life_of_from) return;
-    Watcher& one = watcher(connection->from);
-    carry_out(connection->from,
-              one.process->on_reply(connection->link, connection->channel, reply, now_of(one)));
-  });
+void SentinelWorld::reply(Connection* connection, Reply reply) {
+  travel(connection->replies, {.reply = std::make_shared<const Reply>(std::move(reply))});
 }
 
 std::optional<Reply> SentinelWorld::answer_as_sentinel(std::size_t machine, const Words& words) {
@@ -305,14 +322,19 @@ void SentinelWorld::publish(std::size_t server, const std::string& text) {
   const auto part = [](std::string word) {
     return Reply{.kind = Reply::Kind::kText, .text = std::move(word), .number = 0, .parts = {}};
   };
-  for (const auto& connection : std::vector(connections_)) {
-    if (connection->to != server || connection->channel != Channel::kMessages || connection->is_closed)
-      continue;
-    reply(connection, {.kind = Reply::Kind::kList,
-                       .text = {},
-                       .number = 0,
-                       .parts = {part("message"), part("__sentinel__:hello"), part(text)}});
-  }
+  const auto message = std::make_shared<Reply>();
+  message->kind = Reply::Kind::kList;
+  message->parts.reserve(3);
+  for (const std::string_view word : {"message"sv, "__sentinel__:hello"sv, std::string_view(text)})
+    message->parts.push_back(part(std::string(word)));
+  std::erase_if(subscribers_[server], [](const Connection* connection) { return connection->is_closed; });
+  for (Connection* connection : subscribers_[server]) travel(connection->replies, {.reply = message});
+}
+
+void SentinelWorld::raise_epoch(std::size_t machine, std::uint64_t epoch) {
+  const sentinel::Instance& peer = *shard(machine).sentinels.front();
+  greet(machine - servers(), fmt::format("{},{},{},{},mymaster,{},{},0", peer.address.ip, kSentinelPort,
+                                         peer.run_id, epoch, ip(0), kServerPort));
 }
 
 bool SentinelWorld::fail_over(std::size_t sentinel) {
@@ -364,6 +386,7 @@ void SentinelWorld::copy_data() {
 }
 
 void SentinelWorld::note(std::size_t machine, const std::string& line) {
+  if (!broken_.empty()) return;
   lines_.push_back(fmt::format("{:10.3f} {} {}",
                                std::chrono::duration<double>(queue_.now().time_since_epoch()).count(),
                                ip(machine), line));
@@ -374,20 +397,7 @@ std::string SentinelWorld::last_lines() const { return fmt::format("{}\n", fmt::
 
 void SentinelWorld::check_event(std::size_t machine, const sentinel::Event& event) {
   note(machine, event.type + " " + event.text);
-  if (event.type == "+elected-leader") {
-    const auto* shard = watcher(machine).process->find("mymaster");
-    const auto [leader, is_first] = leaders_.emplace(fmt::format("{}", shard->failover_epoch.value), machine);
-    if (!is_first && leader->second != machine)
-      broken_ = fmt::format("two lead in epoch {}", shard->failover_epoch.value);
-    const auto leads = [&](const Watcher& one) {
-      if (one.process == nullptr || &one == &watcher(machine)) return false;
-      const auto& its = *one.process->shards()[0];
-      return !its.is_forced && its.step > sentinel::FailoverStep::kWaitStart &&
-             its.step < sentinel::FailoverStep::kReconfigureReplicas;
-    };
-    // Who was told by a person takes no votes.
-    if (!shard->is_forced && std::any_of(watchers_.begin(), watchers_.end(), leads)) ++led_at_once_;
-  }
+  checker_.on_event(machine, event);
   if (event.type != "+promoted-slave") return;
   ++failovers_;
   std::erase_if(by_hand_, [&](std::size_t server) {
@@ -451,10 +461,29 @@ void SentinelWorld::check_order(std::size_t server, const std::string& primary) 
 }
 
 void SentinelWorld::run_for(nanoseconds span) {
-  const WorldTime end = queue_.now() + span;
-  while (queue_.next_at() <= end && broken_.empty()) queue_.step();
+  run_until([] { return false; }, span);
+}
+
+bool SentinelWorld::run_until(const std::function<bool()>& condition, nanoseconds most) {
+  const WorldTime end = now() + most;
+  while (queue_.next_at() <= end && broken_.empty()) {
+    queue_.step();
+    if (condition()) return true;
+  }
   queue_.advance_to(end);
-  std::erase_if(connections_, [](const auto& connection) { return connection->is_closed; });
+  return false;
+}
+
+std::optional<std::size_t> SentinelWorld::run_until_step(sentinel::FailoverStep step, nanoseconds most) {
+  std::optional<std::size_t> found;
+  const auto is_reached = [&] {
+    for (std::size_t i = servers(); i < machines() && !found; ++i) {
+      if (runs(i) && shard(i).step == step) found = i;
+    }
+    return found.has_value();
+  };
+  run_until(is_reached, most);
+  return found;
 }
 
 std::string SentinelWorld::primary_shown() const {
@@ -465,20 +494,6 @@ std::string SentinelWorld::primary_shown() const {
   const auto most = std::max_element(shown.begin(), shown.end(),
                                      [](const auto& a, const auto& b) { return a.second < b.second; });
   return most == shown.end() ? ip(0) : most->first;
-}
-
-void SentinelWorld::check_heir(std::size_t sentinel, std::size_t server) {
-  if (!servers_[server]->data().is_empty()) return;
-  for (std::size_t i = 0; i < servers_.size(); ++i) {
-    const Server& other = *servers_[i];
-    const WorldTime back_since = std::max(back_since_[i], paused_until_[i]);
-    // A Sentinel calls those who did not answer once a second.
-    const bool is_known = !is_cut(sentinel, i) && back_since + seconds{3} < queue_.now();
-    if (!other.runs || other.data().is_empty() || !is_known) continue;
-    ++empty_heirs_;
-    note(sentinel, fmt::format("PROMOTES {} WITHOUT DATA, and {} has some", ip(server), ip(i)));
-    return;
-  }
 }
 
 std::size_t SentinelWorld::primary() const { return machine_at(primary_shown()).value_or(0); }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include <skein/sentinel/doctor.h>
 #include <skein/sentinel/sentinel.h>
 
+#include "failover_checker.h"
 #include "machines/event_queue.h"
 #include "server.h"
 
@@ -31,6 +33,12 @@ class SentinelWorld {
   SentinelWorld(std::uint64_t seed, Size size);
 
   void run_for(nanoseconds span);
+  // Stops right after the event that makes `condition` true. Returns false if none does within `most`.
+  bool run_until(const std::function<bool()>& condition, nanoseconds most);
+  // Runs until a Sentinel is at `step`, and returns its machine.
+  std::optional<std::size_t> run_until_step(sentinel::FailoverStep step, nanoseconds most);
+  // Records a violation and stops the simulation. Only the first one is kept.
+  void fail(std::string violation);
   // Until all who run agree on one primary that all servers copy from. Why not, when the time is over.
   [[nodiscard]] std::optional<std::string> run_until_agreed(nanoseconds most);
 
@@ -46,6 +54,8 @@ class SentinelWorld {
   [[nodiscard]] bool fail_over(std::size_t sentinel);
   // A hello comes to one of them, from whoever it says.
   void greet(std::size_t sentinel, const std::string& hello);
+  // Raises a Sentinel's current epoch, as the failover of another monitored primary would.
+  void raise_epoch(std::size_t machine, std::uint64_t epoch);
   void pause(std::size_t machine, nanoseconds span);
   void cut(std::size_t a, std::size_t b, bool is_cut);
   void mend_all();
@@ -64,10 +74,23 @@ class SentinelWorld {
   [[nodiscard]] Random& random() { return random_; }
   [[nodiscard]] const std::string& broken() const { return broken_; }
   [[nodiscard]] std::uint64_t failovers() const { return failovers_; }
-  // Elections that were won while another Sentinel, which was cut off, say, was about to promote somebody.
-  [[nodiscard]] std::uint64_t led_at_once() const { return led_at_once_; }
-  // Replicas that a Sentinel has promoted without data while another that it reached had some.
-  [[nodiscard]] std::uint64_t empty_heirs() const { return empty_heirs_; }
+  [[nodiscard]] FailoverChecker& checker() { return checker_; }
+  [[nodiscard]] WorldTime now() const { return queue_.now(); }
+  [[nodiscard]] WorldTime started_at(std::size_t machine) const { return started_at_[machine]; }
+  [[nodiscard]] WorldTime paused_until(std::size_t machine) const { return paused_until_[machine]; }
+  // Returns when `to` was last stopped, paused or partitioned from `from`; now() if it still is.
+  [[nodiscard]] WorldTime reachable_since(std::size_t from, std::size_t to) const;
+  [[nodiscard]] const std::string& ip(std::size_t machine) const { return ips_[machine]; }
+  [[nodiscard]] std::size_t machine_of(const sentinel::Instance& instance) const {
+    return machine_at(instance.address.ip).value();
+  }
+  // These two require a running Sentinel on `machine`.
+  [[nodiscard]] const sentinel::Sentinel& process(std::size_t machine) const {
+    return *watchers_[machine - servers_.size()].process;
+  }
+  [[nodiscard]] const sentinel::Shard& shard(std::size_t machine) const {
+    return *process(machine).shards()[0];
+  }
   [[nodiscard]] std::string last_lines() const;
   // What a Sentinel's doctor finds, by their names.
   [[nodiscard]] std::vector<std::string> findings(std::size_t sentinel);
@@ -79,6 +102,18 @@ class SentinelWorld {
 
  private:
   using Words = std::vector<std::string>;
+  struct Connection;
+  // One direction of a connection. Messages arrive in order, and only the first has an event in the queue.
+  struct Pipe {
+    struct Message {
+      Words request{};
+      std::shared_ptr<const Reply> reply{};  // A message with neither refuses the connection.
+      WorldTime due{};
+    };
+    Connection* connection = nullptr;
+    std::vector<Message> messages{};
+    std::size_t delivered = 0;
+  };
   struct Connection {
     std::size_t from = 0;  // a Sentinel
     std::size_t to = 0;
@@ -87,7 +122,8 @@ class SentinelWorld {
     std::uint64_t life_of_from = 0;
     std::uint64_t life_of_to = 0;
     bool is_closed = false;
-    WorldTime last_arrival[2]{};
+    Pipe requests{this};
+    Pipe replies{this};
   };
   // A Sentinel's process, its disk and its clock.
   struct Watcher {
@@ -95,35 +131,34 @@ class SentinelWorld {
     std::vector<Words> disk;
     nanoseconds clock_ahead{0};
     nanoseconds wall_ahead{0};
-    std::map<std::pair<sentinel::LinkId, sentinel::Channel>, std::shared_ptr<Connection>> connections;
+    std::map<std::pair<sentinel::LinkId, sentinel::Channel>, Connection*> connections;
   };
 
   [[nodiscard]] Now now_of(const Watcher& watcher) const;
-  [[nodiscard]] std::string ip(std::size_t machine) const;
-  [[nodiscard]] std::string other_ip(std::size_t machine) const;
   [[nodiscard]] std::optional<std::size_t> machine_at(const std::string& address) const;
   [[nodiscard]] Watcher& watcher(std::size_t machine) { return watchers_[machine - servers_.size()]; }
   [[nodiscard]] bool is_server(std::size_t machine) const { return machine < servers_.size(); }
   [[nodiscard]] bool is_cut(std::size_t a, std::size_t b) const;
 
   void begin(std::size_t machine);
+  void schedule_tick(std::size_t machine, WorldTime when);
   void tick(std::size_t machine, std::uint64_t life);
   void carry_out(std::size_t machine, sentinel::Effects effects);
   void open(std::size_t machine, const sentinel::Open& open);
-  void send(std::size_t machine, const sentinel::Send& send);
-  void arrive(const std::shared_ptr<Connection>& connection, const Words& words);
-  void reply(const std::shared_ptr<Connection>& connection, Reply reply);
+  void send(std::size_t machine, sentinel::Send send);
+  void arrive(Connection* connection, Words words);
+  void reply(Connection* connection, Reply reply);
   // Nothing when it ends before it has answered.
   std::optional<Reply> answer_as_sentinel(std::size_t machine, const Words& words);
   [[nodiscard]] Reply facts(const Watcher& one) const;
   void publish(std::size_t server, const std::string& text);
-  // In order, late, and held back by a cut path. `side`: 0 to the other end, 1 back.
-  void travel(const std::shared_ptr<Connection>& connection, int side, std::function<void()> arrive);
-  void break_connection(const std::shared_ptr<Connection>& connection);
+  // Delivers `message` after a random delay. A partition or a paused receiver delays it further.
+  void travel(Pipe& pipe, Pipe::Message message);
+  void deliver(Pipe& pipe);
+  void break_connection(Connection* connection);
   [[nodiscard]] bool has_clients(std::size_t server) const;
   void copy_data();
   void hand_over(Server& primary);
-  void check_heir(std::size_t sentinel, std::size_t server);
   void note(std::size_t machine, const std::string& line);
   void check_order(std::size_t server, const std::string& primary);
   void check_event(std::size_t machine, const sentinel::Event& event);
@@ -135,15 +170,16 @@ class SentinelWorld {
   std::vector<Watcher> watchers_;
   std::vector<std::uint64_t> lives_;
   std::vector<WorldTime> paused_until_;
-  std::vector<WorldTime> back_since_;  // from its last end, or from behind a cut
-  std::set<std::pair<std::size_t, std::size_t>> cuts_;
-  std::vector<std::shared_ptr<Connection>> connections_;
-  std::map<std::string, std::string> votes_;    // "run id epoch" -> whom it wants
-  std::map<std::string, std::size_t> leaders_;  // epoch -> the machine
-  std::set<std::size_t> by_hand_;               // servers, until it is decided who has their place
+  std::vector<WorldTime> started_at_;
+  std::vector<WorldTime> cut_until_;  // by pair of machines; the maximum while they are partitioned
+  std::vector<std::string> ips_;
+  std::vector<std::string> other_ips_;
+  std::deque<Connection> connections_;  // Closed ones stay, because queued events point to them.
+  std::vector<std::vector<Connection*>> subscribers_;  // by server
+  std::map<std::string, std::string> votes_;           // "run id epoch" -> whom it wants
+  std::set<std::size_t> by_hand_;                      // servers, until it is decided who has their place
   std::uint64_t failovers_ = 0;
-  std::uint64_t led_at_once_ = 0;
-  std::uint64_t empty_heirs_ = 0;
+  FailoverChecker checker_{*this};
   std::uint64_t crash_one_in_ = 0;
   std::deque<std::string> lines_;
   std::string broken_;

@@ -1,0 +1,136 @@
+#include "failover_scenarios.h"
+
+#include "world.h"
+
+namespace skein::sim {
+
+using sentinel::FailoverStep;
+
+namespace {
+
+// Returns the first Sentinel that reaches `step`. The limit leaves time for several split votes.
+std::size_t await_step(SentinelWorld& world, FailoverStep step) {
+  const auto leader = world.run_until_step(step, seconds{120});
+  if (!leader) world.fail("no Sentinel reached the step");
+  return leader.value_or(world.servers());
+}
+
+SentinelRun heal_and_finish(SentinelWorld& world) {
+  world.mend_all();
+  return summarize(world, world.run_until_agreed(seconds{120}));
+}
+
+constexpr std::size_t kFirstCandidate = 3;
+constexpr std::size_t kSharedVoter = 4;
+constexpr std::size_t kThirdSentinel = 5;
+
+SentinelRun run_competing_election(std::uint64_t seed, std::size_t second_candidate) {
+  SentinelWorld world(seed, {.quorum = 1});
+  world.run_for(seconds{20});
+  // All three Sentinels become candidates, because no vote request arrives.
+  world.cut(kFirstCandidate, kSharedVoter, true);
+  world.cut(kFirstCandidate, kThirdSentinel, true);
+  world.cut(kSharedVoter, kThirdSentinel, true);
+  world.kill(0);
+  world.run_for(seconds{3});
+  world.raise_epoch(kFirstCandidate, 10);
+  world.cut(kFirstCandidate, kSharedVoter, false);
+  const std::size_t leader = await_step(world, FailoverStep::kWaitPromotion);
+  for (const std::size_t replica : {1U, 2U}) world.cut(leader, replica, true);
+  world.raise_epoch(second_candidate, 20);
+  world.cut(kSharedVoter, kThirdSentinel, false);
+  world.run_for(seconds{10});
+  return heal_and_finish(world);
+}
+
+}  // namespace
+
+SentinelRun run_stalled_leader(std::uint64_t seed) {
+  SentinelWorld world(seed, {});
+  world.server(1).priority = 1;
+  world.run_for(seconds{20});
+  world.kill(0);
+  const std::size_t leader =
+      await_step(world, seed % 2 == 0 ? FailoverStep::kSelectReplica : FailoverStep::kSendPromotion);
+  world.pause(leader, seconds{3});
+  for (std::size_t other = 2; other < world.machines(); ++other) {
+    if (other == leader) continue;
+    world.cut(leader, other, true);
+    world.cut(1, other, true);
+  }
+  world.run_for(seconds{40});
+  if (world.server(1).is_primary()) world.fail("the stalled leader promoted its replica");
+  return heal_and_finish(world);
+}
+
+SentinelRun run_selected_replica_restart(std::uint64_t seed) {
+  SentinelWorld world(seed, {.failover_timeout = seconds{60}});
+  world.server(1).priority = 1;
+  world.run_for(seconds{20});
+  world.kill(0);
+  await_step(world, FailoverStep::kSendPromotion);
+  world.kill(1);
+  world.run_for(seconds{seed % 3});
+  world.start(1, Server::Left::kNothing);
+  world.run_for(seconds{3});
+  if (world.primary() != 2) world.fail("the replica with the data was not promoted");
+  return heal_and_finish(world);
+}
+
+SentinelRun run_sync_from_empty_former_primary(std::uint64_t seed) {
+  SentinelWorld world(seed, {.failover_timeout = seconds{60}});
+  world.run_for(seconds{20});
+  for (const std::size_t server : {0U, 2U}) world.kill(server);
+  await_step(world, FailoverStep::kReconfigureReplicas);
+  world.run_for(seconds{6});
+  world.start(0, Server::Left::kNothing);
+  world.start(2);
+  if (!world.run_until([&] { return world.server(2).data().is_empty(); }, seconds{10}))
+    world.fail("the replica kept its data");
+  world.kill(1);
+  world.run_for(seconds{20});
+  // If the primary stays down, an empty server takes over after failover-timeout.
+  if (seed % 2 == 0) world.start(1);
+  return heal_and_finish(world);
+}
+
+SentinelRun run_second_candidate(std::uint64_t seed) { return run_competing_election(seed, kThirdSentinel); }
+
+SentinelRun run_voter_as_candidate(std::uint64_t seed) { return run_competing_election(seed, kSharedVoter); }
+
+SentinelRun run_failure_after_aborted_attempt(std::uint64_t seed) {
+  // Three consecutive seeds share their timing and lose a different Sentinel, so one loses the leader.
+  SentinelWorld world(seed / 3, {.servers = 2, .failover_timeout = seconds{180}});
+  world.run_for(seconds{30});
+  for (const std::size_t server : {0U, 1U}) world.pause(server, seconds{5});
+  world.run_for(seconds{30});
+  if (world.failovers() != 0) world.fail("a replica that stalled with its primary was promoted");
+  world.kill(0);
+  world.kill(2 + seed % 3);
+  world.run_for(seconds{8});
+  if (world.failovers() != 1) world.checker().on_late_failover();
+  return heal_and_finish(world);
+}
+
+SentinelRun run_stalled_comparison(std::uint64_t seed) {
+  SentinelWorld world(seed, {.servers = 2});
+  world.run_for(seconds{20});
+  for (const std::size_t lost : {0U, 2U, 3U}) world.kill(lost);
+  world.run_for(seconds{10});
+  world.promote_by_hand(1);
+  world.run_for(seconds{5});
+  world.server(0).has_clients = false;
+  for (const std::size_t lost : {0U, 2U, 3U}) world.start(lost);
+  const std::size_t leader = await_step(world, FailoverStep::kTurnPrimary);
+  const auto is_comparing = [&] {
+    return world.shard(leader).handback.phase == sentinel::Handback::Phase::kComparing;
+  };
+  if (!world.run_until(is_comparing, seconds{1})) world.fail("the comparison did not start");
+  world.pause(leader, seconds{3});
+  world.server(0).has_clients = true;
+  world.run_for(seconds{40});
+  if (!world.decide_what_is_left()) world.fail("DOCTOR does not report the two primaries");
+  return heal_and_finish(world);
+}
+
+}  // namespace skein::sim

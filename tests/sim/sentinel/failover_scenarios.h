@@ -1,0 +1,26 @@
+// Failovers that meet a fault at one particular step. The seed varies only the timing. The tests of planted
+// bugs share these scenarios.
+#pragma once
+
+#include <cstdint>
+
+#include "seed_run.h"
+
+namespace skein::sim {
+
+// The leader stalls and is partitioned with one replica. The other Sentinels promote the other replica.
+[[nodiscard]] SentinelRun run_stalled_leader(std::uint64_t seed);
+// The selected replica restarts without its data before the leader has promoted it.
+[[nodiscard]] SentinelRun run_selected_replica_restart(std::uint64_t seed);
+// A replica misses a failover and syncs from the former primary, which is empty. Then the new primary fails.
+[[nodiscard]] SentinelRun run_sync_from_empty_former_primary(std::uint64_t seed);
+// While a leader waits for its replica, a second candidate asks the leader's voter for a vote.
+[[nodiscard]] SentinelRun run_second_candidate(std::uint64_t seed);
+// As above, but the voter is itself the second candidate.
+[[nodiscard]] SentinelRun run_voter_as_candidate(std::uint64_t seed);
+// The primary and a Sentinel fail soon after an attempt that promoted no replica.
+[[nodiscard]] SentinelRun run_failure_after_aborted_attempt(std::uint64_t seed);
+// The leader stalls while it compares the primary with a manually promoted replica, and CLIENT PAUSE expires.
+[[nodiscard]] SentinelRun run_stalled_comparison(std::uint64_t seed);
+
+}  // namespace skein::sim
