@@ -103,7 +103,8 @@ SentinelRun run_failure_after_aborted_attempt(std::uint64_t seed) {
   SentinelWorld world(seed / 3, {.servers = 2, .failover_timeout = seconds{180}});
   world.run_for(seconds{30});
   for (const std::size_t server : {0U, 1U}) world.pause(server, seconds{5});
-  world.run_for(seconds{30});
+  // The failure comes either before or after the earliest time for a retry.
+  world.run_for(seconds{seed / 3 % 2 == 0 ? 13 : 30});
   if (world.failovers() != 0) world.fail("a replica that stalled with its primary was promoted");
   world.kill(0);
   world.kill(2 + seed % 3);

@@ -1,5 +1,5 @@
-// Failovers that meet a fault at one particular step. The seed varies only the timing. The tests of planted
-// bugs share these scenarios.
+// Failovers that meet a fault at one particular step. The seed varies only the timing. Each scenario runs
+// against the product, where it must pass, and against a planted bug, where it must fail.
 #pragma once
 
 #include <cstdint>

@@ -45,6 +45,9 @@ plant(sentinel/parts/failovers.cc
 plant(sentinel/parts/failovers.cc
   [[!connection.is_there || connection.since > shard.step_since]]
   [[!sim::sentinel_bugs.keep_selection && (!connection.is_there || connection.since > shard.step_since)]])
+plant(sentinel/parts/failovers.cc
+  [[is_attempt_forgotten(shard, state_.periods, now)]]
+  [[!sim::sentinel_bugs.remember_aborted_attempt && is_attempt_forgotten(shard, state_.periods, now)]])
 plant(sentinel/parts/elections.cc
   [[(leads_another(shard, candidate) || would_lose_data(shard))]]
   [[!sim::sentinel_bugs.vote_for_second_candidate && (leads_another(shard, candidate) || would_lose_data(shard))]])

@@ -15,6 +15,7 @@ struct SentinelBugs {
   bool overwrite_the_returning = false;    // a primary is made a replica although it was written to
   bool promote_after_tilt = false;         // a leader uses votes from before a stall
   bool keep_selection = false;             // a replica is promoted although it restarted
+  bool remember_aborted_attempt = false;   // it delays the next failover
   bool vote_for_second_candidate = false;  // right after voting for the first
   bool vote_for_itself_too = false;        // right after voting for another candidate
   bool trust_any_sync = false;             // a sync from any server counts as having the data

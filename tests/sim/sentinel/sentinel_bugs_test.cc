@@ -52,6 +52,8 @@ INSTANTIATE_TEST_SUITE_P(
                             "expired election"},
                     Planted{"keep_selection", &SentinelBugs::keep_selection, run_selected_replica_restart,
                             "empty replica promoted"},
+                    Planted{"remember_aborted_attempt", &SentinelBugs::remember_aborted_attempt,
+                            run_failure_after_aborted_attempt, "late failover"},
                     Planted{"vote_for_second_candidate", &SentinelBugs::vote_for_second_candidate,
                             run_second_candidate, "two leaders at once"},
                     Planted{"vote_for_itself_too", &SentinelBugs::vote_for_itself_too, run_voter_as_candidate,
