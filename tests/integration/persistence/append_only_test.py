@@ -787,6 +787,16 @@ class AppendOnlyTest(unittest.TestCase):
         self.assertEqual(server.ask("EXISTS", "before", "after"), 2)
 
     @beyond_redis
+    def test_a_shutdown_right_after_the_folder_was_removed_saves_the_data(self):
+        server = self.server(appendfsync="always")
+        self.again(server)
+        server.ask("SET", "before", "1")
+        shutil.rmtree(self.folder_of(server))
+        self.assertEqual(0, server.terminate())
+        self.again(server)
+        self.assertEqual(server.ask("GET", "before"), b"1")
+
+    @beyond_redis
     def test_zeros_are_not_taken_for_what_a_power_cut_leaves(self):
         """Neither ours nor those that redis-server has written behind us; the machine has begun anew since."""
         for binary in (None, reference_binary()):

@@ -1,5 +1,6 @@
 #include "closing.h"
 
+#include <filesystem>
 #include <utility>
 
 #include "rewriting.h"
@@ -16,6 +17,10 @@ namespace {
 Result<void> close_with_base(LiveFiles& files, Rewriting& rewriting, Snapshots& snapshots) {
   // A base that is being put in place would take the same name.
   files.wait_for_jobs();
+  // The AOF directory may have been removed since the periodic check.
+  if (std::error_code error; !std::filesystem::exists(files.folder().path(), error)) {
+    if (auto taken = files.take_folder(); !taken) return taken;
+  }
   rewriting.keep_put_there();
   const AppendFolder& folder = files.folder();
   const auto& known = rewriting.machine().manifest();
