@@ -47,6 +47,18 @@ class FirstSync(unittest.TestCase):
         self.assertIn("1 of them have not got a whole data set yet: their full sync begins now.", log)
         self.assertIn("1 of 1 replicas are in sync when shutting down.", log)
 
+    def test_a_killed_link_is_down_from_the_moment_of_the_kill(self):
+        """The age of a replica's data decides whether it may be promoted."""
+        with Server(repl_diskless_sync_delay=0) as primary, Server(enable_debug_command="yes") as replica:
+            replica.ask("REPLICAOF", primary.host, primary.port)
+            wait_link_up(replica)
+            primary.ask("ACL", "SETUSER", "default", "-psync", "-sync")
+            with replica.connect() as client:
+                for command in ("MULTI", "CLIENT KILL TYPE master", "DEBUG SLEEP 2", "EXEC"):
+                    client.ask(*command.split())
+            wait_until(lambda: not link_is_up(replica), 10, "the link to close")
+            self.assertGreaterEqual(int(replica.info("replication")["master_link_down_since_seconds"]), 2)
+
     def test_called_off_the_delay_counts_again(self):
         primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=60, rdb_key_save_delay=1_000_000)
         for number in range(30):

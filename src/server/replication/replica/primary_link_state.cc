@@ -407,7 +407,7 @@ void PrimaryLink::State::execute() {
 
 void PrimaryLink::State::tell_changes() {
   if (was_up_ == is_up() && was_syncing_ == is_syncing()) return;
-  if (was_up_ && !is_up()) down_since_ = read_boot_clock();
+  if (was_up_ && !is_up()) down_since_ = std::exchange(killed_at_, std::nullopt).value_or(read_boot_clock());
   if (is_up() && !was_up_) {
     has_had_data_ = true;
     begin_session();
@@ -438,6 +438,7 @@ void PrimaryLink::State::end_session() {
 
 // The caller is walking the sessions: the link ends when that walk has finished.
 void PrimaryLink::State::close_later() {
+  if (is_up()) killed_at_ = read_boot_clock();
   asio::post(parts_.loop, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr || self->shut_ || !self->stream_.is_closed()) return;

@@ -125,6 +125,8 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   bool was_syncing_ = false;
   bool shut_ = false;
   MonoTime down_since_{};
+  // When a command closed the link. The socket is closed later, possibly after a slow command.
+  std::optional<MonoTime> killed_at_;
   MonoTime payload_complete_{};
   std::uint64_t bytes_in_ = 0;
 };
