@@ -115,8 +115,7 @@ deep_trials() {
 
 deep_conformance() {
   build release skein-server
-  # Its longest files take eight minutes beside other work.
-  SKEIN_CONFORMANCE_SECONDS=${SKEIN_CONFORMANCE_SECONDS:-900} SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
+  SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
 }
 
 deep_hostile() {
