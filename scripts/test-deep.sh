@@ -145,7 +145,7 @@ deep_families() {
   local got test status=0
   build release skein-server
   got=$(scripts/get-families.sh)
-  for test in tests/integration/families/*_test.py tests/integration/process/takeover_check_test.py; do
+  for test in tests/integration/families/*_test.py tests/integration/process/{takeover_check,edited_files}_test.py; do
     echo "== $test"
     /usr/bin/python3 "$test" || { status=1; got+=$'\n'"FAILED: $test"; }
   done
