@@ -80,6 +80,7 @@ bool overlap(std::string_view one, std::string_view other) {
 // does. Looked for in their order, as there may be very many.
 std::size_t find_overlap(std::span<const std::string> wanted, std::span<const std::string> before) {
   std::vector<std::pair<std::string_view, std::size_t>> all;  // with its place among those wanted
+  all.reserve(wanted.size() + before.size());
   for (std::size_t i = 0; i < wanted.size(); ++i) all.emplace_back(wanted[i], i);
   for (const std::string& prefix : before) all.emplace_back(prefix, wanted.size());
   std::sort(all.begin(), all.end());

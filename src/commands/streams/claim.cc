@@ -398,7 +398,7 @@ void xautoclaim(Call& call) {
   Claim claim(call, *at);
   claim.delivered = call.now.wall;
   claim.with_ids_alone = with_ids_alone;
-  std::optional<StreamId> next = *from;
+  std::optional<StreamId> next = from;
   for (std::size_t looks = count * kLooksPerEntry; looks > 0 && count > 0 && next; --looks) {
     const PendingEntry* entry = group.pending().at_or_after(*next);
     if (entry == nullptr) break;

@@ -127,6 +127,7 @@ std::vector<ServerAddress> Forming::seeds_to_ask(MonoTime now) const {
   if (memory_.stage == Stage::kJoining && order_) return order_->wish.seeds;
   if (!has_no_seeds || (memory_.stage != Stage::kPlanned && !is_awake)) return settings_.wish.seeds;
   std::vector<ServerAddress> seeds;
+  seeds.reserve(memory_.plan.places.size());
   for (const forming::Place& place : memory_.plan.places) seeds.push_back(place.address);
   return seeds;
 }
