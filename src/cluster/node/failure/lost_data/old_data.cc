@@ -96,7 +96,8 @@ void Caution::hold_back_with_old_data(Now now) {
                   "place, and serves nothing meanwhile. To have the older data, CLUSTER RESET there",
                   name_node(topology_.node(replica))),
       now);
-  uses_.caution_state.start().begin({}, now.mono);
+  // Only replicas that were heard since this time are candidates, so it must include all the answers.
+  uses_.caution_state.start().begin({}, compared_at_);
   uses_.caution_state.start().speak_again();
   offered_to_ = {};
   copies_from_ = {};
