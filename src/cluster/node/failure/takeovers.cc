@@ -87,6 +87,13 @@ void Takeovers::request_failover(Now now) {
   unsent_since_ = now.mono;
   introduced_to_.clear();
   send_request(now);
+  if (!unsent_since_) return;
+  log(EventLevel::kNotice,
+      links(self().primary).can_send()
+          ? fmt::format(
+                "Manual failover delayed for up to {} ms: this replica or another node has just joined the cluster, and they are still connecting. Writes are not paused meanwhile",
+                kLongestJoinWait.count())
+          : "Manual failover delayed until the cluster bus link to the primary is up. Writes are not paused meanwhile");
 }
 
 // A replica can be in sync before gossip has connected it with all members. If it were promoted then, it
