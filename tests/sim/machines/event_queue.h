@@ -35,18 +35,27 @@ class EventQueue {
   [[nodiscard]] WorldTime next_at() const { return events_.front().when; }
 
   void at(WorldTime when, Action action) {
-    events_.push_back({std::max(when, now_), next_number_++, std::move(action)});
-    std::push_heap(events_.begin(), events_.end(), later);
+    if (free_actions_.empty()) {
+      free_actions_.push_back(actions_.size());
+      actions_.emplace_back();
+    }
+    actions_[free_actions_.back()].swap(action);
+    events_.push_back({std::max(when, now_), next_number_++, free_actions_.back()});
+    free_actions_.pop_back();
+    std::push_heap(events_.begin(), events_.end(), Later{});
   }
   void after(nanoseconds delay, Action action) { at(now_ + delay, std::move(action)); }
 
   // Lets the next event happen. There must be one.
   void step() {
-    std::pop_heap(events_.begin(), events_.end(), later);
-    Event event = std::move(events_.back());
+    std::pop_heap(events_.begin(), events_.end(), Later{});
+    const Event event = events_.back();
     events_.pop_back();
     now_ = event.when;
-    event.action();
+    Action action;
+    action.swap(actions_[event.action]);
+    free_actions_.push_back(event.action);
+    action();
   }
 
   // Time passes without an event.
@@ -56,15 +65,19 @@ class EventQueue {
   struct Event {
     WorldTime when;
     std::uint64_t number;
-    Action action;
+    std::size_t action;  // An index into actions_, so that the heap moves only plain numbers.
   };
-  static bool later(const Event& a, const Event& b) {
-    return a.when != b.when ? a.when > b.when : a.number > b.number;
-  }
+  struct Later {
+    bool operator()(const Event& a, const Event& b) const {
+      return a.when != b.when ? a.when > b.when : a.number > b.number;
+    }
+  };
 
   WorldTime now_{seconds{0}};
   std::uint64_t next_number_ = 0;
   std::vector<Event> events_;  // a heap
+  std::vector<Action> actions_;
+  std::vector<std::size_t> free_actions_;
 };
 
 // Spans drawn by chance.

@@ -20,15 +20,11 @@ Epoch shown_epoch(const Topology& topology, const Node& node) {
 
 std::vector<SlotRanges> all_slot_ranges(const Topology& topology) {
   std::vector<SlotRanges> ranges(topology.index_limit());
-  for (std::uint16_t s = 0; s < kSlotCount; ++s) {
-    const NodeIndex owner = topology.owner({s});
-    if (owner.is_none()) continue;
-    auto& runs = ranges[owner.value];
-    if (!runs.empty() && runs.back().second.value + 1 == s) {
-      runs.back().second = {s};
-    } else {
-      runs.emplace_back(Slot{s}, Slot{s});
-    }
+  for (std::uint16_t next = 0; next < kSlotCount;) {
+    const Slot first{next};
+    const NodeIndex owner = topology.owner(first);
+    while (next < kSlotCount && topology.owner({next}) == owner) ++next;
+    if (!owner.is_none()) ranges[owner.value].emplace_back(first, Slot{static_cast<std::uint16_t>(next - 1)});
   }
   return ranges;
 }

@@ -126,13 +126,17 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
 
 NodeIndex Claims::find_newer_owner(const Arrival& arrival) const {
   const NodeIndex own_primary = topology_.node(arrival.sender).primary;
-  NodeIndex newer = kNoNode;
-  SlotBitmap::from_wire(arrival.packet.slots).for_each([&](Slot slot) {
-    const NodeIndex owner = topology_.owner(slot);
-    if (!newer.is_none() || owner.is_none() || owner == arrival.sender || owner == own_primary) return;
-    if (topology_.node(owner).config_epoch > arrival.packet.config_epoch) newer = owner;
-  });
-  return newer;
+  const SlotRuns claimed(arrival.packet.slots);
+  NodeIndex owner = kNoNode;
+  for (const auto& [first, last] : claimed.ranges()) {
+    for (Slot slot = first; slot <= last; ++slot.value) {
+      if (topology_.owner(slot) == owner) continue;
+      owner = topology_.owner(slot);
+      if (owner.is_none() || owner == arrival.sender || owner == own_primary) continue;
+      if (topology_.node(owner).config_epoch > arrival.packet.config_epoch) return owner;
+    }
+  }
+  return kNoNode;
 }
 
 void Claims::take_claim(const Claim& claim, std::string_view slots) {
