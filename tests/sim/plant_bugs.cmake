@@ -134,4 +134,24 @@ plant(cluster/forming/survey.cc
   [[if (latest != nullptr) return latest->plan;]]
   [[if (latest != nullptr && !sim::planted.plan_anew) return latest->plan;]])
 
+plant(cluster/failover/takeover.cc
+  [[processed < offset_]]
+  [[(processed < offset_ && !sim::planted.skip_catch_up)]])
+plant(cluster/node/failure/lost_data/old_data.cc
+  [[if (!self().is_voter() || uses_.caution_state.is_holding_back()) return;]]
+  [[if (sim::planted.skip_data_comparison || !self().is_voter() || uses_.caution_state.is_holding_back()) return;]])
+plant(cluster/node/failure/promotion.cc
+  [[  if (others.empty()) return;]]
+  [[  if (sim::planted.drop_keys_on_promotion) topology_.slots_of(kSelf).for_each([&](Slot slot) { others.push_back(slot); });
+  if (others.empty()) return;]])
+plant(cluster/node/slots/claims.cc
+  [[if (!was_just_assigned(about,]]
+  [[if (!sim::planted.update_keeps_old_slots && !was_just_assigned(about,]])
+plant(cluster/node/failure/lost_data/caution.cc
+  [[if (may_be_of_shard(index))]]
+  [[if (sim::planted.ignore_former_siblings ? node.primary == kSelf || may_be_predecessor(index) : may_be_of_shard(index))]])
+plant(cluster/node/failure/lost_data/caution.cc
+  [[.has_left = ]]
+  [[.has_left = (sim::planted.ignore_sub_replicas && !node.primary.is_none() && was_heard(node.primary)) || ]])
+
 write_planted()

@@ -36,6 +36,12 @@ struct PlantedBugs {
   bool reuse_election_epoch = false;  // asks for votes in the current epoch, not the next
   bool forget_open_votes = false;     // a primary that was voted out counts until its heir is heard
   bool plan_anew = false;             // a planner passes over the plan that seeds have accepted
+  bool skip_catch_up = false;         // a manual failover does not wait for the primary's offset
+  bool skip_data_comparison = false;  // a restarted primary does not ask whether its replicas have more
+  bool drop_keys_on_promotion = false;  // a new primary deletes the keys of its own slots
+  bool update_keeps_old_slots = false;  // an UPDATE gives its epoch to slots that it does not name
+  bool ignore_former_siblings = false;  // an empty primary does not wait for its predecessor's replicas
+  bool ignore_sub_replicas = false;  // an empty primary assumes that its replica's replica has left the shard
 };
 
 inline PlantedBugs planted;

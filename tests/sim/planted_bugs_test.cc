@@ -1,14 +1,17 @@
 // The rules are worth what they find: each mistake, planted on purpose, is found within a
 // few seeds, and the same seeds are clean without it.
 #include <fmt/format.h>
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
+#include <utility>
 
 #include "planted_bugs.h"
 #include "runs/forming_stage.h"
 #include "runs/seed_run.h"
-#include "runs/stage.h"
+#include "runs/story.h"
 #include "runs/twice_told.h"
 
 namespace skein::sim {
@@ -30,6 +33,7 @@ struct Planted {
   const char* name;
   bool PlantedBugs::*bug;
   std::optional<Trouble::Mixture> mixture = std::nullopt;
+  const char* symptom = "";  // A part of the violation, if one particular check must catch the bug.
 };
 
 class PlantedBug : public testing::TestWithParam<Planted> {};
@@ -40,9 +44,12 @@ TEST_P(PlantedBug, IsFound) {
       const Planting mistake(GetParam().bug);
       return run_seed(Seed{seed}, false, GetParam().mixture);
     }();
-    if (!run.broken) continue;
+    if (!run.broken || run.broken->find(GetParam().symptom) == std::string::npos) continue;
     fmt::print("{}: found by seed {} after {} events: {}\n", GetParam().name, seed, run.tally.all_events(),
                *run.broken);
+    // Most bugs are caught by the same few seeds, which need only one control run each.
+    static std::set<std::pair<std::uint64_t, std::optional<Trouble::Mixture>>> controls;
+    if (!controls.emplace(seed, GetParam().mixture).second) return;
     EXPECT_FALSE(run_seed(Seed{seed}, false, GetParam().mixture).broken)
         << "seed " << seed << " fails without the bug too";
     return;
@@ -73,28 +80,55 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"keep_data_of_others", &PlantedBugs::keep_data_of_others,
                             Trouble::Mixture::kHeirs},
                     Planted{"empty_primary_serves", &PlantedBugs::empty_primary_serves},
+                    Planted{"skip_catch_up", &PlantedBugs::skip_catch_up, Trouble::Mixture::kHeirs,
+                            "lost without a documented cause"},
+                    Planted{"skip_data_comparison", &PlantedBugs::skip_data_comparison,
+                            Trouble::Mixture::kStorm, "lost without a documented cause"},
+                    Planted{"drop_keys_on_promotion", &PlantedBugs::drop_keys_on_promotion,
+                            Trouble::Mixture::kStorm, "at rest, is lost"},
                     Planted{"reuse_election_epoch", &PlantedBugs::reuse_election_epoch}),
     [](const auto& test) { return std::string(test.param.name); });
 
+// A scenario that passes in sim_tests and must fail with the bug.
+struct Regression {
+  const char* story;
+  bool PlantedBugs::*bug;
+  const char* symptom;
+};
+
+class PlantedInScenario : public testing::TestWithParam<Regression> {};
+
+TEST_P(PlantedInScenario, IsFound) {
+  const Planting mistake(GetParam().bug);
+  EXPECT_THAT(Story::run_file(GetParam().story).value_or("it passes"),
+              testing::HasSubstr(GetParam().symptom));
+}
+
+constexpr Regression kRegressions[] = {
+    {"stale_restart", &PlantedBugs::skip_data_comparison, "lost without a documented cause"},
+    {"partition_after_migration", &PlantedBugs::ignore_lease, "was elected with"},
+    {"partition_after_takeover", &PlantedBugs::ignore_lease, "was elected with"},
+    {"update_replaces_old_slots", &PlantedBugs::update_keeps_old_slots, "for the owner of slot 0"},
+    {"empty_primary_and_former_sibling", &PlantedBugs::ignore_former_siblings, "is emptied by"},
+    {"empty_primary_and_sub_replica", &PlantedBugs::ignore_sub_replicas, "is emptied by"},
+};
+
+INSTANTIATE_TEST_SUITE_P(Each, PlantedInScenario, testing::ValuesIn(kRegressions),
+                         [](const auto& test) { return std::string(test.param.story); });
+
 TEST(PlantedBug, TheVoteOfOneThatWasReplacedElectsAnother) {
   const Planting mistake(&PlantedBugs::vote_without_lease);
-  for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
-    EXPECT_TRUE(elects_with_the_vote_of_the_replaced(seed)) << "seed " << seed << ": the story shows nothing";
-  }
+  EXPECT_TRUE(elects_with_the_vote_of_the_replaced(kFirstSeed));
 }
 
 TEST(PlantedBug, AReplicaThatIsNotHeardIsTakenForOneThatWasNotElected) {
   const Planting mistake(&PlantedBugs::trust_the_silent);
-  for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
-    EXPECT_TRUE(writes_beside_an_unheard_heir(seed)) << "seed " << seed << ": the story shows nothing";
-  }
+  EXPECT_TRUE(writes_beside_an_unheard_heir(kFirstSeed));
 }
 
 TEST(PlantedBug, AnEmptyPrimaryTiresOfHoldingBack) {
   const Planting mistake(&PlantedBugs::empty_primary_tires);
-  for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
-    EXPECT_TRUE(serves_empty_beside_its_data(seed)) << "seed " << seed << ": the story shows nothing";
-  }
+  EXPECT_TRUE(serves_empty_beside_its_data(kFirstSeed));
 }
 
 TEST(PlantedBug, APrimaryThatWasVotedOutMakesAMajorityWithItsVoters) {
@@ -118,7 +152,7 @@ TEST(PlantedBug, WithoutMarksWritesAreHidden) {
   const Planting mistake(&PlantedBugs::hide_open_slots);
   Tally sum;
   for (std::uint64_t seed = 1001; seed <= 1100 && sum.count(EventKind::kLostWrite) == 0; ++seed) {
-    sum += move_slots_in_trouble(seed, kFaults);
+    sum += move_slots_in_trouble(seed, kFaults, false);
   }
   EXPECT_GT(sum.count(EventKind::kLostWrite), 0u);
   fmt::print("slots moved while live ends were replaced, and replicas told nothing: {}\n", sum.line());

@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "rules/write_rules.h"
+
 namespace skein::sim {
 
 namespace {
@@ -92,6 +94,7 @@ std::optional<std::string> Sim::take_violation() {
 }
 
 void Sim::look_around() {
+  data_witness_.writes().review_migrations();
   if (watches_isolation_) isolation_.look(hosts_, network_, queue_.now(), journal_);
   // One link each way with every member, and what handshakes and reopening leave for a moment. With seeds
   // one more each way, for the questions.
@@ -206,16 +209,7 @@ bool Sim::give_slot(Slot slot, HostId from, HostId to) {
 }
 
 bool Sim::set_slot(HostId at, Slot slot, std::string_view action, HostId other) {
-  data_witness_.on_operated(slot);
-  if (!host(other).is_up()) return false;
-  const auto number = std::to_string(slot.value);
-  const auto id = host(other).node().id();
-  const std::string_view args[] = {number, action, id.view()};
-  // There it would wait; this operator does not.
-  if (!host(at).is_running()) return false;
-  const MonoTime asked_at = host(at).now().mono;
-  if (!host(at).node().may_assign_slots(asked_at < host(at).node().write_lease_end(), asked_at)) return false;
-  return host(at).operate([&](ClusterNode& node, Now now) { return node.set_slot(args, now); });
+  return host(other).is_up() && host(at).set_slot(slot, action, host(other).node_id());
 }
 
 void Sim::run_for(nanoseconds span) {
@@ -259,7 +253,8 @@ bool Sim::await_data(nanoseconds limit) {
       },
       limit);
   if (!is_so && !violation()) journal_.violation("the data is not as it should be: " + lacking.value_or("?"));
-  return is_so;
+  if (is_so) data_witness_.check_final_data();
+  return !violation();
 }
 
 void Sim::cut_off(HostId host) { cut_apart({host}); }

@@ -1,6 +1,7 @@
 #include "data_node.h"
 
 #include <fmt/format.h>
+#include <skein/cluster/bus/packet.h>
 
 #include <algorithm>
 #include <cstring>
@@ -9,6 +10,7 @@
 
 #include "host.h"
 #include "rules/data_witness.h"
+#include "rules/write_rules.h"
 
 namespace skein::sim {
 
@@ -51,11 +53,20 @@ DataNode::DataNode(Host& host, EventQueue& queue, Network& network, MachineId ma
                    std::uint64_t seed)
     : host_(host), queue_(queue), network_(network), machine_(machine), witness_(witness), random_(seed) {}
 
-void DataNode::start(std::optional<Dataset> saved, bool as_primary) {
-  started_without_data_ = !saved || saved->total_keys() == 0;
-  data_ = saved ? std::move(*saved) : Dataset{};
-  // What was lost with the last moments must not be taken for what others have.
-  if (as_primary || data_.history() == 0) data_.begin_history(random_.next() | 1, false);
+void DataNode::start(Dataset saved, bool as_primary) {
+  data_ = std::move(saved);
+  // As in the server, a primary takes a new replication ID, because its replicas may have more of the old
+  // one.
+  if (as_primary || data_.history() == 0) data_.begin_history(random_.next() | 1, true);
+}
+
+DataPlace DataNode::position_of(const Dataset& file) {
+  return {*ReplicationId::parse(fmt::format("{:040x}", file.history())), file.offset()};
+}
+
+bool DataNode::go_on_after(const DataPlace& place) const {
+  return data_.offset() > place.offset &&
+         data_.includes(std::stoull(place.history.str(), nullptr, 16), place.offset);
 }
 
 void DataNode::end() {
@@ -123,7 +134,7 @@ void DataNode::write(WriteRequest request) {
 }
 
 void DataNode::execute(WriteRequest request) {
-  witness_.on_write(request.slot, request.key, data_.value(request.slot, request.key));
+  request.value = witness_.writes().on_write(host_, request.slot, request.key);
   change({request.value, request.key, request.slot});
   // The reply leaves at the end of the turn, and by then much may have become known.
   queue_.after(draw_between(random_, 0ns, kLongestTurn),
@@ -142,8 +153,8 @@ void DataNode::leave(WriteRequest request) {
     held_replies_.push_back(std::move(request));
     return;
   }
-  witness_.on_acknowledged(host_, request.slot, request.key, request.value);
-  answer(request, {WriteAnswer::kAcknowledged, {}});
+  witness_.on_acknowledged(host_, request.slot, request.value);
+  answer(request, {WriteAnswer::kAcknowledged, {}, request.value});
 }
 
 void DataNode::answer(const WriteRequest& request, WriteReply reply) {
@@ -152,6 +163,7 @@ void DataNode::answer(const WriteRequest& request, WriteReply reply) {
 }
 
 void DataNode::look_again() {
+  if (flights_.empty() && held_replies_.empty() && waiting_.empty()) return;
   land();
   for (auto replies = std::exchange(held_replies_, {}); !replies.empty(); replies.pop_front()) {
     leave(std::move(replies.front()));
@@ -339,10 +351,11 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
   const ClusterNode& node = host_.node();
   const bool gives_alone = source_ && node.gives_data_to_primary();
   // -NOMASTERLINK or -LOADING: asked again later.
-  if (message.source != node.id() || (source_ && !gives_alone) || node.is_holding_back()) {
+  if (message.source != node.id() || (source_ && !gives_alone) || node.refuses_replicas()) {
     network_.close(machine_, replica);
     return;
   }
+  if (!source_) witness_.writes().on_serving(host_);
   if (auto missing = data_.changes_since(message.history, ReplOffset{message.offset})) {
     send(replica, {MessageKind::kContinue, data_.history(), data_.offset().value}, *missing);
   } else {
@@ -353,6 +366,8 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
 }
 
 void DataNode::on_full_copy(const Message& message, const std::vector<Change>& contents) {
+  host_.note(
+      fmt::format("loads a full sync: its offset goes from {} to {}", data_.offset().value, message.offset));
   witness_.on_full_copy(host_, source_->primary, data_, contents);
   data_.replace(message.history, ReplOffset{message.offset}, contents);
   host_.full_copy_is_saved();
@@ -398,6 +413,7 @@ bool DataNode::may_take_key(Slot slot) const {
 // REPLACE: a key that was sent before, and whose answer was lost, is sent again.
 void DataNode::on_restore(LinkId link, const Message&, const Change& key) {
   if (!may_take_key(key.slot)) return send(link, {MessageKind::kNotRestored, 0, 0});
+  witness_.writes().on_serving(host_);
   change(key);
   const MonoTime now = host_.now().mono;
   landings_.push_back({link, data_.offset(), replicas_.empty() ? now : now + kLandingLimit});

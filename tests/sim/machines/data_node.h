@@ -28,14 +28,15 @@ class Host;
 enum class WriteAnswer { kAcknowledged, kMoved, kAsk, kRefused };
 struct WriteReply {
   WriteAnswer answer = WriteAnswer::kRefused;
-  NodeId target;  // of MOVED and ASK
+  NodeId target;       // of MOVED and ASK
+  KeyValue value = 0;  // what an acknowledged write stored
 };
 struct WriteRequest {
   Slot slot;
   KeyNumber key = 0;
-  KeyValue value = 0;
   bool asking = false;
   std::function<void(const WriteReply&)> reply;
+  KeyValue value = 0;  // assigned when the write is executed
 };
 
 class DataNode final : public Peer, public SlotKeys {
@@ -44,7 +45,7 @@ class DataNode final : public Peer, public SlotKeys {
            std::uint64_t seed);
 
   // The process. `saved` is what its disk holds; see host.h.
-  void start(std::optional<Dataset> saved, bool as_primary);
+  void start(Dataset saved, bool as_primary);
   void end();
   void tick();
   // A primary that serves holds what its place holds, however soon it stops again.
@@ -69,7 +70,8 @@ class DataNode final : public Peer, public SlotKeys {
   void erase(Slot slot, KeyNumber key);
 
   [[nodiscard]] const Dataset& data() const { return data_; }
-  [[nodiscard]] bool started_without_data() const { return started_without_data_; }
+  // The replication ID and offset at which a data file ends.
+  [[nodiscard]] static DataPlace position_of(const Dataset& file);
   // Whether it holds what its primary has sent it since it began to follow.
   [[nodiscard]] bool is_in_sync() const { return source_ && is_in_sync_; }
   [[nodiscard]] std::size_t replicas_in_sync() const { return replicas_.size(); }
@@ -77,6 +79,7 @@ class DataNode final : public Peer, public SlotKeys {
 
   [[nodiscard]] std::uint64_t keys_in(Slot slot) const override { return data_.keys(slot).size(); }
   [[nodiscard]] std::uint64_t total_keys() const override { return data_.total_keys(); }
+  [[nodiscard]] bool go_on_after(const DataPlace& place) const override;
 
   void link_up(LinkId link) override;
   void link_down(LinkId link) override;
@@ -137,7 +140,6 @@ class DataNode final : public Peer, public SlotKeys {
   Random random_;
 
   Dataset data_;
-  bool started_without_data_ = false;
   std::uint64_t last_link_ = 0;
 
   // As a replica.

@@ -53,12 +53,24 @@ void Dataset::join_history(std::uint64_t name) {
   begin_history(name, true);
 }
 
+bool Dataset::includes(std::uint64_t history, ReplOffset offset) const {
+  if (history == history_) return offset <= offset_;
+  return history != 0 && history == last_history_ && offset <= last_history_end_;
+}
+
+Dataset Dataset::to_file() const {
+  Dataset file;
+  file.slots_ = slots_;
+  file.total_ = total_;
+  file.history_ = history_;
+  file.offset_ = offset_;
+  return file;
+}
+
 std::optional<std::vector<Change>> Dataset::changes_since(std::uint64_t history, ReplOffset offset) const {
-  const bool is_known =
-      history == history_ || (history != 0 && history == last_history_ && offset <= last_history_end_);
   const std::int64_t behind = offset_ - offset;
   const auto missing = static_cast<std::size_t>(behind / kChangeBytes);
-  if (!is_known || behind < 0 || missing > changes_.size()) return std::nullopt;
+  if (!includes(history, offset) || missing > changes_.size()) return std::nullopt;
   return std::vector<Change>(changes_.end() - static_cast<std::ptrdiff_t>(missing), changes_.end());
 }
 

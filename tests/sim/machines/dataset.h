@@ -44,10 +44,14 @@ class Dataset {
   // A new name from here on. A promoted replica still knows the one it had until now.
   void begin_history(std::uint64_t name, bool goes_on_from_the_last);
   void join_history(std::uint64_t name);
+  // Whether this dataset has passed through that replication ID and offset.
+  [[nodiscard]] bool includes(std::uint64_t history, ReplOffset offset) const;
   // What who holds this much is missing; nothing when it must copy all.
   [[nodiscard]] std::optional<std::vector<Change>> changes_since(std::uint64_t history,
                                                                  ReplOffset offset) const;
 
+  // Returns what an RDB or AOF holds: the keys, the replication ID and the offset, but no backlog.
+  [[nodiscard]] Dataset to_file() const;
   [[nodiscard]] std::vector<Change> contents() const;
   void replace(std::uint64_t history, ReplOffset offset, const std::vector<Change>& contents);
 

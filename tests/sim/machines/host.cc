@@ -1,11 +1,13 @@
 #include "host.h"
 
 #include <fmt/format.h>
+#include <skein/cluster/bus/packet.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "rules/witness.h"
+#include "rules/write_rules.h"
 
 namespace skein::sim {
 
@@ -19,8 +21,9 @@ constexpr milliseconds kSaveRetry{100};
 constexpr std::uint64_t kTicksPerSync = 10;
 // A handover that has not ended by then is given up; see shutdown-timeout.
 constexpr seconds kHandoverLimit{10};
-// FORCE and TAKEOVER are excuses for what happens within this time.
-constexpr seconds kForcedFor{10};
+// CLUSTER FAILOVER FORCE can start elections for this long.
+constexpr seconds kForcedFor{5};
+constexpr seconds kSnapshotInterval{10};
 // Where the world's calendar begins: some day in 2024.
 constexpr UnixMillis kCalendarStart{1'717'200'000'000};
 
@@ -69,14 +72,27 @@ void Host::start() {
     }
     saved = std::move(*parsed);
   }
-  note(saved ? "starts again" : "starts");
+  note(saved ? fmt::format("starts again at offset {}, after stopping at {}", saved_data_.offset().value,
+                           data_.data().offset().value)
+             : "starts");
   started_at_ = world_.queue.now();
-  had_keys_ = had_keys_ || (saved_data_ && saved_data_->total_keys() > 0);
-  lost_its_data_ = had_keys_ && (!saved_data_ || saved_data_->total_keys() == 0);
-  data_.start(std::exchange(saved_data_, std::nullopt), !saved || saved->topology.self().is_primary());
-  synced_data_ = data_.data();
+  const bool is_empty = saved_data_.total_keys() == 0;
+  const bool is_primary = !saved || saved->topology.self().is_primary();
+  had_keys_ = had_keys_ || data_.total_keys() > 0;
+  lost_its_data_ = had_keys_ && is_empty;
+  world_.data_witness.writes().on_restart(*this, saved_data_);
+  data_.start(saved_data_, is_primary);
+  snapshot_ = synced_data_ = saved_data_;
+  snapshot_at_ = started_at_;
   node_ = std::make_unique<ClusterNode>(settings_, std::move(saved), Random(random_.next()), data_, now());
-  if (data_.started_without_data()) node_->hold_back_without_data(now());
+  node_id_ = node_->id();
+  journal_().detail(fmt::format("{} has the ID {}", name(), node_id_.view()));
+  // The server makes the same calls in RoleChanges::hold_back_without_newest_data.
+  if (is_empty) {
+    node_->hold_back_without_data(now());
+  } else if (is_primary) {
+    node_->compare_data(DataNode::position_of(saved_data_), now());
+  }
   world_.network.process_starts(machine_, *this);
   world_.network.process_starts(data_.machine(), data_);
   world_.witness.on_started(*this);
@@ -93,7 +109,8 @@ void Host::forget_process() {
   targets_.clear();
   save_.reset();
   after_vote_ = nullptr;
-  asked_for_.reset();
+  force_expires_ = {};
+  last_forced_epoch_ = {};
   is_shutting_down_ = false;
   data_.end();
 }
@@ -101,7 +118,7 @@ void Host::forget_process() {
 void Host::kill() {
   if (!is_up()) return;
   note("is killed");
-  saved_data_ = data_.data();
+  saved_data_ = data_.data().offset() == synced_data_.offset() ? synced_data_ : data_.data().to_file();
   world_.network.process_ends(machine_);
   forget_process();
 }
@@ -139,7 +156,16 @@ void Host::carry_out(const HandoverEnded& effect) {
 void Host::lose_data() {
   if (is_up()) return;
   note("has lost its keys");
-  saved_data_.reset();
+  snapshot_ = saved_data_ = {};
+}
+
+void Host::revert_to_snapshot() {
+  if (!is_up()) saved_data_ = snapshot_;
+}
+
+void Host::save_snapshot() {
+  if (data_.data().offset() != snapshot_.offset()) snapshot_ = data_.data().to_file();
+  snapshot_at_ = world_.queue.now();
 }
 
 void Host::take_request(WriteRequest request) {
@@ -159,27 +185,56 @@ void Host::data_has_come() {
   settle();
 }
 
+template <typename Command>
+bool Host::assign_slots(Command&& command) {
+  if (!is_running()) return false;
+  const bool holds_lease = now().mono < node_->write_lease_end();
+  if (!node_->may_assign_slots(holds_lease, now().mono)) return false;
+  const Epoch before = node_->topology().self().config_epoch;
+  if (!operate(std::forward<Command>(command))) return false;
+  if (!holds_lease && node_->topology().self().config_epoch > before)
+    world_.data_witness.writes().on_epoch_bumped(*this);
+  return true;
+}
+
+bool Host::set_slot(Slot slot, std::string_view action, const NodeId& other) {
+  const auto number = std::to_string(slot.value);
+  std::vector<std::string_view> args{number, action};
+  if (!other.is_none()) args.push_back(other.view());
+  if (!assign_slots([&](ClusterNode& node, Now now) { return node.set_slot(args, now); })) return false;
+  world_.data_witness.on_operated(slot);
+  world_.data_witness.writes().on_set_slot(*this, slot, action);
+  return true;
+}
+
+bool Host::bump_epoch() {
+  return assign_slots([](ClusterNode& node, Now now) { return node.bump_epoch(now); });
+}
+
 bool Host::fail_over(std::string_view option) {
-  asked_for_ = option.empty()      ? PromotionKind::kElected
-               : option == "force" ? PromotionKind::kForced
-                                   : PromotionKind::kTakenOver;
-  asked_at_ = now().mono;
   const std::string_view args[] = {option};
-  return operate([&](ClusterNode& node, Now now) {
-    if (option == "takeover") world_.data_witness.on_ordered(*this);
-    return node.failover(option.empty() ? ClusterNode::Args{} : ClusterNode::Args{args}, now);
+  is_in_takeover_ = option == "takeover";
+  const bool is_accepted = operate([&](ClusterNode& node, Now now) {
+    if (is_in_takeover_) world_.data_witness.on_ordered(*this);
+    auto result = node.failover(option.empty() ? ClusterNode::Args{} : ClusterNode::Args{args}, now);
+    if (result) force_expires_ = option == "force" ? now.mono + kForcedFor : MonoTime{};
+    return result;
   });
+  is_in_takeover_ = false;
+  return is_accepted;
 }
 
 PromotionKind Host::promotion_kind() const {
-  const bool is_recent = asked_for_ && now().mono - asked_at_ < kForcedFor;
-  return is_recent ? *asked_for_ : PromotionKind::kElected;
+  if (is_in_takeover_) return PromotionKind::kTakenOver;
+  if (!is_manual_election_) return PromotionKind::kElected;
+  return node_->topology().self().config_epoch <= last_forced_epoch_ ? PromotionKind::kForced
+                                                                     : PromotionKind::kCoordinated;
 }
 
 void Host::note_promotion(PromotionKind kind) const {
-  const auto event = kind == PromotionKind::kElected  ? EventKind::kElectionWon
-                     : kind == PromotionKind::kForced ? EventKind::kForcedWon
-                                                      : EventKind::kTakenOver;
+  const auto event = kind == PromotionKind::kTakenOver ? EventKind::kTakenOver
+                     : kind == PromotionKind::kForced  ? EventKind::kForcedWon
+                                                       : EventKind::kElectionWon;
   journal_().count(event);
   journal_().note(
       fmt::format("{} is promoted with epoch {}", name(), node_->topology().self().config_epoch.value));
@@ -244,7 +299,9 @@ void Host::tick_later() {
 
 void Host::tick() {
   journal_().count(EventKind::kTick);
-  if (++ticks_ % kTicksPerSync == 0) synced_data_ = data_.data();
+  if (++ticks_ % kTicksPerSync == 0 && data_.data().offset() != synced_data_.offset())
+    synced_data_ = data_.data().to_file();
+  if (world_.queue.now() - snapshot_at_ >= kSnapshotInterval) save_snapshot();
   data_.tick();
   give_data_facts();
   node_->on_tick(now());
@@ -269,6 +326,7 @@ void Host::link_down(LinkId link) {
 }
 
 void Host::packet(const Arrival& arrival) {
+  if (!is_paused_) return receive(arrival);
   when_running([this, arrival] { receive(arrival); });
 }
 
@@ -294,6 +352,8 @@ void Host::settle() {
   }
   world_.witness.after_step(*this);
   const Topology& topology = node_->topology();
+  if (topology.self().is_primary()) force_expires_ = {};
+  if (now().mono < force_expires_) last_forced_epoch_ = node_->current_epoch();
   followed_ = topology.self().primary.is_none() ? NodeId{} : topology.node(topology.self().primary).id;
   data_.look_again();
 }
@@ -334,6 +394,7 @@ void Host::carry_out(const WakeAt& effect) {
 void Host::carry_out(const SendPacket& effect) {
   world_.witness.on_sent(*this, effect);
   world_.network.send(machine_, effect.link, effect.bytes);
+  if (effect.type == MessageType::kAuthRequest) is_manual_election_ = PacketView{*effect.bytes}.is_forced();
   if (effect.type != MessageType::kAuthAck) return;
   journal_().count(EventKind::kVote);
   note(fmt::format("votes in epoch {}", PacketView{*effect.bytes}.current_epoch().value));

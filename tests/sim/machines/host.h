@@ -69,6 +69,10 @@ class Host final : public Peer {
   void shut_down();
   // Its keys are not on disk any more; its nodes.conf is. Only while it is down.
   void lose_data();
+  // Makes the next start load the last snapshot, as a server without an AOF does. The host must be down.
+  void revert_to_snapshot();
+  // BGSAVE. The host also does this periodically.
+  void save_snapshot();
   void pause();
   void resume();
   void move(std::string ip, std::uint16_t port);  // only while it is down
@@ -77,6 +81,8 @@ class Host final : public Peer {
   [[nodiscard]] bool is_running() const { return is_up() && !is_paused_; }
   [[nodiscard]] const ClusterNode& node() const { return *node_; }
   [[nodiscard]] const ClusterNode* node_or_null() const { return node_.get(); }
+  // Unlike node().id(), this is also available while the host is down.
+  [[nodiscard]] const NodeId& node_id() const { return node_id_; }
   [[nodiscard]] std::uint64_t starts() const { return starts_; }
   [[nodiscard]] WorldTime started_at() const { return started_at_; }
   // It was started with an empty disk after it had had keys.
@@ -92,7 +98,7 @@ class Host final : public Peer {
   // Its data has gone on: a takeover may wait for that.
   void data_has_come();
   // All of it, in a file that is on the disk before the old data goes.
-  void full_copy_is_saved() { synced_data_ = data_.data(); }
+  void full_copy_is_saved() { snapshot_ = synced_data_ = data_.data().to_file(); }
   // Whom it followed when it was last looked at; none: nobody.
   [[nodiscard]] const NodeId& followed() const { return followed_; }
 
@@ -108,6 +114,9 @@ class Host final : public Peer {
     return result.has_value();
   }
 
+  // CLUSTER SETSLOT and CLUSTER BUMPEPOCH. They also return false if the server would make them wait.
+  bool set_slot(Slot slot, std::string_view action, const NodeId& other = {});
+  bool bump_epoch();
   // CLUSTER FAILOVER with "", "force" or "takeover".
   bool fail_over(std::string_view option);
   // How it came to be a primary just now.
@@ -152,6 +161,8 @@ class Host final : public Peer {
     std::optional<ConfFacts> facts;
   };
   [[nodiscard]] Journal& journal_() const { return world_.journal; }
+  template <typename Command>
+  bool assign_slots(Command&& command);
   void forget_process();
   void tick();
   void tick_later();
@@ -203,17 +214,22 @@ class Host final : public Peer {
   std::uint64_t starts_ = 0;
   std::uint64_t wakes_ = 0;  // asked for
   WorldTime started_at_{};
+  NodeId node_id_;
   NodeId followed_;
   std::vector<std::function<void()>> when_resumed_;
   std::map<LinkId, NodeId> targets_;  // of outbound links, up or not
   // Data on disk: what the process wrote, and what of it a power loss leaves.
-  std::optional<Dataset> saved_data_;
+  Dataset saved_data_;
   Dataset synced_data_;
+  Dataset snapshot_;
+  WorldTime snapshot_at_{};
   bool had_keys_ = false;
   bool lost_its_data_ = false;
   std::uint64_t ticks_ = 0;
-  std::optional<PromotionKind> asked_for_;
-  MonoTime asked_at_{};
+  bool is_in_takeover_ = false;      // CLUSTER FAILOVER TAKEOVER is being executed
+  bool is_manual_election_ = false;  // according to its last vote request
+  MonoTime force_expires_{};
+  Epoch last_forced_epoch_;
   std::optional<Save> save_;
   std::optional<ConfFacts> durable_;
   nanoseconds least_disk_wait_ = microseconds{50};

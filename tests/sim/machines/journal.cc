@@ -20,6 +20,7 @@ std::string_view event_name(EventKind kind) {
     case EventKind::kHandedOver: return "handovers";
     case EventKind::kWrite: return "writes";
     case EventKind::kLostWrite: return "acknowledged writes lost";
+    case EventKind::kOldKeyChecked: return "old keys checked";
     case EventKind::kFullCopy: return "full copies";
     case EventKind::kKeyMoved: return "keys moved";
     case EventKind::kSlotMoved: return "slots moved";
@@ -56,6 +57,7 @@ std::string_view fault_name(FaultKind kind) {
     case FaultKind::kFailover: return "failovers by an operator";
     case FaultKind::kHandover: return "stops with a handover";
     case FaultKind::kEmptyRestart: return "restarts without data";
+    case FaultKind::kStaleRestart: return "restarts with stale data";
     case FaultKind::kMinority: return "minorities cut off";
     case FaultKind::kSlotMove: return "slots on the move";
     case FaultKind::kReplicationCut: return "replicas that reach nobody";
@@ -84,6 +86,7 @@ std::uint64_t Tally::all_faults() const {
 Tally& Tally::operator+=(const Tally& other) {
   for (std::size_t i = 0; i < events.size(); ++i) events[i] += other.events[i];
   for (std::size_t i = 0; i < faults.size(); ++i) faults[i] += other.faults[i];
+  for (const auto& [name, times] : other.exemptions) exemptions[name] += times;
   return *this;
 }
 
@@ -102,6 +105,7 @@ std::string Tally::line() const {
     text += fmt::format("{} {} {}", before, faults[i], fault_name(static_cast<FaultKind>(i)));
     before = ',';
   }
+  for (const auto& [name, times] : exemptions) text += fmt::format("\n  exempted {:>7} x {}", times, name);
   return text;
 }
 

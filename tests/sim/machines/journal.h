@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +29,7 @@ enum class EventKind : std::uint8_t {
   kHandedOver,  // before a clean stop
   kWrite,
   kLostWrite,
+  kOldKeyChecked,
   kFullCopy,
   kKeyMoved,
   kSlotMoved,
@@ -60,6 +62,7 @@ enum class FaultKind : std::uint8_t {
   kFailover,
   kHandover,
   kEmptyRestart,
+  kStaleRestart,
   kMinority,
   kSlotMove,
   kReplicationCut,
@@ -77,13 +80,14 @@ enum class FaultKind : std::uint8_t {
 struct Tally {
   std::array<std::uint64_t, static_cast<std::size_t>(EventKind::kCount)> events{};
   std::array<std::uint64_t, static_cast<std::size_t>(FaultKind::kCount)> faults{};
+  std::map<std::string_view, std::uint64_t> exemptions;  // by the names in rules/exemptions.h
 
   [[nodiscard]] std::uint64_t all_events() const;
   [[nodiscard]] std::uint64_t all_faults() const;
   [[nodiscard]] std::uint64_t count(EventKind kind) const { return events[static_cast<std::size_t>(kind)]; }
   [[nodiscard]] std::uint64_t count(FaultKind kind) const { return faults[static_cast<std::size_t>(kind)]; }
   Tally& operator+=(const Tally& other);
-  // "events 5120: 4000 ticks, ...; faults 7: 2 kills, ..."
+  // "events 5120: 4000 ticks, ...; faults 7: 2 kills, ...", then a line for each exemption that applied.
   [[nodiscard]] std::string line() const;
 };
 
@@ -96,6 +100,7 @@ class Journal {
     tally_.events[static_cast<std::size_t>(kind)] += times;
   }
   void count(FaultKind kind) { ++tally_.faults[static_cast<std::size_t>(kind)]; }
+  void count_exemption(std::string_view name) { ++tally_.exemptions[name]; }
   void note(const std::string& line);
   // Worth telling only to who reads every line.
   void detail(const std::string& line);

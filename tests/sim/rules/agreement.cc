@@ -100,16 +100,18 @@ std::optional<std::string> compare_epochs(const Hosts& hosts) {
 }
 
 // Everyone `to` hears from, directly or by what others pass on.
-std::set<std::uint32_t> heard_by(const Host& to, const Hosts& hosts, const Network& network) {
-  std::set<std::uint32_t> reached{to.id().value};
-  std::vector<const Host*> open{&to};
-  while (!open.empty()) {
-    const Host* listener = open.back();
-    open.pop_back();
-    for (const auto& speaker : hosts) {
-      if (!speaker->is_running() || network.is_cut(speaker->machine(), listener->machine())) continue;
-      if (reached.insert(speaker->id().value).second) open.push_back(speaker.get());
-    }
+std::vector<const Host*> heard_by(const Host& to, const Hosts& hosts, const Network& network) {
+  std::vector<const Host*> reached{&to};
+  std::vector<const Host*> unreached;
+  for (const auto& host : hosts) {
+    if (host.get() != &to && host->is_running()) unreached.push_back(host.get());
+  }
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    std::erase_if(unreached, [&](const Host* speaker) {
+      if (network.is_cut(speaker->machine(), reached[i]->machine())) return false;
+      reached.push_back(speaker);
+      return true;
+    });
   }
   return reached;
 }
@@ -147,7 +149,7 @@ void IsolationWatch::look(const Hosts& hosts, const Network& network, WorldTime 
       std::fill(last.begin(), last.end(), now);  // what waits for it is news when it wakes
       continue;
     }
-    for (const auto host : heard_by(*viewer, hosts, network)) last[host] = now;
+    for (const Host* host : heard_by(*viewer, hosts, network)) last[host->id().value] = now;
     // A ping goes out within half the node timeout, its answer is missed after a whole one,
     // and what was on its way when the network was cut may still have arrived.
     const auto limit = 5 * viewer->settings().node_timeout / 2 + seconds{2};

@@ -1,11 +1,5 @@
 // Sees every acknowledged write, every promotion and every copy, and knows what must not be.
 //
-//  - Once a replica has won its election, a primary with an older config epoch acknowledges
-//    no write for the slots it took. FORCE and TAKEOVER are excepted, as they do not ask
-//    the primary, elections soon after a TAKEOVER, as that gives a vote which not everybody
-//    knows of, and slots that an operator moves.
-//  - A primary that voters confirm in its place keeps it only from an heir that has acknowledged nothing.
-//    Among members that pass for redis-server it does so by waiting, and only while that heir is down.
 //  - A replica that stands by itself holds data of the place it stands for: of its primary, or of one who
 //    had that place before, whatever nodes it has followed and whichever of them it has reached. It has
 //    known so since its start.
@@ -15,7 +9,7 @@
 //  - At the end replicas hold what their primaries hold, no key is with two primaries, and
 //    none that was at rest is lost.
 //
-// Acknowledged writes that a failover lost are counted: replication is asynchronous.
+// The rules for acknowledged writes are in write_rules.h.
 #pragma once
 
 #include <skein/cluster/node/node.h>
@@ -34,12 +28,21 @@
 namespace skein::sim {
 
 class Host;
+class WriteRules;
 
-enum class PromotionKind { kElected, kForced, kTakenOver };
+enum class PromotionKind {
+  kElected,      // automatic failover
+  kCoordinated,  // with the primary's consent: CLUSTER FAILOVER, a handover or a failback
+  kForced,       // CLUSTER FAILOVER FORCE
+  kTakenOver     // CLUSTER FAILOVER TAKEOVER
+};
 
 class DataWitness {
  public:
-  DataWitness(const EventQueue& queue, Journal& journal) : queue_(queue), journal_(journal) {}
+  DataWitness(const EventQueue& queue, Journal& journal);
+  ~DataWitness();
+
+  [[nodiscard]] WriteRules& writes() { return *writes_; }
 
   void on_started(const Host& host);
   // The host is about to be told TAKEOVER.
@@ -50,15 +53,10 @@ class DataWitness {
   void on_holds_that_of(const Host& host, const NodeId& primary);
   // A primary that holds back has asked that replica to take its place.
   void on_offered(const Host& primary, MachineId replica);
-  // A primary with the config epoch `own` asks for votes to stay in its place, in `round`.
-  void on_asks_to_stay(const Host& primary, Epoch own, Epoch round);
   // A packet has come to a primary that holds back for want of data.
   void on_heard_holding_back(const Host& host, const NodeId& sender);
   void on_emptied(const Host& host) { data_of_.erase(&host); }
-  void on_durable(const Host& host);
-  void on_acknowledged(const Host& host, Slot slot, KeyNumber key, KeyValue value);
-  // A key is about to be overwritten: what it holds now is what is left of earlier writes.
-  void on_write(Slot slot, KeyNumber key, KeyValue before);
+  void on_acknowledged(const Host& host, Slot slot, KeyValue value);
   void on_full_copy_served(const Host& host);
   void on_full_copy(const Host& replica, const NodeId& primary, const Dataset& before,
                     const std::vector<Change>& contents);
@@ -68,6 +66,8 @@ class DataWitness {
 
   // This key is not written any more and must not get lost.
   void put_to_rest(Slot slot, KeyNumber key, KeyValue value) { resting_[{slot, key}] = value; }
+  // Accepts the loss of such a key if it has a documented cause. Random faults can destroy every copy.
+  void allow_documented_key_loss() { allows_key_loss_ = true; }
 
   [[nodiscard]] std::optional<WorldTime> last_acknowledgement(const Host& host) const;
   // Who last acknowledged a write to the slot; null when nobody did.
@@ -78,30 +78,24 @@ class DataWitness {
   // What is not as it has to be once all is calm and clients are silent, in words.
   [[nodiscard]] std::optional<std::string> find_wrong_data(
       const std::vector<std::unique_ptr<Host>>& hosts) const;
-  // How many acknowledged writes were lost, with those that the owners lack now.
-  [[nodiscard]] std::uint64_t count_lost_writes(const std::vector<std::unique_ptr<Host>>& hosts) const;
+  // How many acknowledged writes the slot owners lack, whatever the cause.
+  [[nodiscard]] std::uint64_t count_lost_writes() const;
+  // Checks that each lost write has a documented cause. Call it once find_wrong_data finds nothing.
+  void check_final_data();
+
+  // A place is a primary's, and goes to whom takes over from it.
+  [[nodiscard]] NodeId place_of(const NodeId& node) const;
+  // Returns the running node with the newest claim to the slot, or null.
+  [[nodiscard]] const Host* find_owner(Slot slot) const;
 
  private:
-  struct Promotion {
-    const Host* winner = nullptr;
-    Epoch epoch;
-    SlotBitmap slots;
-    PromotionKind kind = PromotionKind::kElected;
-    WorldTime at;
-    bool is_saved = false;  // before that a power loss undoes it
-    bool has_acknowledged = false;
-    bool is_outwaited = false;  // it was down, and nobody could be asked about it
-  };
   struct SlotKey {
     Slot slot;
     KeyNumber key = 0;
     friend auto operator<=>(const SlotKey&, const SlotKey&) = default;
   };
 
-  // A place is a primary's, and goes to whom takes over from it.
-  [[nodiscard]] NodeId place_of(const NodeId& node) const;
-  // A config epoch of that primary, or the one it had before voters confirmed it in its place.
-  [[nodiscard]] Epoch before_staying(const Host& primary, Epoch epoch) const;
+  [[nodiscard]] bool took_over_no_slots(const Host& host) const;
   [[nodiscard]] bool somebody_has_data_of(const NodeId& place) const;
 
   [[nodiscard]] bool was_heard_holding_back(const Host& primary, const Host& replica) const;
@@ -109,15 +103,13 @@ class DataWitness {
 
   const EventQueue& queue_;
   Journal& journal_;
-  std::vector<Promotion> promotions_;
-  std::map<std::pair<const Host*, Epoch>, Epoch> stays_;  // by the round, the epoch before
-  std::optional<WorldTime> last_takeover_;
+  std::unique_ptr<WriteRules> writes_;
   std::map<NodeId, const Host*> hosts_;
   std::map<NodeId, NodeId> places_;        // by node, named after the first that had it
   std::map<const Host*, NodeId> data_of_;  // which place's data it holds
   std::set<Slot> operated_;
   std::map<SlotKey, KeyValue> resting_;
-  std::map<SlotKey, std::vector<KeyValue>> acknowledged_values_;
+  bool allows_key_loss_ = false;
   std::map<const Host*, WorldTime> last_acknowledgement_;
   std::map<const Host*, WorldTime> last_held_back_;
   std::map<std::pair<NodeId, MachineId>, WorldTime> offers_;  // by the primary, the last one
@@ -126,7 +118,6 @@ class DataWitness {
   std::map<const Host*, std::set<NodeId>> overruled_;        // the same, once that order has promoted it
   std::map<Slot, const Host*> last_writer_;
   std::uint64_t acknowledged_ = 0;
-  std::uint64_t lost_ = 0;
 };
 
 }  // namespace skein::sim

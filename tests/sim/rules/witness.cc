@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "exemptions.h"
 #include "machines/host.h"
+#include "write_rules.h"
 
 namespace skein::sim {
 
@@ -69,6 +71,8 @@ void Witness::before_packet(const Host& host, const Peer::Arrival& arrival) {
     return;
   }
   const PacketView packet{*arrival.bytes};
+  if (packet.type() == MessageType::kPong && !arrival.link.is_inbound())
+    data_.writes().on_pong(host, packet.sender_id());
   if (packet.type() == MessageType::kAuthRequest && !packet.is_forced())
     vote_before_ = node.last_vote_epoch();
   const NodeIndex sender = node.topology().find(packet.sender_id());
@@ -179,7 +183,7 @@ void Witness::on_sent(const Host& host, const SendPacket& effect) {
   memory.shown_epoch = std::max(memory.shown_epoch, packet.current_epoch());
   if (effect.type == MessageType::kAuthAck) check_vote(host, packet, effect.link);
   if (effect.type == MessageType::kAuthRequest && packet.is_from_primary())
-    data_.on_asks_to_stay(host, packet.config_epoch(), packet.current_epoch());
+    data_.writes().on_confirmation_request(host, packet.config_epoch(), packet.current_epoch());
   if (packet.is_heartbeat() && packet.is_paused() && host.node().is_holding_back()) {
     if (const auto to = host.link_target(effect.link)) data_.on_offered(host, *to);
   }
@@ -211,14 +215,16 @@ void Witness::check_promises(const Host& host, const PacketView& packet) {
   const Claim& held = record(host).durable;
   SKEIN_ASSERT(!disk->is_primary || held.epoch == disk->config_epoch);
   if (!packet.is_from_primary() || packet.config_epoch() < held.epoch) return;
-  const bool claims_any = !SlotBitmap::from_wire(packet.slots()).empty();
+  static constexpr SlotBitmap kNoSlots;
+  const bool claims_any = packet.slots() != kNoSlots.wire();
   if (claims_any && packet.config_epoch() > held.epoch && packet.config_epoch() > record(host).given_up) {
     broken(host, fmt::format("claims slots with config epoch {} while its disk has had {}",
                              packet.config_epoch().value, held.epoch.value));
   }
-  // The disk may have gone from before a slot came straight to a replica's file, from which no start claims.
-  if (!disk->is_primary && packet.config_epoch() <= record(host).given_up) return;
   if (claims_any && packet.config_epoch() == held.epoch && !is_subset(packet.slots(), held.slots)) {
+    // The node gained a slot and was demoted between two saves. It restarts as a replica and claims nothing.
+    if (!disk->is_primary && packet.config_epoch() <= record(host).given_up)
+      return journal_.count_exemption(exemption::kQueuedClaim);
     broken(host, "claims slots that its disk does not have");
   }
 }
@@ -277,7 +283,8 @@ void Witness::check_promotion(const Host& winner) {
   if (is_won_twice) broken(winner, fmt::format("wins epoch {}, which was won before", epoch.value));
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || !node.is_primary() || node.config_epoch != epoch) return;
-    if (epochs_without_votes_.contains(epoch) || !is_first) return;  // the clash rule will tell them apart
+    if (epochs_without_votes_.contains(epoch) || !is_first)
+      return journal_.count_exemption(exemption::kEpochCollision);
     broken(winner,
            fmt::format("wins epoch {}, but {} has {}", epoch.value, node.id.view(), node.config_epoch.value));
   });
@@ -310,7 +317,7 @@ void Witness::on_durable(const Host& host) {
   // A replica's shows its primary's epoch.
   if (!disk.is_primary) {
     record(host).given_up = record(host).given_up_unsaved;
-    return data_.on_durable(host);
+    return;
   }
   Claim& held = record(host).durable;
   std::string slots(disk.slots.wire());
@@ -318,7 +325,7 @@ void Witness::on_durable(const Host& host) {
     for (std::size_t i = 0; i < slots.size(); ++i) slots[i] = static_cast<char>(slots[i] | held.slots[i]);
   }
   held = {disk.config_epoch, std::move(slots)};
-  data_.on_durable(host);
+  data_.writes().on_durable(host);
 }
 
 void Witness::after_step(const Host& host) {

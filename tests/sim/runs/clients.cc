@@ -32,6 +32,7 @@ void Clients::start(std::uint32_t count, nanoseconds least_pause, nanoseconds mo
     writers_.push_back(std::make_unique<Writer>());
     writers_.back()->key = i;
     think(*writers_.back());
+    watch_deadline(*writers_.back());
   }
 }
 
@@ -43,29 +44,37 @@ void Clients::think(Writer& writer) {
 
 void Clients::write_next(Writer& writer) {
   const Slot slot = slots_[random_.below(slots_.size())];
-  ++writer.value;
   const auto known = writer.owners.find(slot);
   send(writer, slot, known == writer.owners.end() ? any_host() : known->second, false, 0);
 }
 
 void Clients::send(Writer& writer, Slot slot, HostId to, bool asking, int redirections) {
   const auto request = ++writer.request;
-  WriteRequest wanted{slot, writer.key, writer.value, asking, {}};
+  WriteRequest wanted{slot, writer.key, asking, {}};
   wanted.reply = [this, &writer, slot, request, redirections](const WriteReply& reply) {
     if (request == writer.request) on_reply(writer, slot, reply, redirections);
   };
   sim_.host(to).take_request(std::move(wanted));
-  sim_.queue().after(kAnswerLimit, [this, &writer, slot, request] {
-    if (request != writer.request) return;
+  writer.slot = slot;
+  writer.deadline = sim_.queue().now() + kAnswerLimit;
+}
+
+// Each writer has one timer. A timer for each request would make up most of the event queue.
+void Clients::watch_deadline(Writer& writer) {
+  const WorldTime now = sim_.queue().now();
+  if (writer.deadline && now >= *writer.deadline) {
+    writer.deadline.reset();
     ++writer.request;
     // Some clients hold on to whom they know, some look around.
-    if (random_.one_in(2)) writer.owners.erase(slot);
+    if (random_.one_in(2)) writer.owners.erase(writer.slot);
     think(writer);
-  });
+  }
+  sim_.queue().at(writer.deadline.value_or(now + kAnswerLimit), [this, &writer] { watch_deadline(writer); });
 }
 
 void Clients::on_reply(Writer& writer, Slot slot, const WriteReply& reply, int redirections) {
   ++writer.request;
+  writer.deadline.reset();
   const bool is_redirected = reply.answer == WriteAnswer::kMoved || reply.answer == WriteAnswer::kAsk;
   if (is_redirected && redirections < kMostRedirections) {
     const HostId target = find_host(reply.target);
@@ -83,12 +92,11 @@ bool Clients::put_to_rest(KeyNumber keys_each) {
     if (owner == kNobody) return false;
     for (KeyNumber i = 0; i < keys_each; ++i) {
       const KeyNumber key = kFirstAtRest + i;
-      const KeyValue value = 1 + random_.below(1'000'000);
       ++*missing;
-      WriteRequest request{slot, key, value, false, {}};
-      request.reply = [this, slot, key, value, missing](const WriteReply& reply) {
+      WriteRequest request{slot, key, false, {}};
+      request.reply = [this, slot, key, missing](const WriteReply& reply) {
         if (reply.answer != WriteAnswer::kAcknowledged) return;
-        sim_.data().put_to_rest(slot, key, value);
+        sim_.data().put_to_rest(slot, key, reply.value);
         --*missing;
       };
       sim_.host(owner).take_request(std::move(request));

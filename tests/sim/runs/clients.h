@@ -10,6 +10,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "sim.h"
@@ -30,14 +31,16 @@ class Clients {
  private:
   struct Writer {
     KeyNumber key = 0;
-    KeyValue value = 0;
     std::uint64_t request = 0;  // the one it waits for
+    Slot slot;
+    std::optional<WorldTime> deadline;  // set while it waits for a reply
     std::map<Slot, HostId> owners;
   };
 
   void write_next(Writer& writer);
   void send(Writer& writer, Slot slot, HostId to, bool asking, int redirections);
   void on_reply(Writer& writer, Slot slot, const WriteReply& reply, int redirections);
+  void watch_deadline(Writer& writer);
   void think(Writer& writer);
   [[nodiscard]] HostId any_host();
   [[nodiscard]] HostId find_host(const NodeId& id);

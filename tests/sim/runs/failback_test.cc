@@ -60,7 +60,7 @@ TEST(Failback, RestartsInAnyOrderLeaveThePrimariesSpread) {
       zones.restart(static_cast<std::uint32_t>(zones.sim.random().below(zones.sim.hosts().size())));
     EXPECT_TRUE(zones.await_spread(Spread(3, static_cast<int>(each)), seconds{30}));
     zones.end();
-    EXPECT_EQ(zones.sim.data().count_lost_writes(zones.sim.hosts()), 0U);
+    EXPECT_EQ(zones.sim.data().count_lost_writes(), 0U);
   }
 }
 
@@ -73,7 +73,7 @@ TEST(Failback, TakesTwoStepsWhereNoSingleMoveHelps) {
 }
 
 TEST(Failback, ByDefaultANodeThatWasMarkedFailStaysAReplica) {
-  for (std::uint64_t seed = 1; seed <= kRuns / 2; ++seed) {
+  for (std::uint64_t seed = 1; seed <= (kRuns + 1) / 2; ++seed) {
     Zones zones(seed, FailbackMode::kRestart);
     zones.restart(0, seconds{4});
     // The node must remember that across another restart.

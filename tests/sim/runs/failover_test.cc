@@ -151,7 +151,7 @@ TEST(FailoverBounds, APausedPrimaryThatWakesAcknowledgesNothing) {
     EXPECT_LE(*stage.sim.data().last_acknowledgement(victim), began) << "seed " << seed;
     stage.end();
     // What it had acknowledged had left for its replica before.
-    EXPECT_EQ(stage.sim.data().count_lost_writes(stage.sim.hosts()), 0u) << "seed " << seed;
+    EXPECT_EQ(stage.sim.data().count_lost_writes(), 0u) << "seed " << seed;
   }
 }
 
@@ -167,7 +167,7 @@ TEST(FailoverBounds, AFailoverByAnOperatorLosesNothing) {
     EXPECT_EQ(stage.cluster.primary(Shard{0}), chosen.id()) << "seed " << seed;
     worst = std::max(worst, stage.sim.elapsed() - began);
     stage.end();
-    EXPECT_EQ(stage.sim.data().count_lost_writes(stage.sim.hosts()), 0u) << "seed " << seed;
+    EXPECT_EQ(stage.sim.data().count_lost_writes(), 0u) << "seed " << seed;
   }
   fmt::print("a failover by an operator takes {:.3f} s at worst\n", in_seconds(worst));
 }
@@ -206,7 +206,7 @@ TEST(FailoverBounds, AStopHandsOverFirst) {
     EXPECT_TRUE(stage.sim.run_until([&] { return !victim.is_up(); }, 2s)) << "seed " << seed;
     stage.sim.run_for(2s);
     stage.end();
-    EXPECT_EQ(stage.sim.data().count_lost_writes(stage.sim.hosts()), 0u) << "seed " << seed;
+    EXPECT_EQ(stage.sim.data().count_lost_writes(), 0u) << "seed " << seed;
   }
   fmt::print("a stop has handed over after {:.3f} s at worst\n", in_seconds(worst));
 }

@@ -187,7 +187,7 @@ TEST(Forming, MembersFindEachOtherByAServiceNameAfterAllAddressesHaveChanged) {
 }
 
 TEST(Forming, AStoppingPrimaryRecruitsExactlyOneSpare) {
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (std::uint64_t seed = 1; seed <= seeds_up_to(10); ++seed) {
     Sim sim{Seed{seed}};
     ClusterShape shape{.elections = false, .wish = {.replicas = 0}};
     for (std::uint32_t i = 0; i < 3; ++i) shape.wish.seeds.push_back(*parse_seed(address_of(i) + ":6379"));
@@ -252,7 +252,7 @@ TEST(Forming, SixNodesServeWithinTenSecondsAndKeepNothingOfIt) {
 }
 
 TEST(Forming, TheRestTakeOverThePlanOfOneThatIsCutOff) {
-  for (std::uint64_t seed = 1; seed <= kRunsWithoutPlanner; ++seed)
+  for (std::uint64_t seed = 1; seed <= seeds_up_to(kRunsWithoutPlanner); ++seed)
     EXPECT_FALSE(plans_twice_without_the_planner(seed)) << seed;
 }
 

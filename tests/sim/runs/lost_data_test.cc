@@ -112,17 +112,6 @@ TEST(LostData, NoReplicaThatIsHeardIsEmptied) {
   }
 }
 
-// The seed has a replica win and lose its data, with a file in which its sibling follows their old primary
-// still.
-TEST(LostData, ANewPrimaryWaitsForTheReplicasOfItsPredecessor) {
-  EXPECT_FALSE(run_seed(Seed{29521407}, true, Trouble::Mixture::kLostData).broken);
-}
-
-// Here the sibling is heard, and follows the old primary still when that one has begun to follow the new one.
-TEST(LostData, ANewPrimaryWaitsForTheReplicaOfItsReplica) {
-  EXPECT_FALSE(run_seed(Seed{26873413}, true, Trouble::Mixture::kLostData).broken);
-}
-
 }  // namespace
 
 }  // namespace skein::sim

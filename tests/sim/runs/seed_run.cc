@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdlib>
 #include <string_view>
@@ -19,6 +20,7 @@ using namespace std::chrono_literals;
 // that an election's round may still be under way and a full heartbeat round is due.
 constexpr nanoseconds kCalmLimit = 60s;
 constexpr nanoseconds kBetweenRepairs = 5s;
+constexpr KeyNumber kOldKeysPerSlot = 2;
 
 // What a seed is about.
 Trouble::Mixture draw_mixture(Random& random) {
@@ -102,6 +104,9 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
   Trouble trouble(sim, random.next(), mixture);
   const Cluster cluster = sim.cluster(shape);
   Clients clients(sim, random.next(), busy_slots(cluster));
+  if (!clients.put_to_rest(kOldKeysPerSlot)) sim.journal().violation("the old keys could not be written");
+  sim.data().allow_documented_key_loss();
+  for (const auto& host : sim.hosts()) host->save_snapshot();
   clients.start(shape.primaries + 1);
   if (!sim.violation()) {
     const auto faults = draw_faults(random, mixture);
@@ -126,7 +131,6 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
     clients.stop();
     sim.run_for(2s);
     sim.await_data(30s);
-    sim.journal().count(EventKind::kLostWrite, sim.data().count_lost_writes(sim.hosts()));
   }
   SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
               sim.journal().fingerprint()};
@@ -135,6 +139,7 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
 }
 
 std::uint64_t seeds_wanted(std::uint64_t otherwise) { return number_from("SKEIN_SIM_SEEDS", otherwise); }
+std::uint64_t seeds_up_to(std::uint64_t most) { return std::min(most, seeds_wanted(most)); }
 std::uint64_t first_seed(std::uint64_t otherwise) { return number_from("SKEIN_SIM_FIRST_SEED", otherwise); }
 
 }  // namespace skein::sim

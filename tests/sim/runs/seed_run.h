@@ -30,5 +30,7 @@ struct SeedRun {
 // SKEIN_SIM_SEEDS and SKEIN_SIM_FIRST_SEED, or what the test would have.
 [[nodiscard]] std::uint64_t seeds_wanted(std::uint64_t otherwise);
 [[nodiscard]] std::uint64_t first_seed(std::uint64_t otherwise);
+// For tests with a fixed range of seeds, which SKEIN_SIM_SEEDS can shorten but not extend.
+[[nodiscard]] std::uint64_t seeds_up_to(std::uint64_t most);
 
 }  // namespace skein::sim

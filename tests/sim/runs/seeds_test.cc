@@ -55,7 +55,12 @@ TEST(Seeds, NoRuleIsBrokenAndAllAgreeOnceFaultsEnd) {
   }
   fmt::print("{} seeds from {}, {} nodes, {:.0f} virtual seconds; {}\n", count, first, nodes,
              in_seconds(time), sum.line());
+  // One seed can lose every copy of its old keys, so only the total has a minimum.
+  if (count > 1 && failures == 0) {
+    EXPECT_GE(sum.count(EventKind::kOldKeyChecked), count);
+  }
   if (count >= kSeedsInCi && failures == 0) {
+    EXPECT_GE(sum.count(FaultKind::kStaleRestart), count / 4);
     EXPECT_GE(sum.count(EventKind::kElectionWon), kFewestElections);
   }
 }
@@ -77,11 +82,6 @@ TEST(HeirSeeds, NobodyStandsWithTheDataOfOthers) {
     EXPECT_GE(sum.count(FaultKind::kReplicationCut), count / 2);
     EXPECT_GE(sum.count(FaultKind::kReplicate), count / 2);
   }
-}
-
-// The seed has a member come back after a primary has been replaced and has taken over in another shard.
-TEST(HeirSeeds, AnUpdateGivesNoNewEpochToOldSlots) {
-  EXPECT_FALSE(run_seed(Seed{26873375}, true, Trouble::Mixture::kHeirs).broken);
 }
 
 // All members start anew, with epochs of elections that nobody knows the end of: whoever writes at once must
@@ -128,13 +128,8 @@ TEST(SplitSeeds, APrimaryThatHandsOverVotesForNobodyElse) {
   }
 }
 
-// The seed has a primary get a slot and be replaced while its disk is full; its heartbeats leave afterwards.
-TEST(Seeds, AClaimMayLeaveOnceTheDiskHasTheReplicaThatCameOfIt) {
-  EXPECT_FALSE(run_seed(Seed{28136504}).broken);
-}
-
 TEST(Seeds, ASeedIsTheSameRunEachTime) {
-  for (const std::uint64_t seed : {11u, 12u, 13u}) {
+  for (std::uint64_t seed = 1; seed <= seeds_up_to(3); ++seed) {
     const SeedRun once = run_seed(Seed{seed}, false);
     const SeedRun again = run_seed(Seed{seed}, false);
     EXPECT_EQ(once.fingerprint, again.fingerprint) << "seed " << seed;

@@ -117,9 +117,7 @@ bool SlotMoves::close_slot(Slot slot, Host& host) {
   const Topology& topology = host.node().topology();
   if (topology.migrating_to(slot).is_none() && topology.importing_from(slot).is_none()) return true;
   if (topology.self().is_replica()) return true;
-  const auto number = std::to_string(slot.value);
-  const std::string_view args[] = {number, "stable"};
-  return host.operate([&](ClusterNode& node, Now now) { return node.set_slot(args, now); });
+  return host.set_slot(slot, "stable");
 }
 
 bool SlotMoves::fix() {

@@ -2,15 +2,16 @@
 #pragma once
 
 #include "clients.h"
+#include "seed_run.h"
 #include "sim.h"
 
 namespace skein::sim {
 
 // How many seeds such a test takes.
 #ifdef SKEIN_SANITIZED
-inline constexpr std::uint64_t kRuns = 4;
+inline const std::uint64_t kRuns = seeds_up_to(4);
 #else
-inline constexpr std::uint64_t kRuns = 16;
+inline const std::uint64_t kRuns = seeds_up_to(16);
 #endif
 
 inline constexpr nanoseconds kStep = milliseconds{5};

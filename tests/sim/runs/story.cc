@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <fstream>
 #include <functional>
 #include <regex>
 #include <sstream>
+
+#include "source_root.h"
 
 namespace skein::sim {
 
@@ -182,6 +185,13 @@ const std::vector<Story::Step>& Story::steps() {
          story.clients_->start(8 * story.cluster_->shape().primaries, 5ms, 20ms);
          return std::nullopt;
        }},
+      {R"(clients write to slot (\d+))",
+       [](Story& story, Words words) -> Outcome {
+         story.clients_.emplace(story.sim_, 5,
+                                std::vector{Slot{static_cast<std::uint16_t>(parse_count(words[1]))}});
+         story.clients_->start(8, 5ms, 20ms);
+         return std::nullopt;
+       }},
       {R"(clients fall silent)",
        [](Story& story, Words) -> Outcome {
          story.clients_->stop();
@@ -203,6 +213,38 @@ const std::vector<Story::Step>& Story::steps() {
          story.named(words[1]).lose_data();
          story.named(words[1]).start();
          return std::nullopt;
+       }},
+      {R"(([A-Z]) saves a snapshot)",
+       [](Story& story, Words words) -> Outcome {
+         story.named(words[1]).save_snapshot();
+         return std::nullopt;
+       }},
+      {R"(start ([A-Z]) from its last snapshot)",
+       [](Story& story, Words words) -> Outcome {
+         story.named(words[1]).revert_to_snapshot();
+         story.named(words[1]).start();
+         return std::nullopt;
+       }},
+      {R"(the disk of ([A-Z]) (is full|has space again))",
+       [](Story& story, Words words) -> Outcome {
+         story.named(words[1]).fill_disk(words[2] == "is full");
+         return std::nullopt;
+       }},
+      {R"(([A-Z]) cannot open bus connections to ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         story.sim_.network().block_connections(story.named(words[1]).machine(),
+                                                story.named(words[2]).machine(), Network::Firewall::kReject);
+         return std::nullopt;
+       }},
+      {R"(an operator forces a failover to ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         return unless(story.named(words[1]).fail_over("force"), "it is refused");
+       }},
+      {R"(an operator sends ([A-Z]) SETSLOT (\d+) (\w+) ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         const Slot slot{static_cast<std::uint16_t>(parse_count(words[2]))};
+         return unless(story.named(words[1]).set_slot(slot, words.str(3), story.named(words[4]).node_id()),
+                       "it is refused");
        }},
       {R"(an operator fails over to ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
@@ -243,9 +285,7 @@ const std::vector<Story::Step>& Story::steps() {
        }},
       {R"(an operator bumps the epoch of ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
-         const bool is_done =
-             story.named(words[1]).operate([](ClusterNode& node, Now now) { return node.bump_epoch(now); });
-         return unless(is_done, "it is refused");
+         return unless(story.named(words[1]).bump_epoch(), "it is refused");
        }},
       {R"(an operator opens slot (\d+) on its way from ([A-Z]) to ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
@@ -384,17 +424,16 @@ const std::vector<Story::Step>& Story::steps() {
        }},
       {R"(then no acknowledged write is lost)",
        [](Story& story, Words) -> Outcome {
-         const auto lost = story.sim_.data().count_lost_writes(story.sim_.hosts());
+         const auto lost = story.sim_.data().count_lost_writes();
          return unless(lost == 0, fmt::format("{} are", lost));
        }},
       {R"(within (\w+) all data is where it belongs)",
        [](Story& story, Words words) -> Outcome {
-         std::optional<std::string> wrong;
-         const auto is_so = [&] {
-           wrong = story.sim_.data().find_wrong_data(story.sim_.hosts());
-           return !wrong;
-         };
-         return unless(story.sim_.run_until(is_so, parse_span(words[1])), wrong.value_or(""));
+         return unless(story.sim_.await_data(parse_span(words[1])), "it is not");
+       }},
+      {R"(then the exemption '(.+)' has applied)",
+       [](Story& story, Words words) -> Outcome {
+         return unless(story.sim_.journal().tally().exemptions.contains(words.str(1)), "it has not");
        }},
       {R"(then ([A-Z]) serves)",
        [](Story& story, Words words) -> Outcome {
@@ -437,6 +476,12 @@ std::optional<std::string> Story::carry_out(const std::string& line) {
     }
   }
   return "no step is called that";
+}
+
+std::optional<std::string> Story::run_file(std::string_view name) {
+  std::ostringstream text;
+  text << std::ifstream(fmt::format("{}/tests/sim/stories/{}.story", kSourceRoot, name)).rdbuf();
+  return text ? tell(text.str()) : "the scenario file is missing or empty";
 }
 
 std::optional<std::string> Story::tell(std::string_view text) {

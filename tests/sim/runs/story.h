@@ -20,6 +20,8 @@ class Story {
  public:
   // What went otherwise than told, with its line; nothing when all of it is true.
   [[nodiscard]] static std::optional<std::string> tell(std::string_view text);
+  // The same for the file stories/<name>.story.
+  [[nodiscard]] static std::optional<std::string> run_file(std::string_view name);
 
  private:
   explicit Story(Seed seed) : sim_(seed), moves_(sim_, seed.value + 1) {}

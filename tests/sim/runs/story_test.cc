@@ -6,8 +6,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <vector>
 
 namespace skein::sim {
@@ -27,10 +25,7 @@ std::vector<std::filesystem::path> find_stories() {
 class Stories : public testing::TestWithParam<std::filesystem::path> {};
 
 TEST_P(Stories, IsTrue) {
-  std::ifstream file(GetParam());
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  ASSERT_FALSE(text.empty());
-  const auto wrong = Story::tell(text);
+  const auto wrong = Story::run_file(GetParam().stem().string());
   EXPECT_FALSE(wrong.has_value()) << GetParam().filename() << ", " << wrong.value_or("");
 }
 

@@ -22,12 +22,13 @@ constexpr FaultKind kFailoverKinds[] = {
     FaultKind::kOneWayCut, FaultKind::kClockJump,        FaultKind::kSlowDisk,
     FaultKind::kSlow,      FaultKind::kSeveralPrimaries, FaultKind::kLaggingReplica,
     FaultKind::kFailover,  FaultKind::kHandover,         FaultKind::kEmptyRestart,
-    FaultKind::kMinority,  FaultKind::kSlotMove};
+    FaultKind::kMinority,  FaultKind::kSlotMove,         FaultKind::kStaleRestart};
 
 constexpr FaultKind kStormKinds[] = {
-    FaultKind::kKill,     FaultKind::kPowerLoss,        FaultKind::kPause,
-    FaultKind::kCut,      FaultKind::kSeveralPrimaries, FaultKind::kLaggingReplica,
-    FaultKind::kMinority, FaultKind::kFailover,         FaultKind::kHandover};
+    FaultKind::kKill,        FaultKind::kPowerLoss,        FaultKind::kPause,
+    FaultKind::kCut,         FaultKind::kSeveralPrimaries, FaultKind::kLaggingReplica,
+    FaultKind::kMinority,    FaultKind::kFailover,         FaultKind::kHandover,
+    FaultKind::kStaleRestart};
 
 constexpr FaultKind kHeirKinds[] = {
     FaultKind::kKill,      FaultKind::kPowerLoss, FaultKind::kSeveralPrimaries, FaultKind::kReplicationCut,
@@ -38,7 +39,7 @@ constexpr FaultKind kLostDataKinds[] = {FaultKind::kEmptyPrimaries, FaultKind::k
                                         FaultKind::kPause,          FaultKind::kCut,
                                         FaultKind::kMinority,       FaultKind::kFailover,
                                         FaultKind::kHandover,       FaultKind::kSlowDisk,
-                                        FaultKind::kPowerLoss};
+                                        FaultKind::kPowerLoss,      FaultKind::kStaleRestart};
 
 constexpr FaultKind kRestartKinds[] = {FaultKind::kKill,     FaultKind::kPowerLoss,
                                        FaultKind::kPause,    FaultKind::kKillAfterVote,
@@ -55,7 +56,7 @@ std::vector<FaultKind> kinds_of(Trouble::Mixture mixture) {
   if (mixture == Trouble::Mixture::kHeirs) return {std::begin(kHeirKinds), std::end(kHeirKinds)};
   if (mixture == Trouble::Mixture::kLostData) return {std::begin(kLostDataKinds), std::end(kLostDataKinds)};
   std::vector<FaultKind> all;
-  // What came later has mixtures of its own: the seeds of this one stay what they are.
+  // The remaining kinds have mixtures of their own.
   for (std::size_t i = 0; i < static_cast<std::size_t>(FaultKind::kReplicationCut); ++i)
     all.push_back(static_cast<FaultKind>(i));
   return all;
@@ -124,6 +125,7 @@ void Trouble::strike(FaultKind kind) {
     case FaultKind::kFailover: return fail_over();
     case FaultKind::kHandover: return hand_over();
     case FaultKind::kEmptyRestart: return restart_empty();
+    case FaultKind::kStaleRestart: return restart_stale();
     case FaultKind::kMinority: return cut_minority();
     case FaultKind::kSlotMove: return move_slot();
     case FaultKind::kReplicationCut: return cut_replication();
@@ -185,7 +187,7 @@ void Trouble::lose_power_amid_save() {
   Host& victim = any_host();
   if (!victim.is_running()) return;
   sim_.journal().count(FaultKind::kTornSave);
-  victim.operate([](ClusterNode& node, Now now) { return node.bump_epoch(now); });
+  victim.bump_epoch();
   // A save takes four steps of up to three milliseconds.
   sim_.queue().after(draw_between(random_, 0ns, 8ms), [&victim] { victim.lose_power(); });
   start_later(victim, draw_span());
@@ -331,7 +333,7 @@ void Trouble::bump_epochs() {
   sim_.journal().count(FaultKind::kBumpEpochs);
   for (const auto& host : sim_.hosts()) {
     if (!host->is_running() || !host->node().topology().self().is_voter() || random_.one_in(3)) continue;
-    host->operate([](ClusterNode& node, Now now) { return node.bump_epoch(now); });
+    host->bump_epoch();
   }
 }
 
@@ -433,6 +435,16 @@ void Trouble::restart_empty() {
     victim.lose_data();
     start_later(victim, draw_between(random_, 50ms, victim.settings().node_timeout / 2));
   }
+}
+
+// A crash under systemd: the node is back with its last snapshot before the others mark it FAIL.
+void Trouble::restart_stale() {
+  Host& victim = any_victim();
+  if (!victim.is_up()) return;
+  sim_.journal().count(FaultKind::kStaleRestart);
+  victim.kill();
+  victim.revert_to_snapshot();
+  start_later(victim, draw_between(random_, 50ms, victim.settings().node_timeout / 2));
 }
 
 // Several at once, or all; their replicas live.

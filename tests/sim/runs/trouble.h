@@ -45,6 +45,7 @@ class Trouble {
   void fail_over();
   void hand_over();
   void restart_empty();
+  void restart_stale();
   void empty_primaries();
   void cut_power();
   void restart_all();

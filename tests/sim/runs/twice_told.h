@@ -31,6 +31,7 @@ enum class EndFault { kKill, kPause, kStop, kFailover };
 
 // Slots move under traffic while one of `faults` meets the source, the target or both; then the
 // operator repairs what is left. Returns what happened, with the acknowledged writes that are gone.
-[[nodiscard]] Tally move_slots_in_trouble(std::uint64_t seed, std::span<const EndFault> faults);
+[[nodiscard]] Tally move_slots_in_trouble(std::uint64_t seed, std::span<const EndFault> faults,
+                                          bool fails_test = true);
 
 }  // namespace skein::sim

@@ -1,0 +1,375 @@
+#include "write_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "exemptions.h"
+#include "machines/host.h"
+
+namespace skein::sim {
+
+namespace {
+
+// Over one node timeout, the clocks of two machines drift apart by at most one part in this many.
+constexpr int kDriftDivisor = 5000;
+
+// How long a restarted primary must wait for a silent replica, according to the documentation. The product's
+// constants are not used, so that a change to them is noticed.
+nanoseconds promised_wait(const Host& host, bool is_empty) {
+  const nanoseconds wait = is_empty ? 2 * host.settings().node_timeout + seconds{10} : seconds{2};
+  return wait - wait / kDriftDivisor;
+}
+
+SlotBitmap owned_or_importing(const Topology& topology) {
+  SlotBitmap slots = topology.slots_of(kSelf);
+  for (const OpenSlot& open : topology.importing()) slots.set(open.slot);
+  return slots;
+}
+
+std::set<NodeId> voters_seen_by(const Host& host) {
+  std::set<NodeId> voters;
+  host.node().topology().for_each_node([&](NodeIndex, const Node& node) {
+    if (node.is_voter()) voters.insert(node.id);
+  });
+  return voters;
+}
+
+// A data file holds only one replication ID. If a replica has restarted too and loaded another ID than its
+// primary, neither can tell which dataset is newer.
+bool has_unrelated_file(const Host& replica, const Host& primary) {
+  const Dataset& loaded = primary.data().data();
+  return replica.starts() > 1 && replica.data().facts().primary_silence == milliseconds::max() &&
+         !loaded.includes(replica.data().data().history(), loaded.offset());
+}
+
+// A host that is down claims the slots in its nodes.conf.
+bool claims_slot(const Host& host, Slot slot) {
+  if (host.is_up()) return host.node().topology().owner(slot) == kSelf;
+  const auto& saved = host.durable();
+  return saved && saved->is_primary && saved->slots.has(slot);
+}
+
+}  // namespace
+
+NodeId WriteRules::shard_of(const Host& host) const {
+  return cluster_.place_of(host.followed().is_none() ? host.node_id() : host.followed());
+}
+
+KeyValue WriteRules::on_write(const Host& host, Slot slot, KeyNumber key) {
+  on_serving(host);
+  const KeyValue value = ledger_.add({slot, key, host.data().data().value(slot, key), &host, queue_.now()});
+  exempt_if_duplicated(host, value);
+  return value;
+}
+
+void WriteRules::on_acknowledged(const Host& host, KeyValue value) {
+  ledger_.at(value).is_acknowledged = true;
+  exempt_if_contested(host, value);
+  check_single_writer(host, value);
+}
+
+void WriteRules::on_promoted(const Host& host, PromotionKind kind) {
+  const Topology& topology = host.node().topology();
+  const SlotBitmap slots = owned_or_importing(topology);
+  promotions_.push_back({&host, host.followed(), shard_of(host), topology.self().config_epoch, slots,
+                         voters_seen_by(host), kind, queue_.now()});
+  if (kind == PromotionKind::kForced || kind == PromotionKind::kTakenOver)
+    conflicts_.push_back({&host, slots, exemption::kTwoPrimaries});
+  for (const OpenSlot& open : topology.importing()) on_set_slot(host, open.slot, "importing");
+  for (const OpenSlot& open : topology.migrating()) on_set_slot(host, open.slot, "migrating");
+  // Redis does not tell replicas about open slots, so there any failover interrupts a migration.
+  if (kind != PromotionKind::kCoordinated || !host.settings().mark_packets) interrupt_migrations(host);
+  if (kind == PromotionKind::kCoordinated) {
+    review_restart(*cluster_.hosts().at(host.followed()), host);
+  } else {
+    exempt_missing_writes(host, exemption::kNotReplicated);
+  }
+}
+
+void WriteRules::on_durable(const Host& host) {
+  const auto& saved = host.durable();
+  if (!saved || !saved->is_primary) return;
+  for (Promotion& promotion : promotions_) {
+    if (promotion.winner == &host && saved->config_epoch >= promotion.epoch) promotion.is_saved = true;
+  }
+}
+
+void WriteRules::on_confirmation_request(const Host& primary, Epoch own, Epoch round) {
+  confirmations_[{&primary, round}] = epoch_before_confirmation(primary, own);
+}
+
+Epoch WriteRules::epoch_before_confirmation(const Host& primary, Epoch epoch) const {
+  const auto found = confirmations_.find({&primary, epoch});
+  return found == confirmations_.end() ? epoch : found->second;
+}
+
+void WriteRules::on_epoch_bumped(const Host& host) {
+  exempt_missing_writes(host, exemption::kEpochBump);
+  conflicts_.push_back({&host, host.node().topology().slots_of(kSelf), exemption::kEpochBump});
+}
+
+void WriteRules::check_single_writer(const Host& host, KeyValue value) {
+  const Slot slot = ledger_.at(value).slot;
+  const Epoch epoch = host.node().topology().self().config_epoch;
+  const Epoch first_epoch = epoch_before_confirmation(host, epoch);
+  for (Promotion& later : promotions_) {
+    if (later.winner == &host && later.epoch == first_epoch) later.has_acknowledged = true;
+    // A confirmation may override a promotion only if the winner has acknowledged nothing.
+    if (later.winner == &host || later.epoch <= (later.has_acknowledged ? first_epoch : epoch)) continue;
+    if (!later.slots.has(slot)) continue;
+    const nanoseconds after = queue_.now() - later.at;
+    if (!later.winner->is_up() && !later.has_acknowledged &&
+        after >= rejoin_delay(host.settings().node_timeout))
+      later.has_timed_out = true;
+
+    const std::string_view reason = explain_second_writer(host, slot, later);
+    if (reason.empty()) {
+      return journal_.violation(
+          fmt::format("{} acknowledges a write to slot {} with epoch {}, {} us after {} was elected with {}",
+                      host.name(), slot.value, epoch.value, after / microseconds{1}, later.winner->name(),
+                      later.epoch.value));
+    }
+    journal_.count_exemption(reason);
+    if (reason == exemption::kVotersDiffer) ledger_.exempt(value, exemption::kTwoPrimaries);
+    if (reason == exemption::kRedisVoters) ledger_.exempt(value, exemption::kRedisPeers);
+    if (reason == exemption::kClockDrift) ledger_.exempt(value, exemption::kNotReplicated);
+  }
+}
+
+// Witness::check_claims ends each of these cases as soon as `host` receives the winner's claim.
+std::string_view WriteRules::explain_second_writer(const Host& host, Slot slot,
+                                                   const Promotion& later) const {
+  if (const auto migration = migrations_.find(slot); migration != migrations_.end()) {
+    const NodeId shard = shard_of(host);
+    if (shard != later.shard && migration->second.shards.contains(shard)) return exemption::kMigration;
+  }
+  if (later.kind == PromotionKind::kForced) return exemption::kForce;
+  if (later.kind == PromotionKind::kTakenOver) return exemption::kTakeover;
+  if (voters_differ_by_takeover(host, later)) return exemption::kVotersDiffer;
+  if (queue_.now() - later.at <= host.settings().node_timeout / kDriftDivisor) return exemption::kClockDrift;
+  if (!host.settings().mark_packets && (later.has_timed_out || !later.is_saved))
+    return exemption::kRedisVoters;
+  if (!later.is_saved) return exemption::kUnsavedPromotion;
+  return {};
+}
+
+// TAKEOVER creates a voter without asking a majority. If only one of two nodes counts that voter, the lease
+// of one and the election of the other can rest on majorities that do not overlap.
+bool WriteRules::voters_differ_by_takeover(const Host& host, const Promotion& election) const {
+  const std::set<NodeId> voters = voters_seen_by(host);
+  std::map<NodeId, const Promotion*> latest;
+  for (const Promotion& promotion : promotions_) latest[promotion.winner->node_id()] = &promotion;
+  return std::ranges::any_of(latest, [&](const auto& entry) {
+    if (entry.second->kind != PromotionKind::kTakenOver) return false;
+    // A candidate that replaces this very node has counted it as a voter.
+    const bool is_counted = election.voters.contains(entry.first) || election.replaced == entry.first;
+    return voters.contains(entry.first) != is_counted;
+  });
+}
+
+// Exempts the writes that the shard still has and `host` lacks. Writes that were lost earlier stay
+// unexplained.
+void WriteRules::exempt_missing_writes(const Host& host, std::string_view reason) {
+  WriteLedger::Set in_shard = ledger_.empty_set();
+  for (const auto& [id, other] : cluster_.hosts()) {
+    if (shard_of(*other) != shard_of(host)) continue;
+    ledger_.collect(other->data().data(), in_shard);
+    if (const auto restart = restarts_.find(other); restart != restarts_.end()) {
+      for (const KeyValue value : restart->second.dropped) in_shard[value] = true;
+    }
+  }
+  const WriteLedger::Set held = ledger_.held_in(host.data().data());
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    const Slot slot = ledger_.at(value).slot;
+    if (in_shard[value] && !held[value] && (claims_slot(host, slot) || migrations_.contains(slot)))
+      ledger_.exempt(value, reason);
+  }
+}
+
+void WriteRules::exempt_if_contested(const Host& host, KeyValue value) {
+  const Slot slot = ledger_.at(value).slot;
+  for (Conflict& conflict : conflicts_) {
+    if (!conflict.slots.has(slot)) continue;
+    const bool has_rival = std::ranges::any_of(cluster_.hosts(), [&](const auto& entry) {
+      return entry.second != &host && claims_slot(*entry.second, slot);
+    });
+    if (has_rival || !conflict.claimant->is_up()) {
+      ledger_.exempt(value, conflict.exemption);
+    } else {
+      conflict.slots.reset(slot);
+    }
+  }
+}
+
+void WriteRules::on_restart(const Host& host, const Dataset& loaded) {
+  if (host.followed().is_none()) interrupt_migrations(host);
+  const WriteLedger::Set before = ledger_.held_in(host.data().data());
+  const WriteLedger::Set after = ledger_.held_in(loaded);
+  Restart& restart = restarts_[&host];
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (before[value] && !after[value]) restart.dropped.insert(value);
+  }
+  restart.is_empty = loaded.total_keys() == 0;
+  restart.last_pong.clear();
+  if (restart.dropped.empty()) restarts_.erase(&host);
+}
+
+void WriteRules::on_pong(const Host& host, const NodeId& sender) {
+  const auto restart = restarts_.find(&host);
+  if (restart == restarts_.end()) return;
+  // The first PONG only shows that the replica is a Skein node. The question about its data follows within
+  // 500 ms and a tick, and must be answered within the limit too.
+  const nanoseconds answered_after = queue_.now() - host.started_at() + milliseconds{600};
+  const bool is_late = answered_after > promised_wait(host, restart->second.is_empty);
+  if (is_late && !host.node().is_holding_back() && !restart->second.last_pong.contains(sender)) return;
+  const auto replica = cluster_.hosts().find(sender);
+  if (replica != cluster_.hosts().end() && replica->second->followed() == host.node_id())
+    restart->second.last_pong[sender] = queue_.now();
+}
+
+void WriteRules::on_synced(const Host& host) {
+  if (!host.followed().is_none()) restarts_.erase(&host);
+}
+
+// The shard continues with the dataset of `successor`, which may be the restarted primary itself. A write
+// that the restart dropped may be missing only if no other node of the shard has it, or if the primary has
+// waited for all that have it and they did not answer.
+void WriteRules::review_restart(const Host& restarted, const Host& successor) {
+  const auto entry = restarts_.find(&restarted);
+  if (entry == restarts_.end()) return;
+  Restart& restart = entry->second;
+  const bool has_waited = &successor != &restarted ||
+                          queue_.now() - restarted.started_at() >= promised_wait(restarted, restart.is_empty);
+  WriteLedger::Set anywhere = ledger_.empty_set();
+  WriteLedger::Set available = ledger_.empty_set();
+  WriteLedger::Set comparable = ledger_.empty_set();
+  for (const auto& [id, other] : cluster_.hosts()) {
+    if (shard_of(*other) != shard_of(successor)) continue;
+    ledger_.collect(other->data().data(), anywhere);
+    const auto pong = restart.last_pong.find(id);
+    const bool answers =
+        pong != restart.last_pong.end() && queue_.now() - pong->second < restarted.settings().node_timeout;
+    if (!answers && has_waited) continue;
+    ledger_.collect(other->data().data(), available);
+    if (restart.is_empty || !has_unrelated_file(*other, restarted))
+      ledger_.collect(other->data().data(), comparable);
+  }
+  const WriteLedger::Set held = ledger_.held_in(successor.data().data());
+  std::size_t unexplained = 0;
+  for (const KeyValue value : restart.dropped) {
+    if (held[value]) continue;
+    if (!anywhere[value]) ledger_.exempt(value, exemption::kOnlyCopy);
+    if (!restarted.settings().mark_packets && !restart.is_empty)
+      ledger_.exempt(value, exemption::kRedisPeers);
+    if (!available[value]) ledger_.exempt(value, exemption::kReplicaSilent);
+    if (!comparable[value]) ledger_.exempt(value, exemption::kUnrelatedFiles);
+    if (!may_be_lost(value)) ++unexplained;
+  }
+  if (unexplained > 0) {
+    journal_.note(fmt::format("{} continues without {} writes that another node could have supplied",
+                              successor.name(), unexplained));
+  }
+  // A successor can crash before it saves its promotion, so the writes that it has may need another review.
+  std::erase_if(restart.dropped, [&](KeyValue value) { return !held[value]; });
+  if (&successor == &restarted) restarts_.erase(entry);
+}
+
+void WriteRules::on_set_slot(const Host& host, Slot slot, std::string_view action) {
+  const Topology& topology = host.node().topology();
+  for (const NodeIndex other : {topology.importing_from(slot), topology.migrating_to(slot)}) {
+    if (!other.is_none())
+      migrations_[slot].shards.insert({shard_of(host), cluster_.place_of(topology.node(other).id)});
+  }
+  const auto migration = migrations_.find(slot);
+  if (migration == migrations_.end()) return;
+  // The operator has abandoned the migration, or has started another one on top of it.
+  if (action == "stable" || migration->second.shards.size() > 2) migration->second.is_interrupted = true;
+}
+
+void WriteRules::interrupt_migrations(const Host& host) {
+  for (auto& [slot, migration] : migrations_) {
+    if (migration.shards.contains(shard_of(host))) migration.is_interrupted = true;
+  }
+}
+
+// After an interrupted migration a key can exist in two shards, and the repair keeps only one of the copies.
+void WriteRules::exempt_if_duplicated(const Host& host, KeyValue value) {
+  const WriteLedger::Write& write = ledger_.at(value);
+  const auto migration = migrations_.find(write.slot);
+  if (migration == migrations_.end() || !migration->second.is_interrupted) return;
+  for (const auto& [id, other] : cluster_.hosts()) {
+    KeyValue theirs = other->data().data().value(write.slot, write.key);
+    if (theirs == 0 || !other->followed().is_none() || shard_of(*other) == shard_of(host)) continue;
+    // Both copies contain the writes before their common ancestor, so those must survive.
+    for (KeyValue ours = value; ours != theirs;) {
+      KeyValue& newer = ours > theirs ? ours : theirs;
+      ledger_.exempt(newer, exemption::kInterruptedMigration);
+      newer = ledger_.at(newer).previous;
+    }
+  }
+}
+
+// Whether all nodes agree on the owner, none has the slot open, and only the owner's shard has keys in it.
+bool WriteRules::is_migration_complete(Slot slot) const {
+  const Host* owner = cluster_.find_owner(slot);
+  if (owner == nullptr) return false;
+  return std::ranges::all_of(cluster_.hosts(), [&](const auto& entry) {
+    const Host& host = *entry.second;
+    if (!host.is_up()) return !migrations_.at(slot).shards.contains(shard_of(host));
+    const Topology& topology = host.node().topology();
+    const NodeIndex seen = topology.owner(slot);
+    return !seen.is_none() && topology.node(seen).id == owner->node_id() && !host.is_saving() &&
+           topology.migrating_to(slot).is_none() && topology.importing_from(slot).is_none() &&
+           (shard_of(host) == shard_of(*owner) || host.data().keys_in(slot) == 0);
+  });
+}
+
+void WriteRules::review_migrations() {
+  // A restart or a promotion can bring back a key that had already left.
+  for (const auto& [slot, migration] : migrations_) {
+    for (const auto& [id, host] : cluster_.hosts()) {
+      if (!host->followed().is_none()) continue;
+      for (const auto& [key, value] : host->data().data().keys(slot)) exempt_if_duplicated(*host, value);
+    }
+  }
+  std::erase_if(migrations_, [&](const auto& entry) {
+    if (!is_migration_complete(entry.first)) return false;
+    // Earlier promotions are superseded, because every node knows the present owner.
+    for (Promotion& promotion : promotions_) promotion.slots.reset(entry.first);
+    return true;
+  });
+}
+
+std::vector<KeyValue> WriteRules::lost_writes() const {
+  WriteLedger::Set kept = ledger_.empty_set();
+  for (const auto& [id, host] : cluster_.hosts()) {
+    for (const auto& [slot, keys] : host->data().data().slots()) {
+      if (cluster_.find_owner(slot) == host) ledger_.collect(keys, kept);
+    }
+  }
+  std::vector<KeyValue> lost;
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (ledger_.at(value).is_acknowledged && !kept[value]) lost.push_back(value);
+  }
+  return lost;
+}
+
+void WriteRules::check_lost_writes() {
+  std::vector<KeyValue> unexplained;
+  for (const KeyValue value : lost_writes()) {
+    journal_.count(EventKind::kLostWrite);
+    may_be_lost(value) ? journal_.count_exemption(ledger_.at(value).exemption) : unexplained.push_back(value);
+  }
+  if (unexplained.empty()) return;
+  const auto describe_write = [&](KeyValue value) {
+    const WriteLedger::Write& write = ledger_.at(value);
+    return fmt::format("key {} of slot {} on {} at {:.3f} s", write.key, write.slot.value, write.host->name(),
+                       std::chrono::duration<double>(write.at.time_since_epoch()).count());
+  };
+  journal_.violation(fmt::format("{} acknowledged writes are lost without a documented cause, from {} to {}",
+                                 unexplained.size(), describe_write(unexplained.front()),
+                                 describe_write(unexplained.back())));
+}
+
+}  // namespace skein::sim

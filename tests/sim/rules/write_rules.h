@@ -1,0 +1,111 @@
+// Checks the two guarantees of docs/guide/data-safety.md about acknowledged writes:
+//
+//  - After a replica is promoted, no primary with an older config epoch acknowledges writes to its slots.
+//  - At the end of a run, the owner of each slot has every acknowledged write.
+//
+// When a documented exception occurs, only the writes that it endangers at that moment are exempted.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "machines/host.h"
+#include "write_ledger.h"
+
+namespace skein::sim {
+
+class WriteRules {
+ public:
+  WriteRules(const DataWitness& cluster, const EventQueue& queue, Journal& journal)
+      : cluster_(cluster), queue_(queue), journal_(journal) {}
+
+  // Returns the value to store.
+  KeyValue on_write(const Host& host, Slot slot, KeyNumber key);
+  void on_acknowledged(const Host& host, KeyValue value);
+
+  // Called while the host still has the dataset that it stopped with.
+  void on_restart(const Host& host, const Dataset& loaded);
+  void on_pong(const Host& host, const NodeId& sender);
+  // A primary uses its dataset for a client or a replica.
+  void on_serving(const Host& host) { review_restart(host, host); }
+  void on_synced(const Host& host);
+
+  void on_promoted(const Host& host, PromotionKind kind);
+  void on_durable(const Host& host);
+  // A primary with the config epoch `own` asks the voters to confirm it in the epoch `round`.
+  void on_confirmation_request(const Host& primary, Epoch own, Epoch round);
+  // An operator's command has given a new config epoch to a primary that has no write lease.
+  void on_epoch_bumped(const Host& host);
+
+  // The host has accepted CLUSTER SETSLOT with this action.
+  void on_set_slot(const Host& host, Slot slot, std::string_view action);
+  // Ends the exemptions of migrations that are complete. Called several times per simulated second.
+  void review_migrations();
+
+  [[nodiscard]] bool may_be_lost(KeyValue value) const { return !ledger_.at(value).exemption.empty(); }
+  // Returns the acknowledged writes that the current slot owners lack.
+  [[nodiscard]] std::vector<KeyValue> lost_writes() const;
+  // Counts the lost writes by cause, and reports a violation if one has none.
+  void check_lost_writes();
+
+ private:
+  struct Promotion {
+    const Host* winner = nullptr;
+    NodeId replaced;
+    NodeId shard;
+    Epoch epoch;
+    SlotBitmap slots;
+    std::set<NodeId> voters;  // in the winner's view
+    PromotionKind kind = PromotionKind::kElected;
+    WorldTime at;
+    bool is_saved = false;  // A restart undoes a promotion that is not saved.
+    bool has_acknowledged = false;
+    bool has_timed_out = false;  // The winner was down for the whole rejoin delay.
+  };
+  // Slots that a node claimed on an operator's command, for as long as a second node claims them too.
+  struct Conflict {
+    const Host* claimant = nullptr;
+    SlotBitmap slots;
+    std::string_view exemption;
+  };
+  // Lasts from a restart that dropped writes until the node serves, hands over or syncs as a replica.
+  struct Restart {
+    std::set<KeyValue> dropped;
+    bool is_empty = false;
+    std::map<NodeId, WorldTime> last_pong;  // of its replicas
+  };
+  struct Migration {
+    std::set<NodeId> shards;
+    bool is_interrupted = false;
+  };
+
+  void check_single_writer(const Host& host, KeyValue value);
+  // Returns the exemption under which `host` may still acknowledge writes to `slot`, or an empty string.
+  [[nodiscard]] std::string_view explain_second_writer(const Host& host, Slot slot,
+                                                       const Promotion& later) const;
+  [[nodiscard]] bool voters_differ_by_takeover(const Host& host, const Promotion& election) const;
+  [[nodiscard]] Epoch epoch_before_confirmation(const Host& primary, Epoch epoch) const;
+
+  void exempt_missing_writes(const Host& host, std::string_view reason);
+  void exempt_if_contested(const Host& host, KeyValue value);
+  void review_restart(const Host& restarted, const Host& successor);
+  void interrupt_migrations(const Host& host);
+  void exempt_if_duplicated(const Host& host, KeyValue value);
+  [[nodiscard]] bool is_migration_complete(Slot slot) const;
+  [[nodiscard]] NodeId shard_of(const Host& host) const;
+
+  const DataWitness& cluster_;
+  const EventQueue& queue_;
+  Journal& journal_;
+  WriteLedger ledger_;
+  std::vector<Promotion> promotions_;
+  std::vector<Conflict> conflicts_;
+  std::map<std::pair<const Host*, Epoch>, Epoch> confirmations_;  // maps a round to the epoch before it
+  std::map<const Host*, Restart> restarts_;
+  std::map<Slot, Migration> migrations_;
+};
+
+}  // namespace skein::sim
