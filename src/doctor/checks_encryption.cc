@@ -90,6 +90,7 @@ std::optional<Complaint> plain_bus_accepted(const NodeCondition& node) {
 
 std::string name_refusals(const NodeCondition& node) {
   std::vector<std::string> each;
+  each.reserve(node.refused_calls.size());
   for (const auto& [place, why] : node.refused_calls) each.push_back(fmt::format("{} ({})", place, why));
   return name_some(each);
 }

@@ -77,7 +77,10 @@ Cell moved(Cell cell, int x, int y) {
 unsigned steps_for(double metres, double latitude) {
   if (metres == 0) return kSteps;
   int steps = 1;
-  for (; metres < kHalfEquator; metres *= 2) ++steps;
+  while (metres < kHalfEquator) {
+    metres *= 2;
+    ++steps;
+  }
   steps -= 2;
   // Towards the poles cells are narrower.
   if (std::abs(latitude) > 66) --steps;
