@@ -6,6 +6,7 @@
 A file's name starts with the name of its build. The exit status is 1 if a test failed or none ran. If the environment
 variable CI is set, a skip that tests/allowed-skips.txt does not list is also a failure.
 """
+import collections
 import fnmatch
 import os
 import pathlib
@@ -42,6 +43,13 @@ def find_skips(test: Test) -> Iterator[str]:
             yield f"{test.name} {case}: {' '.join(reason.split())}"
 
 
+def count_exemptions(test: Test) -> list[str]:
+    totals: collections.Counter[str] = collections.Counter()
+    for count, cause in re.findall(r"^  exempted +(\d+) x (.*)$", test.output, re.MULTILINE):
+        totals[cause] += int(count)
+    return [f"{count:7} x {test.name}: {cause}" for cause, count in totals.most_common()]
+
+
 def print_section(title: str, lines: list[str]) -> None:
     if lines:
         print(f"\n{title}:", *lines, sep="\n  ")
@@ -60,8 +68,7 @@ def main() -> int:
 
     slowest = sorted(tests, key=lambda test: -test.seconds)[:5]
     print_section("Slowest tests", [f"{test.seconds:4.0f} s  {test.name}" for test in slowest])
-    print_section("Exemptions from the simulators' checks",
-                  [f"{test.name} {line}" for test in tests for line in re.findall(r"^EXEMPT (.*)$", test.output, re.MULTILINE)])
+    print_section("Exemptions from the simulators' checks", [line for test in tests for line in count_exemptions(test)])
     print_section("Skipped as expected", [skip for skip in skips if skip not in unlisted])
     print_section("Skipped on this machine (an error in CI, see tests/allowed-skips.txt)", unlisted)
     print_section("FAILED", failed)

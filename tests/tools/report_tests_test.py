@@ -46,6 +46,10 @@ class Report(unittest.TestCase):
             self.assertEqual(expected, status)
             self.assertIn(f"{build}/unit_keyspace Bucket.Fits: other size classes", output)
 
+    def test_exemptions_are_added_up(self):
+        program = "for count in (2, 40): print(f'  exempted {count:7} x leader stalled')"
+        self.assertIn("42 x release/unit_keyspace: leader stalled", self.report(program)[1])
+
     def test_each_class_runs_in_exactly_one_shard(self):
         program = unittest_file(*["self.skipTest('ran')"] * 3)
         outputs = [self.report(program, SKEIN_SHARD=shard)[1] for shard in ("1/2", "2/2")]

@@ -40,7 +40,7 @@ struct RunTotals {
   void print() const {
     fmt::print("{} failovers in {} seeds; exceptions applied:{}\n", failovers, seeds,
                exceptions.empty() ? " none" : "");
-    for (const auto& [name, count] : exceptions) fmt::print("  {}: {}\n", name, count);
+    for (const auto& [name, count] : exceptions) fmt::print("  exempted {:>7} x {}\n", count, name);
   }
 
   std::uint64_t seeds = 0;
