@@ -77,8 +77,6 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"elect_without_majority", &PlantedBugs::elect_without_majority},
                     Planted{"claim_before_saving", &PlantedBugs::claim_before_saving},
                     Planted{"stand_without_data", &PlantedBugs::stand_without_data},
-                    Planted{"keep_data_of_others", &PlantedBugs::keep_data_of_others,
-                            Trouble::Mixture::kHeirs},
                     Planted{"empty_primary_serves", &PlantedBugs::empty_primary_serves},
                     Planted{"skip_catch_up", &PlantedBugs::skip_catch_up, Trouble::Mixture::kHeirs,
                             "lost without a documented cause"},
@@ -105,6 +103,7 @@ TEST_P(PlantedInScenario, IsFound) {
 }
 
 constexpr Regression kRegressions[] = {
+    {"data_of_another_shard", &PlantedBugs::keep_data_of_others, "does not hold the data"},
     {"stale_restart", &PlantedBugs::skip_data_comparison, "lost without a documented cause"},
     {"partition_after_migration", &PlantedBugs::ignore_lease, "was elected with"},
     {"partition_after_takeover", &PlantedBugs::ignore_lease, "was elected with"},

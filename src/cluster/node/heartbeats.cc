@@ -69,21 +69,24 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   // A pong by the other's link counts as an answer there, also one that no ping has asked for.
   const bool is_answer = type == MessageType::kPong && (link.is_inbound() || talk.answers_ping);
   header.answers_ping = is_answer && !link.is_inbound() && settings_.mark_packets;
+  // A replica's answer describes its data only if the ping asked, because its primary may have restarted.
+  const bool is_replica_answer = talk.answers_ping && self().is_replica();
   // The host name goes to everybody, as with redis 7.0: one without a name of its own never
   // says that it understands extensions, and yet it does.
-  auto bytes = encode_heartbeat(header, gossip,
-                                {.hostname = self().hostname,
-                                 .forgotten = forgotten,
-                                 .open_slots = open_slots,
-                                 .held_data = talk.held ? talk.held : uses_.caution_state.held_data_for(to),
-                                 .data_place = uses_.caution_state.data_place_for(to),
-                                 .heir_question = talk.question,
-                                 .heir_answer = talk.answer,
-                                 .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
-                                 .shard = shard_id_for(to),
-                                 .forming = talk.forming,
-                                 .placement = placement_for(to)},
-                                settings_.mark_packets);
+  auto bytes =
+      encode_heartbeat(header, gossip,
+                       {.hostname = self().hostname,
+                        .forgotten = forgotten,
+                        .open_slots = open_slots,
+                        .held_data = is_replica_answer ? talk.held : uses_.caution_state.held_data_for(to),
+                        .data_place = uses_.caution_state.data_place_for(to),
+                        .heir_question = talk.question,
+                        .heir_answer = talk.answer,
+                        .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
+                        .shard = shard_id_for(to),
+                        .forming = talk.forming,
+                        .placement = placement_for(to)},
+                       settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
           : send(link, type, std::move(shared), worth_until(now.mono));

@@ -58,7 +58,8 @@ std::optional<DataPlace> CautionState::data_place_for(NodeIndex to) const {
 // that save. But who followed this very primary until it ended has its last writes.
 std::optional<HeldData> CautionState::answer_about_data(const Arrival& arrival) const {
   const auto& place = arrival.packet.data_place;
-  if (!place || !arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
+  if (!arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
+  if (!place) return arrival.packet.held_data ? held_data_for(arrival.sender) : std::nullopt;
   HeldData held = own_held_data();
   const milliseconds silence = data_age_.at(shared_.last_tick);
   const bool followed_to_the_end = silence != milliseconds::max() &&

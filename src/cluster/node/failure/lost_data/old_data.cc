@@ -38,12 +38,16 @@ bool Caution::is_replica_ahead() const {
   return std::any_of(told_.begin(), told_.end(), [](const Told& told) { return told.is_ahead; });
 }
 
-// The first packet of a predecessor or a sibling says whether it follows this node, which asks it then as any
-// replica.
+// A predecessor or a sibling is asked like any replica once it follows this node. Until then it is waited
+// for, unless it turns out to be, or to follow, a primary whose claim is valid.
 bool Caution::waits_for_unheard() const {
   bool waits = false;
-  topology_.for_each_node([&](NodeIndex index, const Node&) {
-    waits = waits || (may_be_of_shard(index) && health_.at(index).data_received <= shared_.started);
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!may_be_of_shard(index)) return;
+    const NodeIndex primary = node.is_primary() ? index : node.primary;
+    const bool has_final_role =
+        primary == kSelf || (topology_.node(primary).is_primary() && links(primary).claim_stamp != 0);
+    waits = waits || !has_final_role || health_.at(index).data_received <= shared_.started;
   });
   return waits;
 }

@@ -41,6 +41,8 @@ void Caution::learn_held_data(const Arrival& arrival) {
   uses_.caution_state.learn_loss(arrival);
   if (!held || held->is_lost || topology_.node(arrival.sender).primary != kSelf) return;
   if (!uses_.caution_state.is_holding_back() && !uses_.caution_state.has_own_place()) return;
+  // Only an answer compares the two datasets. A replica's PING can still react to this node's previous run.
+  if (!uses_.caution_state.is_holding_back() && arrival.packet.type != MessageType::kPong) return;
   shared_.state_revision = 0;
   Told& told = told_by(sender);
   told.held = held;
