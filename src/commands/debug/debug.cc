@@ -1,6 +1,6 @@
 // DEBUG: for tests of servers and clients. Guarded by enable-debug-command; its
 // subcommands are no commands of their own, so they stand in a table of their own.
-#include "debug.h"
+#include "debug_commands.h"
 
 #include <cmath>
 

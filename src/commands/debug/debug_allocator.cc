@@ -2,7 +2,7 @@
 #include <skein/base/allocator_settings.h>
 #include <skein/command/call.h>
 
-#include "debug.h"
+#include "debug_commands.h"
 
 namespace skein {
 

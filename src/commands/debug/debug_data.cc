@@ -1,5 +1,5 @@
 // DEBUG OBJECT and DEBUG POPULATE: looking into the keyspace, and filling it.
-#include "debug.h"
+#include "debug_commands.h"
 
 #include <skein/base/text.h>
 #include <skein/command/handling/object_facts.h>

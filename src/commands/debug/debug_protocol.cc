@@ -1,5 +1,5 @@
 // DEBUG PROTOCOL: one value of each kind the protocol has, for tests of clients.
-#include "debug.h"
+#include "debug_commands.h"
 
 #include <skein/base/text.h>
 #include <skein/command/call.h>

@@ -1,5 +1,5 @@
 // How tables and packed values look inside: DEBUG HTSTATS, HTSTATS-KEY, LISTPACK, QUICKLIST-PACKED-THRESHOLD.
-#include "debug.h"
+#include "debug_commands.h"
 
 #include <skein/base/text.h>
 #include <skein/keyspace/packed_entry.h>
