@@ -185,6 +185,7 @@ void SentinelRunner::resolve(const std::string& host) {
 
 void SentinelRunner::start_script(const sentinel::StartScript& start) {
   std::vector<char*> words;
+  words.reserve(start.words.size() + 1);
   for (const std::string& word : start.words) words.push_back(const_cast<char*>(word.c_str()));
   words.push_back(nullptr);
   posix_spawnattr_t attributes;
