@@ -177,6 +177,10 @@ void Packets::learn_epochs(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   uses_.epochs.learn_current_epoch(packet.current_epoch);
   health(arrival.sender).offset = packet.offset;
+  if (!packet.replica_of.is_none()) {
+    links(arrival.sender).offset_as_replica =
+        packet.offset > DataFacts::kPlaceless ? std::optional(packet.offset) : std::nullopt;
+  }
   health(arrival.sender).has_functions = packet.has_functions;
   health(arrival.sender).disk_fails = packet.disk_fails;
   if (const NodeIndex primary = topology_.node(arrival.sender).primary; !primary.is_none()) {

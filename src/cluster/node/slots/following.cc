@@ -36,6 +36,8 @@ void Following::refresh_replication() {
 void Following::note_data(MonoTime now) {
   if (const NodeIndex primary = self().primary; !primary.is_none()) {
     note_progress(health(kSelf), data_.offset, uses_.views.shown_offset(primary), now);
+    if (!source_is_untold_ && data_.primary_silence != milliseconds::max())
+      links(primary).offset_as_replica.reset();
   }
   if (!data_.is_whole) {
     data_age_.on_lost();

@@ -62,7 +62,11 @@ std::optional<HeldData> CautionState::answer_about_data(const Arrival& arrival) 
   if (!place) return arrival.packet.held_data ? held_data_for(arrival.sender) : std::nullopt;
   HeldData held = own_held_data();
   const milliseconds silence = data_age_.at(shared_.last_tick);
-  const bool followed_to_the_end = silence != milliseconds::max() &&
+  // If this node has not synced since the primary's promotion, their offsets beyond that point count
+  // different writes.
+  const std::optional<ReplOffset> promoted_at = links(arrival.sender).offset_as_replica;
+  const bool has_diverged = promoted_at && place->offset >= *promoted_at;
+  const bool followed_to_the_end = !has_diverged && silence != milliseconds::max() &&
                                    data_.last_write.value_or(data_.offset) > place->offset &&
                                    silence - place->running <= settings_.node_timeout + kLongestAbsence;
   held.is_ahead = held.is_whole && held.keys > 0 && (followed_to_the_end || keys_.go_on_after(*place));
