@@ -45,7 +45,9 @@ class SeedNames(unittest.TestCase):
         def is_formed():
             return have_agreed(servers) and sum("slave" in row["flags"] for row in nodes(servers[0]).values()) == len(servers) - primaries
         wait_until(is_formed, 30, "one cluster")
-        self.assertEqual(sorted(server.address for server in servers), sorted(row["address"] for row in nodes(servers[0]).values()))
+        # A handshake with a known node adds a second row for its address until it is answered.
+        addresses = sorted(server.address for server in servers)
+        wait_until(lambda: sorted(row["address"] for row in nodes(servers[0]).values()) == addresses, 15, f"exactly the nodes {addresses}")
 
     def test_nodes_wait_until_the_size_is_set_and_the_dns_answer_is_complete(self):
         hosts = range(1, 7)

@@ -43,7 +43,9 @@ const std::vector<Sick>& all_that_is_known() {
       {"kLoading", [](NodeCondition& node) { node.loading_percent = 40; }},
       {"kPaused", [](NodeCondition& node) { node.pause.emplace(NodeCondition::Pause{}); }},
       {"kSlowScript",
-       [](NodeCondition& node) { node.script.emplace(NodeCondition::Script{}).refuses = true; }},
+       [](NodeCondition& node) {
+         node.script.emplace(NodeCondition::Script{.kill_command = "SCRIPT KILL", .refuses = true});
+       }},
       {"kOldestPeerLowered",
        [](NodeCondition& node) { node.lowered_peer.emplace(NodeCondition::LoweredPeer{}); }},
       {"kFailingOver", [](NodeCondition& node) { node.is_failing_over = true; }},
