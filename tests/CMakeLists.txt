@@ -72,6 +72,7 @@ skein_unit_tests(scripts scripting/engine)
 # A member's tests are in folders by subject. Some are of small decisions that only its own sources see.
 file(GLOB member_sources CONFIGURE_DEPENDS unit/cluster/node/*/*_test.cc)
 target_sources(unit_cluster_node PRIVATE ${member_sources})
+set_tests_properties(unit_cluster_node PROPERTIES COST 200)
 target_include_directories(unit_cluster_node PRIVATE ${CMAKE_SOURCE_DIR}/src/cluster/node unit/cluster/node)
 
 target_include_directories(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/src/net)

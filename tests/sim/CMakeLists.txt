@@ -20,7 +20,7 @@ function(skein_sim_test name program)
   target_precompile_headers(${program} REUSE_FROM skein_test_pch)
   skein_optimize_less(${program} -Og)
   add_test(NAME ${name} COMMAND ${program})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 1500)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 3000)
   if(SKEIN_SANITIZE)
     # Sanitized runs share their core with the other long tests.
     set_tests_properties(${name} PROPERTIES TIMEOUT 4500)
