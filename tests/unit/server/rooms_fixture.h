@@ -83,12 +83,12 @@ class RoomsTest : public testing::Test, private ProcessEvents {
     LoadedConfig loaded;
     const std::string dir = folder_;
     const std::string logfile = folder_ / "log";
-    for (const Directives& some : {Directives{{"dir", dir},
-                                              {"logfile", logfile},
-                                              {"save", ""},
-                                              {"enable-debug-command", "yes"},
-                                              {"enable-protected-configs", "yes"}},
-                                   directives}) {
+    const Directives defaults{{"dir", dir},
+                              {"logfile", logfile},
+                              {"save", ""},
+                              {"enable-debug-command", "yes"},
+                              {"enable-protected-configs", "yes"}};
+    for (const Directives& some : {defaults, directives}) {
       for (const auto& [name, value] : some) EXPECT_TRUE(loaded.config.set(name, value)) << name;
     }
     EXPECT_TRUE(log_.open(loaded.config.settings()));
