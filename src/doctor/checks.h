@@ -1,4 +1,5 @@
-// What the sources of the examination share: a check is a row with a function that looks at the facts.
+// Declares the tables of DOCTOR checks. Each check has a name, a severity and a function that inspects the
+// node's state.
 #pragma once
 
 #include <optional>
@@ -16,18 +17,18 @@ struct Complaint {
 };
 
 struct Check {
-  std::string_view name;  // a heading of docs/reference/doctor.md
+  std::string_view name;  // The name must match a heading in docs/reference/doctor.md.
   Severity severity;
   std::optional<Complaint> (*look)(const NodeCondition&);
 };
 
-// checks_storage.cc: files and memory.
+// Returns the checks for persistence and memory.
 [[nodiscard]] std::span<const Check> storage_checks();
-// checks_clients.cc: what keeps clients waiting or away.
+// Returns the checks for conditions that block or reject clients.
 [[nodiscard]] std::span<const Check> client_checks();
-// checks_replication.cc: a primary's replicas, a replica's primary.
+// Returns the checks for replication, on both primaries and replicas.
 [[nodiscard]] std::span<const Check> replication_checks();
-// checks_encryption.cc: certificates, the secret of the bus.
+// Returns the checks for TLS certificates and the cluster secret.
 [[nodiscard]] std::span<const Check> encryption_checks();
 
 }  // namespace skein::doctor

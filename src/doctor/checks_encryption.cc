@@ -1,4 +1,4 @@
-// Certificates that peers will refuse, and how far the cluster is with its secret.
+// DOCTOR checks for TLS certificates and for the rollout of the cluster secret.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -13,7 +13,8 @@ namespace {
 using Certificate = NodeCondition::Certificate;
 using Member = NodeCondition::BusSecret::Member;
 
-// Tools renew a certificate when a third of its time is left; at a sixth they have failed.
+// Tools usually renew a certificate with a third of its lifetime left. If only a sixth is left, renewal has
+// probably failed.
 bool ends_soon(const Certificate& certificate) {
   constexpr std::chrono::days kTimeEnough{30};
   return certificate.ends_in <
@@ -21,8 +22,8 @@ bool ends_soon(const Certificate& certificate) {
 }
 
 constexpr const char* kRenew =
-    "put a valid certificate and its key in the place of these files; they are taken within "
-    "tls-auto-reload-interval, or at once by kill -HUP";
+    "replace the files with a valid certificate and key; they are reloaded within tls-auto-reload-interval, "
+    "or immediately after kill -HUP";
 
 std::optional<Complaint> certificate_invalid(const NodeCondition& node) {
   for (const Certificate& certificate : node.certificates) {
@@ -55,19 +56,19 @@ std::optional<Complaint> certificate_cannot_call(const NodeCondition& node) {
   if (node.certificate_not_for_calls.empty()) return std::nullopt;
   return Complaint{
       fmt::format(
-          "the certificate in {} is not meant for clients, and this node shows it when it calls others",
+          "the certificate in {} is not valid for TLS clients, but this node uses it to connect to others",
           node.certificate_not_for_calls),
       "CONFIG SET tls-client-cert-file and tls-client-key-file to one whose extended key usage has clientAuth"};
 }
 
 std::optional<Complaint> certificates_not_taken(const NodeCondition& node) {
   if (node.certificate_trouble.empty()) return std::nullopt;
-  return Complaint{fmt::format("the TLS files on the disk are not taken, and a restart may fail: {}",
+  return Complaint{fmt::format("the TLS files on disk could not be reloaded, and a restart may fail: {}",
                                node.certificate_trouble),
-                   "mend that file; the former certificates serve until then"};
+                   "fix that file; the previous certificates stay in use until then"};
 }
 
-// Empty where there is none.
+// Lists the first few names and counts the rest. Returns an empty string if there are none.
 std::string name_some(std::span<const std::string> names) {
   constexpr std::size_t kNamed = 5;
   const std::string first = fmt::format("{}", fmt::join(names.first(std::min(names.size(), kNamed)), ", "));
@@ -78,13 +79,13 @@ std::optional<Complaint> plain_bus_accepted(const NodeCondition& node) {
   if (!node.plain_bus) return std::nullopt;
   const auto& [links, away] = *node.plain_bus;
   return Complaint{
-      fmt::format("tls-cluster is yes, but the bus takes links without TLS from anybody; it has {} now",
+      fmt::format("tls-cluster is yes, but the cluster bus still accepts links without TLS; it has {} now",
                   links),
       links != 0 ? "CONFIG SET tls-cluster yes on the other nodes, then tls-cluster-accept-plain no on all"
       : away.empty()
           ? "CONFIG SET tls-cluster-accept-plain no, which is safe now"
           : fmt::format(
-                "CONFIG SET tls-cluster-accept-plain no, but not before tls-cluster is yes on {}, which cannot be heard",
+                "CONFIG SET tls-cluster-accept-plain no, but not before tls-cluster is yes on {} (currently unreachable)",
                 name_some(away))};
 }
 
@@ -100,15 +101,15 @@ bool is_shut_out(const NodeCondition& node) { return 2 * node.refused_calls.size
 std::optional<Complaint> shut_out(const NodeCondition& node) {
   if (!is_shut_out(node)) return std::nullopt;
   return Complaint{
-      "the bus ports that this node calls are reached, and refuse it: " + name_refusals(node),
-      "give this node the cluster-secret, tls-cluster and authority of the others, before any cure "
-      "that takes them for unreachable"};
+      "most nodes are reachable but reject this node's cluster bus connections: " + name_refusals(node),
+      "give this node the same cluster-secret, tls-cluster and CA as the others. Do this before following "
+      "any advice about unreachable nodes"};
 }
 
 std::optional<Complaint> call_refused(const NodeCondition& node) {
   if (node.refused_calls.empty() || is_shut_out(node)) return std::nullopt;
-  return Complaint{"these bus ports are reached, but no link comes about: " + name_refusals(node),
-                   "give each of these nodes the cluster-secret, tls-cluster and authority of the others"};
+  return Complaint{"these bus ports are reachable, but TLS or authentication fails: " + name_refusals(node),
+                   "give these nodes the same cluster-secret, tls-cluster and CA as the others"};
 }
 
 std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant)(const Member&)) {
@@ -125,21 +126,22 @@ std::optional<Complaint> secret_not_shared(const NodeCondition& node) {
   const std::string names = node.bus_secret ? name_members(*node.bus_secret, lacks_first) : "";
   if (names.empty()) return std::nullopt;
   return Complaint{
-      fmt::format("the secret of the bus is not known to be shared by {}{}", names,
-                  node.bus_secret->is_required ? ", and nothing is heard without it" : ""),
-      "give each the same cluster-secret. A node that is down, and one that is no Skein, cannot show it"};
+      fmt::format("the cluster secret is not known to be shared by {}{}", names,
+                  node.bus_secret->is_required ? ", and unsigned packets are rejected" : ""),
+      "set the same cluster-secret on each. A node that is down or does not run Skein cannot prove it"};
 }
 
 std::optional<Complaint> secret_not_required(const NodeCondition& node) {
   if (!node.bus_secret || node.bus_secret->is_required) return std::nullopt;
   const bool is_safe = name_members(*node.bus_secret, lacks_first).empty();
   return Complaint{
-      "cluster-secret-mode is accept: anybody can still join, and only the names of nodes that sign are protected",
+      "cluster-secret-mode is accept: nodes without the secret can still join; only nodes that sign their "
+      "packets are protected from impersonation",
       is_safe ? "CONFIG SET cluster-secret-mode require, which is safe now"
               : "CONFIG SET cluster-secret-mode require, but not before all members share the secret"};
 }
 
-// A node cannot know which of its two secrets is the new one, so both next steps are judged.
+// A node cannot know which of its two secrets is the new one, so the advice covers both cases.
 std::optional<Complaint> secret_in_rotation(const NodeCondition& node) {
   if (!node.bus_secret || !node.bus_secret->has_second) return std::nullopt;
   const auto verdict = [&](bool (*hinders)(const Member&), std::string_view until) {
@@ -147,7 +149,7 @@ std::optional<Complaint> secret_in_rotation(const NodeCondition& node) {
     return names.empty() ? "safe now" : fmt::format("not safe until {} {}", until, names);
   };
   return Complaint{
-      "two secrets stand, as during a rotation",
+      "two cluster secrets are configured, as during a rotation",
       fmt::format(
           "if the second is the new one, put it first, which is {}; if it is the old one, remove it, which is {}",
           verdict([](const Member& member) { return !member.has_second; }, "it is known to"),

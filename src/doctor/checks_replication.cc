@@ -1,6 +1,5 @@
-// What a primary's replicas and a replica's primary have to do with clients here. In a cluster the member
-// looks at both with more knowledge (skein/cluster/node/doctor.h), so that only what refuses clients is told
-// of them.
+// DOCTOR checks for replication. In cluster mode, the link and sync checks are left to
+// skein/cluster/node/doctor.h, which has more information.
 #include <fmt/format.h>
 
 #include "checks.h"
@@ -12,10 +11,10 @@ namespace {
 std::optional<Complaint> too_few_replicas(const NodeCondition& node) {
   if (node.replicas_wanted == 0) return std::nullopt;
   return Complaint{
-      fmt::format("writes are refused (NOREPLICAS): {} replicas are in sync, min-replicas-to-write wants {}",
+      fmt::format("writes are refused (NOREPLICAS): {} replicas are in sync, min-replicas-to-write needs {}",
                   node.replicas_in_sync, node.replicas_wanted),
-      "start replicas, or see INFO replication and the logs for why they are not in sync; CONFIG SET "
-      "min-replicas-to-write 0 serves writes meanwhile"};
+      "start replicas, or check INFO replication and the logs for why they are not in sync; CONFIG SET "
+      "min-replicas-to-write 0 allows writes meanwhile"};
 }
 
 std::optional<Complaint> resigned(const NodeCondition& node) {
@@ -24,31 +23,33 @@ std::optional<Complaint> resigned(const NodeCondition& node) {
       fmt::format(
           "writes are refused (READONLY) for {} ms at most: this primary has asked a Sentinel for a failover",
           node.resigned_for->count()),
-      "none: the Sentinels make it a replica. If they name it as the primary, REPLICAOF NO ONE serves writes at once"};
+      "none: Sentinel will demote it. If Sentinel still reports it as the primary, REPLICAOF NO ONE resumes writes"};
 }
 
 std::optional<Complaint> stale_reads_refused(const NodeCondition& node) {
   if (!node.lost_primary || !node.lost_primary->refuses_reads) return std::nullopt;
   return Complaint{fmt::format("clients are refused (MASTERDOWN): this replica has no link to its primary {}",
                                node.lost_primary->address),
-                   "start the primary, or see INFO replication for why the link is down; CONFIG SET "
-                   "replica-serve-stale-data yes serves what there is"};
+                   "start the primary, or check INFO replication for why the link is down; CONFIG SET "
+                   "replica-serve-stale-data yes allows stale reads meanwhile"};
 }
 
 std::optional<Complaint> primary_lost(const NodeCondition& node) {
   if (node.in_cluster || !node.lost_primary) return std::nullopt;
   const auto& lost = *node.lost_primary;
-  // A copy that comes is what a new replica is to have; one that comes again and again in vain is not.
+  // A full sync in progress is normal, and is reported only if an earlier attempt failed.
   if (lost.is_copying && lost.trouble.empty()) return std::nullopt;
   std::string text = fmt::format("this replica has no link to its primary {}", lost.address);
-  text += lost.down_seconds < 0 ? ", and has not had its data yet: do not promote it"
+  text += lost.down_seconds < 0 ? ", and has never synced with it: do not promote it"
                                 : fmt::format(", for {} s", lost.down_seconds);
-  if (!lost.trouble.empty()) text += fmt::format("; its last full sync was in vain: {}", lost.trouble);
+  if (!lost.trouble.empty()) text += fmt::format("; its last full sync failed: {}", lost.trouble);
   std::string cure =
       lost.trouble.empty()
-          ? "see that the primary runs, that its port is open, and that masterauth here fits its requirepass; the log says what failed"
-          : "fix what the text names, mostly here (a full disk: make room in dir): the next attempt comes by itself";
-  // A failed full sync shows that the primary runs, and a replica that never synced lacks its data.
+          ? "check that the primary is running, its port is open, and masterauth here matches its "
+            "requirepass; the log shows the error"
+          : "fix the reported error, usually on this node (such as a full disk); the sync is retried automatically";
+  // Do not suggest promotion after a failed full sync, which shows that the primary is running, or if this
+  // replica has never synced.
   if (lost.trouble.empty() && lost.down_seconds >= 0) {
     cure +=
         ". Only if the primary is stopped for good and no Sentinel manages it: REPLICAOF NO ONE, which loses the writes that this replica lacks";
@@ -59,20 +60,19 @@ std::optional<Complaint> primary_lost(const NodeCondition& node) {
 std::optional<Complaint> writes_lacking(const NodeCondition& node) {
   if (node.lacking_writes == 0) return std::nullopt;
   return Complaint{
-      fmt::format(
-          "this replica lacks {} of its primary's writes, which have failed for what their keys hold here",
-          node.lacking_writes),
-      "the log names them. Keep it from being promoted (replica-priority 0, cluster-replica-no-failover yes) until "
-      "it has had a full sync; with replica-read-only yes and replica-ignore-maxmemory yes, here and at the "
-      "replicas that it follows, its keys stay the primary's"};
+      fmt::format("this replica lacks {} of its primary's writes, which failed because the keys differ here",
+                  node.lacking_writes),
+      "the log lists them. Prevent promotion (replica-priority 0, cluster-replica-no-failover yes) until "
+      "after a full sync. To keep keys from diverging, set replica-read-only yes and "
+      "replica-ignore-maxmemory yes here and on upstream replicas"};
 }
 
 std::optional<Complaint> replicas_not_in_sync(const NodeCondition& node) {
   if (node.in_cluster || node.is_replica || node.replicas_in_sync + node.replicas_copying >= node.replicas)
     return std::nullopt;
   return Complaint{fmt::format("{} of {} replicas are in sync{}", node.replicas_in_sync, node.replicas,
-                               node.replicas_in_sync == 0 ? ", so what is written is here alone" : ""),
-                   "INFO replication has their states, their logs say more"};
+                               node.replicas_in_sync == 0 ? ", so new writes exist only on this node" : ""),
+                   "check their states in INFO replication, and their logs"};
 }
 
 std::optional<Complaint> replica_too_old(const NodeCondition& node) {
@@ -86,10 +86,10 @@ std::optional<Complaint> oldest_peer_lowered(const NodeCondition& node) {
   const auto& peer = *node.lowered_peer;
   return Complaint{
       fmt::format(
-          "oldest-peer was lowered to {0} for {1}: commands are refused whose data Redis {0} cannot hold; {2}",
+          "oldest-peer was lowered to {0} for {1}: commands that create data unsupported by Redis {0} are refused; {2}",
           peer.version, peer.by,
           peer.is_connected ? "such a replica is connected" : "no such replica is connected now"),
-      "once no replica is that old, and none is to come back: CONFIG SET oldest-peer none"};
+      "once all replicas that old are upgraded or retired: CONFIG SET oldest-peer none"};
 }
 
 constexpr Check kReplicationChecks[] = {

@@ -1,11 +1,9 @@
-// The conditions that keep a node from serving its clients, as far as it knows them itself, and their cures.
+// Diagnoses local conditions that keep a node from serving clients, and suggests fixes. The server fills in a
+// NodeCondition on demand (src/server/reports/condition_source.cc), and the checks are pure functions of it.
+// Cluster-wide problems are diagnosed in skein/cluster/node/doctor.h.
 //
-// `server` fills the facts (src/server/reports/condition_source.cc) whenever somebody asks; the examination
-// is pure. Faults of the cluster around the node are examined in skein/cluster/node/doctor.h.
-//
-// A new finding takes a fact here and a line where `server` fills them; in src/doctor/ a function that looks
-// at the fact, and its row in the table of that source; and a heading of the row's name in
-// docs/reference/doctor.md.
+// To add a finding, add a field here and set it in the server, add a check function and its table row in
+// src/doctor/, and add a heading with the finding's name to docs/reference/doctor.md.
 #pragma once
 
 #include <cstddef>
@@ -19,34 +17,34 @@
 
 namespace skein {
 
-// A node that is well has a condition of this form, as it stands here.
+// The state that DOCTOR checks. The default values describe a healthy node.
 struct NodeCondition {
   std::uint16_t port = 0;
   bool is_replica = false;
   bool in_cluster = false;
-  std::size_t replicas = 0;  // connected ones
+  std::size_t replicas = 0;  // The number of connected replicas.
 
-  // Files.
-  std::string folder;                   // `dir`
-  std::string append_only_trouble;      // why the append-only file cannot be written
-  std::uint64_t append_only_lacks = 0;  // bytes that clients were told of, which a kill would lose
-  bool last_snapshot_failed = false;    // rdb_last_bgsave_status
-  bool refuses_for_snapshots = false;   // and stop-writes-on-bgsave-error says no to writes for it
+  // The state of persistence.
+  std::string folder;                   // The value of the `dir` directive.
+  std::string append_only_trouble;      // Why the AOF cannot be written, or empty if it can.
+  std::uint64_t append_only_lacks = 0;  // Bytes of acknowledged writes not yet in the AOF.
+  bool last_snapshot_failed = false;    // True if rdb_last_bgsave_status is err.
+  bool refuses_for_snapshots = false;   // Writes are refused by stop-writes-on-bgsave-error.
 
-  std::vector<std::string> kept_copies;  // of data that has been replaced, each path or its beginning
+  std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
 
-  // Memory: set while commands that take some are refused.
+  // Set while commands are refused with an OOM error.
   struct MemoryShortage {
     std::uint64_t used = 0;
-    std::uint64_t limit = 0;  // maxmemory
-    std::string policy;       // maxmemory-policy
+    std::uint64_t limit = 0;  // The value of maxmemory.
+    std::string policy;       // The value of maxmemory-policy.
   };
   std::optional<MemoryShortage> memory_shortage;
 
-  // Clients, and what keeps all of them waiting or away.
-  std::optional<int> loading_percent;  // set while data is loaded and clients get LOADING
+  // Conditions that block or reject clients.
+  std::optional<int> loading_percent;  // Set while the dataset is loading and clients get LOADING.
   struct Pause {
-    bool of_all = false;  // reads, too
+    bool of_all = false;  // Reads are paused as well as writes.
     milliseconds left{};
   };
   struct Script {
@@ -55,28 +53,28 @@ struct NodeCondition {
     milliseconds runs_for{};
     std::string kill_command;
     bool has_written = false;
-    bool refuses = false;  // others get BUSY; before that they wait
+    bool refuses = false;  // Other clients now get BUSY instead of waiting.
   };
-  std::optional<Script> script;             // that has the data to itself
-  std::optional<Pause> pause;               // CLIENT PAUSE
-  bool is_failing_over = false;             // FAILOVER waits for a replica that has everything
-  std::size_t max_clients = 0;              // set while there is no room for another connection
-  std::uint64_t strangers_refused = 0;      // by protected-mode, while it is on and there is no password
-  bool is_requirepass_idle = false;         // it is set, and is not a password of the default user
-  std::optional<milliseconds> ends_within;  // a shutdown waits for replicas
-  std::optional<milliseconds> end_refused_before;  // a shutdown was refused, so long ago
+  std::optional<Script> script;         // The running script, which blocks other clients.
+  std::optional<Pause> pause;           // Set while CLIENT PAUSE is in effect.
+  bool is_failing_over = false;         // FAILOVER is waiting for a replica to catch up.
+  std::size_t max_clients = 0;          // The value of maxclients if it is reached, otherwise 0.
+  std::uint64_t strangers_refused = 0;  // Connections refused by protected mode, if still active.
+  // requirepass is set, but the default user does not have that password.
+  bool is_requirepass_idle = false;
+  std::optional<milliseconds> ends_within;         // How much longer a shutdown will wait for replicas.
+  std::optional<milliseconds> end_refused_before;  // The time since a shutdown was refused.
 
-  // Replicas of this primary.
-  std::uint64_t replicas_in_sync = 0;  // with a whole data set, and heard lately
-  std::uint64_t replicas_copying = 0;  // whose full sync is under way
-  std::uint64_t replicas_wanted =
-      0;  // min-replicas-to-write; set while there are fewer and writes are refused
+  // The state of this primary's replicas.
+  std::uint64_t replicas_in_sync = 0;  // Replicas that are fully synced and have responded recently.
+  std::uint64_t replicas_copying = 0;  // Replicas with a full sync in progress.
+  std::uint64_t replicas_wanted = 0;   // The value of min-replicas-to-write while it is not met, otherwise 0.
 
-  // Replicas of other versions.
+  // Compatibility with replicas that run older Redis versions.
   struct LoweredPeer {
-    std::string version;  // oldest-peer
+    std::string version;  // The version that oldest-peer was lowered to.
     std::string by;
-    bool is_connected = false;  // a replica that needs it
+    bool is_connected = false;  // A replica that needs this older version is connected.
   };
   std::optional<LoweredPeer> lowered_peer;
   struct RefusedReplica {
@@ -86,35 +84,37 @@ struct NodeCondition {
   };
   std::optional<RefusedReplica> refused_replica;
 
-  std::optional<milliseconds> resigned_for;  // it has asked a Sentinel for a failover, and refuses writes
+  // How much longer this primary refuses writes after asking a Sentinel for a failover.
+  std::optional<milliseconds> resigned_for;
 
-  // The primary of this replica.
+  // Set while this replica's link to its primary is down.
   struct LostPrimary {
     std::string address;
-    std::int64_t down_seconds = -1;  // -1: it has never had its data
-    std::string trouble;             // why full syncs were in vain
-    bool is_copying = false;         // a full sync was asked for, or is under way
-    bool refuses_reads = false;      // replica-serve-stale-data no
+    std::int64_t down_seconds = -1;  // It is -1 if this replica has never synced.
+    std::string trouble;             // Why the last full sync failed.
+    bool is_copying = false;         // A full sync has been requested or is in progress.
+    bool refuses_reads = false;      // True if replica-serve-stale-data is no.
   };
   std::optional<LostPrimary> lost_primary;
-  std::uint64_t lacking_writes = 0;  // of the primary's, which have failed here
+  std::uint64_t lacking_writes = 0;  // The number of replicated writes that failed on this replica.
 
-  // TLS.
+  // The validity period of a TLS certificate, relative to now.
   struct Certificate {
     std::string file;
-    seconds begins_in{};  // below zero where it has begun
+    seconds begins_in{};  // Negative once the validity period has started.
     seconds ends_in{};
   };
   std::vector<Certificate> certificates;
-  std::string certificate_not_for_calls;  // its file, where this node calls others with it
-  std::string certificate_trouble;        // why the files on the disk are not the ones that serve
+  // The path of a certificate that is used for outgoing connections but is not valid for TLS clients.
+  std::string certificate_not_for_calls;
+  std::string certificate_trouble;  // Why the TLS files on disk could not be reloaded.
   struct PlainBus {
     std::size_t links = 0;
     std::vector<std::string> members_away;
   };
-  std::optional<PlainBus> plain_bus;  // set while it is taken in spite of tls-cluster
+  std::optional<PlainBus> plain_bus;  // Set while the bus accepts non-TLS links despite tls-cluster.
 
-  // Calls on the bus that end for a reason of TLS or of the secret.
+  // An outgoing bus connection that failed because of TLS or the cluster secret.
   struct RefusedCall {
     std::string place;
     std::string why;
@@ -122,11 +122,12 @@ struct NodeCondition {
   std::vector<RefusedCall> refused_calls;
   std::size_t other_members = 0;
 
-  // The secret of the bus. A member that does not sign has neither.
+  // Shows which nodes share this node's cluster secrets. A node that does not sign packets counts as having
+  // none.
   struct BusSecret {
     struct Member {
       std::string name;
-      bool has_first = false;  // of this node's
+      bool has_first = false;  // The peer has this node's first secret.
       bool has_second = false;
       bool signs_with_first = false;
     };
@@ -136,12 +137,12 @@ struct NodeCondition {
   };
   std::optional<BusSecret> bus_secret;
 
-  bool cluster_state_unsaved = false;  // cluster-config-file cannot be written
+  bool cluster_state_unsaved = false;  // The cluster-config-file cannot be written.
 };
 
 [[nodiscard]] std::vector<ToldFinding> examine(const NodeCondition& node);
 
-// CLUSTER DOCTOR without a cluster, for people.
+// Returns the text reply to CLUSTER DOCTOR for a server that is not in cluster mode.
 [[nodiscard]] std::string format_report(const NodeCondition& node);
 
 }  // namespace skein

@@ -1,7 +1,6 @@
-// A finding as operators are told it: what is wrong, how soon somebody has to look, and what cures it.
-//
-// The node itself and its cluster are examined apart (skein/doctor/condition.h, skein/cluster/node/doctor.h);
-// CLUSTER DOCTOR and INFO tell the findings of both together.
+// A diagnosis as shown to operators: the problem, its severity and its fix. The node and its cluster are
+// checked separately (skein/doctor/condition.h, skein/cluster/node/doctor.h). CLUSTER DOCTOR and INFO combine
+// the results.
 #pragma once
 
 #include <cstddef>
@@ -12,19 +11,19 @@
 
 namespace skein {
 
-// How soon somebody has to look: clients or data are at stake now, would be with the next failure, or
-// something might be better.
+// kCritical means that clients or data are at risk now, kWarning that the next failure would put them at
+// risk, and kNotice suggests an improvement.
 enum class Severity { kCritical, kWarning, kNotice };
 [[nodiscard]] std::string_view severity_name(Severity severity);
 
 struct ToldFinding {
-  std::string name;  // a heading of docs/reference/doctor.md
+  std::string name;  // The name must match a heading in docs/reference/doctor.md.
   Severity severity = Severity::kWarning;
   std::string text;
-  std::string cure;  // a command wherever there is one
+  std::string cure;  // The suggested fix, given as a command where possible.
 };
 
-// Of findings, by severity; the rest of `all` are notices.
+// Counts findings by severity. Those that are neither critical nor warnings are notices.
 struct FindingCounts {
   std::size_t all = 0;
   std::size_t critical = 0;
@@ -35,10 +34,10 @@ struct FindingCounts {
 };
 [[nodiscard]] FindingCounts count_findings(std::span<const ToldFinding> findings);
 
-// By severity, and within one those of `first` before those of `then`.
+// Merges two lists, most severe first. At equal severity, findings from `first` precede those from `then`.
 [[nodiscard]] std::vector<ToldFinding> join_findings(std::vector<ToldFinding> first,
                                                      std::vector<ToldFinding> then);
-// For people: a numbered paragraph each, or that nothing is wrong.
+// Formats each finding as a numbered paragraph, or says that nothing is wrong.
 [[nodiscard]] std::string format_findings(std::span<const ToldFinding> findings);
 
 }  // namespace skein

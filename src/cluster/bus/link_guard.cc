@@ -15,11 +15,11 @@ namespace {
 
 static_assert(sizeof(wire::Challenge) == kChallengeBytes);
 
-// Of what may be under way when a challenge comes. A link has a ping or two; messages are shared by all
-// links.
+// These limit the bytes kept for resending, and should cover what is in flight when a challenge arrives. That
+// is a ping or two per link, plus Pub/Sub messages, whose buffers all links share.
 constexpr std::size_t kKeptUrgent = 64 * 1024;
 constexpr std::size_t kKeptMessages = 4 * 1024 * 1024;
-// An offer copies its packet.
+// Larger packets do not carry the offer to sign, because setting that flag copies the packet.
 constexpr std::size_t kLongestOffer = 1024 * 1024;
 
 wire::Header& header_in(std::span<char> packet) { return *reinterpret_cast<wire::Header*>(packet.data()); }
@@ -92,7 +92,8 @@ std::optional<LinkGuard::Dropped> LinkGuard::on_challenge(std::string_view bytes
   return Dropped{kept_urgent_.take_from(taken), kept_messages_.take_from(taken)};
 }
 
-// The role keeps two nodes that were both called by a stranger from signing for each other.
+// The HMAC covers which side opened the link, so that an attacker who connects to two nodes cannot relay
+// signed packets between them.
 Hmac::Sum LinkGuard::tag_of(const Hmac& key, bool is_own, std::uint64_t count, std::string_view header,
                             std::string_view body) const {
   wire::Bytes<8> count_bytes;
@@ -127,7 +128,8 @@ std::string LinkGuard::seal(const Bytes& packet, bool is_urgent, const BusSecret
   return header;
 }
 
-// One bit tells another Skein that a challenge would be understood. One without a secret passes over it.
+// Returns a copy of the packet with a flag that tells a Skein peer that this node supports challenges, or an
+// empty string if no offer is due. A peer without a secret ignores the flag.
 std::string LinkGuard::offer(const std::string& packet) {
   const bool is_due = peer_is_skein_.value_or(false) && !has_offered_ && challenge_ == Challenge::kNone;
   if (!is_due || packet.size() > kLongestOffer || !is_marked(packet)) return {};
@@ -144,10 +146,11 @@ GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, c
   const std::string_view bytes(packet.data(), packet.size());
   must_be_signed = must_be_signed || is_proven_ || secrets.standing().is_required;
   wire::Seal& seal = header_in(packet).seal;
-  // Other programs may come to use these bytes, and they send no challenge.
+  // Ignore the signature fields unless the peer has sent a challenge, because other servers may one day use
+  // those header bytes for something else.
   if (!peer_signs()) return judge_unsigned(bytes, must_be_signed, secrets);
   if ((wire::number(seal.flags) & wire::kIsSigned) == 0) {
-    // The peer has asked first, and our challenge has not reached it yet.
+    // The peer sent its challenge first, and cannot sign until it receives ours.
     return is_proven_ ? GuardVerdict::kUnsigned : judge_unsigned(bytes, must_be_signed, secrets);
   }
   const SecretStanding standing = standing_in(seal);
@@ -160,7 +163,8 @@ GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, c
   }
   ++signed_received_;
   seal = {};
-  // Where unsigned packets are taken, a forger would leave the tag out.
+  // If unsigned packets are accepted, rejecting a bad signature gains nothing: an attacker would simply omit
+  // it.
   if (!is_right) return must_be_signed ? GuardVerdict::kWrongSecret : GuardVerdict::kUnproven;
   is_proven_ = true;
   peers_standing_ = standing;

@@ -6,7 +6,7 @@ namespace skein::forming {
 
 namespace {
 
-// A stranger's question must not use the rounds up.
+// Limits how far one request can raise the round, so that an unknown peer cannot exhaust the round numbers.
 constexpr std::uint64_t kLongestLeap = std::uint64_t{1} << 16;
 
 }  // namespace
@@ -15,7 +15,7 @@ bool take_question(Memory& memory, const Question& question) {
   const Ballot& ballot = question.ballot;
   if (ballot == Ballot{} || ballot < memory.promised) return false;
   if (ballot.round - memory.promised.round > kLongestLeap) {
-    // Step by step a node that is behind catches up.
+    // A node whose round is far too low catches up over several requests.
     memory.promised = {memory.promised.round + kLongestLeap, ballot.planner};
     return true;
   }

@@ -10,10 +10,10 @@ namespace skein::forming {
 
 namespace {
 
-// With fewer primaries the loss of one leaves no majority.
+// With fewer than three primaries, losing one leaves no majority for a failover.
 constexpr std::size_t kFewestShards = 3;
 
-// The first node of each host, then the second of each, and so on.
+// Orders the nodes round-robin by host: the first node of each host, then the second of each, and so on.
 std::vector<Place> deal_by_host(std::vector<Place> nodes) {
   std::ranges::sort(nodes, [](const Place& a, const Place& b) { return a.address < b.address; });
   std::map<std::string, std::size_t> dealt;
@@ -27,7 +27,8 @@ std::vector<Place> deal_by_host(std::vector<Place> nodes) {
   return nodes;
 }
 
-// How many nodes of each shard are on each host. A primary weighs more than all replicas together.
+// Scores how many nodes of each shard share a host. Sharing a host with the primary costs more than sharing
+// it with any number of replicas.
 class Crowding {
  public:
   explicit Crowding(const Plan& plan) {
@@ -35,7 +36,7 @@ class Crowding {
       add(plan.places[i], i < plan.shards ? kMostSeeds : 1);
   }
 
-  // The two replicas change shards if that leaves fewer nodes of one shard on one host.
+  // Swaps the shards of two replicas if that puts fewer nodes of the same shard on the same host.
   bool swap_if_better(Place& a, Place& b) {
     if (a.shard == b.shard || a.address.host == b.address.host) return false;
     const std::size_t now = weight(a, a.shard) - 1 + weight(b, b.shard) - 1;
@@ -70,7 +71,7 @@ std::optional<std::size_t> Plan::place_of(const NodeId& id) const {
   return static_cast<std::size_t>(found - places.begin());
 }
 
-// Rounded as redis-cli rounds, so that three shards have the ranges that everybody knows.
+// Rounds like redis-cli, so that three shards get the familiar slot ranges.
 std::pair<Slot, Slot> Plan::slots_of(std::size_t shard) const {
   const auto edge = [&](std::size_t number) { return (number * kSlotCount + shards / 2) / shards; };
   return {Slot{static_cast<std::uint16_t>(edge(shard))},
@@ -97,7 +98,7 @@ Plan choose_plan(std::vector<Place> nodes, std::size_t shards, Epoch first_epoch
   SKEIN_ASSERT(shards > 0 && shards <= nodes.size());
   Plan plan{deal_by_host(std::move(nodes)), shards, first_epoch};
   for (std::size_t i = 0; i < plan.places.size(); ++i) plan.places[i].shard = i % shards;
-  // Each swap lessens the crowding, so this ends.
+  // The loop terminates because every swap lowers the penalty for nodes of a shard that share a host.
   Crowding crowding(plan);
   for (bool has_swapped = true; std::exchange(has_swapped, false);) {
     for (std::size_t a = shards; a < plan.places.size(); ++a) {
@@ -123,8 +124,9 @@ NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas)
   });
   if (self.is_replica() && shards[self.primary].replicas <= replicas) return kNoNode;
 
-  // Nodes that come at once do not know of each other's choice. Each takes the next host after its own, and
-  // there a primary by its own port: where the hosts are alike no two take the same.
+  // Nodes that join simultaneously cannot see each other's choice. To spread out, each prefers the next host
+  // after its own, and uses its own port number to pick a primary there. With identical hosts, no two pick
+  // the same.
   using Rank = std::tuple<std::size_t, bool, bool, std::string>;
   std::map<Rank, std::map<std::uint16_t, NodeIndex>> in_need;
   for (const auto& [index, shard] : shards) {

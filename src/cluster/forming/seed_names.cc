@@ -41,7 +41,7 @@ std::vector<SeedView> choose_one_address_per_node(std::vector<SeedView> addresse
                                      : is_preferred(view) && !ips_of_answering_machines.contains(view.ip);
     if (is_another_node) nodes.push_back(std::move(view));
   }
-  // Name servers rotate their answers, which must not change the text of a finding.
+  // Sort by IP, so that round-robin DNS does not keep changing the text of a DOCTOR finding.
   std::ranges::sort(nodes, {}, &SeedView::ip);
   return nodes;
 }

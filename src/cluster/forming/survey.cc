@@ -20,7 +20,7 @@ std::string describe_seed(const SeedView& view) {
   return fmt::format("{} ({})", view.seed.text(), view.ip);
 }
 
-// The seeds that a finding is about.
+// Counts the seeds that match a predicate, and lists them for use in a message.
 class Named {
  public:
   template <typename Wanted>
@@ -52,8 +52,9 @@ bool is_on_its_way(const Answer& answer) {
          (answer.memory.stage == Stage::kJoining && answer.members > 1);
 }
 
-// A node that is alone with slots has them from the keys that it found at its start, unless it is all that
-// was named, or has formed a cluster as its own only seed.
+// Returns whether the seed belongs to an existing cluster. A lone node with slots normally does not, because
+// it only claimed them for keys loaded at startup. It does count if it is the only seed, or formed a one-node
+// cluster.
 bool is_of_a_cluster(const SeedView& view, std::size_t seeds) {
   if (!view.heard) return false;
   const std::optional<Answer>& answer = view.heard->answer;
@@ -63,8 +64,9 @@ bool is_of_a_cluster(const SeedView& view, std::size_t seeds) {
          (answer->members > 1 || seeds == 1 || has_formed_alone);
 }
 
-// Whether our seeds are those of `member`'s cluster, possibly with more added. `named` of ours are in that
-// cluster. Either our list begins with the member's, or it has as many members as a majority of that list.
+// Returns whether our seed list is that of `member`'s cluster, possibly extended. `named` is the number of
+// our seeds in that cluster. Either our list starts with the member's list, or `named` is more than half of
+// that list's length.
 bool includes_seeds_of(const Answer& member, std::span<const ServerAddress> ours, std::size_t named) {
   const std::size_t common = std::min<std::size_t>(member.seeds, ours.size());
   if (common > 0 && member.seeds_digest == digest_of(ours.first(common))) return true;
@@ -75,7 +77,8 @@ bool includes_seeds_of(const Answer& member, std::span<const ServerAddress> ours
   return named > 1 && 2 * named > (member.seeds != 0 ? member.seeds : member.members);
 }
 
-// One seed may be a slip of the pen, and the cluster that it is in somebody else's.
+// Decides whether to join a cluster that some seeds belong to. One such seed is not always enough, because a
+// typo in cluster-seeds could point at an unrelated cluster.
 std::optional<SurveyFinding> judge_members(std::span<const SeedView> survey, const Surveyor& us) {
   const auto is_member = [&](const SeedView& view) { return is_of_a_cluster(view, survey.size()); };
   const Named members(survey, is_member);
@@ -89,38 +92,38 @@ std::optional<SurveyFinding> judge_members(std::span<const SeedView> survey, con
         names_same_seeds || includes_seeds_of(*view.heard->answer, us.wish.seeds, members.count);
   }
   if (clusters.size() > 1) {
-    return SurveyFinding{Verdict::kOtherCluster, "the seeds are not all of one cluster: " + members.text,
-                         "compare their CLUSTER NODES, and name only those of one in cluster-seeds"};
+    return SurveyFinding{Verdict::kOtherCluster, "the seeds belong to different clusters: " + members.text,
+                         "compare their CLUSTER NODES, and list only one cluster in cluster-seeds"};
   }
   const Named own(survey, [&](const SeedView& view) { return view.heard && view.heard->id == us.id; });
   if (names_same_seeds || 2 * members.count > survey.size() - own.count)
     return SurveyFinding{Verdict::kJoin, "the cluster of " + members.text,
                          "open the bus ports between them and this node", members.first};
-  return SurveyFinding{Verdict::kOtherCluster, "a cluster with other seeds has " + members.text,
-                       "take that out of cluster-seeds; or, to join that cluster, name only its nodes there"};
+  return SurveyFinding{Verdict::kOtherCluster, "a cluster with different seeds includes " + members.text,
+                       "remove those from cluster-seeds; or, to join that cluster, list only its nodes"};
 }
 
 std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
   if (const Named seeds = whose_answer(survey, is_on_its_way))
     return SurveyFinding{Verdict::kUnderWay, "a cluster is forming at " + seeds.text,
-                         "CLUSTER DOCTOR there tells what it lacks"};
+                         "run CLUSTER DOCTOR there to see what it is waiting for"};
   if (const Named seeds = whose_answer(survey, [](const Answer& its) { return its.is_loading; }))
-    return SurveyFinding{Verdict::kLoading, "data are being loaded at " + seeds.text,
-                         "none: wait for the end of that"};
+    return SurveyFinding{Verdict::kLoading, "the dataset is still loading at " + seeds.text,
+                         "none: wait for loading to finish"};
   if (const Named seeds = whose_answer(survey, [](const Answer& its) { return its.has_keys; })) {
     return SurveyFinding{
         Verdict::kHasData, "there are keys at " + seeds.text,
-        "take that out of cluster-seeds; or, if its keys may go, FLUSHALL and CLUSTER RESET there"};
+        "remove those nodes from cluster-seeds; or, to delete their keys, run FLUSHALL and CLUSTER RESET there"};
   }
   if (const Named seeds = whose_answer(survey, [](const Answer& its) { return !its.is_free(); })) {
     return SurveyFinding{
-        Verdict::kOtherCluster, "slots or other nodes are known at " + seeds.text,
-        "take that out of cluster-seeds; or, if CLUSTER NODES there shows no cluster in use, CLUSTER RESET there"};
+        Verdict::kOtherCluster, "these seeds already have slots or know other nodes: " + seeds.text,
+        "remove them from cluster-seeds; or, if their CLUSTER NODES shows no cluster in use, run CLUSTER RESET there"};
   }
   if (const Named seeds(survey, [](const SeedView& view) { return view.heard && !view.heard->answer; });
       seeds) {
     return SurveyFinding{Verdict::kNoSkein,
-                         "a server that forms no cluster by itself answers at " + seeds.text,
+                         "these seeds do not support automatic cluster forming: " + seeds.text,
                          "redis-cli --cluster create with all nodes"};
   }
   std::map<NodeId, std::size_t> seen;
@@ -130,7 +133,7 @@ std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
   if (const Named seeds(survey, [&](const SeedView& view) { return view.heard && seen[view.heard->id] > 1; });
       seeds) {
     return SurveyFinding{Verdict::kSameNode, "the same node id answers at " + seeds.text,
-                         "name each node once; where a folder was copied, CLUSTER RESET HARD at the copy"};
+                         "list each node once; if nodes.conf was copied, CLUSTER RESET HARD on the copy"};
   }
   const auto place_of = [](const Heard& heard) {
     return std::pair(heard.address.ip, heard.address.bus_port);
@@ -150,8 +153,9 @@ std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
   return std::nullopt;
 }
 
-// Whether the length of the seed list says nothing about the size of the cluster, because a name in it stands
-// for several nodes or may come to. To the first node of a service, the service's name looks like its own.
+// Returns whether a seed's DNS name resolves to several nodes, or may do so later. The length of the seed
+// list then does not give the cluster size. For the first node of a service, the service name resolves only
+// to itself.
 bool has_shared_name(std::span<const SeedView> survey, const Surveyor& us) {
   const std::vector<ServerAddress>& seeds = us.wish.seeds;
   if (survey.size() > seeds.size()) return true;
@@ -212,22 +216,22 @@ std::optional<SurveyFinding> find_lack(std::span<const SeedView> survey, const S
   });
   if (others && !us.is_ordered) {
     return SurveyFinding{Verdict::kOtherWish,
-                         "another number of seeds, shards or replicas is configured at " + others.text,
-                         "give all the same cluster-seeds, cluster-shards and cluster-replicas"};
+                         "a different number of seeds, shards or replicas is configured at " + others.text,
+                         "use the same cluster-seeds, cluster-shards and cluster-replicas on all nodes"};
   }
   if (lacks_quorum) {
     return SurveyFinding{
         Verdict::kSilent,
         fmt::format("{} of {} seeds do not answer at their bus port: {}", silent.count, survey.size(),
                     silent.text),
-        std::string("start them in cluster mode, with the same secret and TLS, and open their bus ports "
-                    "(host:port@bus-port names another than the port plus 10000)") +
+        std::string("start them in cluster mode with the same secret and TLS settings, and open their bus "
+                    "ports (write host:port@bus-port if that is not the port plus 10000)") +
             (is_majority ? "; CLUSTER BOOTSTRAP MAJORITY shows a plan without them" : "")};
   }
   if (us.wish.shards > present) {
     return SurveyFinding{Verdict::kTooFew,
-                         fmt::format("{} shards are wanted of {} seeds", us.wish.shards, present),
-                         "name more seeds, or fewer shards"};
+                         fmt::format("cannot form {} shards from {} seeds", us.wish.shards, present),
+                         "configure more seeds or fewer shards"};
   }
   return std::nullopt;
 }
@@ -239,17 +243,17 @@ SurveyFinding judge_survey(std::span<const SeedView> survey, const Surveyor& us)
   if (auto finding = find_unfit(survey)) return std::move(*finding);
   if (auto finding = find_lack(survey, us)) return std::move(*finding);
   if (!Named(survey, [&](const SeedView& view) { return view.heard && view.heard->id == us.id; })) {
-    return {Verdict::kNotASeed, "this node is none of the seeds, and they are in no cluster yet",
-            "CLUSTER DOCTOR at one of them tells why; CLUSTER BOOTSTRAP there forms it"};
+    return {Verdict::kNotASeed, "this node is not a seed, and the seeds have not formed a cluster yet",
+            "run CLUSTER DOCTOR on a seed to see why, or CLUSTER BOOTSTRAP there to form it"};
   }
   const Named lower(survey, [&](const SeedView& view) {
     return view.heard && view.heard->answer->would_plan && view.heard->id < us.id;
   });
   if (lower && !us.is_ordered)
-    return {Verdict::kAnotherPlans, "the plan is for the lowest id to make, of " + lower.text,
-            "CLUSTER DOCTOR there tells what it lacks"};
-  return {Verdict::kPlan, "the seeds have not all taken this node's plan yet",
-          "see in their logs whether they can write nodes.conf"};
+    return {Verdict::kAnotherPlans, "waiting for a plan from the lowest node ID among " + lower.text,
+            "run CLUSTER DOCTOR there to see what it is waiting for"};
+  return {Verdict::kPlan, "not all seeds have accepted this node's cluster plan yet",
+          "check their logs for errors writing nodes.conf"};
 }
 
 Plan plan_for(std::span<const SeedView> survey, const Wish& wish) {

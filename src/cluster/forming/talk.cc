@@ -16,10 +16,11 @@ namespace skein::forming {
 namespace {
 
 constexpr std::array<std::string_view, 4> kStageWords{"none", "planned", "joining", "spare"};
-// Rounds and epochs grow by one. Counting on from here must leave an epoch that the bus takes.
+// The upper limit for parsed rounds and epochs. It leaves room to increment an epoch without exceeding what
+// the cluster bus accepts.
 constexpr std::uint64_t kGreatestCount = std::uint64_t{1} << 55;
 
-// The text up to the next `separator`, which is taken off `rest` with it.
+// Returns the text before the next `separator`, and removes both from `rest`.
 std::string_view take_until(char separator, std::string_view& rest) {
   const std::string_view piece = rest.substr(0, rest.find(separator));
   rest.remove_prefix(std::min(piece.size() + 1, rest.size()));
@@ -85,7 +86,7 @@ bool read(std::string_view text, Plan& plan) {
          plan.first_epoch.value < kGreatestCount;
 }
 
-// Each calls `field(name, value)` for all that its text has.
+// Each of these visitors calls `field(name, value)` for every serialized field of its struct.
 constexpr auto kMemoryFields = [](auto& memory, auto&& field) {
   field("formStage", memory.stage);
   field("formPromised", memory.promised);

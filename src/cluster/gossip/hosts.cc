@@ -17,7 +17,8 @@ HostNames::HostNames(const Topology& topology, const HealthTable& health)
 std::string_view HostNames::of(NodeIndex index) const {
   const NodeHealth& heard = health_.at(index);
   if (uses_zones_) return heard.zone;
-  // Behind source NAT the table has the gateway's address for every node.
+  // Behind source NAT the node table has the gateway's address for every node, so use the address that last
+  // answered.
   if (heard.unverified_source && !heard.answered_at.empty()) return heard.answered_at;
   return topology_.node(index).address.ip;
 }

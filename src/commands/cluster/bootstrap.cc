@@ -1,4 +1,4 @@
-// CLUSTER BOOTSTRAP: its words as an order, and the wait for the outcome.
+// Parses CLUSTER BOOTSTRAP and blocks the client until the result is available.
 #include <skein/base/text.h>
 #include <skein/command/grammar.h>
 
@@ -31,12 +31,12 @@ Result<BootstrapOrder> read_order(const Call& call) {
       if (!count) return count.error();
       (is_shards ? order.shards : order.replicas) = *count;
     } else if (call.is_word(at, "seeds") && order.seeds.empty()) {
-      // No other word has a colon.
+      // The seed list ends at the first argument without a colon, because no option name contains one.
       do {
         auto seed = parse_seed(++at < call.size() ? call.arg(at) : "");
         if (!seed) return Error("ERR " + seed.error().message());
         if (order.seeds.size() == kMostSeeds)
-          return Error(fmt::format("ERR There may be {} seeds at most", kMostSeeds));
+          return Error(fmt::format("ERR At most {} seeds are allowed", kMostSeeds));
         order.seeds.push_back(std::move(*seed));
       } while (at + 1 < call.size() && call.arg(at + 1).find(':') != std::string_view::npos);
     } else {

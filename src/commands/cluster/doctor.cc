@@ -44,8 +44,8 @@ constexpr ArgSpec kDoctorArgs[] = {
 constexpr CommandSpec kClusterDoctor{
     .name = "DOCTOR",
     .summary =
-        "Tells what is wrong with this node and its cluster and what cures it, and the node's last decisions; as "
-        "JSON for programs.",
+        "Reports problems with this node and its cluster, their fixes, and the node's recent decisions, as "
+        "text or JSON.",
     .complexity = "O(N) where N is the number of slots and nodes",
     .since = "7.0.0",
     .group = Group::kCluster,

@@ -22,7 +22,7 @@ Json list_findings(std::span<const ToldFinding> told) {
   return findings;
 }
 
-// Names and addresses come from other nodes: what is no UTF-8 is replaced, and never an error.
+// Names and addresses come from other nodes, so invalid UTF-8 is replaced instead of causing an error.
 std::string write(const Json& all) { return all.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// What CLUSTER DOCTOR JSON answers. Apart from the command, because the library takes longer to compile than
-// the rest of its family.
+// Builds the reply to CLUSTER DOCTOR JSON. It is a separate file because the JSON library takes longer to
+// compile than all other cluster commands.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@ struct DoctorReport;
 struct NodeCondition;
 
 [[nodiscard]] std::string to_json(const DoctorReport& report);
-// Of a node in no cluster.
+// Returns the report of a server that is not in cluster mode.
 [[nodiscard]] std::string to_json(const NodeCondition& node);
 
 }  // namespace skein

@@ -116,7 +116,7 @@ constexpr CommandSpec kClusterCountFailureReports{
 
 constexpr CommandSpec kClusterFailover{
     .name = "FAILOVER",
-    .summary = "Lets a replica take its primary's place.",
+    .summary = "Starts a manual failover that promotes this replica.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kCluster,
@@ -165,7 +165,7 @@ constexpr CommandSpec kClusterReplicate{
 
 constexpr CommandSpec kClusterReset{
     .name = "RESET",
-    .summary = "Makes this node leave the cluster and begin anew.",
+    .summary = "Makes this node leave the cluster and resets its cluster state.",
     .complexity =
         "O(N) where N is the number of known nodes. The command may execute a FLUSHALL as a side effect.",
     .since = "3.0.0",
@@ -178,7 +178,7 @@ constexpr CommandSpec kClusterReset{
 
 constexpr CommandSpec kClusterSaveconfig{
     .name = "SAVECONFIG",
-    .summary = "Writes the file of nodes now.",
+    .summary = "Saves the cluster configuration file now.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kCluster,

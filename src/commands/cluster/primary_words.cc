@@ -1,5 +1,6 @@
-// The words by which newer primaries tell their replicas of slots that move in one piece (CLUSTER SYNCSLOTS),
-// and have them drop all keys of some slots (Redis's TRIMSLOTS, Valkey's CLUSTER FLUSHSLOT).
+// Commands that newer Redis and Valkey primaries send to their replicas during atomic slot migration. CLUSTER
+// SYNCSLOTS reports progress. TRIMSLOTS (Redis) and CLUSTER FLUSHSLOT (Valkey) delete all keys in the given
+// slots.
 #include <algorithm>
 #include <string_view>
 
@@ -14,7 +15,7 @@ namespace skein {
 
 namespace {
 
-// Adds the slots from `first` to `last`; false where these are no such range.
+// Adds the slots from `first` to `last` to `slots`. Returns false if the range is invalid.
 bool add_named_slots(std::string_view first, std::string_view last, SlotBitmap& slots) {
   const auto from = parse_uint64(first);
   const auto to = parse_uint64(last);
@@ -56,7 +57,7 @@ void flushslot(Call& call) {
   is_sound ? drop_keys_of_slots(call, slots) : call.reply.error(errors::kSyntax);
 }
 
-// The argument behind this word of a SYNCSLOTS step; empty where there is none.
+// Returns the value that follows the option `word` in a SYNCSLOTS command, or an empty string.
 std::string_view value_of_step(const Call& call, std::string_view word) {
   for (std::size_t at = 3; at + 1 < call.size(); at += 2) {
     if (call.is_word(at, word)) return call.arg(at + 1);
@@ -64,7 +65,7 @@ std::string_view value_of_step(const Call& call, std::string_view word) {
   return {};
 }
 
-// Valkey, at the target:
+// A Valkey primary that starts importing slots sends this to its replicas:
 // CLUSTER SYNCSLOTS ESTABLISH SOURCE id NAME job SLOTSRANGE first last [first last ...]
 void establish_move(Call& call) {
   WholeMove move{WholeMove::Step::kCopying, value_of_step(call, "name"), {}};
@@ -74,8 +75,8 @@ void establish_move(Call& call) {
   note_whole_move(call, move);
 }
 
-// CLUSTER SYNCSLOTS FINISH STATE SUCCESS|FAILED NAME job [MESSAGE text]. Copies were removed before a
-// failure.
+// CLUSTER SYNCSLOTS FINISH STATE SUCCESS|FAILED NAME job [MESSAGE text]
+// On failure, the primary has already deleted the imported keys.
 void finish_move(Call& call) {
   const bool has_arrived = equals_ignore_case(value_of_step(call, "state"), "success");
   note_whole_move(call, {has_arrived ? WholeMove::Step::kArrived : WholeMove::Step::kOver,
@@ -89,7 +90,8 @@ std::string_view take_part(std::string_view& text, char end) {
   return part;
 }
 
-// Redis, at both ends: CLUSTER SYNCSLOTS CONF ASM-TASK "id:source:target:import|migrate:state:first-last ..."
+// In Redis, both the source and the target of a slot migration send this to their replicas:
+// CLUSTER SYNCSLOTS CONF ASM-TASK "id:source:target:import|migrate:state:first-last ..."
 void follow_task(Call& call) {
   std::string_view text = call.arg(4);
   for (int ids = 0; ids < 3; ++ids) take_part(text, ':');
@@ -105,7 +107,8 @@ void follow_task(Call& call) {
   if (is_completed && imports) return note_whole_move(call, {WholeMove::Step::kArrived, {}, slots});
   if (!is_completed && state != "failed" && state != "canceled")
     return note_whole_move(call, {WholeMove::Step::kCopying, {}, slots});
-  // The end that is left with spare keys sends TRIMSLOTS later.
+  // If this shard still has keys of a slot that it does not own, the migration stays open until the primary
+  // sends TRIMSLOTS.
   SlotBitmap over;
   slots.for_each([&](Slot slot) {
     if (imports == is_completed || call.keyspace.db(0).count_in_slot(slot) == 0) over.set(slot);
@@ -147,7 +150,8 @@ constexpr const CommandSpec* kMoveSteps[] = {&kConfStep, &kEstablishStep, &kFini
 
 }  // namespace
 
-// The steps that say nothing of what the keys are worth have no spec: see is_passed_over.
+// SYNCSLOTS subcommands that do not affect which keys are valid have no spec and are ignored. See
+// is_passed_over.
 constexpr CommandSpec kClusterSyncslots{
     .name = "SYNCSLOTS",
     .group = Group::kCluster,

@@ -219,7 +219,7 @@ constexpr CommandSpec kClusterKeyslot{
 
 constexpr CommandSpec kClusterSetslot{
     .name = "SETSLOT",
-    .summary = "Says who owns a slot, or begins or ends its move.",
+    .summary = "Assigns a slot to a node, or starts or cancels its migration.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kCluster,

@@ -123,7 +123,7 @@ Result<void> ClusterRunner::read_secrets() {
   if (!secrets) return secrets.error();
   if (*secrets != secrets_)
     owner_.log(EventLevel::kNotice,
-               fmt::format("The secrets of the bus have changed: {} now", secrets->size()));
+               fmt::format("The cluster secrets have changed: {} now in use", secrets->size()));
   secrets_ = std::move(*secrets);
   return {};
 }
@@ -288,12 +288,12 @@ void ClusterRunner::on_bus_packet(BusKey link, std::string_view remote_ip, std::
 }
 
 void ClusterRunner::on_bus_handshake_failed(std::string_view peer, std::string_view why) {
-  owner_.log_outsider("TLS handshakes of the bus that fail", EventLevel::kWarning,
+  owner_.log_outsider("failed cluster bus TLS handshakes", EventLevel::kWarning,
                       fmt::format("No cluster bus link with {}: {}", peer, why));
 }
 
 void ClusterRunner::on_bus_accept_failed(std::string_view why) {
-  owner_.log_outsider("bus links that cannot be taken", EventLevel::kWarning,
+  owner_.log_outsider("cluster bus accept errors", EventLevel::kWarning,
                       fmt::format("Accepting cluster bus link: accept: {}", why));
 }
 
@@ -305,12 +305,12 @@ void ClusterRunner::on_bus_trouble(BusKey link, std::string_view peer, BusTroubl
                            : is_refusal(trouble) ? EventLevel::kNotice
                                                  : EventLevel::kVerbose;
   const std::string_view why = describe(trouble);
-  owner_.log_outsider(fmt::format("bus links that are closed ({})", why), level,
+  owner_.log_outsider(fmt::format("closed cluster bus links ({})", why), level,
                       fmt::format("Closing cluster bus link {} with {}: {}", link, peer, why));
 }
 
 void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view why) {
-  owner_.log(EventLevel::kWarning, fmt::format("The host name {} of a member is not found: {}", name, why));
+  owner_.log(EventLevel::kWarning, fmt::format("Cannot resolve cluster node host name {}: {}", name, why));
 }
 
 std::uint64_t ClusterRunner::keys_in(Slot slot) const { return keyspace_.db(0).count_in_slot(slot); }
@@ -435,13 +435,13 @@ bool ClusterRunner::conclude_save(const Result<void>& outcome) {
     save_->retry_at = read_boot_clock() + kSaveRetry;
     if (!std::exchange(save_fails_, true)) {
       owner_.log(EventLevel::kWarning,
-                 fmt::format("Saving the cluster configuration fails and is tried again and again: {}",
+                 fmt::format("Cannot save the cluster configuration; retrying until it succeeds: {}",
                              outcome.error().message()));
     }
     return false;
   }
   if (std::exchange(save_fails_, false))
-    owner_.log(EventLevel::kNotice, "The cluster configuration is saved again");
+    owner_.log(EventLevel::kNotice, "Saving the cluster configuration works again");
   const auto saved = std::exchange(save_, nullptr);
   saved_epoch_ = saved->epoch;
   saved_state_ = saved->what.state;

@@ -86,7 +86,7 @@ Result<std::vector<std::string>> read_bus_secrets(const Settings& s) {
   constexpr std::size_t kLongestFile = 4096;
   if (s.cluster_secret_file.empty()) return s.cluster_secret;
   if (!s.cluster_secret.empty())
-    return Error("cluster-secret and cluster-secret-file are both set, and only one may be");
+    return Error("cluster-secret and cluster-secret-file are both set; remove one of them");
   const std::string name = "cluster-secret-file " + s.cluster_secret_file;
   const auto file = FileReader::open(s.cluster_secret_file);
   if (!file) return file.error().within("cluster-secret-file");
@@ -125,7 +125,7 @@ Result<void> check_cluster_ports(const Settings& s) {
   if (s.cluster_port == 0 && base_port(s) + kBusPortAbove > 65535) {
     return Error(
         fmt::format("port {} is too high for cluster mode: the bus listens on port + {}, which must be at "
-                    "most 65535, unless cluster-port names another",
+                    "most 65535. Lower the port or set cluster-port",
                     base_port(s), kBusPortAbove));
   }
   return {};

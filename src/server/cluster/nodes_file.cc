@@ -55,7 +55,7 @@ Result<NodesFile::Loaded> NodesFile::load(const std::string& path) {
   Result<std::string> noted = *text;
   if (const auto note = note_file.read(*text)) {
     noted = note->kind == NoteFile::Kind::kWhole ? note->text : apply_slot_changes(*text, note->text);
-    if (!noted) return noted.error().within("damaged note beside " + (*file).path());
+    if (!noted) return noted.error().within("corrupt file of pending slot changes next to " + (*file).path());
     if (auto replaced = (*file).replace(*noted); !replaced) return replaced.error();
   }
   // An operator may bring back the very content that an old one follows.
@@ -87,7 +87,7 @@ Result<void> NodesFile::save(const std::string& text, std::uint64_t notes) {
     if (::stat(of_start_->path().c_str(), &there) != 0 && errno == ENOENT) {
       of_start_.reset();  // its folder has gone, and no start finds it
     } else if (auto kept = of_start_->replace(text); !kept) {
-      return kept.error().within("which is kept until the configuration file is rewritten");
+      return kept.error().within("updating the previous cluster-config-file, needed until CONFIG REWRITE");
     }
   }
   auto done = file_.replace(text);
@@ -151,7 +151,7 @@ void NodesFile::announce(const std::string& text, std::uint64_t notes) {
 
 Result<void> NodesFile::note(NoteFile::Note note) {
   const std::lock_guard hold(note_mutex_);
-  if (keeps_two_) return Error("another file is kept as well");
+  if (keeps_two_) return Error("two cluster configuration files are in use");
   last_noted_ = ++notes_;
   last_note_ = std::move(note);
   return note_->write(last_note_, std::array{content_, announced_});

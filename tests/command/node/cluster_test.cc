@@ -340,7 +340,7 @@ TEST_F(ClusterCommands, DoctorTellsFindingsWithTheirCures) {
   EXPECT_THAT(run("INFO", "cluster"), HasSubstr("cluster_write_lease_held:"));
   EXPECT_THAT(run("INFO", "cluster"), HasSubstr("cluster_doctor_findings:"));
   actions.told_condition.append_only_trouble = "No space left on device";
-  EXPECT_THAT(run("CLUSTER", "DOCTOR"), HasSubstr("critical: the append-only file cannot be written"));
+  EXPECT_THAT(run("CLUSTER", "DOCTOR"), HasSubstr("critical: the AOF cannot be written"));
   EXPECT_THAT(run("CLUSTER", "DOCTOR", "json"), HasSubstr(R"("findings":[{"name":"kAppendOnlyFails",)"));
   EXPECT_EQ(run("CLUSTER", "DOCTOR", "JSON", "x"),
             error("ERR wrong number of arguments for 'cluster|doctor' command"));

@@ -101,7 +101,7 @@ class ByItself(Forming):
             self.prepare(3)
             self.seeds.append(other.servers[0].address)
             first, *_ = self.start(self.places)
-            wait_until(lambda: f"a cluster with other seeds has {self.seeds[3]}" in obstacle(first), 10, "the refusal")
+            wait_until(lambda: f"a cluster with different seeds includes {self.seeds[3]}" in obstacle(first), 10, "the refusal")
             self.assertEqual("3", info(other.servers[0])["cluster_known_nodes"])
 
     def test_later_nodes_follow_whom_needs_them(self):
@@ -119,7 +119,7 @@ class ByItself(Forming):
         later[0].terminate()
         later[0].start()
         wait_until(lambda: any(spare.address in each for each in shards(first).values()), 15, "the spare to follow")
-        self.assertIn("has been in a cluster, and does nothing by itself", obstacle(later[0]))
+        self.assertIn("has left a cluster, so automatic joining is off", obstacle(later[0]))
 
     def replace_primaries(self, count):
         """Each by an empty node at its address, sooner than anybody finds it dead. Gives their replicas."""
@@ -164,7 +164,7 @@ class ByItself(Forming):
         (seed.folder / "nodes.conf").unlink()
         wait_until(lambda: "disconnected" in late.ask_text("CLUSTER", "NODES"), 10, "the seed to be missed")
         seed.start()
-        wait_until(lambda: f"{late.address} is in a cluster that has these seeds" in seed.log(), 15, "the refusal")
+        wait_until(lambda: f"{late.address} belongs to an existing cluster with these seeds" in seed.log(), 15, "the refusal")
         self.assertEqual("0", info(seed)["cluster_slots_assigned"])
 
     def test_a_planned_node_that_is_used_elsewhere_since_is_not_met(self):
@@ -248,7 +248,7 @@ class ByHand(Forming):
         for words, told in ((), "No seeds are configured"), (("SEEDS",), "is not host:port"), (("SHARDS", "0"), "from 1 to 256"), \
                            (("SEEDS", "h:60000"), "has no bus port"), (("DRYRUN", "COMMIT"), "syntax error"), \
                            (("SEEDS", node.address, f"localhost:{node.port}"), "the same node id answers"), \
-                           (("SHARDS", "2", "SEEDS", node.address), "2 shards are wanted of 1 seeds"):
+                           (("SHARDS", "2", "SEEDS", node.address), "cannot form 2 shards from 1 seeds"):
             self.assertIn(told, refusal(node, "CLUSTER", "BOOTSTRAP", *words))
         self.assertIn("is not host:port", refusal(node, "CONFIG", "SET", "cluster-seeds", "a:1 a"))
 

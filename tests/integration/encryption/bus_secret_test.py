@@ -237,7 +237,7 @@ class Operators(SecretCase):
         path.write_text(f"{NEW}\n{OLD}\n")
         server.signal(signal.SIGHUP)
         wait_until(lambda: takes(NEW) and takes(OLD), 10, "both secrets")
-        with self.assertRaisesRegex(AssertionError, "only one may be"):
+        with self.assertRaisesRegex(AssertionError, "both set; remove one"):
             server.ask("CONFIG", "SET", "cluster-secret", NEW)
 
 

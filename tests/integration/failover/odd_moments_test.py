@@ -157,7 +157,7 @@ class Doctor(ClusterTest):
             server.kill()
         primary.start()
         found = wait_until(lambda: (found := findings(primary)) and "kHoldingBack" in found and found, 20, "it to hold back")
-        self.assertIn("holds back", found["kStateFail"]["text"])
+        self.assertIn("restarted with missing data", found["kStateFail"]["text"])
         self.assertFalse({"kReplicasNotInSync", "kNoWriteLease"} & set(found))
 
 

@@ -63,7 +63,7 @@ class AtStart(WithFiles):
     def test_a_line_that_says_more_than_requirepass_holds_and_is_told_of(self):
         server = self.server(f"requirepass new\nuser default on #{hashlib.sha256(b'old').hexdigest()} ~* &* +@all\n").start()
         self.assertIn(b"WRONGPASS", self.client(server).request("AUTH", "new"))
-        self.assertIn(b"requirepass is set and has no effect", self.client(server, "old").request("CLUSTER", "DOCTOR"))
+        self.assertIn(b"requirepass is set but has no effect", self.client(server, "old").request("CLUSTER", "DOCTOR"))
         self.assertIn("requirepass lets nobody in", server.log())
 
     def test_a_locked_default_user_loses_nothing_of_the_append_only_file(self):

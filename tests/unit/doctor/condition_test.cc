@@ -112,7 +112,7 @@ TEST(NodeCondition, AFullDiskTellsWhatAKillWouldLose) {
   NodeCondition node{.append_only_trouble = "No space left on device"};
   EXPECT_THAT(format_report(node), Not(HasSubstr("it lacks")));
   node.append_only_lacks = 2041;
-  EXPECT_THAT(format_report(node), HasSubstr("it lacks 2041 bytes that clients were told of"));
+  EXPECT_THAT(format_report(node), HasSubstr("it lacks 2041 bytes of acknowledged writes"));
 }
 
 // The part of docs/reference/doctor.md that has findings of this severity.

@@ -1,11 +1,11 @@
-// The secret of the bus on one link: which packets are signed, and which are believed.
+// Authenticates the packets of one cluster bus link with the cluster secret. Does no I/O.
 //
-// Each end sends one challenge with a nonce. From then on the other end signs each packet: an HMAC over both
-// nonces, its role, the packet's count and all its bytes. So nothing can be forged, replayed, left out or
-// re-ordered, and no clock is needed. docs/internals/encryption.md has the bytes.
+// Each side sends one challenge with a nonce. The other side then signs every packet with an HMAC over both
+// nonces, its role, the packet's sequence number and its bytes. Packets therefore cannot be forged, replayed,
+// omitted or reordered, and no clock is needed. docs/internals/encryption.md describes the format.
 //
-// Knows no socket. A peer is challenged only where it has shown that it understands, or would be refused
-// anyway: what goes to others stays as it is.
+// A peer is challenged only if it has shown that it supports challenges, or would be rejected anyway. Traffic
+// to other peers is unchanged.
 #pragma once
 
 #include <array>
@@ -23,9 +23,10 @@
 
 namespace skein {
 
-// A node's secrets, as each packet that it signs tells of them.
+// Describes which secrets a node has. Every signed packet carries this information.
 struct SecretStanding {
-  // Each secret has a number, by which nodes compare theirs. The first one signs; 0: none.
+  // Short fingerprints that let nodes compare their secrets; 0 means no secret. The first secret is used to
+  // sign.
   std::array<std::uint16_t, 2> numbers{};
   bool is_required = false;
 
@@ -36,7 +37,7 @@ struct SecretStanding {
 class BusSecrets {
  public:
   BusSecrets() = default;
-  // At most two. Without any nothing is required.
+  // Accepts at most two secrets. `is_required` is ignored if there are none.
   BusSecrets(std::span<const std::string> secrets, bool is_required);
 
   [[nodiscard]] bool empty() const { return keys_.empty(); }
@@ -49,15 +50,15 @@ class BusSecrets {
 };
 
 inline constexpr std::size_t kChallengeBytes = 24;
-// Whether `received`, which is not empty, begins as a challenge does.
+// Returns whether `received`, which must not be empty, starts like a challenge.
 [[nodiscard]] bool begins_challenge(std::string_view received);
 
 enum class GuardVerdict : std::uint8_t {
-  kSigned,       // by one of this node's secrets
-  kUnproven,     // taken all the same
-  kDropped,      // the challenge tells its sender to send it again, signed
-  kUnsigned,     // its sender has been asked to sign, or has signed before: close the link
-  kWrongSecret,  // or forged, or not the next one: close the link
+  kSigned,       // The packet is signed with one of this node's secrets.
+  kUnproven,     // The packet is not authenticated, but is accepted.
+  kDropped,      // The packet is discarded. Our challenge asks the peer to resend it signed.
+  kUnsigned,     // A required signature is missing. The caller must close the link.
+  kWrongSecret,  // The signature is invalid or out of sequence. The caller must close the link.
 };
 
 class LinkGuard {
@@ -65,42 +66,45 @@ class LinkGuard {
   using Bytes = std::shared_ptr<const std::string>;
   using Nonce = std::array<char, 16>;
 
-  // Nobody must be able to foretell `nonce`.
+  // `nonce` must be unpredictable. `is_outbound` is true if this node opened the link.
   LinkGuard(bool has_called, const Nonce& nonce) : has_called_(has_called), own_nonce_(nonce) {}
 
   [[nodiscard]] bool has_challenge_due() const { return challenge_ == Challenge::kDue; }
-  // To be sent before any further packet; once.
+  // Returns the challenge if it is due, at most once. The caller must send it before any further packet.
   [[nodiscard]] std::optional<std::string> take_challenge(const BusSecrets& secrets);
-  // Where the secret is required, messages of clients go only to a peer that has proved it.
+  // If the secret is required, control packets (`is_urgent`) wait for the peer's challenge, and Pub/Sub
+  // messages wait until the peer has proved that it knows the secret.
   [[nodiscard]] bool may_send(bool is_urgent, const BusSecrets& secrets) const {
     return !secrets.standing().is_required || (is_urgent ? peer_signs() : is_proven_);
   }
-  // For each packet, in the order in which they leave: the bytes that replace as many at its front, mostly
-  // none.
+  // Must be called for every outgoing packet, in sending order. Returns bytes that replace the same number of
+  // bytes at the start of the packet, or an empty string to send it unchanged.
   [[nodiscard]] std::string seal(const Bytes& packet, bool is_urgent, const BusSecrets& secrets);
 
-  // Packets that the peer has dropped, to be sent again.
+  // Unsigned packets that the peer has discarded and that must be resent.
   struct Dropped {
     std::vector<Bytes> urgent;
     std::vector<Bytes> messages;
   };
-  // kChallengeBytes. Nothing: close the link.
+  // Handles the peer's challenge, which is kChallengeBytes long. On nullopt the caller must close the link.
   [[nodiscard]] std::optional<Dropped> on_challenge(std::string_view bytes, const BusSecrets& secrets);
-  // One whole packet, which is left as it was before it was sealed. `must_be_signed`: whatever the mode.
+  // Verifies one complete packet and clears its signature fields in place. `must_be_signed` requires a
+  // signature regardless of cluster-secret-mode.
   [[nodiscard]] GuardVerdict on_packet(std::span<char> packet, bool must_be_signed,
                                        const BusSecrets& secrets);
-  // A packet is passed over unread, which only a peer that does not sign may cause.
+  // Counts a packet that the caller skipped without reading. This is allowed only if the peer does not sign.
   void on_skipped() { taken_ += is_dropping_ ? 0 : 1; }
 
   [[nodiscard]] bool peer_signs() const { return peers_nonce_.has_value(); }
-  // Either end counts on the other's having a secret.
+  // Returns whether either side has started authentication, and so expects the other to have a secret.
   [[nodiscard]] bool is_engaged() const { return peer_signs() || challenge_ != Challenge::kNone; }
-  // As of its last packet that was kSigned.
+  // Returns the secret fingerprints and mode from the peer's last correctly signed packet.
   [[nodiscard]] const SecretStanding& peers_standing() const { return peers_standing_; }
 
  private:
   enum class Challenge : std::uint8_t { kNone, kDue, kSent };
-  // The last unsigned packets of one kind, by their count, as long as the peer may ask for them again.
+  // Holds recently sent unsigned packets with their sequence numbers, in case the peer asks for them to be
+  // resent.
   struct Kept {
     void add(std::uint32_t count, const Bytes& packet, std::size_t most_bytes);
     [[nodiscard]] std::vector<Bytes> take_from(std::uint64_t first);
@@ -120,12 +124,12 @@ class LinkGuard {
   Nonce own_nonce_;
   std::optional<Nonce> peers_nonce_;
   Challenge challenge_ = Challenge::kNone;
-  bool is_dropping_ = false;  // unsigned packets, as the challenge says
+  bool is_dropping_ = false;  // Unsigned packets are discarded, as our challenge announces.
   bool is_proven_ = false;
   std::optional<bool> peer_is_skein_;
   bool has_offered_ = false;
   std::uint32_t unsigned_sent_ = 0;
-  std::uint32_t taken_ = 0;  // unsigned ones
+  std::uint32_t taken_ = 0;  // The number of unsigned packets accepted.
   std::uint64_t signed_sent_ = 0;
   std::uint64_t signed_received_ = 0;
   Kept kept_urgent_;

@@ -1,7 +1,6 @@
-// The nodes that sign their packets at present, by the links on which they do.
-//
-// Where unsigned packets are taken, those in the name of one of these are not. That ends with the node's last
-// signed link, or when the node falls silent: one that was started without the secret is not shut out.
+// Tracks which nodes currently sign their bus packets. Even if unsigned packets are accepted in general,
+// those that claim to come from one of these nodes are rejected. The protection ends when the node's last
+// signed link closes or the node goes silent, so that a node restarted without the secret can rejoin.
 #pragma once
 
 #include <cstddef>
@@ -15,16 +14,19 @@ namespace skein {
 
 class Signers {
  public:
-  // The node's other link may have unsigned packets under way when the first signed one comes.
+  // Signatures become mandatory this long after a node's first signed packet, because unsigned packets may
+  // still be in flight on its other link.
   static constexpr seconds kGrace{1};
 
-  // `on_link` is the link's own note of who signs by it, none at first.
+  // Records a signed packet. `on_link` is per-link storage for the ID of the signing node, and is initially
+  // empty.
   void on_signed(NodeId& on_link, const NodeId& sender, const SecretStanding& standing, MonoTime now);
   void on_link_closed(NodeId& on_link);
 
-  // `silence`: so long after its last signed packet a node counts as gone.
+  // Returns whether packets from `node` must be signed. The requirement expires `silence` after its last
+  // signed packet.
   [[nodiscard]] bool must_sign(const NodeId& node, MonoTime now, milliseconds silence) const;
-  // Null: it does not sign.
+  // Returns null if the node does not sign its packets.
   [[nodiscard]] const SecretStanding* standing_of(const NodeId& node) const;
   [[nodiscard]] std::size_t size() const { return nodes_.size(); }
 

@@ -1,8 +1,10 @@
-// How free nodes agree on one plan, whoever tries and whoever ends in the middle: Paxos, for one value.
+// Single-value Paxos, by which empty nodes agree on one cluster layout despite crashes and competing
+// planners.
 //
-// A planner first has the seeds promise to take nothing older than its ballot, then has them accept a plan.
-// What more than half have accepted is the plan of every later ballot (survey.h), so a planner that is lost
-// and one that an operator appoints cannot make two. A changed Memory must be on the disk before it is told.
+// A planner (proposer) first asks the seeds to promise to reject older ballots, then asks them to accept a
+// plan. Once a majority has accepted a plan, every later ballot proposes that plan (see plan_for in
+// survey.h). An unreachable planner and one started by an operator therefore cannot create two clusters. A
+// node must save a changed FormingState before it sends it.
 #pragma once
 
 #include <span>
@@ -11,20 +13,21 @@
 
 namespace skein::forming {
 
-// A free node's part. True when `memory` has changed.
+// Applies a Paxos prepare or accept request at a node that is in no cluster. Returns true if `memory`
+// changed.
 bool take_question(Memory& memory, const Question& question);
 
 class Planner {
  public:
   enum class Step : std::uint8_t {
     kWait,
-    kAsk,     // `question` is a new one; this node has to take it first
-    kOutbid,  // another is planning: the attempt is over
-    kAgreed   // on the plan of `question`
+    kAsk,     // question() has changed. This node must apply it locally before sending it.
+    kOutbid,  // Another planner has a higher ballot, so this attempt has ended.
+    kAgreed   // The seeds have accepted the plan in question().
   };
 
-  // For a survey that was judged kPlan. Begins an attempt where none is under way. Every seed that answers
-  // has to take part.
+  // Starts or advances a Paxos round. Requires that check_survey returned kPlan. Each phase needs the
+  // agreement of every seed that answers.
   [[nodiscard]] Step on_survey(std::span<const SeedView> survey, const Surveyor& us, const Memory& own);
   void stop() { question_ = {}; }
   [[nodiscard]] const Question& question() const { return question_; }

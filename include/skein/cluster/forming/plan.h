@@ -1,6 +1,5 @@
-// A Plan gives the primaries of a new cluster their slots, and each other node its primary.
-//
-// How nodes come to agree on one plan is agreement.h's; carrying it out is cluster/node's.
+// A Plan is the layout of a new cluster: the slots of each primary and the primary of each replica. Nodes
+// agree on it through agreement.h, and cluster/node applies it.
 #pragma once
 
 #include <optional>
@@ -15,10 +14,10 @@
 
 namespace skein::forming {
 
-// What an operator wants: cluster-seeds, cluster-shards and cluster-replicas.
+// The cluster that the operator asked for with cluster-seeds, cluster-shards and cluster-replicas.
 struct Wish {
   std::vector<ServerAddress> seeds;
-  std::size_t shards = 0;  // 0: as many as leave each its replicas, and three where there are three seeds
+  std::size_t shards = 0;  // If 0, the count is nodes / (1 + replicas), but at least min(3, nodes).
   std::size_t replicas = 1;
   friend bool operator==(const Wish&, const Wish&) = default;
 
@@ -34,23 +33,23 @@ struct Place {
 };
 
 struct Plan {
-  std::vector<Place> places;  // the primaries first, in the order of their shards; none: no plan
+  std::vector<Place> places;  // Primaries come first, in shard order. Empty means no plan.
   std::size_t shards = 0;
-  Epoch first_epoch;  // the config epoch of the first place; each further place has the next
+  Epoch first_epoch;  // The node at index i gets the config epoch first_epoch + i.
   friend bool operator==(const Plan&, const Plan&) = default;
 
   [[nodiscard]] std::optional<std::size_t> place_of(const NodeId& id) const;
   [[nodiscard]] std::pair<Slot, Slot> slots_of(std::size_t shard) const;
-  // For people: a line for each node.
+  // Returns a human-readable description with one line per node.
   [[nodiscard]] std::string describe() const;
 };
 
-// Primaries are spread over the hosts, and the nodes of a shard share a host only where it cannot be helped.
-// The order of `nodes` does not matter; there must be `shards` of them at least.
+// Spreads primaries across hosts, and avoids putting two nodes of a shard on one host where possible.
+// Requires at least `shards` nodes, in any order.
 [[nodiscard]] Plan choose_plan(std::vector<Place> nodes, std::size_t shards, Epoch first_epoch);
 
-// The primary that this node should follow as one that came later: none while each has `replicas` that are
-// up. A replica is told another only where its own has more than that.
+// Chooses the primary that this node should replicate after joining an existing cluster. Returns kNoNode if
+// every primary has `replicas` live replicas. A replica moves only if its current primary has more than that.
 [[nodiscard]] NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas);
 
 }  // namespace skein::forming

@@ -1,4 +1,5 @@
-// What a node that is in no cluster makes of its seeds' answers: to plan, to join, or why to do neither.
+// A survey is the latest reply from each seed. From it, a node that is in no cluster decides whether to plan
+// a new cluster, join an existing one, or wait and report why.
 #pragma once
 
 #include <optional>
@@ -9,21 +10,21 @@
 
 namespace skein::forming {
 
-// A seed's last answer.
+// The most recent reply from a seed node.
 struct Heard {
   NodeId id;
   NodeAddress address;
   Epoch current_epoch;
-  bool serves = false;           // its cluster_state is ok
-  std::optional<Answer> answer;  // none: it is a redis-server, or an older Skein
+  bool serves = false;           // The seed reports cluster_state:ok.
+  std::optional<Answer> answer;  // Empty if the seed runs Redis or an older Skein.
 };
 
-// One node behind a seed. A survey has at least one of these for each seed.
+// One node that a cluster-seeds entry resolves to. A survey has at least one element for each entry.
 struct SeedView {
   ServerAddress seed;
-  std::optional<Heard> heard;  // none: it does not answer
-  std::string ip{};            // at which it is queried
-  std::string lookup_error{};  // set instead of `ip` if the seed's name is not resolved
+  std::optional<Heard> heard;  // Empty if the node does not answer.
+  std::string ip{};            // The IP address at which the node is queried.
+  std::string lookup_error{};  // Set instead of `ip` if the DNS lookup has not succeeded.
 };
 
 // How many seeds must answer before a plan is made.
@@ -33,21 +34,22 @@ struct Surveyor {
   const NodeId& id;
   const Wish& wish;
   Quorum quorum = Quorum::kAll;
-  bool is_ordered = false;  // by CLUSTER BOOTSTRAP: it plans whatever its id and the others' files are
-  std::span<const std::string> own_names{};  // host names known to stand for this machine alone
+  // Set by CLUSTER BOOTSTRAP: this node plans even if another seed has a lower ID or different settings.
+  bool is_ordered = false;
+  std::span<const std::string> own_names{};  // Host names known to refer only to this machine.
 };
 
 enum class SurveyVerdict : std::uint8_t {
   kPlan,
   kJoin,
-  // These pass by themselves.
+  // The following conditions normally clear without intervention.
   kAnotherPlans,
   kUnderWay,
   kLoading,
   kSilent,
   kUnresolved,
   kNotASeed,
-  // These need an operator.
+  // The following conditions require action by an operator.
   kHasData,
   kOtherCluster,
   kNoSkein,
@@ -60,15 +62,15 @@ enum class SurveyVerdict : std::uint8_t {
 
 struct SurveyFinding {
   SurveyVerdict verdict = SurveyVerdict::kSilent;
-  std::string reason;  // names the seeds
+  std::string reason;  // A human-readable explanation that lists the affected seeds.
   std::string cure;
-  std::size_t member = 0;  // with kJoin: the seed that is to be met
+  std::size_t member = 0;  // For kJoin, the survey index of the seed to send MEET to.
 };
 
 [[nodiscard]] SurveyFinding judge_survey(std::span<const SeedView> survey, const Surveyor& us);
 
-// After kPlan: the plan for the seeds that answer. One that a seed has accepted before holds, as the others
-// may be carrying it out already.
+// Returns the plan to propose for the seeds that answer, after a kPlan verdict. If seeds have already
+// accepted plans, the one with the highest ballot is reused, because other nodes may be applying it.
 [[nodiscard]] Plan plan_for(std::span<const SeedView> survey, const Wish& wish);
 
 }  // namespace skein::forming

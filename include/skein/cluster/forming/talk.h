@@ -1,7 +1,7 @@
-// What nodes ask and tell each other while a cluster forms, and what each keeps of it on its disk.
+// The messages that nodes exchange while forming a cluster, and the state that each node saves.
 //
-// All three are texts of names and values with blanks between, as the last line of nodes.conf is. Names that
-// are not known are passed over: they are of later versions.
+// All are encoded as space-separated names and values, like the last line of nodes.conf. Parsers ignore
+// unknown names, so that later versions can add fields.
 #pragma once
 
 #include <optional>
@@ -13,35 +13,37 @@
 
 namespace skein::forming {
 
-// One attempt of one planner. Of two the later one counts.
+// A Paxos ballot identifies one attempt by one planner. A higher ballot supersedes a lower one.
 struct Ballot {
-  std::uint64_t round = 0;  // 0: none
+  std::uint64_t round = 0;  // Zero means that there is no ballot.
   NodeId planner;
   friend auto operator<=>(const Ballot&, const Ballot&) = default;
 };
 
 enum class Stage : std::uint8_t {
   kNone,
-  kPlanned,  // the plan is agreed on, and this node has begun to carry it out
-  kJoining,  // it comes later, and the members do not know it yet
-  kSpare     // it has no slots, and follows a primary that needs a replica
+  kPlanned,  // The seeds have agreed on a plan, and this node is applying it.
+  kJoining,  // This node is joining an existing cluster whose nodes do not know it yet.
+  kSpare     // This node has no slots and will replicate a primary that needs a replica.
 };
 
 struct Memory {
   Stage stage = Stage::kNone;
-  Ballot promised;  // it takes no plan of an earlier ballot
-  Ballot accepted;  // with which it took `plan`
+  Ballot promised;  // This node rejects plans with a lower ballot than this.
+  Ballot accepted;  // The ballot in which this node accepted `plan`.
   Plan plan;
   friend bool operator==(const Memory&, const Memory&) = default;
 };
 
 struct Question {
   NodeId asker;
-  Ballot ballot;               // none: the asker only looks
-  Plan plan;                   // none: it wants a promise
-  bool has_news = false;       // the asker carries a plan out: whoever waits for one should ask
-  bool is_of_member = false;   // the asker is in a cluster that has this seed, and misses members
-  bool needs_replica = false;  // the asker is a primary that is shutting down with the only copy of its data
+  Ballot ballot;  // Empty if the sender only asks for status.
+  Plan plan;      // Empty in a Paxos prepare request, set in an accept request.
+  // The sender is applying an agreed plan, so the receiver should query its seeds now.
+  bool has_news = false;
+  bool is_of_member = false;  // The sender is in a cluster and queries its seeds to find unreachable nodes.
+  // The sender is a primary that is shutting down with the only copy of its data.
+  bool needs_replica = false;
   friend bool operator==(const Question&, const Question&) = default;
 };
 
@@ -49,36 +51,38 @@ inline constexpr std::size_t kMaxMachineIps = 32;
 
 struct Answer {
   Memory memory;
-  std::uint64_t members = 1;  // with itself
-  NodeId cluster;             // the owner of its first slot, as members of one cluster mostly agree on that
+  std::uint64_t members = 1;  // The number of nodes that the sender knows, including itself.
+  // Identifies the sender's cluster by the owner of its lowest assigned slot, on which members usually agree.
+  NodeId cluster;
   bool has_keys = false;
   bool is_loading = false;
   bool knows_asker = false;
   bool would_plan = false;
-  // Its own wish; zeros where it has none.
+  // The sender's configured cluster layout. All four fields are zero if it has no cluster-seeds.
   std::uint64_t seeds = 0;
   std::uint64_t seeds_digest = 0;
   std::uint64_t shards = 0;
   std::uint64_t replicas = 0;
-  bool is_spare = false;  // it agrees to a question with `needs_replica`
-  // Sent by a free node, so that its machine's other addresses are not taken for nodes that do not answer.
+  bool is_spare = false;  // The sender agrees to replicate the primary that set `needs_replica`.
+  // The IP addresses of the sender's machine, sent while it is in no cluster. They keep the receiver from
+  // mistaking the machine's other addresses for unresponsive nodes.
   std::vector<std::string> machine_ips{};
   friend bool operator==(const Answer&, const Answer&) = default;
 
-  // A free node may promise, and take a place in a plan.
+  // Returns whether the node is empty and in no cluster, so that it may take part in forming one.
   [[nodiscard]] bool is_free() const {
     return members == 1 && cluster.is_none() && !has_keys && !is_loading && memory.stage != Stage::kPlanned;
   }
 };
 
-// The same for the same seeds in any order.
+// Returns a hash of the seed list that does not depend on its order.
 [[nodiscard]] std::uint64_t digest_of(std::span<const ServerAddress> seeds);
 
-// Each name has a blank in front; an empty memory is an empty text.
+// Each field is encoded as " name value". Zero and empty fields are omitted.
 [[nodiscard]] std::string encode(const Memory& memory);
 [[nodiscard]] std::string encode(const Question& question);
 [[nodiscard]] std::string encode(const Answer& answer);
-// Nothing where a known name has a value that it cannot have.
+// The parsers return nullopt if a known field has an invalid value.
 [[nodiscard]] std::optional<Memory> parse_memory(std::string_view text);
 [[nodiscard]] std::optional<Question> parse_question(std::string_view text);
 [[nodiscard]] std::optional<Answer> parse_answer(std::string_view text);

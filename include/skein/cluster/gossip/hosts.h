@@ -1,4 +1,4 @@
-// Which members fail together: the definition of a host for failback and for CLUSTER DOCTOR.
+// Groups nodes into failure domains, called hosts, for failback and CLUSTER DOCTOR.
 #pragma once
 
 #include <string_view>

@@ -16,7 +16,7 @@ std::string own_address(const Patient& p) {
 }
 
 std::string cli_at(const Node& node) {
-  if (!node.address.is_known()) return fmt::format("at node {}, wherever it is:", node.id.view());
+  if (!node.address.is_known()) return fmt::format("on node {} (address unknown):", node.id.view());
   return fmt::format("redis-cli -h {} -p {}", node.address.ip, node.address.port);
 }
 

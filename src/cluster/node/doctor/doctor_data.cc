@@ -39,28 +39,28 @@ Findings own_primary_link(const Patient& p) {
   std::string text = fmt::format("this replica's link to its primary {} is down", name_node(primary));
   if (never) {
     text +=
-        ", and it was not in sync with it since it was started or began to follow it: it does not take over by itself";
+        ", and it has not synced since it started or changed primary: it will not fail over automatically";
   } else {
     text += fmt::format(" for {}", span_text(p.data.primary_silence));
     const milliseconds limit =
         p.settings.replica_ping_period + p.settings.node_timeout * (p.settings.replica_validity_factor + 1);
     if (p.settings.replica_validity_factor > 0 && p.data.primary_silence > limit) {
       text += fmt::format(
-          ": its data is too old to take over by itself (cluster-replica-validity-factor allows {})",
+          ": its data is too old for automatic failover (cluster-replica-validity-factor allows {})",
           span_text(limit));
     }
   }
   if (!p.data.sync_trouble.empty())
-    text += fmt::format("; its last full sync was in vain: {}", p.data.sync_trouble);
+    text += fmt::format("; its last full sync failed: {}", p.data.sync_trouble);
   std::string cure = fmt::format(
-      "see INFO replication and the log here, masterauth against requirepass of the primary, and "
-      "whether {} connects",
+      "check INFO replication and the log here, that masterauth matches the primary's requirepass, and that "
+      "{} connects",
       cli_at(primary));
   if (is_unreachable(primary)) cure = failover_advice(p, self.primary);
   if (!p.data.sync_trouble.empty() && !is_unreachable(primary)) {
     cure =
-        "fix what the text names: a full disk here, data of a type that this node does not support, or different "
-        "rename-command settings. The sync is retried automatically; INFO replication shows when";
+        "fix the reported error: a full disk here, data of a type that this node does not support, or "
+        "different rename-command settings. The sync is retried automatically; INFO replication shows when";
   }
   return {{Ailment::kPrimaryLinkDown, std::move(text), std::move(cure)}};
 }
@@ -75,12 +75,11 @@ Findings replicas_without_data(const Patient& p) {
            p.now - p.health.at(index).in_step_at > kShortLag;  // what it says of itself may be older
   });
   if (empty.empty()) return {};
-  return {
-      {Ailment::kReplicaWithoutData,
-       fmt::format("{} show that they have none of their primary's data: they cannot take over",
-                   list_nodes(p, empty)),
-       "none while a first copy is under way (INFO replication there: master_sync_in_progress); else see their logs, and "
-       "that masterauth fits the primary's requirepass"}};
+  return {{Ailment::kReplicaWithoutData,
+           fmt::format("{} report having none of their primary's data: they cannot be promoted",
+                       list_nodes(p, empty)),
+           "none during the first full sync (master_sync_in_progress in their INFO replication); otherwise "
+           "check their logs, and that masterauth matches the primary's requirepass"}};
 }
 
 // By what its packets and its primary's say: their offsets are those of one stream.
@@ -99,12 +98,12 @@ Findings lagging_replicas(const Patient& p) {
     if (behind <= 0 || lag <= std::max<nanoseconds>(kShortLag, p.settings.node_timeout)) return;
     found.push_back(
         {Ailment::kReplicaLags,
-         fmt::format("replica {} is behind its primary {}: it lacks {} bytes, and what was written {} ago: a "
-                     "failover to it would lose that",
+         fmt::format("replica {} is behind its primary {}: it lacks {} bytes, written up to {} ago, which a "
+                     "failover to it would lose",
                      name_node(node), name_node(primary), behind, span_text(lag)),
          fmt::format(
-             "{} INFO replication: whether master_link_status is up, and whether the process is stopped, "
-             "its disk full or the network slow",
+             "{} INFO replication: check that master_link_status is up, and look for a stopped process, a "
+             "full disk or a slow network",
              cli_at(node))});
   });
   return found;
@@ -122,8 +121,8 @@ Findings missing_links(const Patient& p) {
   return {
       {Ailment::kReplicasNotInSync,
        fmt::format("{} of {} replicas of this primary are in sync{}: {}", in_sync, replicas.size(),
-                   in_sync == 0 ? ", so what is written is here alone" : "", list_nodes(p, replicas)),
-       "at each of them INFO replication (master_link_status) and the log; masterauth must fit this node's requirepass"}};
+                   in_sync == 0 ? ", so new writes exist only on this node" : "", list_nodes(p, replicas)),
+       "check master_link_status and the log on each replica; masterauth must match this node's requirepass"}};
 }
 
 Findings no_replica(const Patient& p) {
@@ -145,7 +144,7 @@ Findings no_replica(const Patient& p) {
     found.push_back(
         {Ailment::kNoReplica,
          fmt::format(
-             "no replica: {}. When such a primary fails its slots are down, and its keys lost if its disk is",
+             "primaries with no replica: {}. If one fails, its slots are down; if its disk fails, its keys are lost",
              list_nodes(p, alone)),
          list(
              alone,
@@ -158,8 +157,8 @@ Findings no_replica(const Patient& p) {
   }
   if (!without_use.empty()) {
     found.push_back({Ailment::kNoReplica,
-                     fmt::format("no replica that could take over: {}. All theirs are down or have "
-                                 "cluster-replica-no-failover yes",
+                     fmt::format("primaries with no replica that could take over: {}. Their replicas are "
+                                 "down or have cluster-replica-no-failover yes",
                                  list_nodes(p, without_use)),
                      "start the replicas, or CONFIG SET cluster-replica-no-failover no there"});
   }
@@ -175,7 +174,7 @@ Findings open_slots(const Patient& p) {
   std::string first;
   for (const auto& [way, slots] : open) {
     parts.push_back(fmt::format("{} {} {}", describe_slots(slots),
-                                way.first ? "leaving for" : "arriving from",
+                                way.first ? "migrating to" : "importing from",
                                 name_node(p.topology.node(way.second))));
     if (!first.empty()) continue;
     slots.for_each([&](Slot slot) {
@@ -185,7 +184,7 @@ Findings open_slots(const Patient& p) {
   return {
       {Ailment::kOpenSlots,
        fmt::format(
-           "slots are open at this node: {}. Normal while somebody moves them, else a move was broken off",
+           "slots are open at this node: {}. Unless resharding is running, a migration was interrupted",
            fmt::join(parts, "; ")),
        fmt::format(
            "if no resharding is running: redis-cli --cluster fix {0}. CLUSTER SETSLOT {1} STABLE at both nodes cancels "
@@ -214,7 +213,7 @@ Findings open_slots_elsewhere(const Patient& p) {
       for (const auto& [other, slots] : ways) {
         const NodeIndex end = p.topology.find(other);
         parts.push_back(fmt::format("{} {} {} {} {}", describe_slots(slots),
-                                    arrives ? "arriving at" : "leaving", name_node(node),
+                                    arrives ? "importing at" : "leaving", name_node(node),
                                     arrives ? "from" : "for",
                                     end.is_none() ? other.str() : name_node(p.topology.node(end))));
         since = std::max(since, p.now - link.open_since);
@@ -223,7 +222,7 @@ Findings open_slots_elsewhere(const Patient& p) {
   }
   if (parts.empty()) return {};
   return {{Ailment::kOpenSlotsElsewhere,
-           fmt::format("a move of slots has stood still for {}: {}", span_text(since),
+           fmt::format("a slot migration has been stalled for {}: {}", span_text(since),
                        list(
                            parts, [](const std::string& part) { return part; }, "; ")),
            fmt::format("if no resharding is running: redis-cli --cluster fix {}", own_address(p))}};

@@ -43,10 +43,10 @@ std::string firewall_cure(const Node& node) {
   const std::string named =
       is_ip_address(node.address.ip)
           ? ""
-          : fmt::format("see that every node finds the name (getent hosts {}), ", node.address.ip);
+          : fmt::format("check that every node resolves the name (getent hosts {}), ", node.address.ip);
   return fmt::format(
-      "{}open TCP port {} (cluster-port, by default the client port + {}) on {} in every firewall, and see "
-      "that the node runs with cluster-announce-ip and cluster-announce-bus-port right",
+      "{}open TCP port {} (cluster-port, by default the client port + {}) on {} in every firewall, and "
+      "check the node's cluster-announce-ip and cluster-announce-bus-port",
       named, node.address.bus_port, kBusPortAbove, node.address.ip);
 }
 
@@ -99,7 +99,7 @@ Findings closed_bus_ports(const Patient& p) {
     if (speaks) {
       found.push_back(
           {Ailment::kBusPortClosed,
-           fmt::format("{} is heard, but no connection to its bus port {}:{} has come up for {}",
+           fmt::format("{} sends packets, but connecting to its bus port {}:{} has failed for {}",
                        name_node(node), node.address.ip, node.address.bus_port, span_text(silent)),
            firewall_cure(node), index});
     } else if (silent > 2 * p.settings.node_timeout && others_hear(p, index) && !health.hearsay) {
@@ -107,8 +107,8 @@ Findings closed_bus_ports(const Patient& p) {
       found.push_back(
           {Ailment::kBusPortClosed,
            fmt::format(
-               "no connection to the bus port {}:{} of {} has come up for {}, and the other primaries do "
-               "not call it failed",
+               "connecting to the bus port {}:{} of {} has failed for {}, but the other primaries do not "
+               "report the node as failing",
                node.address.ip, node.address.bus_port, name_node(node), span_text(silent)),
            firewall_cure(node), index});
     }
@@ -145,12 +145,12 @@ Findings unanswered_meets(const Patient& p) {
         {Ailment::kUnansweredMeet,
          fmt::format("a handshake with {}:{} ended {} ago without an answer: {} bus port {}", at.ip, at.port,
                      span_text(p.now - lost.at),
-                     lost.connected ? "what accepts connections there speaks no cluster bus at"
-                                    : "nobody accepts connections at",
+                     lost.connected ? "the connection was accepted, but no cluster bus reply came from"
+                                    : "could not connect to",
                      at.bus_port),
          fmt::format(
-             "see that the node runs with cluster-enabled yes, open TCP port {} on {} in every firewall, then "
-             "CLUSTER MEET {} {} {}",
+             "check that the node runs with cluster-enabled yes, open TCP port {} on {} in every firewall, "
+             "then CLUSTER MEET {} {} {}",
              at.bus_port, at.ip, at.ip, at.port, at.bus_port)});
     if (lost.by_stranger) {
       found.back().cure += fmt::format(
@@ -169,10 +169,10 @@ Findings unknown_addresses(const Patient& p) {
         "if it runs: CLUSTER MEET <its ip> <its port>, and set its cluster-announce-ip to the address at which others reach it";
     // Forgetting a node leaves its slots without an owner.
     if (node.slot_count == 0 && !is_heard(p, index)) cure += "; if it is gone: " + forget_everywhere(p, node);
-    found.push_back(
-        {Ailment::kAddressUnknown,
-         fmt::format("nobody knows where {} is: another node answered at its address", node.id.view()),
-         std::move(cure)});
+    found.push_back({Ailment::kAddressUnknown,
+                     fmt::format("the address of {} is unknown: another node answered at its last address",
+                                 node.id.view()),
+                     std::move(cure)});
   });
   return found;
 }
@@ -189,21 +189,20 @@ Findings loopback_announced(const Patient& p) {
   return {
       {Ailment::kLoopbackAnnounced,
        fmt::format(
-           "{} announce a loopback address in a cluster of several hosts: clients elsewhere are sent to "
-           "themselves",
+           "{} announce a loopback address in a multi-host cluster: remote clients are redirected to their "
+           "own machine",
            list_nodes(p, local)),
-       "at each of them: CONFIG SET cluster-announce-ip <address others reach it by>, then CONFIG REWRITE"}};
+       "on each of them: CONFIG SET cluster-announce-ip <reachable address>, then CONFIG REWRITE"}};
 }
 
 Findings bad_announced_name(const Patient& p) {
   if (p.settings.announce_ip.empty() || is_host(p.settings.announce_ip)) return {};
-  return {
-      {Ailment::kAnnouncedNameIsNoAddress,
-       fmt::format(
-           "cluster-announce-ip is \"{}\", which is neither an IP address nor a host name of at most {} bytes: it "
-           "is not told to the others",
-           p.settings.announce_ip, kMaxHostText),
-       "CONFIG SET cluster-announce-ip <IP address>; a longer name belongs into cluster-announce-hostname"}};
+  return {{Ailment::kAnnouncedNameIsNoAddress,
+           fmt::format(
+               "cluster-announce-ip is \"{}\", which is neither an IP address nor a host name of at most {} "
+               "bytes: it is not announced",
+               p.settings.announce_ip, kMaxHostText),
+           "CONFIG SET cluster-announce-ip <IP address>; put a longer name in cluster-announce-hostname"}};
 }
 
 Findings suspected(const Patient& p) {
@@ -214,11 +213,11 @@ Findings suspected(const Patient& p) {
         count_fail_reports(p.health.at(index), p.topology, p.now, p.settings.node_timeout);
     found.push_back(
         {Ailment::kSuspected,
-         fmt::format("{} has not answered for {}; {} other primaries say so too, {} must agree before it is "
-                     "failed",
+         fmt::format("{} has not answered for {}; {} other primaries also report this, and {} must agree to "
+                     "mark it FAIL",
                      name_node(node), span_text(silence(p, index)), reports, fail_quorum(p.topology)),
          fmt::format(
-             "see whether its process runs and bus port {}:{} is open; if it has moved: CLUSTER MEET <new ip> <port>",
+             "check that its process is running and bus port {}:{} is open; if it has moved: CLUSTER MEET <new ip> <port>",
              node.address.ip, node.address.bus_port)});
   });
   return found;
@@ -253,16 +252,17 @@ Findings shared_hosts(const Patient& p) {
   if (!together.empty()) {
     found.push_back({Ailment::kSameHost,
                      fmt::format("all replicas are on their primary's host: {}", list_nodes(p, together)),
-                     "CLUSTER REPLICATE at replicas, so that those of two hosts change places"});
+                     "use CLUSTER REPLICATE to swap the primaries of replicas on different hosts"});
   }
   // With two hosts one always has half of the primaries or more.
   for (const auto& [host, nodes] : primaries) {
     if (hosts < 3 || voters.size() < kFewestPrimaries || nodes.size() < voters.size() / 2 + 1) continue;
     found.push_back(
         {Ailment::kMajorityOnOneHost,
-         fmt::format("{} of {} primaries with slots are on {}: without that host nothing can fail over: {}",
+         fmt::format("{} of {} primaries with slots are on {}; if that host fails, nothing can fail over: {}",
                      nodes.size(), voters.size(), host, list_nodes(p, nodes)),
-         "CLUSTER FAILOVER at a replica of one of them that is on another host; with CONFIG SET cluster-failback yes on every node, replicas do that by themselves"});
+         "run CLUSTER FAILOVER on one of their replicas on another host; CONFIG SET cluster-failback yes on "
+         "every node automates this"});
   }
   return found;
 }

@@ -27,21 +27,21 @@ Findings state_fail(const Patient& p) {
                                   [&](NodeIndex index) { return is_unreachable(p.topology.node(index)); });
   const std::size_t unowned = kSlotCount - p.topology.assigned_slots();
   if (voters.size() - static_cast<std::size_t>(lost) < voters.size() / 2 + 1) {
-    why.push_back("most primaries are out of reach");
+    why.push_back("most primaries are unreachable");
   }
   if (p.settings.require_full_coverage) {
     if (unowned > 0) why.push_back(fmt::format("{} slots have no owner", unowned));
     if (failed_slots > 0) why.push_back(fmt::format("{} slots belong to failed nodes", failed_slots));
   }
   const bool lacks_slots_only = why.size() == 1 && (unowned > 0 || failed_slots > 0) && !p.holding_back;
-  if (p.holding_back) why.push_back("this primary holds back");
+  if (p.holding_back) why.push_back("this primary restarted with missing data and refuses clients");
   if (why.empty()) {
     return {
         {Ailment::kStateFail,
-         "cluster_state is fail: nothing is missing; after a start or an absence a primary waits for news first",
-         "none: it ends by itself after 2 to 5 s"}};
+         "cluster_state is fail: after starting or rejoining, a primary waits briefly for configuration updates",
+         "none: service resumes automatically after 2 to 5 s"}};
   }
-  std::string cure = "what the findings below say";
+  std::string cure = "fix the findings below";
   if (lacks_slots_only) {
     cure += "; CONFIG SET cluster-require-full-coverage no serves the other slots meanwhile";
   }
@@ -52,7 +52,7 @@ Findings minority(const Patient& p) {
   const VotersAway gone = voters_away(p);
   if (!gone.is_majority()) return {};
   std::string cure =
-      "start them or fix the network; CLUSTER MEET <new ip> <port> for each that runs at another address now";
+      "start them or fix the network; CLUSTER MEET <new ip> <port> for each whose address has changed";
   if (std::ranges::none_of(gone.away, [&](NodeIndex index) { return is_heard(p, index); })) {
     cure +=
         ". They may still be serving on the other side of a partition. Only after checking on their hosts that "
@@ -60,7 +60,7 @@ Findings minority(const Patient& p) {
         "in INFO replication. Writes that it lacks are lost";
   }
   return {{Ailment::kMinority,
-           fmt::format("only {} of {} primaries with slots answer here, {} are needed; out of reach: {}",
+           fmt::format("only {} of {} primaries with slots are reachable, {} are needed; unreachable: {}",
                        gone.voters - gone.away.size(), gone.voters, gone.needed(), list_nodes(p, gone.away)),
            std::move(cure)}};
 }
@@ -93,7 +93,7 @@ Findings slots_without_owner(const Patient& p) {
     return {{Ailment::kSlotsWithoutOwner,
              fmt::format("{}; their keys may be at {}, replicas of primaries that are unknown here", text,
                          list_nodes(p, orphans)),
-             fmt::format("{} CLUSTER DOCTOR; give the slots to nobody before, as those keys would be deleted",
+             fmt::format("{} CLUSTER DOCTOR first; assigning the slots now would delete those keys",
                          cli_at(p.topology.node(orphans.front())))}};
   }
   // A node learns of slots only from packets of their owner.
@@ -101,12 +101,11 @@ Findings slots_without_owner(const Patient& p) {
     return index != kSelf && !node.in_handshake() && (p.health.at(index).hearsay || is_unreachable(node));
   });
   if (!unheard.empty()) {
-    return {
-        {Ailment::kSlotsWithoutOwner,
-         fmt::format("{}; they may belong to a node that does not answer here: {}", text,
-                     list_nodes(p, unheard)),
-         "start those nodes or fix the network, or CLUSTER FORGET those whose files are lost; then ask again. "
-         "Assigning the slots now would make their owner delete its keys"}};
+    return {{Ailment::kSlotsWithoutOwner,
+             fmt::format("{}; they may belong to a node that does not answer here: {}", text,
+                         list_nodes(p, unheard)),
+             "start those nodes or fix the network, or CLUSTER FORGET those whose files are lost; then check "
+             "again. Assigning the slots now would make their owner delete its keys"}};
   }
   return {
       {Ailment::kSlotsWithoutOwner, text,
@@ -127,8 +126,8 @@ Findings failed_primaries(const Patient& p) {
                     node.slot_count);
     const std::string replicas =
         successors.empty()
-            ? "; no replica of it is up"
-            : fmt::format("; up are its replicas {}, whose logs and CLUSTER DOCTOR tell why none took over",
+            ? "; none of its replicas is up"
+            : fmt::format("; its replicas {} are up; their logs and CLUSTER DOCTOR show why none took over",
                           list_nodes(p, successors));
     found.push_back({Ailment::kFailedPrimary, head + replicas, failover_advice(p, index)});
   }
@@ -140,28 +139,27 @@ Findings holding_back(const Patient& p) {
   Nodes with_data = replicas_by_offset(p, kSelf);
   std::erase_if(with_data, [&](NodeIndex replica) { return offset_of(p, replica) == ReplOffset{}; });
   const std::string head = p.has_old_data
-                               ? "this primary has started with older data than a replica, and serves nothing"
-                               : "this primary has started without its data and serves nothing";
+                               ? "this primary has started with older data than a replica and refuses clients"
+                               : "this primary has started without its data and refuses clients";
   if (with_data.empty() && !p.has_old_data) {
-    return {
-        {Ailment::kHoldingBack, head + ": a replica that has them may still come back",
-         fmt::format(
-             "start its replicas. Without them it serves its slots EMPTY once most primaries have been in "
-             "reach for {}; to have its own data back stop it, restore its dump file and start it again",
-             span_text(CautiousStart::longest_wait(p.settings.node_timeout)))}};
+    return {{Ailment::kHoldingBack, head + ": a replica that has the data may still come back",
+             fmt::format(
+                 "start its replicas. Without them it serves its slots EMPTY once most primaries have been "
+                 "reachable for {}. To use a backup, stop it, restore its RDB file and start it again",
+                 span_text(CautiousStart::longest_wait(p.settings.node_timeout)))}};
   }
   if (with_data.empty()) {
-    return {{Ailment::kHoldingBack, head + ": the replica is not there any more",
-             fmt::format("start it again. Without it this node serves the older data after {}",
+    return {{Ailment::kHoldingBack, head + ": that replica is no longer available",
+             fmt::format("start the replica. Without it this node serves the older data after {}",
                          span_text(CautiousStart::longest_wait(p.settings.node_timeout)))}};
   }
   const std::string there = cli_at(p.topology.node(with_data.front()));
   return {
       {Ailment::kHoldingBack,
-       fmt::format("{}, so that one takes over that has them: {}", head, list_nodes(p, with_data)),
+       fmt::format("{}, so that a replica with the data can take over: {}", head, list_nodes(p, with_data)),
        fmt::format(
-           "it ends by itself once most primaries are in reach. If they are stopped for good, and no other replica "
-           "has taken over: {} CLUSTER FAILOVER TAKEOVER",
+           "the failover is automatic once most primaries are reachable. If they are stopped for good, and "
+           "no other replica has taken over: {} CLUSTER FAILOVER TAKEOVER",
            there)}};
 }
 
@@ -172,17 +170,16 @@ Findings no_majority_beside_the_voted_out(const Patient& p) {
            std::find(primaries.begin(), primaries.end(), node.primary) != primaries.end();
   });
   std::string cure =
-      "mend the network, and start what is down; it goes on by itself once all replicas of that primary answer, "
-      "or most of the other primaries do";
+      "fix the network and start the nodes that are down; writes resume once all replicas of that primary "
+      "answer, or most of the other primaries do";
   if (!silent.empty())
     cure += fmt::format(
         ". Only after checking on its host that a replica is stopped for good, because the writes that it has acknowledged are lost: {}",
         forget_all(p, silent));
   return {{Ailment::kNoWriteLease,
-           fmt::format(
-               "writes to this primary wait: a replica of {} was given votes and may serve where nobody here "
-               "hears it, and the other primaries that answer are no majority",
-               list_nodes(p, primaries)),
+           fmt::format("writes to this primary are blocked: a replica of {} received votes and may have been "
+                       "promoted across a partition, and the other reachable primaries are not a majority",
+                       list_nodes(p, primaries)),
            std::move(cure)}};
 }
 
@@ -191,10 +188,10 @@ Findings no_write_lease(const Patient& p) {
   if (!p.voted_out.empty()) return no_majority_beside_the_voted_out(p);
   return {
       {Ailment::kNoWriteLease,
-       "writes to this primary wait: most primaries have not answered it lately, or not all of its replicas have "
-       "since, and one of them may have been elected",
-       "mend the network or the standstill, and start replicas that are down; it goes on by itself once a majority "
-       "and all its replicas answer, and without them after the node timeout and 5 s more at most"}};
+       "writes to this primary are blocked because a replica may have replaced it: most primaries have not "
+       "answered recently, or some of its replicas have not answered since",
+       "fix the network or the stalled process, and start replicas that are down. Writes resume once a "
+       "majority and all replicas answer; the wait for replicas lasts at most the node timeout plus 5 s"}};
 }
 
 Findings equal_epochs(const Patient& p) {
@@ -207,9 +204,9 @@ Findings equal_epochs(const Patient& p) {
     if (nodes.size() < 2) continue;
     found.push_back(
         {Ailment::kEqualEpochs,
-         fmt::format("{} have the same config epoch {}: neither's claim of a slot wins over the other's",
+         fmt::format("{} have the same config epoch {}: conflicting slot claims cannot be resolved",
                      list_nodes(p, nodes), epoch.value),
-         fmt::format("it ends by itself once they hear each other; else {} CLUSTER BUMPEPOCH",
+         fmt::format("this resolves itself once they can communicate; otherwise {} CLUSTER BUMPEPOCH",
                      cli_at(p.topology.node(nodes.front())))});
   }
   return found;
@@ -234,9 +231,8 @@ Findings too_few_primaries(const Patient& p) {
   if (p.topology.node_count() == 1 || voters == 0 || voters >= kFewestPrimaries) return {};
   return {
       {Ailment::kTooFewPrimaries,
-       fmt::format(
-           "{} with slots: when one fails no majority is left to agree on it, so nothing takes over by itself",
-           voters == 1 ? "only one primary" : "only two primaries"),
+       fmt::format("{} with slots: if one fails, no majority is left, so automatic failover is impossible",
+                   voters == 1 ? "only one primary" : "only two primaries"),
        fmt::format("redis-cli --cluster add-node <new node> {}, then redis-cli --cluster rebalance {} "
                    "--cluster-use-empty-masters",
                    own_address(p), own_address(p))}};
@@ -247,7 +243,7 @@ Findings failed_nodes_known(const Patient& p) {
     return n.has_failed() && n.slot_count == 0 && is_settled(n) && !is_heard(p, index);
   });
   if (failed.empty()) return {};
-  return {{Ailment::kFailedNodeKnown, fmt::format("failed and still known: {}", list_nodes(p, failed)),
+  return {{Ailment::kFailedNodeKnown, fmt::format("failed nodes still listed: {}", list_nodes(p, failed)),
            fmt::format("start them again; {}: {}",
                        failed.size() == 1 ? "if it is gone for good" : "for those that are gone for good",
                        forget_all(p, failed))}};
@@ -258,7 +254,7 @@ Findings low_node_timeout(const Patient& p) {
   return {
       {Ailment::kNodeTimeoutLow,
        fmt::format(
-           "cluster-node-timeout is {} ms: a slow command or a pause of the machine that long makes a failover",
+           "cluster-node-timeout is {} ms: a slow command or a machine stall that long triggers a failover",
            p.settings.node_timeout.count()),
        fmt::format("redis-cli --cluster set-timeout {} 2000", own_address(p))}};
 }

@@ -1,4 +1,4 @@
-// Moments as people read them.
+// Formats timestamps for CLUSTER DOCTOR.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace skein {
 
-// "2026-11-20 18:00:33.123", UTC.
+// Formats `time` in UTC, for example "2026-11-20 18:00:33.123".
 [[nodiscard]] std::string format_utc(UnixMillis time);
 
 }  // namespace skein

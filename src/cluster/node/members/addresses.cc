@@ -1,5 +1,5 @@
-// A member tells its address with every PING: the host it announces or the one it calls from, and its ports.
-// The node that answers at an address tells whose address it is not.
+// Every PING gives its sender's address: the announced host or the source IP, and the ports. An address is
+// known to be wrong when a node with a different ID answers there.
 #include <fmt/format.h>
 
 #include "members/addresses.h"
@@ -19,8 +19,8 @@ constexpr seconds kRefutedPause{1};
 }  // namespace
 
 void Addresses::update_address(const Arrival& arrival) {
-  // Only a packet that comes by the sender's link to this node shows where it is; this node's link to it
-  // goes where the table says.
+  // Only an inbound link reveals the sender's address. An outbound link goes to the address that is already
+  // known.
   if (!arrival.origin.link.is_inbound()) return;
   NodeHealth& heard = health(arrival.sender);
   const std::string_view source = arrival.origin.remote_ip;
@@ -49,7 +49,8 @@ void Addresses::learn_address_from(const GossipEntry& entry, NodeIndex index, Mo
   if (entry.ip.empty() || entry.bus_port == 0) return;
   const NodeAddress address{std::string(entry.ip), entry.port, entry.other_port, entry.bus_port,
                             settings_.tls_cluster};
-  // Other members may not have found out yet that another node is there.
+  // Ignore gossip about an address at which a different node recently answered. Other nodes may not have
+  // noticed yet.
   const NodeLinks& link = links(index);
   if (same_place(address, link.not_at) && now - link.not_at_since < settings_.node_timeout) return;
   adopt_address(index, address, now);
@@ -59,13 +60,14 @@ void Addresses::adopt_address(NodeIndex index, const NodeAddress& address, MonoT
   if (topology_.node(index).address == address || !is_host(address.ip) ||
       uses_.own_address.is_own_place(address))
     return;
-  // nodes.conf has the base port alone, so this is what each member's first PING after a start tells.
+  // Only the secondary (TLS or plain) client port changed, so there is no need to reconnect. This happens on
+  // each node's first PING after startup, because nodes.conf stores only one client port.
   if (const NodeAddress& known = topology_.node(index).address;
       same_place(address, known) && address.port == known.port) {
     return uses_.rows.set_address(index, address);
   }
-  // Nodes of several hosts that all seem to be at one address (behind NAT, without announcing their own)
-  // would be found and lost as fast as the network goes.
+  // Wait before retrying an address at which a different node just answered. Otherwise, nodes behind one NAT
+  // address without cluster-announce-ip would cause a tight reconnect loop.
   const bool just_refuted =
       same_place(address, links(index).not_at) && now - links(index).not_at_since < kRefutedPause;
   if (just_refuted || !uses_.decisions.note_address(index, address, now)) return;

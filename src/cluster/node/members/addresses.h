@@ -1,4 +1,4 @@
-// The addresses of other members, and when a new one is believed. This node's own is in own_address.h.
+// Decides when to accept a new address for another node. own_address.h handles this node's address.
 #pragma once
 
 #include "member_part.h"

@@ -1,5 +1,5 @@
-// A FORGET that is only heard of may come from anybody who can send a packet in a member's name: unlike the
-// command, it takes no slots away from a node that is up, and does nothing for good.
+// A FORGET received over the bus could be forged by any peer that impersonates a cluster node. Unlike the
+// command, it therefore never removes a live slot owner, and its effect is reversible.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,7 +18,8 @@ namespace skein::member {
 
 namespace {
 
-// Long enough to detect the failure and to hold an election, with one retry.
+// Returns how long a FORGET may be deferred: enough to detect the failure and hold an election with one
+// retry.
 milliseconds longest_forget_delay(milliseconds node_timeout) { return 3 * node_timeout + seconds(5); }
 
 }  // namespace
@@ -92,7 +93,7 @@ void Forgetting::on_forgotten(const Arrival& arrival) {
       return;
     }
     if (index == arrival.sender || (self().is_replica() && self().primary == index)) return;
-    // Met again after it was forgotten. Times on the wire are whole seconds.
+    // Keep a node that was added again after the ban began. The extra second allows for rounding on the wire.
     const MonoTime began = now - (Bans::kTime - left) - seconds(1);
     if (health(index).added > began || !may_forget_unasked(index, now)) return;
     if (!uses_.bans.hear(forgotten.id, now, left, topology_.node(index).address)) return;
@@ -102,8 +103,8 @@ void Forgetting::on_forgotten(const Arrival& arrival) {
   });
 }
 
-// Slots that are served must not be without an owner because somebody says so: their owner has failed, for
-// the others and for this node.
+// Returns whether a FORGET received over the bus may remove the node. A slot owner is removed only if it is
+// marked FAIL and this node has not heard from it either, so that working slots never lose their owner.
 bool Forgetting::may_forget_unasked(NodeIndex index, MonoTime now) const {
   const Node& node = topology_.node(index);
   const NodeHealth& heard = health_.at(index);
@@ -112,8 +113,8 @@ bool Forgetting::may_forget_unasked(NodeIndex index, MonoTime now) const {
   return node.slot_count == 0 || (node.has_failed() && now - heard.data_received > settings_.node_timeout);
 }
 
-// A node that is not known calls. If it was forgotten only because somebody said so, it is asked where it
-// was.
+// Handles a PING from an unknown node. If the node was removed only by a FORGET received over the bus, it is
+// added back as unverified and contacted at its previous address.
 void Forgetting::learn_again(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   if (!arrival.origin.link.is_inbound() || packet.type != MessageType::kPing) return;

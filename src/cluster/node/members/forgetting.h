@@ -1,7 +1,8 @@
-// CLUSTER FORGET, as a command and as other members pass it on.
+// Implements CLUSTER FORGET, both as a command and when other nodes propagate it over the bus.
 //
 // A voter that has forgotten a primary can neither mark it FAIL nor vote for its replica, which would leave
-// the slots without an owner. Forgetting a primary is therefore deferred while a replica may yet replace it.
+// the slots without an owner. Forgetting a primary is therefore deferred while a replica may still replace
+// it.
 #pragma once
 
 #include "member_part.h"
@@ -25,7 +26,7 @@ class Forgetting final : public Part {
   };
   Forgetting(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // The operator's command. Removes and bans the node, at once or in finish_deferred.
+  // Handles CLUSTER FORGET. Removes and bans the node, either immediately or later in finish_deferred.
   void forget(NodeIndex index, Now now);
   // Removes each deferred node that has been replaced, cannot be replaced, has proved to be up, or has
   // reached its deadline. Called after every input.

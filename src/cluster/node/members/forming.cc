@@ -21,18 +21,21 @@ namespace {
 using forming::Stage;
 using forming::SurveyVerdict;
 
-// A node without seeds asks those of a plan only while somebody speaks of it: a stranger may have brought it.
+// A node without cluster-seeds queries the nodes of a proposed plan only for this long after a peer last
+// mentioned a plan, because the proposal may come from an untrusted peer.
 constexpr seconds kAwakeFor{30};
-// Seeds that are started together come within this, and need no line in the log.
+// A reason for not forming is logged only after this delay, so that seeds starting together cause no warning.
 constexpr seconds kToldAfter{3};
 constexpr seconds kMeetEvery{1};
-// Seeds that have all lost their files must not make a second cluster beside the rest of the first, whose
-// members look for them every two seconds (seeds.cc).
+// A node waits this long after startup before it plans a cluster. If all seeds have lost their files,
+// surviving nodes, which query them every two seconds (seeds.cc), can then stop them from forming a second
+// cluster.
 constexpr milliseconds kUntilSought{2500};
 constexpr seconds kSoughtFor{10};
-// A newcomer hears of all members within this, after the last one.
+// A joining node assumes that it knows the whole cluster once the node count has been stable for this long.
 constexpr seconds kUntilAllAreKnown{1};
-// Replicas that have chosen the same primary, at once or one of them by a plan, find that out within this.
+// A new replica may switch primaries for this long, which is enough to notice that another node has picked
+// the same primary or was assigned to it.
 constexpr seconds kMayChooseAgain{15};
 
 }  // namespace
@@ -59,7 +62,8 @@ std::size_t Forming::count_members() const {
   return members;
 }
 
-// A node that has been in a cluster keeps its epoch, also when `redis-cli --cluster del-node` resets it.
+// Returns whether this node may form or join a cluster automatically. A nonzero epoch shows that it has been
+// in a cluster before, even after `redis-cli --cluster del-node` has reset it.
 bool Forming::acts_by_itself() const {
   return !settings_.wish.seeds.empty() && !was_reset_ && voter_.current_epoch == Epoch{};
 }
@@ -89,8 +93,8 @@ void Forming::remember(forming::Memory memory) {
   save_first();
 }
 
-// A question changes no slot and no epoch: that a plan is agreed on is believed only of a seed that this node
-// has called itself.
+// An incoming query never changes slots or epochs. This node trusts that a plan is agreed only when a seed
+// says so on a connection that this node opened.
 std::string Forming::answer_to(const Arrival& arrival) {
   if (arrival.packet.forming.empty()) return {};
   const auto question = forming::parse_question(arrival.packet.forming);
@@ -109,7 +113,8 @@ std::string Forming::answer_to(const Arrival& arrival) {
     if (question->has_news && planner_.question().ballot == forming::Ballot{}) uses_.seeds.hurry();
   }
   const NodeIndex asker = topology_.find(question->asker);
-  // The asker sends no more MEET after this, so a power cut must not take it back.
+  // Report the sender as known only once nodes.conf is saved. The sender then stops sending MEET, so this
+  // node must still know it after a power failure.
   answer.knows_asker = !asker.is_none() && !health(asker).hearsay && outbox_.is_all_saved();
   return forming::encode(answer);
 }
@@ -163,7 +168,7 @@ void Forming::seek(Now now) {
   const auto survey = uses_.seeds.survey();
   forming::Wish wish = is_ordered() ? order_->wish : settings_.wish;
   wish.seeds = seeds_to_ask(now.mono);
-  // The survey is still of other seeds.
+  // Wait if there are no seeds, or if the collected replies are for a previous seed list.
   if (wish.seeds.empty() || wish.seeds != uses_.seeds.seeds()) return note_obstacle(std::nullopt, now);
   const bool by_majority = is_ordered() && order_->given.by_majority;
   const std::array own_names{settings_.machine_name, settings_.announce_hostname, settings_.announce_ip};
@@ -175,11 +180,11 @@ void Forming::seek(Now now) {
       now.mono - sought_ < kSoughtFor) {
     finding = {
         SurveyVerdict::kOtherCluster,
-        fmt::format("{} is in a cluster that has these seeds, and may have its data", seeker_),
-        "CLUSTER DOCTOR there tells what is left of that; CLUSTER BOOTSTRAP COMMIT here forms a new, empty one"};
+        fmt::format("{} belongs to an existing cluster with these seeds, and may have its data", seeker_),
+        "run CLUSTER DOCTOR there to check that cluster; CLUSTER BOOTSTRAP COMMIT here forms a new, empty one"};
   }
   note_obstacle(finding, now);
-  // A seed that is slow may be the one that tells of another cluster.
+  // Wait briefly for all seeds before joining, because a slow seed may report a different cluster.
   const bool is_settled = uses_.seeds.is_complete() || now.mono - obstacle_since_ >= kToldAfter;
   const bool is_followed = us.is_ordered && follow_order(finding, now);
   const bool may_join = us.is_ordered ? is_followed : is_settled;
@@ -195,7 +200,7 @@ bool Forming::learn_plan(Now now) {
   for (const forming::SeedView& view : uses_.seeds.survey()) {
     if (!view.heard || !view.heard->answer || view.heard->answer->memory.stage != Stage::kPlanned) continue;
     const forming::Plan& plan = view.heard->answer->memory.plan;
-    // With such an epoch this node has had its place already, and was reset since.
+    // If its epoch has reached the plan's, this node has already applied the plan and was reset afterwards.
     if (!plan.place_of(self().id) || voter_.current_epoch >= plan.first_epoch) continue;
     take_place(plan, now);
     return true;
@@ -209,14 +214,15 @@ void Forming::plan(const forming::Surveyor& us, Now now) {
     case forming::Planner::Step::kWait: break;
     case forming::Planner::Step::kAsk: {
       forming::Memory memory = memory_;
-      // The question leaves behind this save: after a restart no ballot may be used for another plan.
+      // The ballot is saved before the request is sent, so that a restart cannot reuse it for a different
+      // plan.
       forming::take_question(memory, planner_.question());
       remember(std::move(memory));
       if (memory_.promised != planner_.question().ballot) planner_.stop();
       break;
     }
     case forming::Planner::Step::kOutbid:
-      // An operator's order comes back sooner than a node's own attempt, and so wins.
+      // CLUSTER BOOTSTRAP uses a shorter backoff than automatic attempts, so that it wins against them.
       rests_until_ = now.mono + milliseconds(us.is_ordered ? random_.below(300) : 1000 + random_.below(2000));
       break;
     case forming::Planner::Step::kAgreed: take_place(forming::Plan(planner_.question().plan), now); break;
@@ -226,10 +232,11 @@ void Forming::plan(const forming::Surveyor& us, Now now) {
 void Forming::take_place(const forming::Plan& plan, Now now) {
   planner_.stop();
   const auto place = plan.place_of(self().id);
-  // A plan that was made without this node is only made known; the node joins when it is carried out.
+  // If the plan does not include this node, the node only announces it, and joins once the others have
+  // applied it.
   remember({.stage = Stage::kPlanned, .plan = plan});
   if (place) uses_.epochs.assign_epoch(kSelf, {plan.first_epoch.value + *place});
-  // No election may come to the epoch of a primary that is late.
+  // Skip past all planned config epochs, so that no election reuses the epoch of a primary that starts late.
   uses_.epochs.learn_current_epoch({plan.first_epoch.value + plan.places.size() - 1});
   if (place && *place < plan.shards) {
     uses_.decisions.set_slot_verdict("kPlanned");
@@ -241,10 +248,10 @@ void Forming::take_place(const forming::Plan& plan, Now now) {
                                      plan.shards, plan.places.size()),
                          now);
   if (is_ordered())
-    end_order(plan.describe() + "The nodes have agreed on this plan, and carry it out now\n", now.mono);
+    end_order(plan.describe() + "The nodes have agreed on this plan and are applying it\n", now.mono);
 }
 
-// A MEET may be lost at either end, which leaves a node that knows the other and is not known there.
+// MEET is repeated until both nodes know each other, because the handshake can fail on either side.
 template <typename Wanted>
 bool Forming::meet_seeds(Wanted&& wanted, MonoTime now) {
   const bool is_due = met_ == MonoTime{} || now - met_ >= kMeetEvery;
@@ -254,7 +261,7 @@ bool Forming::meet_seeds(Wanted&& wanted, MonoTime now) {
     if (!view.heard || view.heard->id == self().id || !wanted(*view.heard)) continue;
     const forming::Heard& heard = *view.heard;
     const NodeIndex index = topology_.find(heard.id);
-    // A redis-server does not say whom it knows, but it calls those.
+    // Redis does not report whether it knows this node, but an inbound link from it shows that it does.
     const bool is_mutual =
         !index.is_none() && (heard.answer ? heard.answer->knows_asker : !links(index).in.is_none());
     (is_mutual ? is_known : is_lacking) = true;
@@ -265,20 +272,21 @@ bool Forming::meet_seeds(Wanted&& wanted, MonoTime now) {
   return is_known && !is_lacking;
 }
 
-// A node that has not heard of the plan must not be met: as a member it would take no place in it. Nor one
-// that was reset and is in another cluster now. A member drops the plan only when it knows all primaries.
+// Returns whether the seed has applied the plan, so that it is safe to send it MEET. A node that is met too
+// early would never take its planned role, and a node that was reset may be in another cluster. A node
+// discards the plan only after it knows all primaries.
 bool Forming::has_its_place(const forming::Heard& heard) const {
   if (!memory_.plan.place_of(heard.id) || !heard.answer) return false;
   const forming::Answer& its = *heard.answer;
   if (its.memory.stage == Stage::kPlanned) return its.memory.plan == memory_.plan;
-  // Replicas that are late may have met each other first, and are no cluster by that.
+  // Replicas that start late may have met only each other, which does not make them a separate cluster.
   const bool is_in_none =
       count_members() == 1 || (topology_.assigned_slots() == 0 && memory_.plan.place_of(its.cluster));
   const bool joins_no_two = self().slot_count == 0 && (is_in_none || !topology_.find(its.cluster).is_none());
   return its.members > 1 && (its.knows_asker || joins_no_two);
 }
 
-// The planned primaries whose slots have no owner here, for people.
+// Returns a human-readable list of the planned primaries whose slots have no owner in this node's view.
 std::string Forming::name_lacking_primaries() const {
   std::string lacking;
   const forming::Plan& plan = memory_.plan;
@@ -291,7 +299,7 @@ std::string Forming::name_lacking_primaries() const {
       if (!heard || heard->address.ip != place.address.host || heard->address.port != place.address.port)
         continue;
       if (heard->id != place.id) {
-        lacking += " (gone for good: a new node is there)";
+        lacking += " (permanently gone: a new node has its address)";
       } else if (heard->answer && heard->answer->members > 1 && !has_its_place(*heard)) {
         lacking +=
             " (in a cluster without this node, which can join it after CLUSTER RESET HARD and a restart here; do not reset the other node)";
@@ -312,12 +320,13 @@ void Forming::carry_out_plan(Now now) {
     const NodeIndex primary = topology_.find(plan.places[plan.places[*place].shard].id);
     if (!primary.is_none() && topology_.node(primary).is_voter()) follow(primary, now.mono);
   }
-  // A primary that is late learns of its slots from the plan alone, so every member keeps that until then.
+  // Every node keeps the plan until all primaries have joined, because a late primary learns its slots only
+  // from the plan.
   if (const std::string lacking = name_lacking_primaries(); !lacking.empty()) {
     return note_obstacle(
-        {{SurveyVerdict::kUnderWay, "the plan has primaries that have not come:" + lacking,
-          "start them with their nodes.conf, and open their bus ports; if they are gone for good, "
-          "redis-cli --cluster fix gives their slots to others"}},
+        {{SurveyVerdict::kUnderWay, "some planned primaries have not joined:" + lacking,
+          "start them with their nodes.conf and open their bus ports; if they are permanently gone, "
+          "redis-cli --cluster fix reassigns their slots"}},
         now);
   }
   note_obstacle(std::nullopt, now);
@@ -327,7 +336,8 @@ void Forming::carry_out_plan(Now now) {
            heard->current_epoch < plan.first_epoch;
   });
   if (!is_known || is_awaited) return;
-  // A replica too: if it is late, a node that came after the plan may have taken its place.
+  // A planned replica also becomes a spare, free to change primaries, because another node may have filled
+  // its position if it started late.
   remember({.stage = self().slot_count == 0 ? Stage::kSpare : Stage::kNone});
   may_choose_until_ = now.mono + kMayChooseAgain;
 }
@@ -344,7 +354,8 @@ void Forming::join(const forming::SurveyFinding& finding, Now now) {
   if (is_ordered()) end_order("This node joins " + finding.reason + "\n", now.mono);
 }
 
-// Only seeds that this node has come to know are met: another one may be of another cluster.
+// Sends MEET only to seeds that are already in the node table, because the others may belong to a different
+// cluster.
 void Forming::finish_joining(Now now) {
   const auto is_member = [&](const forming::Heard& heard) { return !topology_.find(heard.id).is_none(); };
   if (meet_seeds(is_member, now.mono) || seeds_to_ask(now.mono).empty()) remember({.stage = Stage::kSpare});
@@ -372,7 +383,7 @@ bool Forming::on_replica_needed(const Arrival& arrival) {
                     name_node(topology_.node(arrival.sender))),
         arrival.now);
     follow(arrival.sender, arrival.now.mono);
-    remember({});  // It is no longer a spare, so it does not move on to another primary.
+    remember({});  // This node is no longer a spare, so it will not switch to another primary.
   }
   return true;
 }
@@ -393,21 +404,22 @@ bool Forming::has_joined() const {
 }
 
 void Forming::stand_by(Now now) {
-  // The primary that needs this node may be the one that is down.
+  // Keep the choice of primary open while the cluster is down, because the failed primary may be the one that
+  // needs a replica.
   if (shared_.state != ClusterState::kOk) may_choose_until_ = now.mono + kMayChooseAgain;
-  // Any other primary is an operator's choice, or an election's.
+  // If an operator or a failover has changed this node's primary, stop choosing one automatically.
   const bool has_chosen = own_primary() == chosen_ && now.mono < may_choose_until_;
   const bool is_used = self().is_replica() ? !has_chosen : !is_empty_primary();
   if (is_used) return remember({});
   if (std::exchange(members_seen_, topology_.node_count()) != topology_.node_count())
     rests_until_ = now.mono + kUntilAllAreKnown;
   if (now.mono < rests_until_ || !knows_cluster()) return;
-  // Of two replicas that are one too many, one leaves first, and the other sees that.
+  // The random delay keeps two replicas from both leaving a primary that has only one too many.
   rests_until_ = now.mono + milliseconds(300 + random_.below(1500));
   const NodeIndex primary = forming::choose_primary_in_need(topology_, settings_.wish.replicas);
   if (primary.is_none()) return;
   uses_.decisions.decide(EventLevel::kNotice, "kFollowInNeed",
-                         fmt::format("{} needs a replica, and this node follows it",
+                         fmt::format("Becoming a replica of {}, which needs a replica",
                                      name_node(topology_.node(primary))),
                          now);
   follow(primary, now.mono);
@@ -417,7 +429,7 @@ std::optional<forming::SurveyFinding> Forming::find_own_obstacle(bool is_apart) 
   if (memory_.stage == Stage::kJoining)
     return {{SurveyVerdict::kUnderWay, "the seeds do not know this node yet", "open its bus port to them"}};
   if (!is_apart || settings_.wish.seeds.empty()) return std::nullopt;
-  return {{SurveyVerdict::kNotASeed, "this node has been in a cluster, and does nothing by itself",
+  return {{SurveyVerdict::kNotASeed, "this node has left a cluster, so automatic joining is off",
            "CLUSTER BOOTSTRAP COMMIT"}};
 }
 
@@ -429,7 +441,7 @@ void Forming::note_obstacle(std::optional<forming::SurveyFinding> finding, Now n
   obstacle_ = std::move(finding);
   if (!obstacle_ || now.mono - obstacle_since_ < kToldAfter || std::exchange(is_obstacle_told_, true)) return;
   uses_.decisions.decide(EventLevel::kWarning, "kNotFormed",
-                         fmt::format("The cluster is not formed yet: {}. Cure: {}", obstacle_->reason,
+                         fmt::format("The cluster is not formed yet: {}. Fix: {}", obstacle_->reason,
                                      obstacle_->cure),
                          now);
 }

@@ -1,7 +1,6 @@
-// A node's way into a cluster that nobody creates by hand: it agrees with its seeds on a plan and takes its
-// place in it, or joins the cluster that they are in and follows a primary that needs a replica.
-//
-// The decisions are those of cluster/forming; seeds.h does the asking.
+// Forms or joins a cluster automatically. The node either agrees on a plan with its seeds and takes its role
+// in it, or joins the seeds' existing cluster and replicates a primary that needs a replica. The decision
+// logic is in cluster/forming, and seeds.h sends the queries.
 #pragma once
 
 #include <optional>
@@ -36,19 +35,19 @@ class Forming final : public Part {
   void restore(const forming::Memory& memory, MonoTime now);
   [[nodiscard]] const forming::Memory& memory() const { return memory_; }
 
-  // With each tick, and each answer of a seed.
+  // Advances cluster forming. Called on every tick and after every reply from a seed.
   void advance(Now now);
-  // The Answer for the PONG to this packet; empty where nothing was asked.
+  // Returns the encoded Answer to attach to the PONG, or an empty string if the packet has no valid Question.
   [[nodiscard]] std::string answer_to(const Arrival& arrival);
-  // Before CLUSTER RESET: a cluster that it takes this node out of must not be joined again by itself.
+  // Called before CLUSTER RESET, so that the node does not automatically rejoin the cluster that it leaves.
   void on_reset();
-  // forming_orders.cc
+  // Starts or polls a CLUSTER BOOTSTRAP request. Returns nullopt while it is in progress.
   [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapOrder& order, Now now);
 
-  // Why the cluster is not formed yet; nothing where this node does not wait for that.
+  // Returns why the cluster is not formed yet, or nullopt if this node is not waiting for that.
   [[nodiscard]] const std::optional<forming::SurveyFinding>& obstacle() const { return obstacle_; }
 
-  // See ClusterNode::has_joined.
+  // Returns whether this node has finished joining its cluster. See ClusterNode::has_joined.
   [[nodiscard]] bool has_joined() const;
 
  private:
@@ -81,17 +80,19 @@ class Forming final : public Part {
   void stand_by(Now now);
   [[nodiscard]] bool is_empty_primary() const;
   [[nodiscard]] bool knows_cluster() const;
-  // Returns whether this node agrees to replicate the sender. It starts to once it has finished joining.
+  // Returns whether this node agrees to replicate the sender. Replication starts once this node has finished
+  // joining.
   bool on_replica_needed(const Arrival& arrival);
-  // Meets the seeds that are `wanted`; true once they all know this node, and it knows them.
+  // Sends MEET to the seeds that match `wanted`. Returns true once they all know this node and it knows them.
   template <typename Wanted>
   bool meet_seeds(Wanted&& wanted, MonoTime now);
   [[nodiscard]] std::optional<forming::SurveyFinding> find_own_obstacle(bool is_apart) const;
   void note_obstacle(std::optional<forming::SurveyFinding> finding, Now now);
 
-  // forming_orders.cc
+  // Combines the arguments of CLUSTER BOOTSTRAP with the configured defaults.
   [[nodiscard]] Result<forming::Wish> wish_of(const BootstrapOrder& order) const;
-  // False while the order is not to be acted on.
+  // Returns true if the pending CLUSTER BOOTSTRAP should now plan or join. Completes dry runs and failed
+  // requests.
   bool follow_order(const forming::SurveyFinding& finding, Now now);
   void end_order(Result<std::string> outcome, MonoTime now);
 
@@ -100,12 +101,13 @@ class Forming final : public Part {
   forming::Planner planner_;
   std::optional<Order> order_;
   bool was_reset_ = false;
-  MonoTime woken_{};        // by a question about a plan, last
-  MonoTime rests_until_{};  // after it was outbid, or has looked for a primary
-  MonoTime met_{};          // when it last sent MEET
-  MonoTime sought_{};       // by `seeker_`, a member of a cluster that misses others
+  MonoTime woken_{};        // When a peer last proposed or announced a plan.
+  MonoTime rests_until_{};  // The end of the backoff after losing a ballot or looking for a primary.
+  MonoTime met_{};          // When this node last sent MEET.
+  // When a node of an existing cluster (`seeker_`) last queried this node to find unreachable peers.
+  MonoTime sought_{};
   std::string seeker_;
-  NodeId chosen_;  // the primary that it has followed by itself
+  NodeId chosen_;  // The primary that this node chose automatically.
   MonoTime may_choose_until_{};
   std::size_t members_seen_ = 0;
   std::optional<forming::SurveyFinding> obstacle_;

@@ -1,4 +1,5 @@
-// CLUSTER BOOTSTRAP: the same forming, begun by an operator who waits for its outcome.
+// Implements CLUSTER BOOTSTRAP, which runs the cluster forming protocol on request while the client waits for
+// the result.
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,10 +11,11 @@ namespace skein::member {
 
 namespace {
 
-// A seed that has not answered by then counts as silent.
+// A seed that has not answered within this time is treated as unreachable.
 constexpr seconds kLongestSurvey{3};
 constexpr seconds kLongestOrder{10};
-// The client that asked may be gone, and the next one must not get an old outcome.
+// The result expires quickly, because the client may have disconnected and the next one must not get a stale
+// result.
 constexpr seconds kOutcomeKept{1};
 
 }  // namespace
@@ -23,14 +25,14 @@ Result<forming::Wish> Forming::wish_of(const BootstrapOrder& order) const {
                      order.shards.value_or(settings_.wish.shards),
                      order.replicas.value_or(settings_.wish.replicas)};
   if (!wish.seeds.empty()) return wish;
-  return Error("ERR No seeds are configured: name all nodes, this one too, as SEEDS host:port ...");
+  return Error("ERR No seeds are configured: list all nodes, including this one, as SEEDS host:port ...");
 }
 
 BootstrapOutcome Forming::bootstrap(const BootstrapOrder& order, Now now) {
   if (is_ordered()) {
-    if (order_->given != order) return Error("ERR Another CLUSTER BOOTSTRAP is under way");
+    if (order_->given != order) return Error("ERR Another CLUSTER BOOTSTRAP is in progress");
     if (now.mono - order_->begun < kLongestOrder + kOutcomeKept) return std::nullopt;
-    end_order(Error("ERR No cluster is formed: this node has got keys meanwhile, or loads some"), now.mono);
+    end_order(Error("ERR No cluster is formed: this node now has keys or is loading data"), now.mono);
   }
   if (order_ && order_->given == order && now.mono - order_->ended < kOutcomeKept) {
     order_->ended = {};
@@ -39,9 +41,9 @@ BootstrapOutcome Forming::bootstrap(const BootstrapOrder& order, Now now) {
   const forming::Answer own = standing();
   if (own.members > 1 || memory_.stage == forming::Stage::kPlanned ||
       topology_.assigned_slots() == kSlotCount)
-    return fmt::format("This node is in a cluster of {} already, and nothing is changed\n", own.members);
+    return fmt::format("This node is already in a cluster of {} nodes; nothing was changed\n", own.members);
   if (!own.is_free())
-    return Error("ERR This node has keys or slots. If they may go: FLUSHALL and CLUSTER RESET");
+    return Error("ERR This node has keys or slots. To delete them, run FLUSHALL and CLUSTER RESET");
   auto wish = wish_of(order);
   if (!wish) return wish.error();
   order_ = Order{order, std::move(*wish), now.mono};
@@ -62,9 +64,9 @@ bool Forming::follow_order(const forming::SurveyFinding& finding, Now now) {
     const std::string what = finding.verdict == Verdict::kJoin
                                  ? "This node would join " + finding.reason + "\n"
                                  : forming::plan_for(uses_.seeds.survey(), order_->wish).describe();
-    end_order(what + "Nothing is changed: the same command with COMMIT does it\n", now.mono);
+    end_order(what + "Nothing was changed: repeat the command with COMMIT to apply this\n", now.mono);
   } else {
-    end_order(Error(fmt::format("ERR No cluster is formed: {}. Cure: {}", finding.reason, finding.cure)),
+    end_order(Error(fmt::format("ERR No cluster is formed: {}. Fix: {}", finding.reason, finding.cure)),
               now.mono);
   }
   return false;

@@ -1,9 +1,6 @@
-// Nodes that this one has only been told of.
-//
-// Gossip names nodes, and a checksum proves nothing about who has made the packet. So a node that gossip
-// names is asked where it is said to be, and only its own answer by this node's link makes it a member: until
-// then it is shown to operators, but neither believed, nor saved, nor told on. Adding and dropping such nodes
-// is left to newcomers.h.
+// Tracks unverified nodes, which are known only from gossip. Gossip can be forged, so a node becomes a member
+// only after it answers on a link that this node opened to its address. Until then it is shown to operators,
+// but it is not trusted, saved or included in gossip. discovery.h adds and removes such nodes.
 #pragma once
 
 #include "member_part.h"
@@ -20,11 +17,13 @@ class Hearsay final : public Part {
   Hearsay(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void begin_hearsay(NodeIndex index, MonoTime now);
-  // The node has answered, or an operator means it: from now on it is saved and told on.
+  // Marks the node as verified, because it answered or an operator's command named it. It is saved and
+  // included in gossip from now on.
   void end_hearsay(NodeIndex index);
-  void forget(NodeIndex index);  // the node is about to be removed
+  void forget(NodeIndex index);  // Must be called before the node is removed from the table.
 
-  // The node is hearsay, and nothing that is this node's own to say depends on it.
+  // Returns whether the node is unverified, owns no slots, and is not part of a slot migration with this
+  // node.
   [[nodiscard]] bool is_only_said(NodeIndex index) const;
   [[nodiscard]] std::size_t count() const { return count_; }
 

@@ -9,7 +9,7 @@ namespace skein::member {
 
 namespace {
 
-// As many callers as there may be links of strangers.
+// This matches the limit on inbound bus links from unknown peers.
 constexpr std::size_t kMostCallers = 128;
 
 bool has_address(const Node& node) {
@@ -32,7 +32,8 @@ bool is_reachable_candidate(const Knowledge& shared, NodeIndex replica) {
 bool Links::open_link(NodeIndex index, MonoTime now) {
   const Node& node = topology_.node(index);
   if (index == kSelf || !links(index).out.is_none() || !has_address(node)) return false;
-  // A node that is told to meet itself may find that out by asking.
+  // Do not connect to this node's own address, except in a handshake, which detects a MEET to itself from the
+  // reply.
   if (!node.in_handshake() && uses_.own_address.is_own_place(node.address)) {
     lose_address(index, now);
     return false;
@@ -41,14 +42,14 @@ bool Links::open_link(NodeIndex index, MonoTime now) {
   link.out = new_link(index);
   link.out_is_up = false;
   link.out_created = now;
-  // Silence counts from here: an attempt that is never answered reports neither success nor
-  // failure, and a member that starts while it is cut off would suspect nobody.
+  // Start the failure detection timer now. A connection attempt can hang without an error, so a node that
+  // starts during a partition would otherwise never mark a peer PFAIL.
   if (!health(index).ping_pending()) health(index).ping_sent = now;
   outbox_.push(OpenLink{link.out, node.id, node.address.ip, node.address.bus_port});
   return true;
 }
 
-// The number carries the index, so that an event finds its node without a table.
+// The link ID embeds the node index, so that link events need no lookup table.
 LinkId Links::new_link(NodeIndex index) { return LinkId::outbound(++last_link_ << 16 | index.value); }
 
 void Links::close_links(NodeIndex index) {
@@ -108,13 +109,14 @@ NodeIndex Links::note_link_up(LinkId link) {
 void Links::note_out_link_down(LinkId link, MonoTime now) {
   const NodeIndex index = node_of_out_link(link);
   if (index.is_none()) return;
-  // Two nodes with one id push each other's links off as fast as these come up.
+  // A very short-lived link counts as a failed attempt. Otherwise two nodes with the same ID would displace
+  // each other's links in a tight loop.
   const bool was_up = links(index).out_is_up && now - links(index).out_created >= kClusterTick;
   links(index).out = {};
   if (std::exchange(links(index).out_is_up, false)) links(index).out_lost = now;
-  // Without a link no ping can be sent, and without a ping no silence be measured.
+  // Start the failure detection timer as if a ping had been sent, because none can be sent without a link.
   if (!health(index).ping_pending()) health(index).ping_sent = now;
-  // A link that could not even be opened is tried again with the next tick.
+  // Reconnect immediately if the link was working. A failed attempt is retried on the next tick.
   if (was_up) open_link(index, now);
 }
 
@@ -135,7 +137,7 @@ void Links::note_inbound_link(const Arrival& arrival) {
   if (arrival.sender.is_none()) return note_caller(arrival);
   auto& link = links(arrival.sender);
   if (link.in == id) return;
-  // The sender's older link is half open: the node would not have made another otherwise.
+  // Close the sender's previous link. It must be half-open, or the sender would not have reconnected.
   if (!link.in.is_none()) outbox_.push(CloseLink{link.in});
   set_in_link(arrival.sender, id);
   link.in_created = arrival.now.mono;
@@ -155,7 +157,8 @@ void Links::note_caller(const Arrival& arrival) {
   callers_.push_back({link, arrival.packet.sender, arrival.now.mono, std::string(arrival.origin.local_ip)});
 }
 
-// The caller need not call again: that may take seconds, and until then its messages would be a stranger's.
+// Adopts a link that the node opened before it was known. Waiting for its next ping could take seconds,
+// during which its messages would be treated as coming from an unknown peer.
 void Links::trust_caller(NodeIndex index) {
   auto& link = links(index);
   const auto is_caller = [&](const Caller& caller) { return caller.name == topology_.node(index).id; };

@@ -1,4 +1,4 @@
-// The connections of the cluster bus: which are wanted, and whose they are. Nothing is sent from here.
+// Opens and closes cluster bus links, and tracks which node each belongs to. It does not send packets.
 #pragma once
 
 #include <deque>
@@ -10,8 +10,8 @@ namespace skein::member {
 class OwnAddress;
 class Rows;
 
-// Returns whether this node should help `replica` become a primary, as far as the links show. Clients may be
-// unable to reach a replica that accepts no connection from here, so it comes after any sibling that does.
+// Returns whether the state of the bus links allows this node to support promoting `replica`. Clients may be
+// unable to reach a replica that accepts no connection from here, so other replicas that do are preferred.
 [[nodiscard]] bool is_reachable_candidate(const Knowledge& shared, NodeIndex replica);
 
 class Links final : public Part {
@@ -22,33 +22,36 @@ class Links final : public Part {
   };
   Links(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  bool open_link(NodeIndex index, MonoTime now);  // true when one was missing and can be tried
+  bool open_link(NodeIndex index, MonoTime now);  // Returns true if it started a connection attempt.
   [[nodiscard]] LinkId new_link(NodeIndex index);
   void close_links(NodeIndex index);
   void close_out_link(NodeIndex index, MonoTime now);
-  void close_in_link(NodeIndex index);  // the member opens a new one
-  // Chooses the link to send on: the inbound one while `since` is set. See NodeLinks::sending.
+  void close_in_link(NodeIndex index);  // The peer is expected to reconnect.
+  // Records since when the outbound link has been failing. While `since` is set, packets are sent on the
+  // inbound link. See NodeLinks::sending.
   void set_out_failing(NodeIndex index, std::optional<MonoTime> since);
-  void lose_address(NodeIndex index, MonoTime now);  // another node answers there
+  // Clears the node's address and closes its links, because a different node answers at that address.
+  void lose_address(NodeIndex index, MonoTime now);
 
-  // The member to which this node's link has just come up; none for any other link.
+  // Marks an outbound link as connected and returns its node. Returns kNoNode if the link is no node's
+  // pending outbound link.
   [[nodiscard]] NodeIndex note_link_up(LinkId link);
   void note_out_link_down(LinkId link, MonoTime now);
-  // The members whose link to this node it was.
+  // Handles a closed inbound link, and returns the nodes that were using it.
   [[nodiscard]] std::vector<NodeIndex> note_inbound_link_down(LinkId link);
 
   [[nodiscard]] NodeIndex node_of_out_link(LinkId link) const;
   void note_inbound_link(const Arrival& arrival);
-  // This node believes the member from now on, and so what comes by the link that it has opened.
+  // Marks the inbound link of a newly verified node as trusted.
   void trust_caller(NodeIndex index);
 
  private:
-  // A node that calls before this one has heard of it: its link is known by its name later.
+  // An inbound link from a node that is not known yet. It is matched by node ID once that node is verified.
   struct Caller {
     LinkId link;
     NodeId name;
     MonoTime since;
-    std::string at;  // at which address of this node it ends
+    std::string at;  // The local IP address that the peer connected to.
   };
   void set_in_link(NodeIndex index, LinkId link);
   void note_caller(const Arrival& arrival);

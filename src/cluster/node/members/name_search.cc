@@ -13,10 +13,10 @@ namespace skein::member {
 namespace {
 
 constexpr seconds kSilentFor{1};
-// Each search asks a name server.
+// Searches are rate-limited because each one makes a DNS query.
 constexpr seconds kSearchEvery{2};
 constexpr std::size_t kMostSearches = 16;
-// A name server that does not answer is given up after five.
+// The timeout allows for the five seconds that the resolver waits for an unresponsive DNS server.
 constexpr seconds kLongestSearch{10};
 
 }  // namespace
@@ -46,7 +46,8 @@ bool NameSearch::is_missing(NodeIndex index, MonoTime now) const {
 
 void NameSearch::begin(NodeIndex index, MonoTime now) {
   const Node& node = topology_.node(index);
-  // An address is lost with its ports. Members that have host names mostly have the same ports.
+  // Clearing a node's address also clears its ports. Fall back to its previous bus port, then to our own,
+  // because nodes with host names usually share the same ports.
   std::uint16_t port = node.address.bus_port;
   if (port == 0) port = links(index).not_at.bus_port;
   if (port == 0) port = self().address.bus_port;
@@ -58,7 +59,8 @@ void NameSearch::begin(NodeIndex index, MonoTime now) {
 void NameSearch::on_link_up(LinkId link) {
   if (std::none_of(searches_.begin(), searches_.end(), [&](const Search& one) { return one.link == link; }))
     return;
-  // The name may lead to another member, which would close this node's real link for one in its name.
+  // Send the PING under a random ID. The name may resolve to another cluster node, which would close our
+  // existing link if it saw our ID on a new one.
   auto bytes = std::make_shared<const std::string>(encode_ping_of_nobody(random_, settings_));
   outbox_.push(SendPacket{link, MessageType::kPing, std::move(bytes)});
 }
@@ -67,8 +69,8 @@ void NameSearch::on_link_down(LinkId link) {
   std::erase_if(searches_, [&](const Search& one) { return one.link == link; });
 }
 
-// Only the member that is looked for is believed there, and only about where it is: the name may lead to a
-// node of another cluster by now.
+// Uses the reply only if it comes from the expected node ID, and only to update its address, because the name
+// may now resolve to a node of another cluster.
 void NameSearch::on_packet(const Arrival& arrival) {
   const auto search = std::find_if(searches_.begin(), searches_.end(),
                                    [&](const Search& one) { return one.link == arrival.origin.link; });

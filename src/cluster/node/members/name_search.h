@@ -1,7 +1,6 @@
-// Members that do not answer at their address are looked for by the host name they announce: containers
-// come back at new addresses, and where all have done so nobody is left to tell where the others are.
-//
-// A search has a link of its own, so that a name which leads nowhere never delays the link to the address.
+// Finds unreachable nodes by their announced host names. Containers restart with new IP addresses, and if all
+// of them do, gossip cannot supply the addresses. Each search uses a separate link, so that a bad name never
+// delays reconnecting to the known address.
 #pragma once
 
 #include <vector>
@@ -22,7 +21,7 @@ class NameSearch final : public Part {
   NameSearch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(MonoTime now);
-  // Links that are no search's are passed over.
+  // These handlers ignore links that were not opened for a host name search.
   void on_link_up(LinkId link);
   void on_link_down(LinkId link);
   void on_packet(const Arrival& arrival);
@@ -38,7 +37,7 @@ class NameSearch final : public Part {
 
   const Uses uses_;
   std::vector<Search> searches_;
-  std::size_t next_ = 0;  // index at which the next tick begins
+  std::size_t next_ = 0;  // The node index at which the next tick resumes scanning.
 };
 
 }  // namespace skein::member

@@ -1,6 +1,5 @@
-// Handshakes are with nodes that an operator has this node meet, and with strangers that send MEET. The nodes
-// of hearsay are bounded in how many there are at a time, and how fast they come: each takes a row and a
-// connection.
+// A handshake starts with CLUSTER MEET, or with a MEET packet from an unknown peer. Nodes learned from gossip
+// are limited in number and rate, because each uses a table entry and a connection.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,16 +22,17 @@ namespace skein::member {
 
 namespace {
 
-// A handshake lasts at most the node timeout, and long enough for a slow first answer.
+// A handshake expires after the node timeout, but no sooner than this, to allow for a slow first reply.
 constexpr milliseconds kMinHandshake{1000};
-// A newcomer hears of further members by heartbeats.
+// A new node is sent at most this many members after its handshake. It learns the rest from heartbeats.
 constexpr std::size_t kMostIntroduced = 64;
 
-// The most nodes of hearsay that wait for their answer at a time.
+// At most this many nodes known only from gossip can await verification at a time.
 constexpr std::size_t kMaxHearsay = 64;
-// As long as a handshake: a node that has not answered by then makes room for others.
+// An unverified node gets at least this long to answer, like a handshake, before it can be evicted for
+// another.
 constexpr milliseconds kMinPatience{1000};
-// A node that nobody names for so many node timeouts was a mistake.
+// An unverified node is removed if gossip has not mentioned it for this many node timeouts.
 constexpr int kLifetimes = 10;
 constexpr milliseconds kMinLifetime{60000};
 
@@ -56,7 +56,8 @@ void Newcomers::meet(const NodeAddress& address, MonoTime now) {
   if (const auto index = uses_.rows.add(std::move(node), now)) uses_.bus_links.open_link(*index, now);
 }
 
-// The node at the sender's address is asked at once: the place may be another's soon.
+// Connects back to the sender immediately, because pending handshakes are limited and a newer one may evict
+// this one.
 void Newcomers::start_handshake_with_sender(const Arrival& arrival) {
   Node node;
   node.address = arrival.sender_address(settings_);
@@ -74,7 +75,7 @@ void Newcomers::start_handshake_with_sender(const Arrival& arrival) {
 bool Newcomers::finish_handshake(Arrival& arrival) {
   const NodeIndex met = arrival.link_node;
   uses_.places.remove(met);
-  // Hearsay about the sender does not count beside its own answer.
+  // The node's own reply replaces any unverified entry that gossip created for it.
   if (!arrival.sender.is_none() && health(arrival.sender).hearsay) {
     uses_.removal.remove_node(arrival.sender);
     arrival.sender = kNoNode;
@@ -89,7 +90,7 @@ bool Newcomers::finish_handshake(Arrival& arrival) {
     return false;
   }
   uses_.rows.finish_handshake(met, arrival.packet);
-  // Meeting a node again on purpose ends its ban.
+  // An explicit MEET lifts the ban from an earlier CLUSTER FORGET.
   uses_.bans.erase(arrival.packet.sender);
   health(met).data_received = arrival.now.mono;
   health(met).marks_packets = arrival.packet.marked;
@@ -129,7 +130,8 @@ bool Newcomers::on_gossip_about_unknown(const Arrival& arrival, const GossipEntr
   Node node;
   node.id = entry.id;
   node.address = {std::string(entry.ip), entry.port, entry.other_port, entry.bus_port, settings_.tls_cluster};
-  // The named node's failure is for this node to find out, or for FAIL to tell.
+  // Failure flags are not copied from gossip. This node detects a failure itself or learns of it from a FAIL
+  // message.
   if (primary) node.flags.set(NodeFlag::kPrimary);
   if (replica) node.flags.set(NodeFlag::kReplica);
   if (entry.flags.has(NodeFlag::kNoFailover)) node.flags.set(NodeFlag::kNoFailover);
@@ -149,7 +151,7 @@ bool Newcomers::add_hearsay(Node node, MonoTime now) {
   return true;
 }
 
-// The oldest of the nodes of hearsay that have had their time to answer.
+// Returns the oldest removable unverified node that has not answered in time, or kNoNode.
 NodeIndex Newcomers::choose_hearsay_to_drop(MonoTime now) const {
   const milliseconds patience = std::max(settings_.node_timeout, kMinPatience);
   NodeIndex oldest = kNoNode;

@@ -1,4 +1,5 @@
-// Nodes that are no members yet: handshakes, and nodes that others have named (hearsay.h).
+// Adds nodes to the node table, through MEET handshakes or as unverified nodes from gossip
+// (unverified_nodes.h).
 #pragma once
 
 #include "member_part.h"
@@ -33,19 +34,19 @@ class Newcomers final : public Part {
 
   void meet(const NodeAddress& address, MonoTime now);
   void start_handshake_with_sender(const Arrival& arrival);
-  // True when the node that was met has become a member; false ends the handling of its answer.
+  // Returns true if the handshake added a new member. On false, the caller must stop processing the packet.
   bool finish_handshake(Arrival& arrival);
   void expire_handshake(NodeIndex index, MonoTime now);
 
-  // False when there is no room for more.
+  // These two return false if a size or rate limit prevents adding another unverified node.
   bool on_gossip_about_unknown(const Arrival& arrival, const GossipEntry& entry);
   bool add_hearsay(Node node, MonoTime now);
   void expire_hearsay(NodeIndex index, MonoTime now);
 
  private:
   [[nodiscard]] bool is_handshake_under_way(const NodeAddress& address) const;
-  // Tells the newcomer of the other members. Heartbeats name a few each, and whoever adds a replica names its
-  // primary a second later.
+  // Sends the new node gossip about the other members immediately. Heartbeats carry only a few entries each,
+  // and a tool that adds a replica sends CLUSTER REPLICATE about a second after MEET.
   void introduce_members_to(NodeIndex newcomer, Now now);
   [[nodiscard]] NodeIndex choose_hearsay_to_drop(MonoTime now) const;
 

@@ -13,7 +13,8 @@ namespace {
 
 bool is_loopback(std::string_view ip) { return ip.starts_with("127.") || ip == "::1"; }
 
-// Of several bound addresses the one that others can reach. Empty where that is not clear.
+// Returns the only non-loopback bind address, or an empty string if there are several. If all are loopback
+// addresses, returns the first.
 std::string choose_bound(const std::vector<std::string>& bound) {
   std::string chosen;
   for (const std::string& ip : bound) {
@@ -56,7 +57,7 @@ void OwnAddress::doubt_own_ip() {
   if (!own_ip_is_sure_ && !settings_.announce_ip.empty()) {
     log(EventLevel::kWarning,
         fmt::format("cluster-announce-ip is neither an IP address nor a host name of at most {} bytes: "
-                    "this node goes by the address it is reached at",
+                    "ignoring it and using the address that peers connect to",
                     kMaxHostText));
   }
   const auto& bound = settings_.bound_ips;
@@ -70,7 +71,7 @@ void OwnAddress::learn_own_ip(const Arrival& arrival) {
   const auto ip = arrival.origin.local_ip;
   if (!is_ip_address(ip)) return;
   const std::string& own = self().address.ip;
-  // Until this node has an address, anybody's word is better than none.
+  // While this node has no address, it adopts the one that any peer connected to, even an unverified peer.
   if (own.empty()) return set_own_ip(ip);
   const bool is_alone = topology_.node_count() == 1;
   const bool meets = arrival.packet.type == MessageType::kMeet && (is_alone || arrival.sender_is_settled);
@@ -78,7 +79,7 @@ void OwnAddress::learn_own_ip(const Arrival& arrival) {
     if (meets || arrival.sender_is_settled) set_own_ip(ip);
     return;
   }
-  // A node that is on several networks stays with the address it has as long as somebody reaches it there.
+  // A node on several networks keeps its current address as long as some peer is connected to it there.
   if (!arrival.sender_is_settled || (is_loopback(ip) && !is_loopback(own))) return;
   bool is_reached = false;
   each_other([&](NodeIndex index) {

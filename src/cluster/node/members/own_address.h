@@ -1,8 +1,6 @@
-// The address of this node itself: the one it announces; else the one it is bound to; else the one at which
-// settled members reach it.
-//
-// The address in nodes.conf may be from before a move and is doubted until one of them agrees: a swap of two
-// nodes leaves each with the other's address for its own.
+// Determines this node's own address. In order of preference it is the announced address, the bound address,
+// or the address that verified nodes connect to. The address in nodes.conf is unconfirmed until one of these
+// matches it, because the node may have moved or even swapped addresses with another node.
 #pragma once
 
 #include "member_part.h"
@@ -11,7 +9,7 @@ namespace skein::member {
 
 class Rows;
 
-// The same host and bus port.
+// Returns whether both addresses have the same host and bus port.
 [[nodiscard]] inline bool same_place(const NodeAddress& a, const NodeAddress& b) {
   return a.ip == b.ip && a.bus_port == b.bus_port;
 }
@@ -25,13 +23,14 @@ class OwnAddress final : public Part {
 
   void start();
   void on_settings(std::string_view former_announce_ip);
-  void learn_own_ip(const Arrival& arrival);  // PING and MEET
+  void learn_own_ip(const Arrival& arrival);  // Called for each PING and MEET packet.
 
-  [[nodiscard]] std::string_view announced_host() const;  // empty: none, or one that no host has
+  // Returns cluster-announce-ip, or an empty string if it is unset or invalid.
+  [[nodiscard]] std::string_view announced_host() const;
   [[nodiscard]] bool is_own_place(const NodeAddress& address) const;
 
  private:
-  void doubt_own_ip();  // the address of nodes.conf, or of other settings
+  void doubt_own_ip();  // Rechecks an address that came from nodes.conf or from earlier settings.
   void set_own_ip(std::string_view ip);
 
   const Uses uses_;

@@ -1,4 +1,5 @@
-// A node leaves the table: each part that knows it by its index forgets it, as the index is used again.
+// Removes a node from the node table and from every component that stores its index, because indexes are
+// reused.
 #pragma once
 
 #include "member_part.h"

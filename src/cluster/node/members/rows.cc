@@ -22,7 +22,7 @@ std::optional<NodeIndex> Rows::add(Node node, MonoTime now) {
   const auto index = edited_topology_.add(std::move(node));
   if (!index) {
     if (no_room_pace_.next(now))
-      log(EventLevel::kWarning, fmt::format("No room for another node: {} are known", kMaxNodes));
+      log(EventLevel::kWarning, fmt::format("Cannot add a node: the limit is {} nodes", kMaxNodes));
     return std::nullopt;
   }
   health_.on_added(*index, now);

@@ -1,6 +1,5 @@
-// The editor of the topology's rows: which nodes there are, their addresses and their failure flags.
-//
-// The callers decide whether a row is to change. Roles, slots and epochs have their editors in slots/.
+// Edits the node table: its entries, their addresses and their failure flags. The callers decide what to
+// change. Roles, slots and epochs are edited by the classes in slots/.
 #pragma once
 
 #include <skein/base/log_pace.h>
@@ -13,21 +12,23 @@ class Rows final : public Editor {
  public:
   explicit Rows(Knowledge& shared) : Editor(shared) {}
 
-  // Health and links get a row for each node of the topology that the member starts with.
+  // Creates health and link entries for every node in the initial topology.
   void start(MonoTime now);
-  // A member that has lived before suspects nothing of itself, and counts saved failures from now.
+  // After a restart, clears this node's own failure flags, and treats FAIL flags from nodes.conf as set at
+  // `now`.
   void resume(MonoTime now);
 
-  // No index when the table is full.
+  // Returns nullopt if the node table is full.
   std::optional<NodeIndex> add(Node node, MonoTime now);
-  // The row alone: removal.h has the other parts forget the node first.
+  // Removes only the table entry. Use Removal (removal.h), which also updates the other components.
   void remove(NodeIndex index);
-  // The node that was met gets the id and the role that its answer shows.
+  // Gives a handshake entry the real node ID and role from the peer's reply.
   void finish_handshake(NodeIndex met, const Packet& answer);
   void note_meet_sent(NodeIndex index);
   void rename_self(const NodeId& id);
 
-  // This node's row gets the ports, host name and flags of the settings, and `host` unless that is empty.
+  // Updates this node's entry with the configured ports, host name and flags, and with `host` unless it is
+  // empty.
   void announce_self(std::string_view host);
   void set_own_ip(std::string_view ip);
   void set_address(NodeIndex index, const NodeAddress& address);

@@ -10,7 +10,8 @@ namespace skein::member {
 
 namespace {
 
-// Enough for the largest plan with several addresses per node. Beyond it each further seed gets one address.
+// This limit allows several addresses per node in the largest cluster that can be formed. Once it is reached,
+// each remaining seed gets one address.
 constexpr std::size_t kMaxSeedAddresses = 4 * kMostSeeds;
 
 }  // namespace
@@ -91,7 +92,7 @@ std::vector<std::vector<forming::SeedView>> SeedResolver::addresses() const {
   std::size_t count = 0;
   for (const ServerAddress& seed : seeds_) {
     auto& views = all.emplace_back();
-    // An operator who writes localhost or an IP address means exactly that.
+    // A seed configured as localhost or as a literal IP address is never replaced.
     const bool may_replace = !replacement.empty() && lookups_.contains(seed.host) && seed.host != "localhost";
     for (const std::string& resolved : ips_of(seed)) {
       const std::string& ip = may_replace && forming::is_loopback_ip(resolved) ? replacement : resolved;

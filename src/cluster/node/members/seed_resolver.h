@@ -1,4 +1,4 @@
-// Turns the host of each seed into the IP addresses to query, and repeats the DNS lookups for that.
+// Resolves each seed's host to the IP addresses to query, and refreshes the DNS lookups periodically.
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@ class SeedResolver final : public Part {
  public:
   explicit SeedResolver(Knowledge& shared) : Part(shared) {}
 
-  // Discards all results.
+  // Replaces the seed list and discards all DNS results.
   void reset(std::vector<ServerAddress> seeds);
   // Starts a lookup for each name whose last one has ended and began at least `interval` ago.
   void refresh(seconds interval, MonoTime now);
@@ -25,7 +25,7 @@ class SeedResolver final : public Part {
   bool on_seed_reached(const PacketOrigin& origin);
 
   [[nodiscard]] const std::vector<ServerAddress>& seeds() const { return seeds_; }
-  // For each seed its addresses, or a single element with a `lookup_error`.
+  // Returns the addresses of each seed. An unresolved seed has a single element with `lookup_error` set.
   [[nodiscard]] std::vector<std::vector<forming::SeedView>> addresses() const;
   // Whether every name has been resolved, or has failed to resolve, since `reset`.
   [[nodiscard]] bool is_complete() const;
@@ -41,7 +41,7 @@ class SeedResolver final : public Part {
 
   std::vector<ServerAddress> seeds_;
   std::map<std::string, Lookup> lookups_;
-  std::string source_ip_;  // from which this node has reached a seed on another machine
+  std::string source_ip_;  // The local IP address of a successful connection to a seed on another machine.
 };
 
 }  // namespace skein::member

@@ -18,9 +18,10 @@ namespace {
 constexpr seconds kAskEvery{1};
 constexpr seconds kLookEvery{2};
 constexpr seconds kMissedAfter{1};
-// A seed takes only so many links of strangers, and all other seeds ask it as well.
+// Limits concurrent queries, because a seed accepts a limited number of links from unknown peers and all
+// other seeds query it too.
 constexpr std::ptrdiff_t kMostAskings = 16;
-// An answer may wait for the seed's disk.
+// The timeout is long because a seed may have to fsync nodes.conf before it replies.
 constexpr seconds kLongestAsking{10};
 
 }  // namespace
@@ -28,7 +29,7 @@ constexpr seconds kLongestAsking{10};
 void Seeds::ask(std::span<const ServerAddress> seeds, std::optional<forming::Question> question,
                 MonoTime now) {
   if (!std::ranges::equal(seeds, resolver_.seeds())) restart({seeds.begin(), seeds.end()});
-  // The answers that a member has got may be very old.
+  // Discard replies collected while this node was in a cluster, because they may be stale.
   if (question && !question_) forget();
   if (question && question != question_) hurry();
   question_ = std::move(question);
@@ -69,7 +70,8 @@ void Seeds::on_resolved(ResolvedName result) {
   if (resolver_.on_resolved(std::move(result))) update_addresses();
 }
 
-// An address that is still in use keeps its link and its last answer.
+// Rebuilds the query list from the DNS results. An address that is still listed keeps its link and last
+// reply.
 void Seeds::update_addresses() {
   std::vector<Asking> former = std::exchange(askings_, {});
   auto addresses = resolver_.addresses();
@@ -110,7 +112,8 @@ bool Seeds::misses_members(MonoTime now) const {
   return misses;
 }
 
-// The seed was a member when it was last asked, and that member is in reach: there is nothing to learn.
+// Returns whether the seed last answered as this node or as a node that is connected now, so that it need not
+// be queried.
 bool Seeds::is_linked(const forming::SeedView& view) const {
   const NodeIndex index = view.heard ? topology_.find(view.heard->id) : kNoNode;
   return !index.is_none() && (index == kSelf || links(index).out_is_up);
@@ -143,7 +146,8 @@ void Seeds::end(Asking& asking, std::optional<forming::Heard> heard) {
 
 void Seeds::on_link_up(LinkId link) {
   if (find_asking(link) == nullptr) return;
-  // In its own name the packet would push this node's real link off, at a seed that knows it.
+  // Send the PING under a random ID. A seed that knows this node would close our existing link if it saw our
+  // ID on a new one.
   auto bytes = encode_ping_of_nobody(random_, settings_,
                                      forming::encode(question_.value_or(
                                          forming::Question{.asker = self().id, .is_of_member = true})));

@@ -1,7 +1,8 @@
-// Queries every address of every seed, each over a link that closes after the answer, and keeps the answers.
+// Queries every address of every seed over a short-lived bus link, and stores the replies.
 //
-// A node that is in no cluster yet asks on behalf of forming.h. A member asks only while it misses others,
-// and believes of an answer only where a node that it knows is now: nobody is met here.
+// A node that is in no cluster queries them for forming.h. A cluster member queries them only while some
+// nodes are unreachable, and uses the replies only to update the addresses of known nodes. This class never
+// sends MEET.
 #pragma once
 
 #include <vector>
@@ -24,32 +25,32 @@ class Seeds final : public Part {
   };
   Seeds(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses), resolver_(shared) {}
 
-  // Other seeds than before begin a new survey, and a new question is put at once. No question: the seeds are
-  // asked only where members are.
+  // Sends the queries that are due. A changed seed list discards earlier replies, and a changed question is
+  // sent immediately. Without a question, seeds are queried only to locate unreachable nodes.
   void ask(std::span<const ServerAddress> seeds, std::optional<forming::Question> question, MonoTime now);
-  void hurry();   // all are asked again with the next `ask`
-  void forget();  // and their answers so far do not count
+  void hurry();   // Makes the next `ask` query every seed without waiting.
+  void forget();  // Discards all replies, so that every seed is queried again.
 
   void on_resolved(ResolvedName result);
-  // Links that are no seed's are passed over.
+  // These handlers ignore links that were not opened to query a seed.
   void on_link_up(LinkId link);
   void on_link_down(LinkId link);
-  // True when it is a seed's answer.
+  // Returns true if the packet was the reply to a seed query.
   bool on_packet(const Arrival& arrival);
 
   [[nodiscard]] const std::vector<ServerAddress>& seeds() const { return resolver_.seeds(); }
-  // One element per node, so a seed that is a name may have several.
+  // Returns the latest replies, one element per node. A seed that is a DNS name may have several.
   [[nodiscard]] std::span<const forming::SeedView> survey() const { return survey_; }
-  // Each has answered, or failed to, since the survey began.
+  // Returns whether every seed has answered or failed at least once since the replies were last discarded.
   [[nodiscard]] bool is_complete() const;
 
  private:
   struct Asking {
     forming::SeedView view;
-    std::size_t seed = 0;  // index into seeds()
+    std::size_t seed = 0;  // The index of this address's seed in seeds().
     LinkId link{};
     MonoTime begun{};
-    bool is_due = true;  // whatever the time
+    bool is_due = true;  // If set, the query is sent without waiting for the retry interval.
     bool has_ended = false;
   };
   [[nodiscard]] bool misses_members(MonoTime now) const;
@@ -63,10 +64,10 @@ class Seeds final : public Part {
 
   const Uses uses_;
   SeedResolver resolver_;
-  std::vector<Asking> askings_;  // one per address, in the order of the seeds
+  std::vector<Asking> askings_;  // There is one entry per address, in seed order.
   std::vector<forming::SeedView> survey_;
   std::optional<forming::Question> question_;
-  std::size_t next_ = 0;  // the seed whose turn it is
+  std::size_t next_ = 0;  // The round-robin position of the next address to query.
 };
 
 }  // namespace skein::member

@@ -36,7 +36,7 @@ bool SpareSearch::is_reachable(NodeIndex index, MonoTime now) const {
   return links(index).out_is_up && (!heard.ping_pending() || now - heard.ping_sent < kSpareReplyTimeout);
 }
 
-// Stays with the node that was asked last, so that two spares do not both start a full sync.
+// Prefers the node that was asked last, so that two spare nodes do not both start a full sync.
 NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
   NodeIndex chosen = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

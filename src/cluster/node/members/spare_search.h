@@ -23,7 +23,7 @@ class SpareSearch final : public Part {
   void start(Now now);
   void stop() { search_.reset(); }
   void on_tick(Now now);
-  // Takes heartbeats of members and of unknown peers.
+  // Handles heartbeats from both cluster members and unknown peers.
   void on_heartbeat(const Arrival& arrival);
 
   // Whether a replica may connect soon: a node that is joining, one that may be a spare, or a replica of this
@@ -35,7 +35,7 @@ class SpareSearch final : public Part {
     MonoTime begun;
     MonoTime deadline;
     NodeId asked{};
-    bool has_agreed = false;  // `asked` has
+    bool has_agreed = false;  // The node in `asked` has agreed to become a replica.
     std::set<NodeId> declined{};
   };
   [[nodiscard]] bool is_reachable(NodeIndex index, MonoTime now) const;
@@ -43,7 +43,7 @@ class SpareSearch final : public Part {
 
   const Uses uses_;
   std::optional<Search> search_;
-  NodeId joiner_;  // the last node outside the cluster that has queried this one as its seed
+  NodeId joiner_;  // The last node outside the cluster that queried this node as its seed.
   MonoTime joiner_expected_until_{};
 };
 

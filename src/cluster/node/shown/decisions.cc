@@ -131,28 +131,28 @@ std::string Decisions::describe(const SlotChange& change, const SlotBitmap& slot
   const bool one = slots.count() == 1;
   const std::string head = fmt::format("{} {}", one ? "slot" : "slots", describe_slots(slots));
   const std::string_view is = one ? "is" : "are";
-  if (change.verdict == "kMigrating") return fmt::format("{} {} leaving for {}", head, is, name(change.to));
+  if (change.verdict == "kMigrating") return fmt::format("{} {} migrating to {}", head, is, name(change.to));
   if (change.verdict == "kImporting")
-    return fmt::format("{} {} arriving from {}", head, is, name(change.from));
+    return fmt::format("{} {} importing from {}", head, is, name(change.from));
   if (change.verdict == "kStillMigrating")
-    return fmt::format("{} {} still leaving for {}", head, is, name(change.to));
+    return fmt::format("{} {} still migrating to {}", head, is, name(change.to));
   if (change.verdict == "kStillImporting")
-    return fmt::format("{} {} still arriving from {}", head, is, name(change.from));
+    return fmt::format("{} {} still importing from {}", head, is, name(change.from));
   if (change.verdict == "kKeysKept") {
-    return fmt::format("{}: the keys that have not left for {} are kept, and {} open", head,
-                       name(change.from), one ? "it stays" : "they stay");
+    return fmt::format("{}: keys not yet migrated to {} are kept, and {} open", head, name(change.from),
+                       one ? "the slot stays" : "the slots stay");
   }
   if (change.verdict == "kStable") {
     const bool arrived = change.to == self().id;
-    return fmt::format("{} {} not {} {} any more", head, is, arrived ? "arriving from" : "leaving for",
+    return fmt::format("{} {} no longer {} {}", head, is, arrived ? "importing from" : "migrating to",
                        name(arrived ? change.from : change.to));
   }
-  std::string text = fmt::format("{} now {} to {}, before to {}", head, one ? "belongs" : "belong",
+  std::string text = fmt::format("{} now {} to {}, previously to {}", head, one ? "belongs" : "belong",
                                  name(change.to), name(change.from));
   if (change.verdict == "kNewerClaim") {
     text += fmt::format(" (config epoch {} over {})", change.to_epoch.value, change.from_epoch.value);
   }
-  if (change.keys > 0) text += fmt::format("; {} keys were in them", change.keys);
+  if (change.keys > 0) text += fmt::format("; this node had {} keys in them", change.keys);
   return text;
 }
 
@@ -169,12 +169,12 @@ void Decisions::note_lost_handshake(NodeIndex index, bool by_stranger, MonoTime 
   };
   // A MEET that is repeated is told of once.
   if (std::erase_if(lost_handshakes_, same) == 0) {
-    auto text = fmt::format("Handshake with {} ended: {} its bus port {}", address_text(address),
-                            connected ? "no answer came from" : "no connection came up to", address.bus_port);
+    auto text = fmt::format("Handshake with {} timed out: {} its bus port {}", address_text(address),
+                            connected ? "no answer came from" : "could not connect to", address.bus_port);
     if (!by_stranger) {
       decide_soon(connected ? "kNoAnswer" : "kNoConnection", std::move(text));
     } else if (lost_meet_pace_.next(now)) {
-      log(EventLevel::kNotice, text + "; it was begun from there");
+      log(EventLevel::kNotice, text + "; that peer had sent the MEET");
     }
   }
   // Handshakes that strangers begin do not push out those of operators.

@@ -33,7 +33,7 @@ void Examination::watch_ports(Now now) {
     closed.push_back({node.id, stays});
     if (!stays || before->is_told) continue;
     uses_.decisions.decide(EventLevel::kWarning, ailment_name(finding.ailment),
-                           fmt::format("{}; cure: {}", finding.text, finding.cure), now);
+                           fmt::format("{}; fix: {}", finding.text, finding.cure), now);
   }
   for (const auto& [id, is_told] : closed_ports_) {
     const NodeIndex index = topology_.find(id);
@@ -41,10 +41,10 @@ void Examination::watch_ports(Now now) {
     // Once it is called failed, its port is no question any more.
     const bool is_open = index == kSelf || links(index).out_is_up;
     if (!is_open) continue;
-    log(EventLevel::kNotice, index == kSelf
-                                 ? std::string("Others have a connection to this node's bus port again")
-                                 : fmt::format("A connection to the bus port of {} has come up",
-                                               name_node(topology_.node(index))));
+    log(EventLevel::kNotice,
+        index == kSelf
+            ? std::string("Other nodes can connect to this node's bus port again")
+            : fmt::format("The bus port of {} is reachable again", name_node(topology_.node(index))));
   }
   closed_ports_ = std::move(closed);
 }

@@ -179,14 +179,14 @@ TEST_F(Doctor, AMinority) {
   flag('c', NodeFlag::kPfail);
   state_ = ClusterState::kFail;
   EXPECT_THAT(found(Ailment::kMinority).text,
-              HasSubstr("only 1 of 3 primaries with slots answer here, 2 are needed"));
-  EXPECT_THAT(found(Ailment::kStateFail).text, HasSubstr("most primaries are out of reach"));
+              HasSubstr("only 1 of 3 primaries with slots are reachable, 2 are needed"));
+  EXPECT_THAT(found(Ailment::kStateFail).text, HasSubstr("most primaries are unreachable"));
 }
 
 TEST_F(Doctor, AStateThatEndsByItself) {
   state_ = ClusterState::kFail;
   EXPECT_THAT(names(), testing::ElementsAre("kStateFail"));
-  EXPECT_THAT(found(Ailment::kStateFail).cure, HasSubstr("ends by itself"));
+  EXPECT_THAT(found(Ailment::kStateFail).cure, HasSubstr("resumes automatically"));
 }
 
 TEST_F(Doctor, HoldingBackAndNoLease) {
@@ -197,11 +197,11 @@ TEST_F(Doctor, HoldingBackAndNoLease) {
               HasSubstr("redis-cli -h 10.0.0.4 -p 7000 CLUSTER FAILOVER TAKEOVER"));
   health_.at(at('d')).offset = {};
   EXPECT_THAT(found(Ailment::kHoldingBack).cure,
-              HasSubstr("EMPTY once most primaries have been in reach for 14 s"));
+              HasSubstr("EMPTY once most primaries have been reachable for 14 s"));
   EXPECT_THAT(names(), testing::Not(testing::Contains("kNoWriteLease")))
       << "its writes are refused, and do not wait";
   holding_back_ = false;
-  EXPECT_THAT(found(Ailment::kNoWriteLease).text, HasSubstr("writes to this primary wait"));
+  EXPECT_THAT(found(Ailment::kNoWriteLease).text, HasSubstr("writes to this primary are blocked"));
 }
 
 TEST_F(Doctor, AnIdThatIsTwoNodes) {
@@ -219,11 +219,11 @@ TEST_F(Doctor, AClosedBusPortOfANodeThatIsHeard) {
   health_.at(at('c')).ping_sent = now_ - 30s;
   const auto finding = found(Ailment::kBusPortClosed);
   EXPECT_THAT(finding.text,
-              HasSubstr("is heard, but no connection to its bus port 10.0.0.3:17000 has come up for 30 s"));
+              HasSubstr("sends packets, but connecting to its bus port 10.0.0.3:17000 has failed for 30 s"));
   EXPECT_THAT(finding.cure, testing::StartsWith("open TCP port 17000"));
   edit_address('c', {"node-c", 7000, 0, 17000});
   EXPECT_THAT(found(Ailment::kBusPortClosed).cure,
-              testing::StartsWith("see that every node finds the name (getent hosts node-c)"));
+              testing::StartsWith("check that every node resolves the name (getent hosts node-c)"));
   health_.at(at('c')).ping_sent = now_ - 300ms;
   EXPECT_THAT(names(), IsEmpty()) << "a link that has only just broken";
 }
@@ -232,7 +232,8 @@ TEST_F(Doctor, ANodeOnlyThisOneCannotReach) {
   links_[at('c').value] = {false, false, now_};
   health_.at(at('c')).ping_sent = health_.at(at('c')).data_received = now_ - 30s;
   flag('c', NodeFlag::kPfail);
-  EXPECT_THAT(found(Ailment::kBusPortClosed).text, HasSubstr("the other primaries do not call it failed"));
+  EXPECT_THAT(found(Ailment::kBusPortClosed).text,
+              HasSubstr("the other primaries do not report the node as failing"));
 }
 
 TEST_F(Doctor, AClosedBusPortOfItsOwn) {
@@ -248,7 +249,7 @@ TEST_F(Doctor, AClosedBusPortOfItsOwn) {
 TEST_F(Doctor, AMeetThatNobodyAnswered) {
   lost_handshakes_.push_back({{"10.0.0.9", 7000, 0, 17000}, false, now_ - 3s});
   const auto finding = found(Ailment::kUnansweredMeet);
-  EXPECT_THAT(finding.text, HasSubstr("nobody accepts connections at bus port 17000"));
+  EXPECT_THAT(finding.text, HasSubstr("could not connect to bus port 17000"));
   EXPECT_THAT(finding.cure, HasSubstr("CLUSTER MEET 10.0.0.9 7000 17000"));
   lost_handshakes_[0].address.ip = "10.0.0.3";
   EXPECT_THAT(names(), IsEmpty()) << "a member is there by now";
@@ -279,7 +280,7 @@ TEST_F(Doctor, ASilentNode) {
   health_.at(at('e')).reports.push_back({at('b'), now_});
   health_.at(at('e')).reports.push_back({at('c'), now_ - 3600s});  // too old to count
   EXPECT_THAT(found(Ailment::kSuspected).text,
-              HasSubstr("has not answered for 3 s; 1 other primaries say so too, 2 must agree"));
+              HasSubstr("has not answered for 3 s; 1 other primaries also report this, and 2 must agree"));
 }
 
 TEST_F(Doctor, AReplicaWithoutItsPrimary) {
@@ -290,7 +291,7 @@ TEST_F(Doctor, AReplicaWithoutItsPrimary) {
   share(at('b'), 0, 5460);
   data_ = {.offset = {1000}, .primary_link_up = false, .primary_silence = 90s};
   EXPECT_THAT(found(Ailment::kPrimaryLinkDown).text,
-              HasSubstr("down for 90 s: its data is too old to take over by itself "
+              HasSubstr("down for 90 s: its data is too old for automatic failover "
                         "(cluster-replica-validity-factor allows 32 s)"));
   // Votes cannot be had where most voters are away.
   topology_.edit(at('d'), [](Node& node) { node.flags.clear(NodeFlag::kReplica).set(NodeFlag::kPrimary); });
@@ -302,7 +303,7 @@ TEST_F(Doctor, AReplicaWithoutItsPrimary) {
   topology_.edit(at('b'), [](Node& node) { node.flags.clear(NodeFlag::kFail); });
   topology_.edit(at('c'), [](Node& node) { node.flags.clear(NodeFlag::kFail); });
   data_.primary_silence = milliseconds::max();
-  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).text, HasSubstr("not in sync with it since"));
+  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).text, HasSubstr("has not synced since"));
   EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("masterauth"));
   data_.is_awaiting_copy = true;
   EXPECT_THAT(names(), Not(testing::Contains("kPrimaryLinkDown"))) << "a new replica is being given its data";
@@ -311,7 +312,7 @@ TEST_F(Doctor, AReplicaWithoutItsPrimary) {
       "the data set cannot be held here: key \"l\" is of type 1 (list), which is not supported";
   EXPECT_THAT(found(Ailment::kPrimaryLinkDown).text,
               HasSubstr("key \"l\" is of type 1 (list), which is not supported"));
-  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("fix what the text names"));
+  EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("fix the reported error"));
 }
 
 TEST_F(Doctor, AReplicaThatIsBehindForLong) {
@@ -322,7 +323,7 @@ TEST_F(Doctor, AReplicaThatIsBehindForLong) {
       found(Ailment::kReplicaLags).text,
       HasSubstr(
           "replica 10.0.0.5:7000 (eeeeeeee) is behind its primary 10.0.0.2:7000 (bbbbbbbb): it lacks 1000 bytes, "
-          "and what was written 20 s ago"));
+          "written up to 20 s ago"));
   EXPECT_THAT(found(Ailment::kReplicaLags).cure, HasSubstr("redis-cli -h 10.0.0.5 -p 7000 INFO replication"));
   health_.at(at('e')).in_step_at = now_ - 9s;
   EXPECT_THAT(names(), Not(testing::Contains("kReplicaLags")));
@@ -336,7 +337,7 @@ TEST_F(Doctor, AReplicaWithoutALinkToThisPrimary) {
   EXPECT_THAT(
       found(Ailment::kReplicasNotInSync).text,
       HasSubstr(
-          "0 of 1 replicas of this primary are in sync, so what is written is here alone: 10.0.0.4:7000"));
+          "0 of 1 replicas of this primary are in sync, so new writes exist only on this node: 10.0.0.4:7000"));
   data_.replicas_in_sync = 1;
   EXPECT_THAT(names(), IsEmpty());
 }
@@ -359,7 +360,8 @@ TEST_F(Doctor, WhomNobodyCouldCallFailedIsNoFirewall) {
   link = {.out_is_up = false, .in_exists = false, .out_created = now_ - 100ms, .out_lost = now_ - 60s};
   health_.at(at('c')).ping_sent = now_ - 60s;
   health_.at(at('c')).data_received = now_ - 60s;
-  EXPECT_THAT(found(Ailment::kBusPortClosed).text, HasSubstr("the other primaries do not call it failed"));
+  EXPECT_THAT(found(Ailment::kBusPortClosed).text,
+              HasSubstr("the other primaries do not report the node as failing"));
   flag('b', NodeFlag::kFail);
   EXPECT_THAT(names(), Not(testing::Contains("kBusPortClosed"))) << "one primary of three is left";
 }
@@ -374,11 +376,11 @@ TEST_F(Doctor, AMoveThatStandsStillElsewhere) {
   auto finding = found(Ailment::kOpenSlotsElsewhere);
   EXPECT_THAT(finding.text,
               HasSubstr(
-                  "has stood still for 30 s: 5461-5462 leaving 10.0.0.2:7000 (bbbbbbbb) for 10.0.0.3:7000"));
-  EXPECT_THAT(finding.text, Not(HasSubstr("arriving"))) << "it has just begun";
+                  "has been stalled for 30 s: 5461-5462 leaving 10.0.0.2:7000 (bbbbbbbb) for 10.0.0.3:7000"));
+  EXPECT_THAT(finding.text, Not(HasSubstr("importing"))) << "it has just begun";
   links_[at('c').value].open_since = now_ - 10s;
   EXPECT_THAT(found(Ailment::kOpenSlotsElsewhere).text,
-              HasSubstr("; 5463 arriving at 10.0.0.3:7000 (cccccccc) from 10.0.0.2:7000"));
+              HasSubstr("; 5463 importing at 10.0.0.3:7000 (cccccccc) from 10.0.0.2:7000"));
   EXPECT_THAT(found(Ailment::kOpenSlotsElsewhere).cure, HasSubstr("redis-cli --cluster fix 10.0.0.1:7000"));
 }
 
@@ -404,8 +406,8 @@ TEST_F(Doctor, OpenSlots) {
   for (const std::uint16_t s : {5, 6, 7}) topology_.set_migrating({s}, at('b'));
   topology_.set_importing({11000}, at('c'));
   const auto finding = found(Ailment::kOpenSlots);
-  EXPECT_THAT(finding.text, HasSubstr("5-7 leaving for 10.0.0.2:7000"));
-  EXPECT_THAT(finding.text, HasSubstr("11000 arriving from 10.0.0.3:7000"));
+  EXPECT_THAT(finding.text, HasSubstr("5-7 migrating to 10.0.0.2:7000"));
+  EXPECT_THAT(finding.text, HasSubstr("11000 importing from 10.0.0.3:7000"));
   EXPECT_THAT(finding.cure, HasSubstr("redis-cli --cluster fix 10.0.0.1:7000"));
   EXPECT_THAT(finding.cure, HasSubstr("STABLE"));
 }

@@ -41,8 +41,8 @@ TEST(DoctorText, AMeetIntoTheVoidIsTold) {
   ASSERT_TRUE(net.node(0).meet(args, net.now()));
   net.run_for(3000ms);
   const auto text = net.node(0).doctor_text(net.now());
-  EXPECT_THAT(text, HasSubstr("nobody accepts connections at bus port 17001"));
-  EXPECT_THAT(text, HasSubstr("kNoConnection: Handshake with 127.0.0.1:7001 ended"));
+  EXPECT_THAT(text, HasSubstr("could not connect to bus port 17001"));
+  EXPECT_THAT(text, HasSubstr("kNoConnection: Handshake with 127.0.0.1:7001 timed out"));
 }
 
 TEST(DoctorText, AnIdCopiedToAnotherPlaceIsTold) {
@@ -121,11 +121,11 @@ TEST(Decisions, WhatIsOpenedIsSaidToBeClosed) {
   set_slot(net, 2, 1, "importing", 0);
   set_slot(net, 0, 1, "migrating", 2);
   net.run_for(2s);
-  EXPECT_EQ(lines_with(net, 2, "slot 1 is arriving from " + net.id(0)), 1u);
+  EXPECT_EQ(lines_with(net, 2, "slot 1 is importing from " + net.id(0)), 1u);
   set_slot(net, 2, 1, "stable");
   set_slot(net, 0, 1, "stable");
-  EXPECT_EQ(lines_with(net, 2, "slot 1 is not arriving from " + net.id(0)), 1u);
-  EXPECT_EQ(lines_with(net, 0, "slot 1 is not leaving for " + net.id(2)), 1u);
+  EXPECT_EQ(lines_with(net, 2, "slot 1 is no longer importing from " + net.id(0)), 1u);
+  EXPECT_EQ(lines_with(net, 0, "slot 1 is no longer migrating to " + net.id(2)), 1u);
   // As redis-cli --cluster fix ends it: the owner is named at the end it was arriving at.
   net.run_for(2s);
   set_slot(net, 2, 1, "importing", 0);
@@ -133,7 +133,7 @@ TEST(Decisions, WhatIsOpenedIsSaidToBeClosed) {
   net.run_for(2s);
   set_slot(net, 0, 1, "node", 0);
   set_slot(net, 2, 1, "node", 2);
-  EXPECT_EQ(lines_with(net, 0, "slot 1 is not leaving for " + net.id(2)), 2u);
+  EXPECT_EQ(lines_with(net, 0, "slot 1 is no longer migrating to " + net.id(2)), 2u);
   EXPECT_EQ(lines_with(net, 2, "slot 1 now belongs to this node"), 1u) << "that closes it as well";
 }
 
@@ -199,14 +199,14 @@ TEST(Decisions, ABusPortNobodyReachesIsALineOnBothSides) {
   net.host(2).is_hidden = true;
   net.drop_links_to(2);
   net.run_for(10s);
-  EXPECT_EQ(lines_with(net, 0, "is heard, but no connection to its bus port 127.0.0.1:17002 has come up"),
+  EXPECT_EQ(lines_with(net, 0, "sends packets, but connecting to its bus port 127.0.0.1:17002 has failed"),
             1u);
   EXPECT_EQ(lines_with(net, 1, "[kBusPortClosed]"), 1u);
   EXPECT_EQ(lines_with(net, 2, "[kOwnBusPortClosed]"), 1u);
   net.host(2).is_hidden = false;
   net.run_for(5s);
-  EXPECT_EQ(lines_with(net, 0, "A connection to the bus port of 127.0.0.1:7002"), 1u);
-  EXPECT_EQ(lines_with(net, 2, "Others have a connection to this node's bus port again"), 1u);
+  EXPECT_EQ(lines_with(net, 0, "The bus port of 127.0.0.1:7002"), 1u);
+  EXPECT_EQ(lines_with(net, 2, "Other nodes can connect to this node's bus port again"), 1u);
 }
 
 // Who was cut off hears the others a moment before it reaches them again.
@@ -239,12 +239,13 @@ TEST(Decisions, SlotsThatChangeHandsAreToldOnce) {
   net.run_for(2000ms);
   const auto giver = net.node(0).doctor_text(net.now());
   EXPECT_THAT(giver, HasSubstr("kNewerClaim: slots 5-7 now belong to " + net.id(2)));
-  EXPECT_THAT(giver, HasSubstr("before to this node (config epoch"));
-  EXPECT_THAT(giver, HasSubstr("kAddedByOperator: slots 0-8191 now belong to this node, before to nobody"));
+  EXPECT_THAT(giver, HasSubstr("previously to this node (config epoch"));
+  EXPECT_THAT(giver,
+              HasSubstr("kAddedByOperator: slots 0-8191 now belong to this node, previously to nobody"));
   const auto taker = net.node(2).doctor_text(net.now());
-  EXPECT_THAT(taker, HasSubstr("kImporting: slots 5-7 are arriving from " + net.id(0)));
-  EXPECT_THAT(taker,
-              HasSubstr("kAssignedByOperator: slots 5-7 now belong to this node, before to " + net.id(0)));
+  EXPECT_THAT(taker, HasSubstr("kImporting: slots 5-7 are importing from " + net.id(0)));
+  EXPECT_THAT(taker, HasSubstr("kAssignedByOperator: slots 5-7 now belong to this node, previously to " +
+                               net.id(0)));
 
   std::size_t lines = 0;
   for (const auto& event : net.seen<LogEvent>(0))

@@ -10,7 +10,7 @@ TEST_F(OpenSlots, TheHeirOfTheSourceGoesOnSendingToTheTarget) {
   open();
   ASSERT_TRUE(net_.kill_and_wait(1, 4));
   EXPECT_EQ(leaves_for(4), net_.id(0));
-  EXPECT_TRUE(net_.logged(4, "slot 8000 is still leaving for"));
+  EXPECT_TRUE(net_.logged(4, "slot 8000 is still migrating to"));
   net_.run_for(1s);
   EXPECT_EQ(arrives_from(0), net_.id(4)) << "the target follows the heir";
   EXPECT_EQ(owner(0), net_.id(4)) << "or its map would have a hole";

@@ -110,7 +110,7 @@ TEST_F(OpenSlots, TheSourceTellsTheHeirWhatItHasLostToItsPredecessor) {
   net_.host(0).is_mute = net_.host(0).is_frozen = false;
   ASSERT_TRUE(net_.run_finely(2s, [&] { return net_.node(0).topology().self().is_replica(); }));
   net_.run_for(1s);
-  EXPECT_TRUE(net_.logged(1, "slot 8000 now belongs to nobody, before to " + net_.id(0)));
+  EXPECT_TRUE(net_.logged(1, "slot 8000 now belongs to nobody, previously to " + net_.id(0)));
   EXPECT_EQ(owner(1), net_.id(3));
   net_.host(0).mute_to.reset();
   expect_slot_with_heir();
