@@ -19,12 +19,13 @@ def skein_binary():
     return os.environ.get("SKEIN_SERVER") or str(BUILD / "bin" / "skein-server")
 
 
-def start(kind, cluster=False, binary=None):
+def start(kind, cluster=False, binary=None, **directives):
     """A server with its default settings but without persistence, pinned to its core.
 
     `kind` is "skein", or anything for `binary` or redis-server. With `cluster` it is a cluster of one node that owns every slot.
+    `directives` override the default settings.
     """
-    options = {"appendonly": "no"}
+    options = {"appendonly": "no", **directives}
     if cluster:
         options["cluster-enabled"] = "yes"
     binary = skein_binary() if kind == "skein" else binary or reference_binary()

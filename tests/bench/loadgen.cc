@@ -10,6 +10,7 @@
 #include <getopt.h>
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <random>
@@ -45,6 +46,7 @@ struct Options {
   std::uint64_t expire_seconds = 0;
   std::uint64_t seed = 1;
   std::size_t value_size = kShortValue;
+  bool measures_latency = false;
   Mode mode = Mode::kGet;
   std::vector<std::string> words;  // kWords: the call, with kAnyNumber for a random one
   std::string beginning;           // calls that each connection begins with
@@ -166,7 +168,15 @@ struct Tally {
   std::uint64_t misses = 0;
   std::uint64_t errors = 0;
   std::string first_error;
+  std::vector<std::chrono::nanoseconds> round_trips;  // One per batch, if latency is measured.
 };
+
+// Returns the 99th percentile, or zero if `times` is empty.
+std::chrono::nanoseconds p99(std::vector<std::chrono::nanoseconds> times) {
+  if (times.empty()) return std::chrono::nanoseconds::zero();
+  std::sort(times.begin(), times.end());
+  return times[times.size() * 99 / 100];
+}
 
 // Length of the element at the front of `bytes`, of which the end may still be to come; 0 when that cannot be
 // told yet. Of a collection it is the first line, and its elements are added to `elements`.
@@ -197,6 +207,7 @@ struct Connection {
   int fd = -1;
   std::optional<TlsClient> tls;
   unsigned awaited = 0;
+  SteadyClock::time_point batch_sent;
   bool waits_for_room = false;
   std::string own_requests;
   std::string_view unsent;
@@ -238,7 +249,7 @@ class Load {
         if (events[i].events & ~std::uint32_t{EPOLLOUT}) receive(connection);
       }
     }
-    return tally_;
+    return std::move(tally_);
   }
 
  private:
@@ -269,6 +280,7 @@ class Load {
     connection.awaited = count;
     connection.unsent = requests_.take(count, connection.own_requests);
     ++busy_;
+    if (options_.measures_latency) connection.batch_sent = SteadyClock::now();
     flush(connection);
   }
 
@@ -318,6 +330,7 @@ class Load {
     connection.partial_reply.assign(left);
     if (was_busy && connection.awaited == 0) {
       --busy_;
+      if (options_.measures_latency) tally_.round_trips.push_back(SteadyClock::now() - connection.batch_sent);
       send_batch(connection);
     }
     if (connection.tls && connection.tls->has_hidden_bytes()) receive(connection);
@@ -340,6 +353,7 @@ class Load {
       "              [-n operations | -t seconds] [-w warm-up operations | -W seconds] [-m get|set|mixed|prefill]\n"
       "              [-r keys] [-d value size] [-f first key] [-e expire seconds] [-s seed] [-i server pid]\n"
       "              [-b a call that each connection begins with]... | [-T a file with certificate and key, for TLS]\n"
+      "              [-l, to measure the p99 round-trip time of a pipeline]\n"
       "              [a call, with __rand_int__ for one of the keys' numbers]\n");
   std::exit(2);
 }
@@ -355,13 +369,14 @@ Mode parse_mode(std::string_view name) {
 Options parse_options(int argc, char** argv) {
   Options options;
   int letter = 0;
-  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:T:")) != -1) {
+  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:T:l")) != -1) {
     const auto number = [] { return std::strtoull(optarg, nullptr, 10); };
     switch (letter) {
       case 'h': options.host = optarg; break;
       case 'p': options.port = static_cast<std::uint16_t>(number()); break;
       case 'a': options.password = optarg; break;
       case 'T': options.identity = optarg; break;
+      case 'l': options.measures_latency = true; break;
       case 'c': options.connections = static_cast<unsigned>(number()); break;
       case 'P': options.pipeline = static_cast<unsigned>(number()); break;
       case 'n': options.operations = number(); break;
@@ -398,8 +413,9 @@ int run(const Options& options) {
   const Tally tally = load.run(options.operations, options.seconds);
   const std::chrono::duration<double> took = SteadyClock::now() - start;
   const std::uint64_t cpu = settled_cpu_time(options.pids) - cpu_before;
-  fmt::print("{{\"ops\": {}, \"seconds\": {:.6f}, \"cpu_ns\": {}, \"misses\": {}, \"errors\": {}}}\n",
-             tally.replies, took.count(), cpu, tally.misses, tally.errors);
+  fmt::print(
+      "{{\"ops\": {}, \"seconds\": {:.6f}, \"cpu_ns\": {}, \"misses\": {}, \"errors\": {}, \"p99_ns\": {}}}\n",
+      tally.replies, took.count(), cpu, tally.misses, tally.errors, p99(tally.round_trips).count());
   if (tally.errors) fmt::print(stderr, "first error: {}\n", tally.first_error);
   return tally.errors ? 1 : 0;
 }
