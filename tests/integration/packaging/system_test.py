@@ -62,7 +62,7 @@ class UnderSystemd(unittest.TestCase):
         self.follow("Install the packages")
         self.assertEqual("inactive", self.state_of("skein-server", "ActiveState"))
         self.assertEqual("2770", self.sh("stat -c %a /etc/skein"))  # whatever this kernel makes of a sticky bit
-        self.assertIn("PONG", self.follow("One server"))
+        self.assertIn("PONG", self.follow("Run one server"))
         self.assertEqual("Ready: a primary", self.state_of("skein-server"))
         self.assertIn("ready:1", self.sh("redis-cli info server").split())
         self.assertLess(float(self.sh("systemd-analyze security skein-server | tail -n 1 | grep -o '[0-9][.][0-9]'")), 2.0)
@@ -107,7 +107,7 @@ class UnderSystemd(unittest.TestCase):
     def test_six_nodes_form_a_cluster_and_are_upgraded_under_a_writer(self):
         self.follow("Install the packages")
         begun = time.monotonic()
-        self.assertIn("[OK] All 16384 slots covered.", self.follow("Several on a host"))
+        self.assertIn("[OK] All 16384 slots covered.", self.follow("Run several servers on one host"))
         print(f"The cluster was healthy after {time.monotonic() - begun:.1f} s", file=sys.stderr)
         wait_until(lambda: sorted(self.state_of(f"skein-server@{port}") for port in PORTS) == ["Ready: a primary"] * 3 + ["Ready: a replica, in sync"] * 3)
         before = {self.state_of(f"skein-server@{port}", "MainPID") for port in PORTS}
@@ -138,9 +138,9 @@ class UnderSystemd(unittest.TestCase):
         self.assertIn("Failed listening on port", self.sh("""systemctl start skein-server || true
             until systemctl is-failed --quiet skein-server; do sleep 0.2; done; systemctl status --lines 0 skein-server""", check=False))
 
-        self.follow("Under the unit of redis-server")
+        self.follow("Use the existing Redis systemd unit")
         self.assertIn("skein_version", self.sh("redis-cli info server; redis-cli append whose ,skein; redis-cli save"))
-        self.follow("Back to redis-server")
+        self.follow("Roll back to Redis")
         self.assertNotIn("skein_version", self.sh("redis-cli info server"))
         self.assertEqual("redis,skein", self.sh("redis-cli get whose"))
 
@@ -160,7 +160,7 @@ class FromSource(unittest.TestCase):
         self.addCleanup(root.remove)
         root.run("test ! -w /proc/sys/vm/max_map_count")
         root.take_sources()
-        root.run(script_of("install", "Make the packages") + script_of("install", "Install the packages") +
+        root.run(script_of("install", "Build the packages") + script_of("install", "Install the packages") +
                  script_of("install", "Without packages"), folder="/skein")
         self.assertIn("Skein server", root.run("/usr/bin/skein-server --version"))
         self.assertEqual([], missing_hardening(root.path / "usr/bin/skein-server"))
