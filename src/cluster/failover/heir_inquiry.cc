@@ -8,8 +8,8 @@ namespace skein {
 
 namespace {
 
-// A question or its answer may be lost with a link, and what refuted the inquiry is soon settled: the claim
-// of an heir is on its way, or an election is over.
+// The delay before a question or a failed check is retried. Packets can be lost when a link closes, and the
+// cause of a failed check clears quickly: the new primary's claim arrives, or the election ends.
 constexpr milliseconds kAskAgain{300};
 
 std::vector<NodeIndex> other_voters(const Topology& topology) {
@@ -34,7 +34,7 @@ std::uint64_t sum_of_electorate(const Topology& topology, NodeIndex primary) {
   topology.for_each_node([&](NodeIndex, const Node& node) {
     if (node.is_voter()) voters += crc64(0, node.id.view());
   });
-  // A replica that votes by now must not leave the sum as it was.
+  // Voters are weighted so that the checksum changes when a replica becomes a voter.
   return sum_of_replicas(topology, primary) + 3 * voters;
 }
 
@@ -46,7 +46,7 @@ bool knows_heir_of(NodeIndex asker, std::string_view slots, Epoch config_epoch, 
   SlotBitmap::from_wire(slots).for_each([&](Slot slot) {
     const NodeIndex owner = topology.owner(slot);
     if (owner.is_none() || owner == asker) return;
-    // Elected in an epoch that the asker had given itself, an heir has the very same.
+    // Equal epochs count too: a replica can be elected in an epoch that the asker took without a vote.
     is_disputed = is_disputed || topology.node(owner).config_epoch >= config_epoch;
   });
   return is_disputed;

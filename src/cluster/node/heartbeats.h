@@ -1,4 +1,4 @@
-// The packets that leave in this node's name, and what their headers say.
+// Builds and sends this node's cluster bus packets.
 #pragma once
 
 #include "member_part.h"
@@ -12,12 +12,12 @@ class OpenVotes;
 class OwnAddress;
 class TakeoverState;
 
-// Questions and answers that go with one heartbeat.
+// Optional questions and answers to attach to one heartbeat.
 struct Talk {
-  std::optional<HeirQuestion> question{};  // a primary's, whether it was replaced
+  std::optional<HeirQuestion> question{};  // A primary asks with this whether it has been replaced.
   std::optional<HeirAnswer> answer{};
-  std::optional<HeldData> held{};  // by which a replica answers where its primary's data end
-  std::string forming{};           // the answer to a node that asks its seeds
+  std::optional<HeldData> held{};  // A replica's answer to a restarted primary that asked about its data.
+  std::string forming{};  // The answer to a node that is querying its seeds to create or join a cluster.
   bool answers_ping = false;
 };
 
@@ -35,7 +35,7 @@ class Heartbeats final : public Part {
 
   void ping(NodeIndex index, Now now);
   void send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Talk& talk = {});
-  // A heartbeat with just these entries in it.
+  // Sends a heartbeat with exactly the given gossip and forgotten-node entries.
   void send_heartbeat(MessageType type, LinkId link, NodeIndex to, std::span<const GossipEntry> gossip,
                       std::span<const ForgottenNode> forgotten, Now now, const Talk& talk = {});
   void tell_about(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now);
@@ -43,19 +43,22 @@ class Heartbeats final : public Part {
   void send_update(NodeIndex to, NodeIndex about, MonoTime now);
   void broadcast_fail(NodeIndex failed, MonoTime now);
   void broadcast_pong(Now now);
-  void show_open_slots(Now now);  // to the replicas of this node
+  void show_open_slots(Now now);  // Sends this node's migrating and importing slots to its replicas.
   [[nodiscard]] PacketHeader own_header(MessageType type);
   void send(LinkId link, MessageType type, PacketBytes bytes, MonoTime deadline);
-  void send_at_once(LinkId link, MessageType type, PacketBytes bytes);  // the packet shows saved state alone
+  // Sends without waiting for a pending save of nodes.conf. The packet must contain only state that is
+  // already saved.
+  void send_at_once(LinkId link, MessageType type, PacketBytes bytes);
 
-  // Headers say whether a client of this node listens to what happens to keys.
+  // Sets the header flag that says whether a client of this node subscribes to keyspace notifications.
   void set_hears_key_events(bool on) { hears_key_events_ = on; }
   [[nodiscard]] bool hears_key_events() const { return hears_key_events_; }
 
  private:
   [[nodiscard]] NodeId shard_id_for(NodeIndex to) const;
   void ask_as_nobody(MessageType type, LinkId link, NodeIndex to, Now now);
-  void note_ping(NodeIndex to, LinkId link, MonoTime now);  // for the lease: a PING or MEET leaves
+  // Records an outgoing PING or MEET for the write lease.
+  void note_ping(NodeIndex to, LinkId link, MonoTime now);
   [[nodiscard]] std::optional<Placement> placement_for(NodeIndex to) const;
   [[nodiscard]] GossipEntry gossip_about(NodeIndex index, Now now) const;
   [[nodiscard]] bool may_speak_by(LinkId link) const;
@@ -65,7 +68,7 @@ class Heartbeats final : public Part {
   const Uses uses_;
   bool hears_key_events_ = false;
   std::uint32_t gossip_round_ = 0;
-  // The bitmap in own headers, and what it was made from.
+  // The cached slot bitmap for packet headers, and the slot map revision and node that it was built from.
   SlotBitmap header_slots_;
   std::uint64_t header_slots_revision_ = 0;
   NodeIndex header_slots_of_ = kNoNode;

@@ -8,13 +8,14 @@ namespace skein::member {
 
 namespace {
 
-// One call may change a million keys, and the owner sends nothing before it is over.
+// Messages beyond this many unsent bytes are dropped. One command can raise notifications for a million keys,
+// and the server sends nothing until it finishes.
 constexpr std::size_t kMostInATurn = std::size_t{256} * 1024 * 1024;
-// The bytes that may wait for a member without a link, and for how long: a link is made in a moment, or after
-// the second in which a lost first packet is sent again.
+// The size and age limits of the queue for a node without a link. Connecting is normally immediate, or takes
+// about a second if the SYN has to be retransmitted.
 constexpr std::size_t kMostWaiting = std::size_t{1024} * 1024;
 constexpr milliseconds kLongestWait{2000};
-// By then a member knows this node, or never opens a link of its own.
+// This long after connecting to a peer, assume that it knows this node even if it has not connected back.
 constexpr milliseconds kKnownAfter{1000};
 
 }  // namespace
@@ -27,7 +28,7 @@ bool Messages::is_for(NodeIndex index, Audience audience) const {
   return node.is_replica() ? node.primary == primary : index == primary;
 }
 
-// A message waits for no save: it shows no epoch that is not on disk.
+// Pub/Sub packets do not wait for nodes.conf to be saved, so their headers carry the last saved epochs.
 PacketHeader Messages::header(MessageType type) {
   PacketHeader header = uses_.heartbeats.own_header(type);
   if (!outbox_.has_barrier()) {
@@ -44,7 +45,7 @@ bool Messages::can_hear(NodeIndex index) const {
   return link.out_is_up && link.is_known_there && !health_.at(index).hearsay;
 }
 
-// A suspected member has been silent for long.
+// Returns whether to queue messages for the node. A PFAIL or FAIL node is unlikely to reconnect in time.
 bool Messages::may_hear_soon(NodeIndex index) const {
   const Node& node = topology_.node(index);
   return !node.is_suspected() && !node.has_failed() && node.address.is_known() &&
@@ -77,7 +78,7 @@ void Messages::publish(const PublishBody& message, Audience audience) {
   PacketBytes bytes;
   each_other([&](NodeIndex index) {
     if (topology_.node(index).in_handshake() || !is_for(index, audience)) return;
-    // Behind the messages that wait, so that they keep their order.
+    // If messages are already queued for the node, queue this one too to preserve their order.
     const bool leaves = can_hear(index) && (queues_.empty() || queue_for(index) == nullptr);
     if (!leaves && !may_hear_soon(index)) return;
     if (bytes == nullptr) {
@@ -89,7 +90,8 @@ void Messages::publish(const PublishBody& message, Audience audience) {
   });
 }
 
-// A member with a link to this node has its answer a moment later, by another way than messages take.
+// Records which peers will accept this node's messages. A peer does so once it has received a PONG on the
+// link that it opened. Messages use the other link, so allow one tick for that PONG to arrive first.
 void Messages::note_who_knows_us(MonoTime now) {
   each_other([&](NodeIndex index) {
     auto& link = links(index);

@@ -1,8 +1,7 @@
-// Messages that clients publish, between members: a message leaves once for each of those whose clients may
-// listen.
+// Forwards Pub/Sub messages over the cluster bus, once to each node that may have subscribers.
 //
-// A message waits for a link where there is none yet, or none at the moment: behind a break of the network,
-// and in a cluster that has just been made, where a member is known before both ends believe each other.
+// Messages are queued briefly for a node that has no usable link. That happens after a network interruption,
+// and in a new cluster before both nodes have completed their handshakes.
 #pragma once
 
 #include <deque>
@@ -25,17 +24,18 @@ class Messages final : public Part {
   void publish(const PublishBody& message, Audience audience);
   void on_message(const Arrival& arrival, const PublishBody& message);
 
-  // Another member listens to what happens to keys.
+  // Returns whether another node has subscribers to keyspace notifications.
   [[nodiscard]] bool has_key_event_listeners() const { return has_key_event_listeners_; }
   [[nodiscard]] bool primary_tells_key_events() const;
   void on_heartbeat(const Arrival& arrival);
-  // Tells of a change, forgets listeners that have gone, and sends what could not leave before.
+  // Sends queued messages, announces whether this node has subscribers to keyspace notifications if that has
+  // changed, and rechecks whether other nodes have any.
   void on_tick(Now now);
 
-  // The messages of one turn have left.
+  // Called when the server has collected the pending packets. Resets the count of unsent bytes.
   void on_taken() { unsent_ = 0; }
   [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
-  void forget(NodeIndex index);  // the node is about to be removed
+  void forget(NodeIndex index);  // Drops the queue of a node that is about to be removed.
 
  private:
   struct Waiting {
@@ -58,12 +58,12 @@ class Messages final : public Part {
   [[nodiscard]] PacketHeader header(MessageType type);
 
   const Uses uses_;
-  bool told_ = false;  // the others were told that this node hears key events
+  bool told_ = false;  // Whether this node last announced that it has subscribers to keyspace notifications.
   bool has_key_event_listeners_ = false;
-  std::size_t unsent_ = 0;  // bytes, since the owner last took effects
+  std::size_t unsent_ = 0;  // The bytes published since the server last collected the pending packets.
   std::uint64_t dropped_ = 0;
   std::vector<Queue> queues_;
-  // The epochs as they were last saved.
+  // The epochs as last saved in nodes.conf.
   Epoch current_epoch_;
   Epoch config_epoch_;
 };

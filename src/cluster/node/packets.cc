@@ -45,14 +45,15 @@ namespace skein::member {
 
 namespace {
 
-// An epoch this far ahead of the own one is no election missed but a damaged number: it
-// would spread over the whole cluster and never be got rid of.
+// A packet whose epoch is this far ahead of the current epoch is dropped as corrupt. If accepted, the epoch
+// would spread through the cluster and could never be lowered.
 constexpr std::uint64_t kMaxEpochLead = std::uint64_t{1} << 32;
-// An epoch grows by one with each election. Beyond this a member was away for long, or somebody gave a number
-// by hand: that happens once, and not again at once, or a flood of forged packets would use the numbers up.
+// Epoch jumps larger than this are rate-limited, so that forged packets cannot exhaust the epoch range. An
+// election adds only one, so real jumps are rare: a node was down for long, or an operator set the epoch.
 constexpr std::uint64_t kGreatLeap = std::uint64_t{1} << 16;
 constexpr seconds kBetweenLeaps{1};
-// A packet without the mark is a damaged one where marked ones came by the same link, unless it goes on so.
+// If a link has carried packets with Skein's checksum, a packet without it is dropped as corrupt, until this
+// many arrive in a row.
 constexpr std::uint8_t kUnmarkedUntilBelieved = 3;
 
 // A PONG may be a broadcast, which carries no placement. A PING without one is from a program that does not
@@ -77,13 +78,14 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   }
   const NodeIndex link_node = uses_.bus_links.node_of_out_link(origin.link);
   Arrival arrival{origin, *packet, topology_.find(packet->sender), link_node, false, now};
-  // The link is a search's or a seed's, or was closed meanwhile and says nothing any more.
+  // An outbound link without a node belongs to a hostname search or a seed query, or has already been closed.
   if (!origin.link.is_inbound() && link_node.is_none()) {
     uses_.name_search.on_packet(arrival);
     if (uses_.seeds.on_packet(arrival)) uses_.forming.advance(now);
     return;
   }
-  // An answer in a name nobody knows may be the damaged one of whom the link was opened to.
+  // An unknown sender ID may be corrupt, so validate the packet as one from the node that the link was opened
+  // to.
   const std::string_view fault =
       find_fault(*packet, origin.link, arrival.sender.is_none() ? link_node : arrival.sender, now.mono);
   if (!fault.empty()) {
@@ -92,7 +94,7 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   }
   outbox_.count_received(packet->type);
   const bool known = !arrival.sender.is_none() && arrival.sender != kSelf;
-  // The sender is where others say that it is.
+  // A reply on the outbound link verifies a node that was known only from gossip.
   if (known && link_node == arrival.sender) uses_.hearsay.end_hearsay(arrival.sender);
   arrival.sender_is_settled =
       known && !topology_.node(arrival.sender).in_handshake() && !health(arrival.sender).hearsay;
@@ -120,7 +122,7 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   uses_.caution.watch_caution(now);
 }
 
-// The reason why a packet that is well formed is not believed; empty when it is.
+// Returns why a well-formed packet must be dropped, or an empty string if it is acceptable.
 std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeIndex sender, MonoTime now) {
   std::uint64_t greatest = std::max(packet.current_epoch.value, packet.config_epoch.value);
   if (const auto* update = std::get_if<UpdateBody>(&packet.body))
@@ -135,7 +137,8 @@ std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeInde
     heard.marks_packets = true;
     heard.unmarked_in_a_row = 0;
   } else if (heard.marks_packets) {
-    // By a new link the sender may be redis-server, started in the member's folder.
+    // On a new link a missing checksum is accepted at once, because the node may have been restarted as
+    // Redis.
     if (link == marked_link && ++heard.unmarked_in_a_row < kUnmarkedUntilBelieved)
       return "it has no checksum, unlike those before";
     heard.marks_packets = false;
@@ -148,8 +151,8 @@ std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeInde
   return {};
 }
 
-// Checks that redis lacks must not be silent: two programs that do not understand each other would look like
-// a broken network.
+// Counts and logs a dropped packet. Skein validates more than Redis does, and without a log line an
+// incompatibility would look like a network failure.
 void Packets::note_drop(const PacketOrigin& origin, const NodeId& named, std::string_view reason, Now now) {
   ++refused_packets_;
   log(EventLevel::kDebug, fmt::format("Packet from {} dropped: {}", origin.remote_ip, reason));
@@ -189,10 +192,10 @@ void Packets::learn_epochs(const Arrival& arrival) {
   health(arrival.sender).current_epoch = packet.current_epoch;
 }
 
-// A replica asks to be elected, a primary to be confirmed.
+// A vote request comes from a replica that wants to be elected, or a primary that wants its role confirmed.
 void Packets::on_vote_request(const Arrival& arrival) {
   uses_.takeover.on_asked(arrival.sender);
-  // A vote that cannot be sent would be spent for nothing.
+  // Do not use up this epoch's vote if it cannot be sent to the candidate.
   if (!is_reachable_candidate(shared_, arrival.sender) || uses_.caution_state.is_silent()) return;
   const bool is_primary = arrival.packet.replica_of.is_none() && topology_.node(arrival.sender).is_primary();
   is_primary ? uses_.confirmations.on_confirmation_request(arrival) : uses_.votes.on_vote_request(arrival);
@@ -250,12 +253,13 @@ void Packets::on_heartbeat(Arrival& arrival) {
   uses_.forgetting.on_forgotten(arrival);
 }
 
-// True when the packet is from the node that this node's own link was opened to; false ends its handling.
+// Checks that a packet on an outbound link comes from the expected node. If this returns false, the caller
+// stops processing the packet.
 bool Packets::on_answer_by_own_link(Arrival& arrival) {
   const Node& node = topology_.node(arrival.link_node);
   if (node.in_handshake()) return uses_.newcomers.finish_handshake(arrival);
   if (node.id == arrival.packet.sender) return true;
-  // Another node is where the node of hearsay was said to be.
+  // If the node is known only from gossip and a different node answers at its address, remove it.
   if (health(arrival.link_node).hearsay) {
     uses_.removal.remove_node(arrival.link_node);
     return false;
@@ -283,11 +287,13 @@ void Packets::on_gossip(const Arrival& arrival) {
     }
     const NodeIndex index = topology_.find(entry.id);
     if (index.is_none()) {
-      // Looking for room for each of thousands takes long.
+      // Once there is no capacity for new nodes, skip the remaining unknown ones: trying thousands would be
+      // slow.
       if (has_room) has_room = uses_.newcomers.on_gossip_about_unknown(arrival, entry);
     } else {
       uses_.watch.on_gossip(arrival, entry, index);
-      // A node that looks dead from here, or as if it were nowhere, and alive from there has moved.
+      // If the sender can reach a node that is failing or has no address here, adopt the address that it
+      // reports.
       uses_.addresses.learn_address_from(entry, index, arrival.now.mono);
     }
   }

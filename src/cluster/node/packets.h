@@ -1,4 +1,4 @@
-// A packet that arrives: whether it is believed, and which parts learn from it, in which order.
+// Validates each incoming cluster bus packet and passes it to its handlers in the required order.
 #pragma once
 
 #include <skein/base/log_pace.h>

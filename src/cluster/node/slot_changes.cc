@@ -12,7 +12,7 @@ namespace skein {
 
 namespace {
 
-// Beyond it the whole file is as short.
+// With more changed slots than this, the list is no shorter than the whole nodes.conf.
 constexpr std::size_t kMostChanges = 128;
 
 bool is_written(const UnsavedState& state, std::size_t index) {

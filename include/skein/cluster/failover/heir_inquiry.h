@@ -1,21 +1,20 @@
-// Whether a replica may have been elected in this primary's place unheard: by asking, where time
-// alone would end the doubt.
+// The role check lets a primary that may have been replaced find out by asking the other nodes, instead of
+// waiting for a timeout. It does no I/O: the caller sends the questions and delivers the answers.
 //
-//   resting --- in doubt ---> asking voters --- a majority knows of nobody ---> asking the replicas
-//                                  ^                                                |
-//                                  |  somebody knows better, or stands:             |  each follows this
-//                                  |  all over again after a moment                 |  node and stands not
-//                                  +------------------------------------------------+----> certain
+// The check has two phases. First, a majority of the voters must answer that they know of no successor. Then
+// every replica must answer that it still replicates from this node and is not running an election. Any other
+// answer restarts the check after a short delay.
 //
-// Voters come first. One that has been asked has heard this node, and gives nobody a vote for its place for a
-// node timeout (failover/voting.h). So a replica that wins after that has asked for votes before, and still
-// does when it is asked itself; one that has won says so. A replica this node never heard of had its votes
-// from voters that know it, and they know by the question's sum that this node does not. So it is with
-// voters: this node's majority must be one of theirs. That it hears of fewer than there were may be half of
-// the news, the other half being their heirs, which would vote and have not been asked.
+// The order matters. A voter that was asked has heard from this node, so it will not vote to replace it for
+// one node timeout (failover/voting.h). A replica that can still win must therefore have requested votes
+// earlier, and its answer shows that it is a candidate or has won.
 //
-// A silent member leaves the doubt as it is: one that is down, a redis-server, an older Skein.
-// Knows no sockets: the owner sends the questions and brings the answers.
+// The question carries a checksum of the replicas and voters that this node knows. If a replica unknown to
+// this node was elected, its voters compute a different checksum. The checksum also ensures that both sides
+// count a majority of the same voters. If the number of voters has dropped, the earlier number still sets the
+// quorum, because the missing ones may have successors that can vote and were not asked.
+//
+// A node that does not answer (it is down, or runs Redis or an older Skein) confirms nothing.
 #pragma once
 
 #include <cstddef>
@@ -30,39 +29,43 @@
 
 namespace skein {
 
-// The same for two members exactly when both know the same replicas of a primary, and the same voters.
+// Returns a checksum of the IDs of all voters and of the replicas of `primary`. Two nodes compare checksums
+// to see whether they agree on both sets.
 [[nodiscard]] std::uint64_t sum_of_electorate(const Topology& topology, NodeIndex primary);
 
-// At the member that is asked: whether `asker`, which claims `slots` in `config_epoch`, may have an heir.
+// Answers a role check: returns whether, in this node's view, the primary `asker` may have been replaced.
+// `slots` and `config_epoch` are what the asker claims.
 [[nodiscard]] bool knows_heir_of(NodeIndex asker, std::string_view slots, Epoch config_epoch,
                                  const HeirQuestion& question, const Topology& topology);
 
 class HeirInquiry {
  public:
-  // Its replicas, and how many vote: at the start, and as long as this node's place is certain. A replica
-  // that leaves while it is not may have been elected; one that joins is asked like the others.
+  // Records this node's replicas and the number of voters. Called at startup and while this node is sure that
+  // it is the primary. A recorded replica that then leaves blocks the check, because it may have been
+  // elected. A replica that joins later is asked like the others.
   void remember_electorate(const Topology& topology);
-  // An operator has had that replica forgotten: its answer is waited for no more.
+  // Stops waiting for the answer of a replica that was removed with CLUSTER FORGET.
   void give_up_on(const NodeId& replica) { std::erase(replicas_, replica); }
 
   void stop() { phase_ = Phase::kResting; }
   [[nodiscard]] bool is_under_way() const { return phase_ != Phase::kResting; }
 
-  // In doubt, after each input and with time. True when nobody was elected, nor can be for a node timeout
-  // after `begun_at`, of which at least half is left; it rests then.
+  // Advances the check. Called after each input and tick while this primary may have been replaced. Returns
+  // true and stops once it is certain that no replica was elected, and that none can be until one node
+  // timeout after `begun_at()`. At least half of that time is then left.
   [[nodiscard]] bool judge(const Topology& topology, MonoTime now, milliseconds node_timeout);
-  // When the first voter was asked.
+  // Returns when the current attempt began asking the voters.
   [[nodiscard]] MonoTime begun_at() const { return begun_; }
 
-  // Who is to be asked at this moment, if there is a link; `on_asked` when that was done.
+  // Returns the nodes that are due to be asked. The caller calls `on_asked` for each question that it sends.
   [[nodiscard]] std::vector<NodeIndex> whom_to_ask(const Topology& topology, MonoTime now) const;
   [[nodiscard]] HeirQuestion question(const Topology& topology) const {
     return {number_, sum_of_electorate(topology, kSelf)};
   }
   void on_asked(NodeIndex node, MonoTime now);
-  // `follows`: the one who answers is this node's replica, as the same packet says.
+  // Records an answer. `follows` is true if the same packet shows its sender as a replica of this node.
   void on_answer(NodeIndex node, const HeirAnswer& answer, bool follows);
-  // Its place in the table is free, for another node perhaps.
+  // Drops the state of a removed node, because its index may be reused.
   void forget(NodeIndex node);
 
  private:
@@ -80,7 +83,7 @@ class HeirInquiry {
   std::vector<NodeId> replicas_;
   std::size_t voters_ = 0;
   MonoTime begun_{};
-  bool is_refuted_ = false;  // somebody knows better, for the moment
+  bool is_refuted_ = false;  // An answer in this attempt showed that this primary may have been replaced.
   std::vector<Asked> asked_;
 };
 

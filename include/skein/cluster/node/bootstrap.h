@@ -1,4 +1,4 @@
-// CLUSTER BOOTSTRAP as a member is given it.
+// The request and result types of CLUSTER BOOTSTRAP.
 #pragma once
 
 #include <optional>
@@ -10,18 +10,18 @@
 
 namespace skein {
 
-// `seeds`, `shards` and `replicas` come from the settings where the order leaves them out.
+// The command's arguments. `seeds`, `shards` and `replicas` default to the configured values.
 struct BootstrapOrder {
-  bool commits = false;      // else the plan is only shown
-  bool by_majority = false;  // more than half of the seeds are enough
+  bool commits = false;      // If false, the plan is shown but not applied.
+  bool by_majority = false;  // If true, only a majority of the seeds has to answer.
   std::vector<ServerAddress> seeds{};
   std::optional<std::size_t> shards{};
   std::optional<std::size_t> replicas{};
   friend bool operator==(const BootstrapOrder&, const BootstrapOrder&) = default;
 };
 
-// A text for people, or the error reply. Nothing while the seeds are being asked: the same order has to be
-// given again, which it is answered with in 10 s at most.
+// The human-readable reply or an error. It is nullopt while the seeds are being queried; the caller then
+// repeats the same request, and gets a result within 10 s.
 using BootstrapOutcome = std::optional<Result<std::string>>;
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// The facts that a cluster member is told by its owner, beside packets and the time.
+// The inputs that the server gives to the cluster state machine, other than packets and the time.
 #pragma once
 
 #include <cstdint>
@@ -18,81 +18,80 @@ struct DataPlace;
 
 inline constexpr milliseconds kClusterTick{100};
 
-// The keys that the member holds, as far as it must know them.
+// The cluster state machine's read-only view of the keyspace.
 class SlotKeys {
  public:
   virtual ~SlotKeys() = default;
   [[nodiscard]] virtual std::uint64_t keys_in(Slot slot) const = 0;
   [[nodiscard]] virtual std::uint64_t total_keys() const = 0;
-  // The keys continue the data that ended at `place`.
+  // Returns whether this node's dataset contains later writes of the same replication stream as `place`.
   [[nodiscard]] virtual bool go_on_after(const DataPlace& /*place*/) const { return false; }
 };
 
-// Where a packet came from, as the socket tells.
+// The connection on which a packet arrived.
 struct PacketOrigin {
   LinkId link;
-  std::string_view remote_ip;  // the sender's, as text
-  std::string_view local_ip;   // this node's end of the connection
+  std::string_view remote_ip;  // The sender's IP address.
+  std::string_view local_ip;   // The IP address of this node's end of the connection.
 };
 
 // The result of a ResolveName effect.
 struct ResolvedName {
   std::string name;
-  std::vector<std::string> ips;  // in the resolver's order
-  std::string error{};           // set if there are none
+  std::vector<std::string> ips;  // The addresses, in the order that the resolver returned them.
+  std::string error{};           // Why the lookup failed, if `ips` is empty.
   friend bool operator==(const ResolvedName&, const ResolvedName&) = default;
 };
 
-// Facts that only the owner knows: how good this node's data is.
+// The status of this node's dataset and replication, as reported by the server.
 struct DataFacts {
-  // Told of a replica whose data has no place in a history, or is still being loaded: there is some, and
-  // clients cannot read it yet. No stream is that short.
+  // The offset that a replica reports if it has data without a known replication offset, or is still loading.
+  // It means that there is data but clients cannot read it yet. No real stream is one byte long.
   static constexpr ReplOffset kPlaceless{1};
-  ReplOffset offset;            // a primary's own, or what a replica has processed
-  bool primary_link_up = true;  // of a replica
-  // Of a replica: for how long nothing has come from its primary; max() when it has not had its data since it
-  // began to follow it, or since the link was made anew.
+  ReplOffset offset;  // The replication offset that a primary has written or a replica has processed.
+  bool primary_link_up = true;  // On a replica, whether the replication link is up.
+  // On a replica, the time since anything arrived from its primary. It is max() if the replica has not synced
+  // since it switched to that primary or the link was recreated.
   milliseconds primary_silence = milliseconds::max();
-  bool is_awaiting_copy = false;  // of a replica: a full sync was asked for, or is under way
-  std::string sync_trouble{};     // of a replica: why its full syncs are in vain; empty: they are not
-  // A data set is all there: none is being loaded, nor was one that could not be loaded to its end.
+  bool is_awaiting_copy = false;  // On a replica, whether a full sync is requested or in progress.
+  std::string sync_trouble{};     // On a replica, why full syncs are failing; empty if they are not.
+  // Whether the dataset is complete. False during loading and after a load that failed partway.
   bool is_whole = true;
-  // Of a primary: how many replicas follow its stream, and were heard lately. Nothing: the owner does not
-  // tell.
+  // On a primary, the number of online replicas that have responded recently; nullopt if not reported.
   std::optional<std::size_t> replicas_in_sync = std::nullopt;
-  std::size_t replicas_copying = 0;  // of a primary: whose full sync is under way
-  bool disk_fails = false;           // so that writes are refused, or would be as a primary
-  bool lacks_writes = false;         // of a replica: it has skipped writes of its primary that failed here
+  std::size_t replicas_copying = 0;  // On a primary, the number of replicas in a full sync.
+  bool disk_fails = false;    // A disk error makes this node refuse writes, or would if it were a primary.
+  bool lacks_writes = false;  // This replica has skipped replicated writes that failed when it applied them.
   // The offset after the last write: the rest of the stream is pings and messages. Unset means `offset`.
   std::optional<ReplOffset> last_write = std::nullopt;
   bool has_functions = false;
 };
 
-// How far a replica has acknowledged this primary's stream: newer than what its packets say. 0: it is
-// connected and has not got this primary's data set.
+// The offset that a replica has acknowledged on the replication link, which is more recent than the one in
+// its heartbeats. It is 0 if the replica is connected but has not synced from this primary.
 struct AcknowledgedOffset {
   std::string ip;
-  std::uint16_t port = 0;  // of clients
+  std::uint16_t port = 0;  // The replica's client port.
   ReplOffset offset;
 };
 
-// A step of a move of slots in one piece, as a primary of Redis 8 or Valkey 9 tells it to its replicas.
+// A step of an atomic slot migration, as a Redis 8 or Valkey 9 primary propagates it to its replicas.
 struct WholeMove {
   enum class Step : std::uint8_t {
-    kCopying,  // the keys are in two shards, and those of the slots' owner count
-    kArrived,  // the primary has all keys, and takes the slots
-    kOver,     // no keys are in two shards any more
+    kCopying,  // The keys exist in both shards, and the slot owner's copy is authoritative.
+    kArrived,  // The primary has received all keys and is taking over the slots.
+    kOver,     // The migration has ended, and the keys exist in only one shard.
   };
   Step step;
-  std::string_view name;  // where a later step has no slots, it is known by this
+  std::string_view name;  // Identifies the migration in later steps that do not list the slots.
   SlotBitmap slots;
 };
 
-// On which other members what is published here may be listened to.
+// Selects the nodes to which a published message is forwarded.
 enum class Audience : std::uint8_t {
   kEverybody,
-  kShard,             // the node's own: its primary and that one's replicas
-  kKeyEventListeners  // those that say so
+  kShard,             // The primary and replicas of this node's shard.
+  kKeyEventListeners  // The nodes that advertise subscribers to keyspace notifications.
 };
 
 }  // namespace skein

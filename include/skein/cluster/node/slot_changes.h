@@ -1,6 +1,7 @@
-// The changes to a few slots since nodes.conf was saved, as text: a note of them takes microseconds, where
-// the whole file takes hundreds. A line for each slot: "<slot> <owner> <leaves for> <arrives from>", with "-"
-// for nobody.
+// A text format for the slot changes made since nodes.conf was saved. Recording a few changes takes
+// microseconds, whereas the whole file takes hundreds of microseconds.
+//
+// Each slot has one line, "<slot> <owner> <migrating to> <importing from>", with "-" for no node.
 #pragma once
 
 #include <optional>
@@ -16,12 +17,12 @@ namespace skein {
 
 struct UnsavedState;
 
-// The text that makes `state` of any of `saved`. Nothing where more has changed than some slots: members,
-// roles, epochs.
+// Returns the changes that turn any of the `saved` states into `state`. Returns nullopt if nodes, roles,
+// epochs or too many slots have changed.
 [[nodiscard]] std::optional<std::string> encode_slot_changes(const UnsavedState& state,
                                                              std::span<const UnsavedState* const> saved);
 
-// The text of nodes.conf with the changes in it.
+// Returns the contents of nodes.conf with `changes` applied.
 [[nodiscard]] Result<std::string> apply_slot_changes(std::string_view nodes_conf, std::string_view changes);
 
 }  // namespace skein

@@ -1,5 +1,3 @@
-// A primary that may have been replaced unheard asks the others, and is answered.
-
 #include "failure/inquiries.h"
 #include "failure/elections.h"
 #include "failure/lost_data/caution_state.h"
@@ -8,7 +6,7 @@
 
 namespace skein::member {
 
-// Only members that mark their packets know the question.
+// Only Skein nodes, which are recognized by their marked packets, understand a role check.
 bool Inquiries::inquire(Now now) {
   if (!settings_.mark_packets || uses_.caution_state.is_silent() || uses_.takeover.is_yielding()) {
     stop();
@@ -29,7 +27,8 @@ bool Inquiries::inquire(Now now) {
   return false;
 }
 
-// Too few voters may be left to confirm a primary that is voted out: its other replicas have to do.
+// If votes were granted to replace this primary, too few voters may be left to confirm it. Answers from the
+// remaining replicas must then be enough, so the check stops waiting for the forgotten one.
 void Inquiries::forget(NodeIndex index) {
   if (lease_.is_voted_out(kSelf)) inquiry_.give_up_on(topology_.node(index).id);
   inquiry_.forget(index);

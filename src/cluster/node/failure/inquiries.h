@@ -1,4 +1,4 @@
-// A primary that may have been replaced unheard asks the others, and is answered.
+// Sends and answers role checks, in which a primary asks the other nodes whether a failover has replaced it.
 #pragma once
 
 #include <optional>
@@ -24,15 +24,17 @@ class Inquiries final : public Part {
   };
   Inquiries(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // While nothing is in doubt, with each tick; and at the start.
+  // Records the current replicas and voters. Called at startup, and each tick while the write lease is valid.
   void remember_electorate() { inquiry_.remember_electorate(topology_); }
-  // After each input while this primary waits for news of an heir. True when there is none, nor can be.
+  // Sends the questions that are due. Called after each input while this primary may have been replaced.
+  // Returns true once the answers show that no replica has been elected or is about to be.
   [[nodiscard]] bool inquire(Now now);
   void stop() { inquiry_.stop(); }
-  void forget(NodeIndex index);  // before it leaves the table
+  void forget(NodeIndex index);  // Called before the node is removed from the topology.
 
-  [[nodiscard]] std::optional<HeirAnswer> answer_to(const Arrival& arrival) const;  // a PING's question
-  void on_answer(const Arrival& arrival);                                           // a PONG by our link
+  // Returns the answer to the role check in a PING, if the PING has one.
+  [[nodiscard]] std::optional<HeirAnswer> answer_to(const Arrival& arrival) const;
+  void on_answer(const Arrival& arrival);  // Handles a PONG that answers one of this node's pings.
 
  private:
   const Uses uses_;

@@ -33,14 +33,14 @@ void OpenVotes::close_if(IsOver&& is_over) {
   save_lazily();
 }
 
-// The winner's claim has taken the primary's slots, and its vote with them.
+// An election is decided once the old primary is no longer a voter, because the winner has taken its slots.
 void OpenVotes::close_decided() {
   close_if([&](const Given& given) {
     return !self().is_voter() || !topology_.node(given.vote.primary).is_voter();
   });
 }
 
-// FORGET is an operator's word that the candidate serves nowhere.
+// CLUSTER FORGET closes a vote, because with it the operator asserts that the node is not serving clients.
 void OpenVotes::forget(NodeIndex node) {
   close_if([&](const Given& given) { return given.vote.primary == node || given.vote.candidate == node; });
 }
@@ -59,7 +59,7 @@ std::vector<NodeIndex> OpenVotes::primaries() const {
   return each_once(std::move(named));
 }
 
-// Only members that mark their packets know the extension.
+// Returns the open votes to report in a PONG to `to`. Only Skein nodes understand this extension.
 Doubts OpenVotes::doubts_for(NodeIndex to, MonoTime now) const {
   if (!settings_.mark_packets || to.is_none() || !health_.at(to).marks_packets) return {};
   Doubts doubts{.is_unsure = lease_.is_unsure(now)};
@@ -75,7 +75,8 @@ void OpenVotes::on_answer(const Arrival& pong) {
   }
   lease_.on_doubts(pong.responder(), doubts.is_unsure, each_once(std::move(named)));
   if (doubts.is_unsure) return;
-  // The primary is sure of its place after the vote, or is a program that never says otherwise.
+  // Close the votes to replace the responder if it has answered a later ping. It is either sure that it is
+  // still the primary, or runs a server that cannot report otherwise.
   close_if([&](const Given& given) {
     return given.vote.primary == pong.responder() && lease_.answered(pong.responder()) > given.at;
   });

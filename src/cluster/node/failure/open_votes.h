@@ -1,6 +1,6 @@
-// The votes that this node has given without hearing who won, and what pongs say of such votes.
-//
-// The lease decides what follows from them for a majority: failover/lease.h.
+// Tracks open votes: failover votes that this node has granted without learning who won. Nodes report them in
+// their PONGs, and the write lease (failover/lease.h) uses them to decide which voters count toward a
+// majority.
 #pragma once
 
 #include "member_part.h"
@@ -16,20 +16,21 @@ class OpenVotes final : public Part {
   };
   OpenVotes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // True when it was not open yet, and so is not on the disk.
+  // Records a granted vote. Returns true if the vote is new and so must be saved to nodes.conf.
   bool open(OpenVote vote, MonoTime now);
-  void close_decided();  // after each input
+  void close_decided();  // Drops the votes whose election is decided. Called after each input.
   void forget(NodeIndex node);
   [[nodiscard]] std::vector<OpenVote> all() const;
 
   [[nodiscard]] Doubts doubts_for(NodeIndex to, MonoTime now) const;
-  void on_answer(const Arrival& pong);  // by this node's own link
-  void tell_wait(Now now);              // once the lease is judged
+  void on_answer(const Arrival& pong);  // Handles a PONG that answers one of this node's pings.
+  // Logs once that an open vote is blocking writes. Called after the lease is updated.
+  void tell_wait(Now now);
 
  private:
   struct Given {
     OpenVote vote;
-    MonoTime at;  // for the last time
+    MonoTime at;  // When the vote was last granted.
   };
   template <typename IsOver>
   void close_if(IsOver&& is_over);

@@ -22,8 +22,7 @@ void Promotion::on_vote(const Arrival& arrival) {
   if (const auto won = uses_.elections.count_vote(arrival)) replace_primary(won, arrival.now);
 }
 
-// Takes the place and the slots of this node's primary. Everything that shows it waits for
-// the save.
+// Takes over the primary's role and slots. Packets that announce this are held until nodes.conf is saved.
 void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   const SlotBitmap slots = topology_.slots_of(self().primary);
   const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();
@@ -39,7 +38,7 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   if (epoch) {
     log(EventLevel::kWarning, fmt::format("configEpoch set to {} after successful failover", epoch->value));
     uses_.epochs.take_won_epoch(*epoch);
-    // This node was elected by a majority, so it has neither to wait for one nor for news of a failover.
+    // A majority has just elected this node, so it skips the rejoin delay that follows a minority partition.
     shared_.minority_at = {};
   }
   slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
@@ -54,7 +53,7 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   uses_.heartbeats.broadcast_pong(now);
 }
 
-// The slot's owner has left it to somebody whose claim this node has not heard.
+// Returns whether the slot has no owner, or its recorded owner is another node that no longer claims it.
 bool Promotion::is_given_up(Slot slot) const {
   const NodeIndex owner = topology_.owner(slot);
   if (owner.is_none() || owner == kSelf) return owner.is_none();
@@ -63,9 +62,9 @@ bool Promotion::is_given_up(Slot slot) const {
          !heard.claim.has(slot);
 }
 
-// Keys in slots that others serve would open those slots, and `redis-cli --cluster fix` would bring their old
-// values back. They are copies from a slot's move; or, where an operator has put this node in the place of a
-// primary whose data it never had, another shard's.
+// Deletes keys in slots that other primaries serve. Otherwise those slots would be marked as open, and
+// `redis-cli --cluster fix` would bring stale values back. The keys are left over from a slot migration, or
+// come from another shard if an operator promoted this node before it had synced.
 void Promotion::drop_keys_of_others(const ToldSlots& told, bool holds_data_of_others) {
   std::vector<Slot> others;
   const auto drop_unless_ours = [&](Slot slot) {
@@ -81,8 +80,8 @@ void Promotion::drop_keys_of_others(const ToldSlots& told, bool holds_data_of_ot
     });
   }
   if (others.empty()) return;
-  // The stream must end first: it may bring more, and only a primary tells its file and its replicas of a
-  // removal.
+  // Stop replicating first: the stream could bring more such keys, and only a primary propagates deletions to
+  // its AOF and replicas.
   uses_.following.refresh_replication();
   outbox_.push_in_turn(SlotsLost{std::move(others)});
 }

@@ -1,4 +1,4 @@
-// A replica takes its primary's place: with the votes of an election (elections.h), or by an operator's word.
+// Promotes this replica to primary, after it wins an election (elections.h) or on CLUSTER FAILOVER TAKEOVER.
 #pragma once
 
 #include "member_part.h"
@@ -33,8 +33,8 @@ class Promotion final : public Part {
   };
   Promotion(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void on_vote(const Arrival& arrival);  // AUTH_ACK
-  // Without votes where an operator has said so: no epoch.
+  void on_vote(const Arrival& arrival);  // Handles a FAILOVER_AUTH_ACK packet.
+  // Promotes this node. `epoch` is the epoch that it won, or nullopt for CLUSTER FAILOVER TAKEOVER.
   void replace_primary(std::optional<Epoch> epoch, Now now);
 
  private:

@@ -8,8 +8,8 @@ void TakeoverState::offer_place(NodeIndex replica, Now now) {
   yield_.begin(replica, false, voter_.current_epoch, now.mono);
 }
 
-// No packet leaves any more: the others are to see the primary that ends, not one more replica. The saved
-// state says the replica, so that it comes back as one.
+// From here on this node sends no packets, so the others see a primary that shut down rather than a new
+// replica. nodes.conf records it as a replica, so that it restarts as one.
 void TakeoverState::on_all_slots_lost_to(NodeIndex claimant) {
   gone_to_ = topology_.node(claimant).id;
   yield_.end();

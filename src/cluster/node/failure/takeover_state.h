@@ -1,7 +1,5 @@
-// The state of a takeover on request: this replica's bid, or this primary's yielding.
-//
-// Heartbeats, elections and the lease go by it, and a change of role ends it. The steps of a takeover are in
-// takeovers.h.
+// The state of a manual failover: `bid` is the replica's side and `yield` is the primary's. Heartbeats,
+// elections and the write lease read it, and a role change resets it. manual_failover.h drives it.
 #pragma once
 
 #include <skein/cluster/failover/takeover.h>
@@ -17,26 +15,28 @@ class TakeoverState final : public Part {
   [[nodiscard]] TakeoverBid& bid() { return bid_; }
   [[nodiscard]] TakeoverYield& yield() { return yield_; }
 
-  // This primary has no data, and the replica has: it may have the place at once.
+  // Starts a manual failover from this primary, which has lost data, to `replica`. No catch-up is needed.
   void offer_place(NodeIndex replica, Now now);
   void on_asked(NodeIndex candidate) { yield_.on_asked(candidate); }
-  void on_all_slots_lost_to(NodeIndex claimant);  // while it hands over
-  void end_takeovers();                           // the role has changed
-  // The node that has handed over does not end after all.
+  // Completes a shutdown handover once `claimant` has taken all of this node's slots.
+  void on_all_slots_lost_to(NodeIndex claimant);
+  void end_takeovers();  // Ends any manual failover. Called when this node's role changes.
+  // Lets this node send packets again when its shutdown is aborted after the handover.
   void come_back() { gone_to_ = {}; }
 
   [[nodiscard]] bool has_bid() const { return bid_.is_under_way(); }
   [[nodiscard]] bool may_elect() const { return bid_.may_elect(); }
   [[nodiscard]] bool is_paused_towards(NodeIndex to) const { return yield_.is_paused_towards(to); }
   [[nodiscard]] bool is_yielding() const { return yield_.is_under_way() || !gone_to_.is_none(); }
-  // The replica that was yielded to last has asked for votes.
+  // Returns whether the replica in this primary's latest manual failover has requested votes.
   [[nodiscard]] bool has_asked_for_votes() const { return yield_.has_asked(); }
-  // A replica has this primary's consent to be elected in a later epoch than this.
+  // Returns the epoch in which this primary agreed to the manual failover in progress, if there is one. The
+  // replica may be elected in any later epoch.
   [[nodiscard]] std::optional<Epoch> yields_since() const {
     return yield_.is_under_way() ? std::optional(yield_.begun_in()) : std::nullopt;
   }
   [[nodiscard]] bool is_handing_over() const { return yield_.is_handover(); }
-  // The replica that this node has handed over to: no packet leaves any more.
+  // Returns the replica that took over in a shutdown handover. While it is set, this node sends no packets.
   [[nodiscard]] const NodeId& gone_to() const { return gone_to_; }
 
  private:

@@ -1,5 +1,3 @@
-// Taking over on request: CLUSTER FAILOVER on the replica, MFSTART on its primary, and a
-// primary that hands over before it ends.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -27,7 +25,8 @@ namespace skein::member {
 
 namespace {
 
-// This leaves most of the time limit of a manual failover for the failover itself.
+// The longest that MFSTART is delayed while newly joined nodes connect. This leaves most of the manual
+// failover timeout for the failover itself.
 constexpr milliseconds kLongestJoinWait{2000};
 
 Error refusal(std::string_view text) { return Error("ERR " + std::string(text)); }
@@ -46,7 +45,7 @@ Result<void> Takeovers::failover(Args options, Now now) {
   if (self().primary.is_none()) return refusal("I'm a replica but my master is unknown to me");
   if (!force && is_primary_down())
     return refusal("Master is down or failed, please use CLUSTER FAILOVER FORCE");
-  // The other one would follow this replica, and copy the void.
+  // Refuse to promote an empty replica if another has the data, because that one would resync and lose it.
   const NodeIndex rival = uses_.elections.rival_with_data();
   const bool was_in_sync = data_.offset.value != 0 && data_age_.at(now.mono) != milliseconds::max();
   const bool has_nothing = !was_in_sync && !uses_.caution_state.has_lost_data();
@@ -60,7 +59,7 @@ Result<void> Takeovers::failover(Args options, Now now) {
   uses_.elections.stop();
   if (takeover) {
     uses_.decisions.decide(EventLevel::kWarning, "kTakeover", "Taking over the master (user request).", now);
-    // This node's claims win without a new epoch where its own is the greatest already.
+    // The call fails only if this node's config epoch is already the highest, and then its claims win anyway.
     (void)uses_.epochs.take_new_epoch();
     uses_.promotion.replace_primary(std::nullopt, now);
   } else if (force) {
@@ -108,7 +107,7 @@ bool Takeovers::finish_joining(Now now) {
   bool is_done = true;
   if (is_new(self().primary) && topology_.assigned_slots() < kSlotCount) {
     is_done = false;
-    // The answer's gossip names more members.
+    // Ping the primary, because the gossip in its PONG introduces more nodes.
     if (!health(self().primary).ping_pending()) uses_.heartbeats.ping(self().primary, now);
   }
   each_other([&](NodeIndex index) {
@@ -158,7 +157,7 @@ void Takeovers::run_takeover(Now now) {
   }
 }
 
-// The replica's end, as far as the data allow.
+// On the replica, starts the election once replication has caught up with the paused primary.
 void Takeovers::pursue_bid(Now now) {
   if ((needs_no_data_ || data_.primary_link_up) && uses_.takeover.bid().on_processed(data_.offset)) {
     uses_.decisions.decide(EventLevel::kWarning, "kCaughtUp",
@@ -170,9 +169,9 @@ void Takeovers::pursue_bid(Now now) {
 
 void Takeovers::on_takeover_wish(const Arrival& arrival) {
   const NodeIndex replica = arrival.sender;
-  // The sender may have become a replica just now.
+  // Update the sender's role first, because it may have only just become a replica.
   uses_.roles.learn_role(arrival);
-  // While it hands over it has chosen already.
+  // MFSTART is ignored during a shutdown handover, because this primary has already chosen a replica.
   if (!self().is_primary() || topology_.node(replica).primary != kSelf ||
       uses_.takeover.yield().is_handover())
     return;
@@ -193,7 +192,8 @@ void Takeovers::on_takeover_wish(const Arrival& arrival) {
   outbox_.push(PauseWriters{arrival.now.mono + kTakeoverPause});
 }
 
-// At once when the offset is that of the last write, and with each tick.
+// Sends the replica a PING with the PAUSED flag and the final offset. Called as soon as writes have stopped,
+// and then each tick.
 void Takeovers::show_pause(MonoTime now) {
   const NodeIndex replica = uses_.takeover.yield().replica();
   if (replica.is_none() || !uses_.takeover.yield().is_paused_towards(replica) || !links(replica).can_send())
@@ -204,9 +204,10 @@ void Takeovers::show_pause(MonoTime now) {
 void Takeovers::on_paused_primary(const Arrival& arrival) {
   if (!self().is_replica() || self().primary != arrival.sender) return;
   const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
-  // A primary without data has no stream by which this replica could catch up with another.
+  // Ignore the offer if this replica has no data either, because it cannot catch up from an empty primary.
   if (has_no_data && !uses_.caution_state.has_lost_data()) return;
-  // Redis shows its pause to everybody; of a Skein it is meant for whom it is sent to.
+  // Redis sets PAUSED in packets to every node. Skein sets it only for the chosen replica, so from Skein the
+  // flag is an offer to take over.
   const bool offered = arrival.packet.marked && !settings_.replica_no_failover;
   const bool asked = uses_.takeover.bid().is_under_way();
   const ReplOffset goal = has_no_data ? ReplOffset{} : arrival.packet.offset;
@@ -253,7 +254,8 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
     for (const AcknowledgedOffset& known : acknowledged) {
       const bool same_port = known.port == address.port || known.port == address.other_port;
       if (!same_port || known.ip != address.ip) continue;
-      // Without our data set what its packets say is a place in another history.
+      // An acknowledged offset of 0 means that the replica has not synced from this node. The offset in its
+      // heartbeats then belongs to another replication ID and is ignored.
       offset = known.offset.value == 0 ? known.offset : std::max(offset, known.offset);
     }
     replicas.push_back({index, is_reachable_candidate(shared_, index), health(index).marks_packets, offset,
@@ -297,7 +299,8 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
 void Takeovers::abandon_handover(Now now) {
   is_leaving_ = false;
   if (!uses_.takeover.gone_to().is_none()) {
-    // This node does not end after all: it becomes the replica that it is saved as.
+    // The shutdown was aborted after the handover, so this node becomes a replica, as nodes.conf already
+    // says.
     const NodeIndex primary = topology_.find(uses_.takeover.gone_to());
     uses_.takeover.come_back();
     if (!primary.is_none()) uses_.roles.become_replica_of(primary, Successor::kHeir, now.mono);
@@ -309,7 +312,7 @@ void Takeovers::abandon_handover(Now now) {
   if (!uses_.takeover.yield().is_handover()) return;
   const NodeIndex replica = uses_.takeover.yield().replica();
   uses_.takeover.yield().end();
-  // Without the mark: it is not to stand any more.
+  // A PING without the PAUSED flag makes the replica cancel its election.
   if (links(replica).can_send()) uses_.heartbeats.ping(replica, now);
   uses_.write_lease.doubt_after_yield(uses_.takeover.yield().begun_in(), now);
   outbox_.push(ResumeWriters{});

@@ -1,4 +1,4 @@
-// CLUSTER FAILOVER at both ends, and handing over before the end.
+// Runs CLUSTER FAILOVER on both the replica and the primary, and the handover before a primary shuts down.
 #pragma once
 
 #include "member_part.h"
@@ -38,12 +38,15 @@ class Takeovers final : public Part {
   void begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged);
   void abandon_handover(Now now);
 
-  void run_takeover(Now now);  // each tick, and when data has come
-  void on_data(Now now);       // the data that this node waited for
+  // Advances the failover. Called each tick and when the replication status changes.
+  void run_takeover(Now now);
+  void on_data(Now now);  // Called with a fresh replication status while `wants_data()` is true.
   [[nodiscard]] bool wants_data() const;
-  void on_takeover_wish(const Arrival& arrival);     // MFSTART, from one of our replicas
-  void on_paused_primary(const Arrival& arrival);    // a heartbeat of our primary that says PAUSED
-  void on_unpaused_primary(const Arrival& arrival);  // a PING of our primary that does not
+  void on_takeover_wish(const Arrival& arrival);  // Handles MFSTART from one of this node's replicas.
+  // Handles a heartbeat with the PAUSED flag from this node's primary.
+  void on_paused_primary(const Arrival& arrival);
+  // Handles a PING without the PAUSED flag from this node's primary.
+  void on_unpaused_primary(const Arrival& arrival);
 
  private:
   [[nodiscard]] bool is_primary_down() const;
@@ -53,10 +56,11 @@ class Takeovers final : public Part {
   void show_pause(MonoTime now);
 
   const Uses uses_;
-  std::optional<MonoTime> unsent_since_;  // of a request for a manual failover
-  std::vector<NodeId> introduced_to_;     // the members that were sent MEET for it
-  bool needs_no_data_ = false;            // the primary that yields has none
-  bool is_leaving_ = false;               // a replica that asks is handed over to
+  // When the manual failover was requested. Set only until MFSTART is sent.
+  std::optional<MonoTime> unsent_since_;
+  std::vector<NodeId> introduced_to_;  // The nodes that were sent MEET to prepare for this failover.
+  bool needs_no_data_ = false;         // The primary has lost its data, so this replica need not catch up.
+  bool is_leaving_ = false;  // This node is shutting down, so it treats MFSTART as the start of its handover.
 };
 
 }  // namespace skein::member

@@ -1,4 +1,5 @@
-// News that other members hear at once, where gossip by turns would take up to half the node timeout.
+// Announces PFAIL reports and a change of this node's primary immediately. Regular gossip could take up to
+// half the node timeout to spread them.
 #pragma once
 
 #include "member_part.h"
@@ -16,17 +17,17 @@ class UrgentNews final : public Part {
   };
   UrgentNews(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void spread_suspicion(NodeIndex index, Now now);  // the node has just become PFAIL here
+  void spread_suspicion(NodeIndex index, Now now);  // Called when this node has just marked `index` as PFAIL.
   void note_new_primary() { has_new_primary_ = true; }
-  void repeat_suspicions();       // each tick
-  void tell_suspicions(Now now);  // the suspicions still to tell, at the end of an input
+  void repeat_suspicions();       // Schedules recent PFAIL reports to be sent again. Called each tick.
+  void tell_suspicions(Now now);  // Sends the pending PFAIL reports. Called after each input.
   void tell_new_primary(Now now);
 
  private:
   const Uses uses_;
   bool has_suspicions_to_tell_ = false;
-  bool has_new_primary_ = false;  // and the others are to hear of it
-  int ticks_of_news_ = 0;         // while suspicions are told again
+  bool has_new_primary_ = false;  // This node has changed its primary and has yet to announce that.
+  int ticks_of_news_ = 0;         // Counts down the ticks during which PFAIL reports are repeated.
 };
 
 }  // namespace skein::member

@@ -15,7 +15,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
                         packet.forced};
   const NodeIndex primary = topology_.node(arrival.sender).primary;
   tell_of_missing_slots(arrival);
-  // The replica that this node yields to may have won unheard, and give its own vote elsewhere.
+  // During a manual failover, the replica may already have won without this node knowing, and be casting this
+  // shard's vote itself.
   const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.takeover.is_yielding();
   const VoteFacts facts{.now = arrival.now.mono,
                         .node_timeout = settings_.node_timeout,
@@ -31,15 +32,17 @@ void Votes::on_vote_request(const Arrival& arrival) {
   tell_vote(verdict, ask, facts, arrival.now);
   if (!is_grant(verdict)) return;
   if (verdict == VoteVerdict::kGrant) uses_.epochs.give_vote(primary, arrival.sender, arrival.now.mono);
-  // A forced vote is an operator's decision, or the primary's own.
+  // A forced vote is not tracked as open, because the operator or the primary itself asked for that failover.
   if (!ask.forced && uses_.open_votes.open({primary, arrival.sender}, arrival.now.mono)) save_first();
-  // After that long the candidate has given up.
+  // The vote is dropped if it cannot be sent within the node timeout, because the candidate has given up by
+  // then.
   uses_.heartbeats.send_bare(MessageType::kAuthAck, arrival.sender,
                              arrival.now.mono + settings_.node_timeout);
 }
 
-// A slot the failed primary got just before, and its replica has not heard of, would be nobody's
-// once the replica has won: its data are there, its owner is dead.
+// Sends the candidate an UPDATE if it does not know all of its primary's slots. Otherwise a slot that the
+// primary gained just before failing would have no live owner after the election, although the candidate has
+// its keys.
 void Votes::tell_of_missing_slots(const Arrival& arrival) {
   const NodeIndex primary = topology_.node(arrival.sender).primary;
   if (primary.is_none() || primary == kSelf ||
@@ -53,7 +56,7 @@ void Votes::tell_of_missing_slots(const Arrival& arrival) {
     uses_.heartbeats.send_update(arrival.sender, primary, arrival.now.mono);
 }
 
-// A candidate asks again and again; it is told of when the answer changes.
+// Logs the decision on a vote request. Candidates retry their requests, so repeated decisions are not logged.
 void Votes::tell_vote(VoteVerdict verdict, const VoteRequest& ask, const VoteFacts& facts, Now now) {
   if (verdict == VoteVerdict::kNotAVoter) return;
   ToldVote told{ask.candidate, ask.current_epoch, verdict};

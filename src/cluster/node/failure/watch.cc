@@ -17,9 +17,9 @@ namespace skein::member {
 namespace {
 
 constexpr std::uint64_t kTicksPerRandomPing = 10;
-// A member of a large cluster that starts does not dial everybody at one moment.
+// Limits new connections per tick, so that a node starting in a large cluster does not open them all at once.
 constexpr std::size_t kLinksPerTick = 64;
-// Other members' clocks may be this far ahead before their pong times are not believed.
+// A pong time in gossip is ignored if it is more than this far ahead of the local clock.
 constexpr milliseconds kClockTolerance{500};
 // An answer is overdue after this time, or after a quarter of the node timeout if that is shorter. The write
 // lease then has more than a third of the node timeout left.
@@ -46,8 +46,8 @@ void Watch::ping_members(Now now) {
   each_other([&](NodeIndex index) { watch_member(index, now); });
 }
 
-// After this node itself stood still (SIGSTOP, a hypervisor's pause) the others' silence may be
-// its own: what they sent lies unread.
+// If this process was stalled (SIGSTOP, a VM pause), the other nodes' replies may still be unread in its
+// sockets. Restart the ping timeouts so that those nodes are not marked PFAIL.
 void Watch::forgive_own_standstill(MonoTime now) {
   const milliseconds longest = std::max(settings_.node_timeout / 2, 3 * kClusterTick);
   const bool stood_still = shared_.last_tick != MonoTime{} && now - shared_.last_tick > longest;
@@ -60,7 +60,7 @@ void Watch::forgive_own_standstill(MonoTime now) {
 }
 
 void Watch::open_missing_links(MonoTime now) {
-  // In turn, so that many members out of reach do not keep the others waiting.
+  // Go round-robin, so that many unreachable nodes cannot starve the others of connection attempts.
   const std::size_t places = topology_.index_limit();
   std::size_t opened = 0;
   for (std::size_t i = 0; i < places && opened < kLinksPerTick; ++i) {
@@ -72,8 +72,8 @@ void Watch::open_missing_links(MonoTime now) {
 void Watch::watch_member(NodeIndex index, Now now) {
   if (topology_.node(index).in_handshake()) return;
   NodeHealth& heard = health(index);
-  // A member without an address cannot be asked: it is as silent as one that does not answer, and a replica
-  // of it may have to stand.
+  // A node without an address cannot be pinged. Start its timeout anyway, so that it is marked as failing and
+  // a replica can take over.
   const bool is_nowhere = topology_.node(index).flags.has(NodeFlag::kNoAddress);
   if (is_nowhere && !heard.ping_pending()) heard.ping_sent = now.mono;
   const auto& link = links(index);
@@ -88,7 +88,8 @@ void Watch::watch_member(NodeIndex index, Now now) {
   }
   if (link.can_send() && should_ping(heard, now.mono, settings_.node_timeout))
     return uses_.heartbeats.ping(index, now);
-  // The member speaks, but a ping of ours was lost: with a process that did not answer then, perhaps.
+  // If the node sends packets but has not answered a ping, repeat the ping. It was probably lost, for example
+  // because the node was not answering at the time.
   const bool is_lost = heard.ping_pending() && heard.data_received > heard.ping_sent &&
                        now.mono - heard.ping_sent > settings_.node_timeout / 2;
   if (link.can_send() && is_lost && shared_.ticks % kTicksPerRandomPing == 0)
@@ -119,7 +120,8 @@ void Watch::probe_inbound_link(NodeIndex index, Now now) {
 void Watch::on_link_up(LinkId link, Now now) {
   const NodeIndex index = uses_.bus_links.note_link_up(link);
   if (index.is_none()) return;
-  // The first packet goes at once: a new link says nothing about the node behind it.
+  // Send the first packet immediately, because an established connection does not prove that the node is
+  // alive.
   const bool meet = topology_.node(index).flags.has(NodeFlag::kMeet);
   uses_.heartbeats.send_heartbeat(meet ? MessageType::kMeet : MessageType::kPing, link, index, now);
   if (meet) uses_.rows.note_meet_sent(index);
@@ -128,13 +130,13 @@ void Watch::on_link_up(LinkId link, Now now) {
 void Watch::on_link_down(LinkId link, Now now) {
   if (!link.is_inbound()) return uses_.bus_links.note_out_link_down(link, now.mono);
   for (const NodeIndex index : uses_.bus_links.note_inbound_link_down(link)) {
-    // The member's end of the connection is gone: ask at once whether the member is, too.
+    // The peer's connection has closed, so ping it immediately to find out whether it is down.
     if (links(index).can_send() && !health(index).ping_pending()) uses_.heartbeats.ping(index, now);
   }
 }
 
-// On its own link a member also sends PONGs that answer nothing. Skein flags the ones that do. Redis cannot,
-// but it sends the other kind only when roles or slots change.
+// A peer also sends unsolicited PONGs on the link that it opened. Skein flags the PONGs that answer a ping.
+// Redis does not, but it sends unsolicited ones only when roles or slots change.
 bool Watch::is_answer(const Arrival& arrival) const {
   if (arrival.packet.type != MessageType::kPong) return false;
   if (!arrival.link_node.is_none()) return true;
@@ -148,7 +150,7 @@ void Watch::on_pong(const Arrival& arrival) {
   if (!arrival.origin.link.is_inbound()) {
     uses_.bus_links.set_out_failing(member, std::nullopt);
   } else if (!links(member).out_failing_since) {
-    // The outbound link has delivered its answer meanwhile.
+    // If no ping is overdue any more, the outbound link has delivered its PONG and is still working.
     if (!is_overdue(heard.ping_sent, arrival.now.mono)) return;
     uses_.bus_links.set_out_failing(member, heard.ping_sent);
   }
@@ -186,7 +188,7 @@ void Watch::on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeInde
         log(EventLevel::kVerbose,
             fmt::format("Node {} reported node {} as not reachable.", sender.id.view(), entry.id.view()));
       }
-      // A silence that this node would find with its next tick it tells now.
+      // If the node has timed out here too, mark it PFAIL now instead of at the next tick.
       const bool silent = is_silent(heard, now, settings_.node_timeout);
       silent && !topology_.node(index).is_suspected() ? suspect(index, arrival.now)
                                                       : mark_failed_if_agreed(index, now);
@@ -197,7 +199,8 @@ void Watch::on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeInde
   }
   heard.named_at = now;
 
-  // A pong that others have had of a healthy node spares pinging it; but FAIL ends with an answer of its own.
+  // Adopt the gossiped pong time of a healthy node, which saves a ping. A node marked FAIL must answer this
+  // node directly.
   if (!failing) drop_old_fail_reports(heard, now, settings_.node_timeout);
   if (!failing && !topology_.node(index).has_failed() && !heard.ping_pending() &&
       count_fail_reports(heard, topology_, now, settings_.node_timeout) == 0) {
@@ -221,7 +224,8 @@ void Watch::mark_failed_if_agreed(NodeIndex index, MonoTime now) {
   const auto is_agreed = [&](std::size_t reports) {
     return judge_fail(topology_, index, reports) == FailVerdict::kFail;
   };
-  // Mostly there are too few even with those that do not count.
+  // Skip the exact count in the common case that even all reports, including invalid ones, are below the
+  // quorum.
   if (!is_agreed(health(index).reports.size())) return;
   if (!is_agreed(count_fail_reports(health(index), topology_, now, settings_.node_timeout))) return;
   log(EventLevel::kNotice,

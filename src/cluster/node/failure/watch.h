@@ -1,4 +1,5 @@
-// The watch over other members: pings, suspicion, FAIL.
+// The failure detector pings the other nodes, marks silent ones PFAIL, and marks them FAIL once a majority of
+// voters agrees.
 #pragma once
 
 #include "member_part.h"
@@ -24,16 +25,19 @@ class Watch final : public Part {
   };
   Watch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void ping_members(Now now);                 // each tick
-  void forgive_own_standstill(MonoTime now);  // each tick, before everything else
+  // Opens missing links, sends due pings and checks for timeouts. Called each tick.
+  void ping_members(Now now);
+  // Restarts the ping timeouts if this process was stalled. Called first in each tick.
+  void forgive_own_standstill(MonoTime now);
   void on_link_up(LinkId link, Now now);
   void on_link_down(LinkId link, Now now);
 
   // Returns whether the packet is a PONG that answers one of this node's pings.
   [[nodiscard]] bool is_answer(const Arrival& arrival) const;
-  void on_pong(const Arrival& arrival);  // one that is an answer
+  void on_pong(const Arrival& arrival);  // Handles a PONG for which `is_answer` is true.
   void on_fail(const Arrival& arrival, const FailBody& body);
-  void on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeIndex index);  // about a known node
+  // Handles a gossip entry about the known node `index`.
+  void on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeIndex index);
 
  private:
   void open_missing_links(MonoTime now);

@@ -1,4 +1,3 @@
-// The right of a primary to acknowledge writes, from the pings that voters have answered.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,8 +20,8 @@ void WriteLease::note_answer(const Arrival& arrival) {
   lease_.on_answer(arrival.responder(), arrival.origin.link.value());
 }
 
-// Before this node is back in everybody's eyes, voters that do not ask themselves whether they
-// hear it may still elect a replica of its.
+// Redis voters may elect a replica of this node until they clear its FAIL flag, even if they hear from it
+// again. If there are such voters, the lease must wait out that period.
 void WriteLease::expect_election(Now now) {
   bool somebody_might = false;
   each_other([&](NodeIndex index) {
@@ -51,16 +50,16 @@ void WriteLease::keep_lease(Now now) {
   uses_.confirmations.ask_to_be_confirmed(now);
 }
 
-// The replica may have won unheard, or its claim wait for its disk. Fresh answers of the voters show its
-// epoch, if it has asked for one.
+// The replica may have won without this node knowing, or may still be saving nodes.conf before it announces
+// that. If it started an election, fresh PONGs from the voters will show the new epoch.
 void WriteLease::doubt_after_yield(Epoch begun_in, Now now) {
   if (lease_.verdict() == LeaseVerdict::kHeld) given_up_end_ = lease_.end();
   lease_.on_possible_heir(begun_in.next(), now.mono);
   judge_lease(now);
 }
 
-// A lease that was given up says nothing of the voters before its time is over. Then their silence is that
-// of any lapse.
+// Giving up the lease early does not mean that the voters are unreachable. If they still have not answered
+// when it would have expired, this treats it as an ordinary expiry.
 void WriteLease::watch_given_up_end(Now now) {
   if (!given_up_end_) return;
   if (!lease_.lapsed_in()) return given_up_end_.reset();
@@ -70,7 +69,7 @@ void WriteLease::watch_given_up_end(Now now) {
   tell_lease(LeaseVerdict::kHeld, now);
 }
 
-// After each input. What has lapsed is asked for again at once.
+// If the lease has expired, this also pings the voters immediately to renew it.
 void WriteLease::judge_lease(Now now) {
   uses_.epochs.watch_own_epoch();
   watch_given_up_end(now);
@@ -85,7 +84,7 @@ void WriteLease::judge_lease(Now now) {
   } else if (uses_.inquiries.inquire(now)) {
     verdict = lease_.judge(topology_, voter_.current_epoch, settings_.node_timeout, now.mono);
   }
-  // A primary that was called FAIL may not have been told: its links are closed by then.
+  // When the lease expires, assume that this node was marked FAIL: the FAIL message may not have reached it.
   if (before == LeaseVerdict::kHeld && verdict == LeaseVerdict::kTooFewAnswers) expect_election(now);
   if (verdict != before) tell_lease(before, now);
   if (const bool has = sure_epoch().has_value(); std::exchange(had_sure_epoch_, has) && !has) save_lazily();
@@ -106,7 +105,7 @@ void WriteLease::tell_lease(LeaseVerdict before, Now now) {
     writers_were_told_ = lease_.is_needed() && lease.verdict != LeaseVerdict::kHeld;
     uses_.decisions.decide(level, name, std::move(text), now);
   };
-  // How it begins, and that it is not needed any more, is no news.
+  // Nothing is logged when this node starts or stops needing a lease.
   if (lease.verdict == LeaseVerdict::kNotNeeded) writers_were_told_ = false;
   if (before == LeaseVerdict::kNotNeeded || before == LeaseVerdict::kAlone) return;
   switch (lease.verdict) {
@@ -147,11 +146,12 @@ void WriteLease::tell_lease(LeaseVerdict before, Now now) {
 }
 
 void WriteLease::ping_for_lease(Now now, milliseconds next_look) {
-  // A node that asks as nobody in particular earns no lease by it, and would ask again with each answer.
+  // While the restart guard keeps this node silent, its pings are anonymous and cannot renew the lease. Each
+  // PONG would only trigger another ping.
   if (uses_.caution_state.is_silent()) return;
   const auto usable = [&](NodeIndex index) { return topology_.contains(index) && links(index).can_send(); };
   for (const NodeIndex index : lease_.choose_pings(usable, now.mono, next_look)) {
-    // While somebody is suspected every packet helps to agree on it.
+    // While any node is PFAIL, include gossip so that the cluster agrees on FAIL sooner.
     if (topology_.census().suspected > 0 && !health(index).ping_pending()) {
       uses_.heartbeats.ping(index, now);
     } else {
@@ -160,7 +160,7 @@ void WriteLease::ping_for_lease(Now now, milliseconds next_look) {
   }
 }
 
-// The header alone: these are many in a large cluster, and the answers bring the gossip.
+// Lease pings omit gossip because a large cluster sends many of them. The PONGs still carry gossip.
 void WriteLease::ping_without_gossip(NodeIndex index, Now now) {
   uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).sending(), index, {}, {}, now);
 }

@@ -1,4 +1,5 @@
-// The right of a primary to acknowledge writes, from the pings that voters have answered.
+// Maintains the write lease: a primary may acknowledge writes only while a majority of voters has recently
+// answered its pings.
 #pragma once
 
 #include "member_part.h"
@@ -30,13 +31,16 @@ class WriteLease final : public Part {
   };
   WriteLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void note_answer(const Arrival& arrival);         // a ping was answered
-  void expect_election(Now now);                    // a member calls this node FAIL, or may do so
-  void keep_lease(Now now);                         // each tick
-  void judge_lease(Now now);                        // after each input
-  void doubt_after_yield(Epoch begun_in, Now now);  // the yield has ended in vain
-  // An epoch, where one of those after it may have been won in this node's place. It is saved with them, or a
-  // restart would make them look explained.
+  void note_answer(const Arrival& arrival);  // Records that a ping was answered.
+  void expect_election(Now now);  // Called when another node has, or may have, marked this node FAIL.
+  void keep_lease(Now now);       // Sends the pings that renew the lease. Called each tick.
+  void judge_lease(Now now);      // Recomputes whether the lease is held. Called after each input.
+  // Gives up the lease after a manual failover timed out or was aborted, because the replica may still have
+  // won.
+  void doubt_after_yield(Epoch begun_in, Now now);
+  // Returns the last epoch in which this node was sure to be the primary, if a replica may have won a later
+  // one. It is saved in nodes.conf, because a restart would otherwise forget that the later epochs are
+  // unaccounted for.
   [[nodiscard]] std::optional<Epoch> sure_epoch() const;
 
   [[nodiscard]] MonoTime write_lease_end() const;
@@ -49,9 +53,10 @@ class WriteLease final : public Part {
   void tell_lease(LeaseVerdict before, Now now);
 
   const Uses uses_;
-  std::optional<MonoTime> given_up_end_;  // of the lease that a yield has ended early
+  // When the lease would have expired, if it was given up early after a manual failover.
+  std::optional<MonoTime> given_up_end_;
   bool had_sure_epoch_ = false;
-  bool writers_were_told_ = false;  // writers were told that they wait
+  bool writers_were_told_ = false;  // The log has reported that writes are blocked.
 };
 
 }  // namespace skein::member

@@ -12,9 +12,9 @@
 
 namespace skein::member {
 
-// A claim with a new epoch is the whole of it. What the sender owned before and does not name
-// was lost while this node did not listen; left as it is it would count with the new epoch,
-// and its true owner's claim would look old for ever.
+// When a primary announces a new config epoch, this unassigns the slots that it no longer claims. It lost
+// them without this node noticing. If they stayed, they would get the new epoch, and their real owner's claim
+// would look stale forever.
 void Claims::drop_old_claim(const Arrival& arrival) {
   const Node& sender = topology_.node(arrival.sender);
   const Epoch epoch = arrival.packet.config_epoch;
@@ -25,7 +25,7 @@ void Claims::drop_old_claim(const Arrival& arrival) {
   drop_unnamed(arrival.sender, arrival.packet.slots);
 }
 
-// The operator's word is faster than packets: a claim may be older than it.
+// Returns whether CLUSTER SETSLOT recently gave `owner` a slot. Its packets may then predate that command.
 bool Claims::was_just_assigned(NodeIndex owner, MonoTime now) const {
   const MonoTime assigned = links(owner).assigned;
   return assigned != MonoTime{} && now - assigned < settings_.node_timeout;
@@ -39,8 +39,8 @@ void Claims::drop_unnamed(NodeIndex owner, std::string_view slots) {
   });
 }
 
-// Compares the slots a header claims with the map: takes what is newer, and tells the sender
-// when it is the one behind.
+// Compares the slots claimed in a header with the slot map. Applies a newer claim, and answers a stale one
+// with an UPDATE.
 void Claims::learn_claim(const Arrival& arrival, NodeIndex former) {
   drop_old_claim(arrival);
   const Packet& packet = arrival.packet;
@@ -62,7 +62,8 @@ void Claims::learn_claim(const Arrival& arrival, NodeIndex former) {
         fmt::format("Node {} has old slots configuration, sending an UPDATE message about {}",
                     packet.sender.view(), topology_.node(newer).id.view()));
     uses_.heartbeats.send_update(arrival.sender, newer, arrival.now.mono);
-    judged.claim_stamp = 0;  // told again until it has understood
+    // Do not cache a stale claim, so that the UPDATE is repeated until the sender corrects it.
+    judged.claim_stamp = 0;
     return;
   }
   if (judged.claim_epoch != packet.config_epoch || !judged.claim.equals(packet.slots)) {
@@ -70,7 +71,8 @@ void Claims::learn_claim(const Arrival& arrival, NodeIndex former) {
     judged.claim_epoch = packet.config_epoch;
     judged.claim_since = arrival.now.mono;
   }
-  // The changes that the claim has made may let it take more: a mark is gone.
+  // Store the stamp from before the claim was applied, so that a claim that changed anything is evaluated
+  // again. It may win more slots once an importing state has been cleared.
   judged.claim_stamp = stamp;
 }
 
@@ -105,11 +107,13 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
   const Node& known = topology_.node(about);
   if (known.config_epoch > body.config_epoch) return;
   if (known.config_epoch == body.config_epoch) {
-    // The UPDATE has nothing new, but for the last slots of a primary that died before it could tell of them.
+    // An UPDATE with a known epoch matters only if a primary failed before it could announce its newest
+    // slots.
     if (!arrival.packet.marked || !known.is_primary() || !known.has_failed()) return;
     const bool is_own = self().is_replica() && self().primary == about;
     SlotBitmap slots = SlotBitmap::from_wire(body.slots);
-    // The voter may not have heard yet what our primary gave away at last.
+    // Exclude slots that this node's primary gave away just before failing, which the sender may not know
+    // about.
     if (is_own) uses_.moves.given_slots().for_each([&](Slot slot) { slots.reset(slot); });
     take_claim({about, body.config_epoch, kNoNode, arrival.now}, slots.wire());
     if (is_own) uses_.moves.take_arrived_slots(body.slots);
@@ -117,7 +121,8 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
   }
   const NodeIndex former = known.primary;
   uses_.roles.set_primary(about);
-  // Older slots would count with the new epoch, and this node's UPDATE take them from their true owner.
+  // Unassign the slots that the UPDATE omits. Otherwise they would get the new epoch, and this node's own
+  // UPDATEs would take them from their real owner.
   if (!was_just_assigned(about, arrival.now.mono)) drop_unnamed(about, body.slots);
   uses_.epochs.assign_epoch(about, body.config_epoch);
   take_claim({about, body.config_epoch, former, arrival.now}, body.slots);
@@ -179,7 +184,8 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
     outbox_.push(SlotsLost{std::move(lost_with_keys)});
 }
 
-// The shard's last slot was lost. `took_ours_alone`: the winner's claim names no others.
+// Called when this shard has lost its last slot. Returns true if this node becomes a replica of the new owner
+// or completes its handover. `took_ours_alone` means that the winner claims only slots taken from this shard.
 bool Claims::follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now) {
   const NodeIndex heir = uses_.roles.find_heir();
   const NodeIndex next = heir.is_none() ? winner : heir;
@@ -196,9 +202,10 @@ bool Claims::follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now)
   return true;
 }
 
-// A member that hears this node as a replica before it hears the winner has slots without an owner, and calls
-// the cluster down. A Skein that wins tells everybody before anybody can answer; redis-server may be later.
-// Sent while this node is a primary: redis-server would take a replica's header for the old owner's epoch.
+// Sends an UPDATE about the new primary before this node becomes its replica. A node that saw the demotion
+// first would have unassigned slots and report the cluster down. A Skein winner announces itself to all nodes
+// at once, but Redis may be slower. This node must still be a primary when it sends the UPDATE, because Redis
+// would take the epoch in a replica's header for the old owner's.
 void Claims::announce_winner(NodeIndex winner, MonoTime now) {
   each_other([&](NodeIndex index) {
     const bool among_skeins = health(winner).marks_packets && health(index).marks_packets;
@@ -207,7 +214,8 @@ void Claims::announce_winner(NodeIndex winner, MonoTime now) {
   });
 }
 
-// The primary of this replica has become a replica itself. `is_heir`: the claimant was its replica until now.
+// If this replica's primary has itself become a replica, switches to that node's primary and returns true.
+// `is_successor` means that the claimant was a replica in this shard until now.
 bool Claims::follow_above(const Claim& claim, bool is_heir) {
   const NodeIndex primary = self().is_replica() ? self().primary : kNoNode;
   const NodeIndex above = primary.is_none() ? kNoNode : topology_.node(primary).primary;
@@ -221,27 +229,29 @@ bool Claims::follow_above(const Claim& claim, bool is_heir) {
 
 bool Claims::is_newer(const Claim& claim, Slot slot) const {
   const NodeIndex owner = topology_.owner(slot);
-  // An importing slot changes hands by the operator's word alone, but for the source's heir.
+  // A claim cannot take a slot that this node is importing, unless it comes from the migration's source,
+  // which may be a newly promoted replica. Any other change needs CLUSTER SETSLOT.
   const NodeIndex source = topology_.importing_from(slot);
   if (!source.is_none() && source != claim.claimant) return false;
   if (owner.is_none() || topology_.node(owner).config_epoch < claim.epoch) return true;
   if (owner != kSelf) return (self().is_primary() || owner != self().primary) && is_disowned(claim, slot);
-  // Our replica, elected in the very epoch we had given ourselves unheard: the votes count for more. Of
-  // an epoch of ours that was voted for, a late packet from before must not have it so.
+  // If this node's replica was elected in the same epoch that this node took without a vote, the replica wins
+  // the tie. This does not apply to an epoch that this node won by vote, where the claim can only be a
+  // delayed packet.
   const bool is_elected = claim.former == kSelf && uses_.epochs.unheard_epoch() == claim.epoch &&
                           self().config_epoch == claim.epoch;
   return is_elected || uses_.moves.is_delivered(claim, slot);
 }
 
-// Out of touch, this node was replaced. What its heir does not name it was given, or had given away, at the
-// very end: alone with that it would stay a primary beside its heir, and bury what clients have written
-// there.
+// Unassigns this node's remaining slots after it was replaced while unreachable. The new primary does not
+// claim them because they moved just before the failover. If this node kept them, it would stay a primary
+// next to its successor and could override what clients have written there.
 void Claims::leave_all_to_heir() { uses_.owners.move_all_slots(kSelf, kNoNode); }
 
-// The slot's owner, which is up, has not claimed it for a node timeout, nor has the map changed since it last
-// said so: an operator has taken the slot away there (DELSLOTS), and given it to one with a lower epoch
-// perhaps. Only those who look on learn it in this way. What others say of an owner may be ahead of its own
-// headers, and must not be undone.
+// Returns whether the slot's owner is up but has not claimed the slot for a node timeout. An operator has
+// then run DELSLOTS there, and may have given the slot to a node with a lower epoch. Only nodes outside the
+// owner's shard use this rule. The slot map must be unchanged since the owner's last heartbeat, because
+// reports from other nodes can be newer than that heartbeat and must not be undone.
 bool Claims::is_disowned(const Claim& claim, Slot slot) const {
   const NodeIndex owner = topology_.owner(slot);
   const NodeLinks& told = links(owner);
@@ -253,13 +263,14 @@ bool Claims::is_disowned(const Claim& claim, Slot slot) const {
   return !is_new && !was_just_assigned(owner, claim.now.mono) && !told.claim.has(slot);
 }
 
-// `heir` followed `former` and has just shown itself a primary: in its place, if that one has
-// failed or has no slots any more, and the heir's claim is the newer one.
+// `successor` was a replica of `former` and now reports that it is a primary. That counts as a failover if
+// its config epoch is higher and `former` has failed or has no slots left.
 void Claims::note_heir(NodeIndex former, NodeIndex heir, MonoTime now) {
   if (former.is_none() || !topology_.contains(former) || !topology_.node(heir).is_primary()) return;
   const Node& before = topology_.node(former);
   if (before.config_epoch >= topology_.node(heir).config_epoch) return;
-  // Without slots to lose nothing else tells this node so.
+  // A primary that is still importing its first slots has none to lose, so only this shows that it was
+  // replaced.
   if (former == kSelf && uses_.moves.has_only_arriving_slots() && may_have_been_replaced(now)) {
     log(EventLevel::kWarning,
         fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
@@ -269,8 +280,8 @@ void Claims::note_heir(NodeIndex former, NodeIndex heir, MonoTime now) {
   if (before.has_failed() || before.slot_count == 0) uses_.moves.redirect_open_slots(former, heir);
 }
 
-// A replica that an operator made a primary of its own (CLUSTER RESET) is no successor: it was not
-// out of touch that this node found it so.
+// Returns whether this node was recently restarted, stalled or partitioned. If not, a replica that turns into
+// a primary was detached by an operator (CLUSTER RESET) and has not replaced this node.
 bool Claims::may_have_been_replaced(MonoTime now) const {
   const auto is_recent = [&](MonoTime at) {
     return at != MonoTime{} && now - at <= 4 * settings_.node_timeout;

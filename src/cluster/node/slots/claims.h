@@ -1,4 +1,4 @@
-// Claims of others to slots: which of them win, and what becomes of this node when it loses.
+// Applies other nodes' slot claims to the slot map, and reconfigures this node when its shard loses slots.
 #pragma once
 
 #include "member_part.h"
@@ -34,7 +34,8 @@ class Claims final : public Part {
   // Moves the slots of a primary to its replica if the heartbeat shows that the two have swapped roles.
   void learn_role_swap(const Arrival& arrival);
   void on_update(const Arrival& arrival, const UpdateBody& body);
-  void note_heir(NodeIndex former, NodeIndex heir, MonoTime now);  // of a place, after its claim
+  // Handles a possible failover from `former` to `successor`. Called after the latter's claim is applied.
+  void note_heir(NodeIndex former, NodeIndex heir, MonoTime now);
 
  private:
   void take_claim(const Claim& claim, std::string_view slots);

@@ -12,7 +12,8 @@ namespace skein::member {
 void Epochs::restore(const SavedState& saved) {
   edited_voter_.current_epoch = saved.current_epoch;
   edited_voter_.last_vote_epoch = saved.last_vote_epoch;
-  // The newest epoch, and no vote was spent for it: whether anybody heard of it is not known any more.
+  // If this primary has the newest epoch and took it without a vote, assume after a restart that its replicas
+  // have not seen it.
   const Epoch own = self().config_epoch;
   const bool was_voted_for = voter_.last_vote_epoch >= own;
   if (self().is_primary() && own == voter_.current_epoch && own.value > 0 && !was_voted_for) note_own_epoch();
@@ -37,12 +38,12 @@ void Epochs::set_config_epoch_of(NodeIndex index, Epoch epoch) {
   ++shared_.epoch_changes;
 }
 
-// Only where the claim beside it is learned too: what the sender has lost before it took the epoch would
-// count with it here, and be told to others so.
+// The caller must also apply the slot claim in the same packet. Otherwise slots that the sender lost earlier
+// would get its new epoch, and this node would spread that error.
 void Epochs::learn_config_epoch(const Arrival& arrival) {
   const Node& sender = topology_.node(arrival.sender);
-  // A replica shows its primary's, and is saved with that one. Once it speaks for itself its own counts, also
-  // where that is the lower one: kept, the other would be a claim it never made, and hold against newer ones.
+  // A replica advertises its primary's config epoch and is stored with it. When it becomes a primary, accept
+  // its own epoch even if that is lower. The stored one would otherwise let it win against newer claims.
   const bool speaks_for_itself = sender.is_replica() && arrival.packet.replica_of.is_none();
   if (!speaks_for_itself && arrival.packet.config_epoch <= sender.config_epoch) return;
   if (sender.is_primary()) save_lazily();
@@ -64,7 +65,7 @@ void Epochs::leave_shared_epoch(NodeIndex other, Epoch others_epoch) {
                                         topology_.node(other).id.view(), voter_.current_epoch.value));
 }
 
-// The epoch this node's claims have from now on; an error when they win already.
+// Bumps this node's config epoch and returns it. Fails if the epoch is already the highest in the cluster.
 Result<Epoch> Epochs::take_new_epoch() {
   if (!needs_new_epoch(topology_, voter_.current_epoch))
     return Error("the config epoch is the greatest already");
@@ -80,7 +81,7 @@ void Epochs::take_unvoted_epoch() {
   save_first();
 }
 
-// A replica that has not heard of it may ask for votes in that very epoch.
+// Remembers an epoch taken without a vote, because a replica that has not seen it may run an election in it.
 void Epochs::note_own_epoch() {
   unheard_epoch_ = self().config_epoch;
   lease_.set_unheard_epoch(unheard_epoch_);
@@ -91,8 +92,8 @@ void Epochs::forget_own_epoch() {
   lease_.set_unheard_epoch(unheard_epoch_);
 }
 
-// While the lease is held no replica of ours stands for election, so one that shows the epoch has it
-// from this node, and will ask in a later one.
+// While the lease is held, none of this node's replicas is running an election. A replica that reports the
+// epoch has therefore learned it from this node, and will use a later one for its next election.
 void Epochs::watch_own_epoch() {
   if (!unheard_epoch_ || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
   bool all_know = true;
@@ -104,20 +105,20 @@ void Epochs::watch_own_epoch() {
 
 void Epochs::begin_election(std::uint64_t gap) {
   edited_voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};
-  // A candidate that has forgotten its request must never ask again in this epoch.
+  // Save the epoch first, so that a candidate that crashes cannot request votes in the same epoch again.
   save_first();
 }
 
 void Epochs::begin_confirmation(std::uint64_t gap, MonoTime now) {
   edited_voter_.current_epoch = {max_epoch(topology_, voter_.current_epoch).value + 1 + gap};
-  // This node's own vote, too, is one that none of its replicas can have any more.
+  // This primary votes for itself, so that none of its replicas can get its vote in this epoch.
   give_confirmation(kSelf, voter_.current_epoch, now);
 }
 
 void Epochs::take_won_epoch(Epoch epoch) {
   set_config_epoch_of(kSelf, epoch);
-  // The vote this node has from now on is spent in this epoch: with that of the primary it has
-  // replaced, and which does not know yet, another could win the epoch once more.
+  // Mark this node's vote as used in the epoch that it won. Otherwise both it and the old primary, which does
+  // not know of the failover yet, could vote, and a second candidate could win the same epoch.
   edited_voter_.spend(epoch);
 }
 

@@ -1,7 +1,5 @@
-// The editor of epochs: config epochs, the current epoch, and the votes this node has given. A new epoch of
-// its own and a vote are on disk before anybody hears of them.
-//
-// The parts in failure/ decide whether to vote, or to ask for votes.
+// Makes all changes to config epochs, the current epoch and this node's vote record. A new epoch or vote of
+// this node is saved to disk before it is announced. The callers decide whether to grant or request votes.
 #pragma once
 
 #include "member_part.h"
@@ -18,23 +16,24 @@ class Epochs final : public Editor {
   Epochs(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
   void restore(const SavedState& saved);
-  void reset();                  // CLUSTER RESET HARD
-  void forget(NodeIndex index);  // the node has left the table
+  void reset();                  // Clears the epochs and votes for CLUSTER RESET HARD.
+  void forget(NodeIndex index);  // Drops the vote records of a node that was removed.
 
   void learn_current_epoch(Epoch epoch);
   void learn_config_epoch(const Arrival& arrival);
-  // An operator or an UPDATE gives the node this config epoch; the current epoch is not left behind it.
+  // Sets a node's config epoch for a command or an UPDATE packet, and raises the current epoch to at least
+  // that.
   void assign_epoch(NodeIndex index, Epoch epoch);
 
-  // Config epochs that this node takes without votes.
+  // These two give this node a new config epoch without an election. The first resolves an epoch collision.
   void leave_shared_epoch(NodeIndex other, Epoch others_epoch);
   Result<Epoch> take_new_epoch();
-  // The config epoch that was taken so, while a replica of this node may not have heard of it.
+  // Returns the config epoch that this node took without an election, while a replica may not have seen it
+  // yet.
   [[nodiscard]] const std::optional<Epoch>& unheard_epoch() const { return unheard_epoch_; }
-  void watch_own_epoch();  // until all replicas have heard of it
+  void watch_own_epoch();  // Clears `unheard_epoch()` once all replicas have seen that epoch.
 
-  // The current epoch moves on to the one that this node asks for votes in, `gap` epochs being left to
-  // others.
+  // Advances the current epoch for a vote request, skipping `gap` epochs that other candidates may use.
   void begin_election(std::uint64_t gap);
   void begin_confirmation(std::uint64_t gap, MonoTime now);
   void take_won_epoch(Epoch epoch);

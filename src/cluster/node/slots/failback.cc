@@ -22,7 +22,7 @@ constexpr std::uint64_t kTicksPerFailbackCheck = 5;
 // that was restarted on purpose waits only until the others have heard that it is ready.
 constexpr milliseconds kStableAfterRestart{2000};
 constexpr milliseconds kStableAfterFailure{60'000};
-// A replica that lags for this long lets the others go first.
+// A replica that lags for this long postpones its failback, so that other replicas can go first.
 constexpr milliseconds kLongestCatchUp{30'000};
 // An attempt that fails pauses the primary's writers for five seconds, so retries are far apart.
 constexpr milliseconds kFirstFailbackBackoff{60'000};
@@ -101,7 +101,8 @@ bool Failback::is_cluster_stable() {
   return is_stable;
 }
 
-// Considers the replicas that are ready under `restart`, and those under `yes` too if that is `widest`.
+// Chooses the replica that fails back next. Replicas that are ready under `cluster-failback restart` are
+// always considered, and those under `yes` only if `widest` is kYes.
 std::optional<NodeId> Failback::choose_replica(FailbackMode widest) const {
   const HostNames hosts(topology_, health_);
   PrimariesByHost primaries;
@@ -149,7 +150,7 @@ Failback::State Failback::advance(Now now) {
   const NodeIndex primary = self().primary;
   if (now.mono < due || health(primary).ping_pending() || data_.offset < health(primary).offset) {
     if (now.mono > due + kLongestCatchUp) return back_off("this replica lags behind its primary", now);
-    // The answer has the offset that this replica must have reached at the next check.
+    // The primary's PONG carries the offset that this replica must have reached at the next check.
     if (links(primary).can_send() && !health(primary).ping_pending()) uses_.heartbeats.ping(primary, now);
     return State::kWaiting;
   }
@@ -175,7 +176,8 @@ Failback::State Failback::back_off(std::string_view reason, Now now) {
   return State::kBackoff;
 }
 
-// Only replicas choose who fails back, so only they need the change before the next heartbeat.
+// Announces a change in this node's readiness to fail back. Only replicas choose who fails back, so only they
+// are notified before the next heartbeat.
 void Failback::announce(Now now) {
   const bool is_ready = state_ != State::kSyncing && state_ != State::kBackoff;
   const FailbackMode mode = is_ready ? applicable_mode() : FailbackMode::kNo;

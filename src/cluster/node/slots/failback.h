@@ -28,7 +28,8 @@ class Failback final : public Part {
   Failback(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
-  // Called after each input, before nodes.conf is saved.
+  // Records which replica took over in a shutdown handover. Called after each input, before nodes.conf is
+  // saved.
   void remember_handover(MonoTime now);
   // Applies `availability-zone`. Called at startup and when the settings change.
   void apply_zone();
@@ -55,8 +56,8 @@ class Failback final : public Part {
   const Uses uses_;
   State state_ = State::kNone;
   NodeId handed_over_to_;
-  MonoTime handed_over_at_{};  // zero if that was before this process started
-  MonoTime followed_at_{};     // when `handed_over_to_` was last seen to be this node's primary
+  MonoTime handed_over_at_{};  // When this node handed over; zero if that was before this process started.
+  MonoTime followed_at_{};     // When `handed_over_to_` was last seen to be this node's primary.
   std::uint64_t stable_revision_ = 0;
   MonoTime stable_since_{};
   MonoTime chosen_since_{};

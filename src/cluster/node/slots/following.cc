@@ -20,7 +20,7 @@ void Following::refresh_replication() {
   }
   if (source.is_none()) return;
   const Node& primary = topology_.node(source);
-  // A primary without an address is followed once it has one.
+  // If the primary's address is unknown, replication starts once it is learned.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
   const std::uint16_t port = primary.address.port_for(settings_.replication_port_kind());
   if (replicating_ && replicating_->primary == primary.id && replicating_->ip == primary.address.ip &&
@@ -42,7 +42,7 @@ void Following::note_data(MonoTime now) {
   if (!data_.is_whole) {
     data_age_.on_lost();
   } else if (self().is_replica()) {
-    // The stream of this node's former primary says nothing of the one it follows now.
+    // Ignore the link's idle time while it still refers to the previous primary.
     if (!source_is_untold_) data_age_.on_silence(data_.primary_silence, now);
   } else if (self().slot_count > 0 && !uses_.caution_state.is_holding_back() &&
              uses_.write_lease.write_lease_end() > now) {

@@ -1,4 +1,4 @@
-// The node that this one copies its data from, as the owner is told it, and how old those data are.
+// Instructs the server which node to replicate from, and tracks how stale this node's data is.
 #pragma once
 
 #include "member_part.h"
@@ -23,13 +23,15 @@ class Following final : public Part {
   Following(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void refresh_replication();
-  void note_data(MonoTime now);  // the owner has told the facts anew
+  void note_data(MonoTime now);  // Called when the server has reported a new replication status.
   void on_taken(const Effects& effects);
 
  private:
   const Uses uses_;
   std::optional<ReplicateFrom> replicating_;
-  bool source_is_untold_ = false;  // the owner still copies from whom this node followed before
+  // The server has not received the latest ReplicateFrom effect, so it still replicates from the previous
+  // primary.
+  bool source_is_untold_ = false;
 };
 
 }  // namespace skein::member

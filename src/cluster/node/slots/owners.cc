@@ -9,7 +9,7 @@ namespace skein::member {
 void Owners::move_slot(Slot slot, NodeIndex to) {
   if (topology_.owner(slot) == to) return;
   uses_.decisions.note_slot_owner(slot, to);
-  // A slot that left is not leaving any more.
+  // When this node loses a slot, the slot's migrating state ends.
   if (topology_.owner(slot) == kSelf) {
     set_migrating(slot, kNoNode);
     std::erase_if(taken_, [&](const Taken& taken) { return taken.slot == slot; });
@@ -39,8 +39,9 @@ void Owners::forget_taken_from(const Arrival& arrival) {
   std::erase_if(taken_, [&](const Taken& taken) { return taken.from == sender && !claimed.has(taken.slot); });
 }
 
-// SETSLOT NODE has given this node the slot, and its former owner, or the heir of that one, claims it with a
-// newer epoch because neither has heard of it: all keys are here.
+// Returns whether SETSLOT NODE gave this node the slot and the claim comes from the previous owner, or its
+// promoted replica, which has not learned of that. All of the slot's keys are then on this node, even if the
+// claim has a newer epoch.
 bool Owners::is_from_former_owner(const Claim& claim, Slot slot) const {
   const auto is = [&](NodeIndex index, const NodeId& id) {
     return !index.is_none() && topology_.node(index).id == id;

@@ -1,6 +1,5 @@
-// The editor of the slot map: who owns a slot, and which slots of this node are open.
-//
-// The callers decide whether a slot is to change hands: claims.h, slot_moves.h, an operator.
+// Makes all changes to slot ownership and to this node's migrating and importing states. The callers
+// (claims.h, slot_moves.h and the CLUSTER commands) decide whether a slot should move.
 #pragma once
 
 #include "member_part.h"
@@ -20,13 +19,14 @@ class Owners final : public Editor {
 
   void move_slot(Slot slot, NodeIndex to);
   void move_all_slots(NodeIndex from, NodeIndex to);
-  void set_migrating(Slot slot, NodeIndex to);    // kNoNode closes it
-  void set_importing(Slot slot, NodeIndex from);  // kNoNode closes it
+  void set_migrating(Slot slot, NodeIndex to);    // kNoNode clears the migrating state.
+  void set_importing(Slot slot, NodeIndex from);  // kNoNode clears the importing state.
   void close_all_slots();
 
-  // SETSLOT NODE has given this node a slot of `from`, which has not been heard to know it.
+  // Records that SETSLOT NODE gave this node a slot whose previous owner, `from`, may not know that yet.
   void note_taken(Slot slot, const NodeId& from) { taken_.push_back({slot, from}); }
-  // A primary that does not claim a slot in its own header knows that the slot has moved here.
+  // Drops the `note_taken` records for slots that the sender no longer claims, since it now knows that they
+  // moved.
   void forget_taken_from(const Arrival& arrival);
   void forget_all_taken() { taken_.clear(); }
   [[nodiscard]] bool is_from_former_owner(const Claim& claim, Slot slot) const;

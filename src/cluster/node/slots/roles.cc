@@ -37,13 +37,14 @@ void Roles::set_primary(NodeIndex index) {
   if (had_primary) set_replica_of(index, kNoNode);
   edited_topology_.edit(index, [&](Node& edited) {
     edited.flags.clear(NodeFlag::kReplica).set(NodeFlag::kPrimary);
-    // A node that was promoted is worth being given replicas.
+    // A promoted node becomes a valid target for replica migration.
     if (had_primary && index != kSelf) edited.flags.set(NodeFlag::kMigrateTo);
   });
   save_first();
 }
 
-// Role bits are the caller's; this keeps who follows whom, and who has ever been followed.
+// Sets the node's primary and updates the MIGRATE_TO flags for replica migration. The caller sets the role
+// flags.
 void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
   const NodeIndex before = topology_.node(index).primary;
   if (before == primary) return;
@@ -52,7 +53,7 @@ void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
   health(index).follows_since = shared_.last_tick;
   if (index == kSelf) uses_.moves.forget_shown_slots();
   if (primary == kSelf) uses_.open_slots.show_open_slots_again();
-  // Slots that were to go to the node go to the primary it follows now.
+  // Slot migrations that involved the node at `index` continue with its new primary.
   if (!primary.is_none() && topology_.node(primary).is_primary())
     uses_.moves.redirect_open_slots(index, primary);
   if (!before.is_none() && topology_.replicas_of(before).empty()) {
@@ -70,8 +71,8 @@ void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime n
   uses_.takeover.end_takeovers();
   if (primary != self().primary) {
     successor == Successor::kHeir ? data_age_.on_heir(primary_dead_for(now), now) : data_age_.on_lost();
-    // Votes that are still on their way are for the place of the one before: with them it would take the
-    // slots of a primary that is up, and has nothing of its data.
+    // Cancel any election, because votes still in transit are for replacing the previous primary. With them
+    // this node would take the slots of its new primary, which is up and whose data it does not have.
     uses_.elections.end_election();
   }
   heir_ = {};
@@ -88,16 +89,18 @@ void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime n
   save_first();
 }
 
-// When the primary was called failed a majority had not heard it for a node timeout: its lease was over, and
-// whoever else was in touch with it got nothing more that counts.
+// Returns how long this node's primary has been marked FAIL. Its write lease had expired by then, because a
+// majority had not heard from it for a node timeout, so this replica missed no acknowledged write in that
+// time.
 nanoseconds Roles::primary_dead_for(MonoTime now) const {
   const NodeIndex primary = self().primary;
   if (primary.is_none() || !topology_.node(primary).has_failed()) return nanoseconds{0};
   return now - health_.at(primary).failed_at;
 }
 
-// The node that has just taken our place. It leaves aside what our shard had given away at the end, which
-// this node may only hear of afterwards, from the new owner: that one is not whom to follow.
+// Returns the replica that recently took over this shard, or kNoNode. It does not claim slots that the shard
+// gave away just before the failover, so this node may lose its last slot to another shard. This node must
+// still replicate from the successor, not from that slot's new owner.
 NodeIndex Roles::find_heir() const {
   const bool is_one = !heir_.index.is_none() && topology_.node(heir_.index).is_primary() &&
                       topology_.node(heir_.index).slot_count > 0;

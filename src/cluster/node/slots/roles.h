@@ -1,7 +1,6 @@
-// The editor of roles: which nodes are primaries, whom each replica follows, and what ends when this node
-// begins to follow another.
-//
-// The callers decide whom this node is to follow: claims.h, replica_migration.h, an operator.
+// Makes all changes to node roles and to each replica's primary, and resets failover and migration state when
+// this node switches primary. The callers (claims.h, replica_migration.h and the CLUSTER commands) choose the
+// primary.
 #pragma once
 
 #include "member_part.h"
@@ -33,7 +32,7 @@ class Roles final : public Editor {
   void set_primary(NodeIndex index);
   void become_replica_of(NodeIndex primary, Successor successor, MonoTime now);
 
-  // A former replica of this node's shard has taken slots of it.
+  // Records that a former replica in this node's shard has taken over slots of the shard.
   void remember_heir(NodeIndex index) { heir_ = {index, shared_.last_tick}; }
   [[nodiscard]] NodeIndex find_heir() const;
   void forget(NodeIndex index) {

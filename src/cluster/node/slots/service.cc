@@ -8,8 +8,8 @@ namespace skein::member {
 
 namespace {
 
-// A primary that starts waits this long before it serves, so that news of a failover while
-// it was away reach it first.
+// A primary waits this long after startup before serving clients, so that it can first learn of any failover
+// that happened while it was down.
 constexpr milliseconds kStartDelay{2000};
 
 }  // namespace
@@ -25,7 +25,8 @@ bool Service::is_rejoining(MonoTime now) const {
          shared_.unchallenged_at < shared_.minority_at;
 }
 
-// A new cluster has no heirs, and its links need the time.
+// A new node is excluded: it cannot have been replaced, and it needs the full startup delay to open its
+// links.
 bool Service::waits_for_news(MonoTime now) const {
   const Census& all = topology_.census();
   const bool is_new = shared_.restarted == MonoTime{} && !shared_.has_served;

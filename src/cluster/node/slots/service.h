@@ -1,4 +1,4 @@
-// The cluster's state as this node judges it: whether it serves slots at all.
+// Computes `cluster_state` (ok or fail), which decides whether this node serves any slots.
 #pragma once
 
 #include "member_part.h"
@@ -16,10 +16,11 @@ class Service final : public Part {
   };
   Service(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // The state is judged again when the topology has changed, or `state_revision` was set to 0.
+  // Recomputes the cluster state if the topology has changed or the cached state was invalidated.
   void refresh_state(MonoTime now);
   [[nodiscard]] bool is_starting(MonoTime now) const;
-  // A primary that could serve does not yet, as news of its heir may be on their way.
+  // Returns whether this primary reaches a majority but still refuses clients, in case it learns that it was
+  // replaced.
   [[nodiscard]] bool waits_for_news(MonoTime now) const;
 
  private:

@@ -1,7 +1,9 @@
-// Slots that change hands, as a primary's stream has told them to this replica, kept for its promotion.
+// Records the slot migrations that this replica has seen in the replication stream, for use if it is
+// promoted.
 //
-// The bus says who owns a slot. It does not say that the keys here are mere copies, and it may never say that
-// a slot has arrived, if the primary dies first. Promotion draws the conclusions.
+// The cluster bus reports only who owns a slot. It does not show that local keys are just copies, and it may
+// never report a finished import if the primary fails first. promotion.h uses this record to decide which
+// slots to claim and which keys to delete.
 #pragma once
 
 #include <functional>
@@ -20,15 +22,16 @@ class ToldSlots {
   void note_arrived(Slot slot) { arrived_.set(slot), spare_.reset(slot); }
   void forget(Slot slot) { spare_.reset(slot), arrived_.reset(slot); }
 
-  // The keys of these are copies or leftovers, if another shard serves the slot.
+  // Returns the slots whose local keys are only copies or leftovers if another shard serves the slot.
   [[nodiscard]] const SlotBitmap& spare() const { return spare_; }
-  // All keys of these are here, and the primary has been given the slot.
+  // Returns the slots that were fully imported and assigned to this node's primary.
   [[nodiscard]] const SlotBitmap& arrived() const { return arrived_; }
 
  private:
   SlotBitmap spare_;
   SlotBitmap arrived_;
-  std::map<std::string, SlotBitmap, std::less<>> under_way_;  // by name: Valkey tells the slots only once
+  // The slots of each running migration, by name, because Valkey lists them only in the first step.
+  std::map<std::string, SlotBitmap, std::less<>> under_way_;
 };
 
 }  // namespace skein::member

@@ -1,9 +1,9 @@
-// A primary that starts without its data lets itself be replaced by a replica that has it: how that begins
-// and ends. What it does once it speaks again is in place_offers.cc.
+// Activates and ends the restart guard, which lets a replica take over from a primary that restarted empty.
+// failover_offers.cc has the steps after the primary rejoins the cluster bus.
 //
-// While it is silent nothing leaves in its name (heartbeats.h), and until the end nothing is served
-// (slots/service.h). Silent, it asks the members it knows as nobody in particular: what they answer tells who
-// owns its slots, also where they look for it in vain.
+// At first the primary is silent: it sends no packet under its own ID (heartbeats.h). It pings the known
+// nodes anonymously instead, and so learns who owns its slots even if they cannot connect to it. Clients are
+// refused until the guard ends (state_tracker.h).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,9 +43,10 @@ void Caution::hold_back_without_data(Now now) {
   shared_.state_revision = 0;
 }
 
-// The node was replaced by this one perhaps a moment ago, with all of the data, and this node's file does not
-// know yet that it follows. A new member has no epoch, like one primary of a cluster that was made by hand,
-// but has not failed. Others that lost all slots are soon heard to have nothing.
+// Returns whether the node may be the primary that this node replaced just before restarting. That node has
+// all the data, although nodes.conf does not list it as a replica yet. A node with epoch 0 is taken to be new
+// unless it has failed, since one primary of a manually created cluster also has epoch 0. Other primaries
+// without slots match too, but their heartbeats soon rule them out.
 bool Caution::may_be_predecessor(NodeIndex index) const {
   const Node& node = topology_.node(index);
   const bool is_new = node.config_epoch == Epoch{} && !node.has_failed();
@@ -53,11 +54,11 @@ bool Caution::may_be_predecessor(NodeIndex index) const {
          node.config_epoch < self().config_epoch;
 }
 
-// A replica ends up with the primary at the top of its chain, and a predecessor with this node: whatever the
-// table says, all of those may follow it in a moment.
+// Returns whether the node is, or may soon become, a replica of this node. That includes sub-replicas, the
+// primary that this node replaced, and that primary's replicas.
 bool Caution::may_be_of_shard(NodeIndex index) const {
   if (index == kSelf) return false;
-  // Headers of different ages can make a circle.
+  // The walk is bounded because stale heartbeats can make the replica-of relation cyclic.
   for (std::size_t steps = 0; steps < topology_.index_limit() && !index.is_none(); ++steps) {
     if (index == kSelf || may_be_predecessor(index)) return true;
     index = topology_.node(index).primary;
@@ -93,7 +94,7 @@ std::vector<FormerReplica> Caution::former_replicas(Now now) const {
   for (const NodeId& id : uses_.caution_state.start().replicas()) {
     if (const NodeIndex index = topology_.find(id); !index.is_none()) add(index);
   }
-  // Replicas that follow only since then have data of this shard if they say so.
+  // Also include replicas that attached after the guard was activated, if they have reported on their data.
   for (const Told& told : told_) {
     if (uses_.caution_state.has_old_data() && !told.is_ahead) continue;
     const auto& named = uses_.caution_state.start().replicas();
@@ -132,7 +133,8 @@ void Caution::watch_caution(Now now) {
                              now);
       return speak_again(now);
     case CautionVerdict::kReplaced:
-      // This node follows the new owner once that is saved; until then a replica would still copy from it.
+      // This node becomes a replica of the new owner only after nodes.conf is saved. Keep the guard until
+      // then, or a replica could still full-sync from this node.
       if (outbox_.has_barrier()) return;
       break;
     case CautionVerdict::kNobodyHasData:
@@ -146,9 +148,10 @@ void Caution::speak_again(Now now) {
   uses_.caution_state.start().speak_again();
   spoke_at_ = now.mono;
   each_other([&](NodeIndex index) {
-    // An answer to nobody must not be taken for one to this node.
+    // Close the link so that a reply to an anonymous ping is not mistaken for a reply to a regular one.
     uses_.bus_links.close_out_link(index, now.mono);
-    // Pings that wait for an answer are not repeated as long as this node is heard at all.
+    // Answer the peer's outstanding ping, which it will not repeat while it receives any traffic from this
+    // node.
     uses_.heartbeats.send_heartbeat(MessageType::kPong, links(index).in, index, now);
   });
 }

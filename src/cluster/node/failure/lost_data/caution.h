@@ -1,4 +1,5 @@
-// A primary that starts without its data lets itself be replaced by a replica that has it.
+// The restart guard keeps a primary that restarted with missing data from wiping its replicas. The primary
+// refuses clients and full syncs so that a replica with the data can take over.
 #pragma once
 
 #include <skein/cluster/failover/cautious_start.h>
@@ -27,25 +28,26 @@ class Caution final : public Part {
   Caution(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void hold_back_without_data(Now now);
-  // old_data.cc: the data from this node's disk may end before those of its replicas.
+  // Starts asking the replicas whether they have newer data than this node loaded from disk (old_data.cc).
   void compare_data(const DataPlace& place, Now now);
-  // Some replicas have not told yet whether they have more: nobody is served.
+  // Returns whether clients must be refused because a replica has newer data or has yet to answer.
   [[nodiscard]] bool is_comparing(MonoTime now) const;
   [[nodiscard]] bool refuses_replicas() const;
-  void watch_caution(Now now);  // each tick and each packet
+  void watch_caution(Now now);  // Advances the guard. Called for each tick and each packet.
 
   void learn_held_data(const Arrival& arrival);
-  // While it holds back this primary chooses its heir itself.
+  // Returns whether `replica` may take over by manual failover. While the guard is active, only the replica
+  // that this primary has chosen may.
   [[nodiscard]] bool may_yield_to(NodeIndex replica) const;
-  // The replica that this primary copies its data from; none: nobody.
+  // Returns the replica from which this primary is restoring its data, or kNoNode.
   [[nodiscard]] NodeIndex copies_from() const;
 
  private:
-  // A replica's word about its data, and how often it did not take the place it was offered.
+  // What a replica reported about its data, and how many failover offers it has ignored.
   struct Told {
     NodeId replica;
     std::optional<HeldData> held;
-    bool is_ahead = false;  // of the data that this primary has loaded
+    bool is_ahead = false;  // The replica has newer data than this primary loaded from disk.
     int refusals = 0;
   };
 

@@ -6,7 +6,7 @@ namespace skein::member {
 
 namespace {
 
-// Longer, beside the node timeout, no primary is away and still the primary, as a rule.
+// A primary that is down for the node timeout plus this long has normally been replaced.
 constexpr seconds kLongestAbsence{10};
 
 }  // namespace
@@ -18,7 +18,7 @@ std::optional<HeldData> CautionState::held_data_for(NodeIndex to) const {
   return std::nullopt;
 }
 
-// Data of another shard, which a replica that was moved here still holds, is no keys of these slots.
+// Counts only keys in the primary's slots, because a replica that changed shards may still hold other keys.
 HeldData CautionState::own_held_data() const {
   std::uint64_t keys = 0;
   if (const NodeIndex primary = self().primary; topology_.node(primary).slot_count == 0) {
@@ -40,7 +40,7 @@ void CautionState::learn_loss(const Arrival& arrival) {
   if (self().primary != arrival.sender) return;
   const std::optional<HeldData>& held = arrival.packet.held_data;
   if (held && held->is_lost) lost_primary_ = topology_.node(arrival.sender).id;
-  // A PONG may be one text for everybody, without such extensions.
+  // Only a PING clears the state, because a PONG may be a broadcast, which never has this extension.
   if (!held && arrival.packet.type == MessageType::kPing) lost_primary_ = {};
 }
 
@@ -54,8 +54,10 @@ std::optional<DataPlace> CautionState::data_place_for(NodeIndex to) const {
   return place;
 }
 
-// A history knows only the one it has branched off from, and there may have been several promotions since
-// that save. But who followed this very primary until it ended has its last writes.
+// Builds this replica's answer to a restarted primary that asks whether the replica has newer data.
+// Replication IDs alone cannot tell, because only one previous ID is kept and several promotions may have
+// followed the primary's last save. So a replica with a higher offset also counts as ahead if it was
+// replicating until the primary went down.
 std::optional<HeldData> CautionState::answer_about_data(const Arrival& arrival) const {
   const auto& place = arrival.packet.data_place;
   if (!arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;

@@ -1,7 +1,5 @@
-// The state of a primary that has lost data, and what heartbeats between it and its replicas say of their
-// data.
-//
-// Heartbeats, votes and the lease go by it. The steps that begin and end it are in caution.h.
+// The state of the restart guard, and the heartbeat extensions in which a restarted primary and its replicas
+// describe their data. Heartbeats, voting and the write lease read this state; restart_guard.h drives it.
 #pragma once
 
 #include <skein/cluster/failover/cautious_start.h>
@@ -22,15 +20,16 @@ class CautionState final : public Part {
   [[nodiscard]] bool is_silent() const { return caution_.is_silent(); }
   [[nodiscard]] bool has_old_data() const { return is_holding_back() && own_place_.has_value(); }
 
-  // Heartbeats between a primary without data and its replicas tell what each of them holds.
+  // Returns the description of this node's data for a heartbeat to `to`. Only a primary that has lost data
+  // and its replicas exchange these descriptions.
   [[nodiscard]] std::optional<HeldData> held_data_for(NodeIndex to) const;
   [[nodiscard]] std::optional<DataPlace> data_place_for(NodeIndex to) const;
   [[nodiscard]] std::optional<HeldData> answer_about_data(const Arrival& arrival) const;
-  // A heartbeat of this replica's primary says whether that one has lost its data.
+  // Records whether this replica's primary reports in its heartbeat that it has lost data.
   void learn_loss(const Arrival& arrival);
-  // This replica has what its primary has lost.
+  // Returns whether this replica has a complete dataset with keys in its primary's slots.
   [[nodiscard]] bool has_lost_data() const;
-  // This replica has those data, and its primary says that it has lost them and may copy them.
+  // Returns whether the primary may full-sync from this replica: it has lost data that this replica has.
   [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && has_lost_data(); }
 
  private:
@@ -40,9 +39,9 @@ class CautionState final : public Part {
   [[nodiscard]] HeldData own_held_data() const;
 
   CautiousStart caution_;
-  // The place at which the data from this primary's disk end, until it serves them.
+  // The replication position of the data that this primary loaded from disk. Cleared once it serves clients.
   std::optional<DataPlace> own_place_;
-  // The primary of this replica, while it says that it has lost its data.
+  // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
 };
 

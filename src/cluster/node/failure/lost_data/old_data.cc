@@ -1,9 +1,7 @@
-// A primary that was killed and comes back with the data of its last save, which end before those of its
-// replicas.
-//
-// Alive again before anybody called it FAIL, it would be copied by them, and what was written since that save
-// would be gone. So it tells them with its pings where its data end, serves nobody before they have
-// answered, and offers its place to the one that has most (place_offers.cc).
+// Protects the replicas of a primary that crashed and restarted from an old save. If it returns before it is
+// marked FAIL, they would full-sync from it and lose every write since that save. So the primary sends its
+// replication position in its pings and refuses clients until the replicas have answered. If any has newer
+// data, it asks the most up-to-date one to take over (failover_offers.cc).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,7 +16,8 @@ namespace skein::member {
 
 namespace {
 
-// A replica that asks for the data is up, and its bus is, too, some moments later.
+// How long to wait for the replicas' answers. A replica that is running and could request a full sync also
+// connects to the cluster bus within this time.
 constexpr milliseconds kAnswerLimit{2000};
 
 }  // namespace
@@ -30,7 +29,7 @@ void Caution::compare_data(const DataPlace& place, Now now) {
   compared_at_ = now.mono;
   asked_at_ = {};
   told_.clear();
-  // While the data were being loaded it may have become ok.
+  // Recompute the cluster state, which may have become ok while the data was loading.
   shared_.state_revision = 0;
 }
 
@@ -38,8 +37,9 @@ bool Caution::is_replica_ahead() const {
   return std::any_of(told_.begin(), told_.end(), [](const Told& told) { return told.is_ahead; });
 }
 
-// A predecessor or a sibling is asked like any replica once it follows this node. Until then it is waited
-// for, unless it turns out to be, or to follow, a primary whose claim is valid.
+// Returns whether a node that may belong to this shard has yet to show its role. The previous primary and its
+// replicas are awaited until they replicate from this node, and are then asked like any replica. The wait
+// also ends if the node is, or replicates from, a primary with a valid claim.
 bool Caution::waits_for_unheard() const {
   bool waits = false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -57,7 +57,7 @@ bool Caution::waits_for_answers(MonoTime now) const {
   if (waits_for_unheard()) return true;
   const auto replicas = topology_.replicas_of(kSelf);
   return std::any_of(replicas.begin(), replicas.end(), [&](NodeIndex replica) {
-    // A redis-server does not know the question.
+    // Do not wait for a Redis replica, which does not understand the question.
     const NodeHealth& heard = health_.at(replica);
     if (heard.data_received > shared_.started && !heard.marks_packets) return false;
     return std::none_of(told_.begin(), told_.end(),
@@ -78,7 +78,7 @@ void Caution::watch_comparison(Now now) {
   if (!uses_.caution_state.has_own_place()) return;
   const bool waits = waits_for_answers(now.mono);
   if (self().is_voter() && !waits && is_replica_ahead()) return hold_back_with_old_data(now);
-  // Once it serves, there are writes that nobody else has.
+  // Stop comparing once this node serves clients, because it then has writes that no replica has.
   if (!self().is_voter() || (!waits && shared_.state == ClusterState::kOk)) {
     uses_.caution_state.set_own_place(std::nullopt);
     told_.clear();

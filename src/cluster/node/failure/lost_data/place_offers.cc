@@ -1,9 +1,9 @@
-// A primary without data that speaks again, and its replicas: what they tell each other of what they hold,
-// and to which of them the place is offered.
+// A primary that has lost data and rejoined the cluster bus asks its replicas what data they have, and offers
+// the primary role to the best one.
 //
-// The offer is a takeover on request (failover/takeover.h) in which nothing is to be caught up with: the
-// replica asks for votes that are given although the primary is up. It is made only while the primary holds
-// its lease, when nobody can have replaced it.
+// The offer is a manual failover (failover/takeover.h) without the catch-up step: the replica requests votes
+// that are granted although the primary is up. The primary makes an offer only while it holds its write
+// lease, which proves that it has not been replaced.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,16 +20,17 @@ namespace skein::member {
 
 namespace {
 
-// Between questions to replicas that have not told what they hold.
+// The interval between the pings that ask replicas what data they have.
 constexpr milliseconds kAskEvery{500};
-// A replica that has not told it for so long is no program that can: it is asked to take over as a client is.
+// A replica that has not described its data within this time is assumed not to support the extension. It is
+// sent CLUSTER FAILOVER over a client connection instead.
 constexpr milliseconds kTellLimit{2000};
-// More than takes an offer that goes on for a new one (failover/takeover.cc), and a random part, so that
-// several primaries that offer their places at one moment do not go on doing so.
+// The pause between offers is long enough for the replica to recognize the next offer as a new one
+// (failover/takeover.cc). The jitter keeps the offers of several primaries from colliding repeatedly.
 constexpr milliseconds kOfferPause{1200};
 constexpr std::uint64_t kOfferJitterMs = 1500;
-// As many more after each refusal, up to half a minute: what keeps a replica from standing is for people to
-// mend.
+// Each ignored offer adds one more pause, up to 30 s in total, because a replica that will not start an
+// election usually needs an operator's attention.
 constexpr int kMostPauses = 25;
 constexpr seconds kTellWaitingEvery{60};
 
@@ -63,7 +64,8 @@ void Caution::ask_replicas(Now now) {
   }
 }
 
-// A replica that has asked for votes and not won may win the next time.
+// Schedules the next offer after one has failed. If the replica requested votes and lost, that does not count
+// as a refusal, because it may win next time.
 void Caution::note_refusal(Now now) {
   if (offered_to_.is_none()) return;
   Told& told = told_by(offered_to_);
@@ -81,7 +83,8 @@ NodeIndex Caution::copies_from() const {
   return copies_from_.is_none() ? kNoNode : topology_.find(copies_from_);
 }
 
-// The owner tells a silence only while this node copies from somebody.
+// Returns whether the sync from the replica is complete. The server reports a finite `primary_silence` only
+// while this node is replicating.
 bool Caution::has_copied() const {
   return !copies_from_.is_none() && data_.primary_link_up && data_.is_whole &&
          data_.primary_silence != milliseconds::max();
@@ -98,7 +101,7 @@ void Caution::copy_from(const FormerReplica& replica, Now now) {
       now);
 }
 
-// When the source is gone another replica may give the data, or take over by now.
+// Abandons the sync if the source replica is gone, so that another one can supply the data or take over.
 void Caution::watch_copying(std::span<const FormerReplica> known, Now now) {
   const auto source = std::find_if(known.begin(), known.end(), [&](const FormerReplica& replica) {
     return topology_.node(replica.index).id == copies_from_;
@@ -118,7 +121,8 @@ void Caution::offer_place(std::span<const FormerReplica> known, Now now) {
   if (heir == nullptr || !links(heir->index).can_send()) return;
   const bool tells = heir->held.has_value();
   if (!tells && now.mono - spoke_at_ < kTellLimit) return;
-  // Found on a disk, the data may be older than those of a replica that is still being started.
+  // If the candidate loaded its data from disk, wait for replicas that are still starting: theirs may be
+  // newer.
   const bool is_certain =
       !tells || heir->held->is_current ||
       std::all_of(known.begin(), known.end(), [](const FormerReplica& replica) { return replica.was_heard; });
@@ -126,7 +130,7 @@ void Caution::offer_place(std::span<const FormerReplica> known, Now now) {
       now.mono - uses_.caution_state.start().begun_at() < CautiousStart::longest_wait(settings_.node_timeout))
     return;
   if (!heir->may_stand) {
-    // A redis-server, or an older Skein, gives no data while its primary is away.
+    // Redis and older Skein replicas refuse a full sync while the link to their primary is down.
     if (tells) copy_from(*heir, now);
     return;
   }
@@ -142,7 +146,7 @@ void Caution::offer_place(std::span<const FormerReplica> known, Now now) {
   outbox_.push(AskToTakeOver{node.id, node.address.ip, port});
 }
 
-// The log names the cure where nothing goes on by itself.
+// Periodically logs why clients are still refused and what the operator can do about it.
 void Caution::tell_waiting(std::span<const FormerReplica> known, Now now) {
   const milliseconds longest = CautiousStart::longest_wait(settings_.node_timeout);
   if (now.mono - told_waiting_ < std::max<nanoseconds>(longest, kTellWaitingEvery)) return;
