@@ -68,7 +68,8 @@ void fuzz_nodes_conf(Input input) {
   if (!parsed) {
     const auto& reason = parsed.error().message();
     const bool about_a_line = reason.starts_with("line ") && reason.find(": ") != std::string::npos;
-    const bool about_the_file = reason == "no node is myself" || reason.starts_with("lastVoteEpoch");
+    const bool about_the_file =
+        reason == "no node has the 'myself' flag" || reason.starts_with("lastVoteEpoch");
     return expect(about_a_line || about_the_file, "a refusal says where and why");
   }
   const SavedState before = *parsed;

@@ -173,7 +173,8 @@ std::string describe_vote(VoteVerdict verdict, const VoteRequest& ask, const Vot
       return denied(
           fmt::format("this node was promoted {} ms ago", whole_millis(facts.now - facts.promoted)));
     case VoteVerdict::kNoLease:
-      return denied("this node waits for a majority to answer and may have been replaced itself");
+      return denied(
+          "this node may have been replaced itself and is waiting for a majority of primaries to answer");
     case VoteVerdict::kVotedTooRecently: {
       const Voter::Vote* last = us.last_vote_for(candidate.primary);
       const auto left =
@@ -186,7 +187,7 @@ std::string describe_vote(VoteVerdict verdict, const VoteRequest& ask, const Vot
         return denied(fmt::format("slot {} epoch ({}) > reqEpoch ({})", slot->value, owner.config_epoch.value,
                                   ask.config_epoch.value));
       }
-      return denied("its slots moved on");
+      return denied("its slots now belong to a node with a newer epoch");
     case VoteVerdict::kNotAVoter: return denied("this node has no vote");
     case VoteVerdict::kGrant:
     case VoteVerdict::kGrantAgain: break;

@@ -140,12 +140,12 @@ std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeInde
     // On a new link a missing checksum is accepted at once, because the node may have been restarted as
     // Redis.
     if (link == marked_link && ++heard.unmarked_in_a_row < kUnmarkedUntilBelieved)
-      return "it has no checksum, unlike those before";
+      return "it has no checksum, unlike earlier packets on the same link";
     heard.marks_packets = false;
   }
   if (lead > kGreatLeap && !topology_.node(sender).in_handshake() && !heard.hearsay) {
     if (last_leap_ != MonoTime{} && now - last_leap_ < kBetweenLeaps)
-      return "its epoch is ahead of the cluster's again";
+      return "it has the second large epoch jump within a second";
     last_leap_ = now;
   }
   return {};
@@ -165,13 +165,13 @@ void Packets::note_drop(const PacketOrigin& origin, const NodeId& named, std::st
   if (is_member) {
     return uses_.decisions.decide(
         EventLevel::kWarning, "kPacketDropped",
-        fmt::format("A packet of {} was dropped: {}. It is not told again within the hour",
+        fmt::format("A cluster bus packet from {} was dropped: {}. This warning is not repeated for an hour",
                     name_node(topology_.node(peer)), reason),
         now);
   }
   if (strange_drop_pace_.next(now.mono)) {
-    log(EventLevel::kNotice,
-        fmt::format("A packet from {}, where no member is known, was dropped: {}", origin.remote_ip, reason));
+    log(EventLevel::kNotice, fmt::format("A cluster bus packet from an unknown peer at {} was dropped: {}",
+                                         origin.remote_ip, reason));
   }
 }
 
@@ -281,8 +281,7 @@ void Packets::on_gossip(const Arrival& arrival) {
   for (std::size_t i = 0; i < arrival.packet.gossip_count; ++i) {
     const GossipEntry entry = arrival.packet.gossip(i);
     if (entry.id.is_none()) {
-      note_drop(arrival.origin, arrival.packet.sender, "what it says of another node makes no sense",
-                arrival.now);
+      note_drop(arrival.origin, arrival.packet.sender, "it contains an invalid gossip entry", arrival.now);
       continue;
     }
     const NodeIndex index = topology_.find(entry.id);

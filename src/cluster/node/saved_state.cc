@@ -107,8 +107,8 @@ Result<void> parse_flags(std::string_view text, Node& node) {
   const auto flags = parse_node_flags(text);
   if (!flags) return flags.error();
   node.flags = *flags;
-  if (node.is_primary() && node.is_replica()) return Error("both master and slave");
-  if (node.in_handshake()) return Error("a node in handshake is never saved");
+  if (node.is_primary() && node.is_replica()) return Error("the node is flagged as both master and slave");
+  if (node.in_handshake()) return Error("the handshake flag is not allowed in this file");
   if (node.flags.has(NodeFlag::kMyself) && !node.is_primary() && !node.is_replica()) {
     return Error("myself is neither master nor slave");
   }
@@ -126,7 +126,8 @@ Result<void> parse_open_mark(std::string_view text, NodeLine& line) {
   const auto slot = parse_slot(inner.substr(0, dash));
   const auto other = NodeId::parse(inner.substr(dash + 3));
   if (!slot || !other || (arrow != "->-" && arrow != "-<-")) return malformed();
-  if (!line.node.flags.has(NodeFlag::kMyself)) return Error("open slots of another node");
+  if (!line.node.flags.has(NodeFlag::kMyself))
+    return Error("only the 'myself' node can have migrating or importing slots");
   // Valkey's replicas save the marks of their primary, which has gone on since.
   if (line.node.is_replica()) return {};
   line.open.push_back({*slot, arrow == "->-", *other});
@@ -139,9 +140,9 @@ Result<void> parse_slots(std::string_view text, NodeLine& line) {
   const auto first = parse_slot(text.substr(0, dash));
   const auto last = dash == std::string_view::npos ? first : parse_slot(text.substr(dash + 1));
   if (!first || !last || *last < *first) return Error(fmt::format("malformed slots '{}'", text));
-  if (!line.node.is_primary()) return Error("slots of a node that is no master");
+  if (!line.node.is_primary()) return Error("slots are assigned to a node that is not a master");
   for (std::uint16_t s = first->value; s <= last->value; ++s) {
-    if (line.slots.has({s})) return Error(fmt::format("slot {} twice", s));
+    if (line.slots.has({s})) return Error(fmt::format("slot {} is listed twice", s));
     line.slots.set({s});
   }
   return {};
@@ -158,7 +159,7 @@ Result<NodeLine> parse_node_line(const std::vector<std::string_view>& fields) {
   if (fields[3] != "-") {
     const auto primary = NodeId::parse(fields[3]);
     if (!primary || *primary == *id) return Error(fmt::format("malformed master id '{}'", fields[3]));
-    if (!line.node.is_replica()) return Error("a master of a node that is no slave");
+    if (!line.node.is_replica()) return Error("a master ID is set for a node that is not a slave");
     line.primary = *primary;
   }
   if (!parse_uint64(fields[4]) || !parse_uint64(fields[5])) return Error("malformed ping or pong time");
@@ -166,7 +167,7 @@ Result<NodeLine> parse_node_line(const std::vector<std::string_view>& fields) {
   if (!epoch) return Error(fmt::format("malformed epoch '{}'", fields[6]));
   line.node.config_epoch = *epoch;
   if (fields[7] != "connected" && fields[7] != "disconnected") {
-    return Error(fmt::format("neither connected nor disconnected but '{}'", fields[7]));
+    return Error(fmt::format("invalid link state '{}'", fields[7]));
   }
   for (std::size_t i = 8; i < fields.size(); ++i) {
     if (auto parsed = parse_slots(fields[i], line); !parsed) return parsed.error();
@@ -235,7 +236,7 @@ Result<Parsed> parse_lines(std::string_view text) {
   bool own_found = false;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const auto end = text.find('\n');
-    if (end == std::string_view::npos) return at_line(number, Error("cut short: the line does not end"));
+    if (end == std::string_view::npos) return at_line(number, Error("the line is truncated"));
     const auto fields = split_fields(text.substr(0, end));
     text.remove_prefix(end + 1);
     if (fields.empty()) continue;
@@ -250,14 +251,14 @@ Result<Parsed> parse_lines(std::string_view text) {
     if (!line) return at_line(number, line.error());
     line->number = number;
     if (line->node.flags.has(NodeFlag::kMyself)) {
-      if (own_found) return at_line(number, Error("a second node is myself"));
+      if (own_found) return at_line(number, Error("duplicate 'myself' node"));
       own_found = true;
       parsed.lines.insert(parsed.lines.begin(), std::move(*line));
     } else {
       parsed.lines.push_back(std::move(*line));
     }
   }
-  if (!own_found) return Error("no node is myself");
+  if (!own_found) return Error("no node has the 'myself' flag");
   return parsed;
 }
 
@@ -283,7 +284,7 @@ Result<void> put_references(const NodeLine& line, NodeIndex index, Topology& top
   for (const auto& mark : line.open) {
     const NodeIndex other = topology.find(mark.other);
     if (other.is_none())
-      return Error(fmt::format("an open slot with the unknown node {}", mark.other.view()));
+      return Error(fmt::format("a slot migration refers to unknown node {}", mark.other.view()));
     mark.leaves ? topology.set_migrating(mark.slot, other) : topology.set_importing(mark.slot, other);
   }
   return {};
@@ -300,7 +301,8 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (i > 0) {
       if (!state.topology.find(lines[i].node.id).is_none()) {
-        return at_line(lines[i].number, Error(fmt::format("node {} twice", lines[i].node.id.view())));
+        return at_line(lines[i].number,
+                       Error(fmt::format("node {} is listed twice", lines[i].node.id.view())));
       }
       if (!state.topology.add(lines[i].node)) return at_line(lines[i].number, Error("too many nodes"));
     }

@@ -114,7 +114,7 @@ class Meeting(unittest.TestCase):
                     "cluster-node-timeout": 5000, "repl-diskless-sync-delay": 0}) as cluster:
                 cluster.create(replicas=1)
                 cluster.wait_replicated()
-                self.assertNotIn("Writes wait: ", cluster.servers[0].log())
+                self.assertNotIn("Writes are blocked", cluster.servers[0].log())
 
 
 class Replaced(ThreeShards):
@@ -137,7 +137,7 @@ class Replaced(ThreeShards):
             self.assert_refused(replies, closed, WAITING)
         self.cluster.wait_agreed()
         self.assertIsNone(self.replica.ask("GET", self.key))
-        self.assertIn("Writes wait: ", self.first.log())
+        self.assertIn("Writes are blocked", self.first.log())
 
     @beyond_redis
     def test_no_transaction_that_waited_is_executed(self):
@@ -298,7 +298,7 @@ class NotReplaced(ThreeShards):
         writer, = self.clients(1)
         writer.send(request_bytes("INCR", self.key) + request_bytes("DEBUG", "SLEEP", "4") + request_bytes("INCR", self.key))
         self.assertEqual([b":1\r\n", b"+OK\r\n", b":2\r\n"], replies_of(writer, 3)[0])
-        self.assertIn("Writes go on: ", self.first.log())
+        self.assertIn("Writes resumed", self.first.log())
 
     @beyond_redis
     def test_without_a_majority_reads_are_answered_and_writes_wait(self):
@@ -321,7 +321,7 @@ class NotReplaced(ThreeShards):
             return reply.startswith(b"-CLUSTERDOWN")
 
         wait_until(refused, 30, "the cluster to be down")
-        self.assertIn("Writes wait: ", self.first.log())
+        self.assertIn("Writes are blocked", self.first.log())
         facts = self.first.info("cluster")
         self.assertEqual(("too-few-answers", "0"), (facts["cluster_write_lease"], facts["cluster_write_lease_held"]))
         self.assertEqual(held, reader.ask("GET", self.key))

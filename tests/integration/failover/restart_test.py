@@ -110,7 +110,7 @@ class KilledPrimary(unittest.TestCase):
             primary.start()
             wait_until(lambda: has_slot_of(replica, "a"), 10, "the replica to take over")
             self.assertEqual(b"kept", replica.ask("GET", "a"))
-            self.assertIn("are older than those of its replica", primary.log())
+            self.assertIn("loaded older data than its replica", primary.log())
 
     def test_one_that_has_saved_all_goes_on(self):
         with Server(server_binary(), **OPTIONS) as primary, Server(server_binary(), **OPTIONS) as replica:

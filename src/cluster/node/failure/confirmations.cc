@@ -45,8 +45,9 @@ void Confirmations::ask_to_be_confirmed(Now now) {
     confirmation_.begin_round(voter_.current_epoch, settings_.node_timeout, now.mono);
     uses_.decisions.decide(
         EventLevel::kNotice, "kAskToStay",
-        fmt::format("Nobody knows who was elected before epoch {}: asking for votes to stay in this place",
-                    voter_.current_epoch.value),
+        fmt::format(
+            "The result of an election before epoch {} is unknown: requesting votes to confirm that this node is still the primary",
+            voter_.current_epoch.value),
         now);
   }
   each_other([&](NodeIndex index) {
@@ -104,10 +105,10 @@ void Confirmations::on_confirmation(const Arrival& arrival) {
   confirmation_.stop();
   uses_.epochs.take_confirmed_epoch(epoch);
   lease_.on_confirmed(heard_since, now);
-  uses_.decisions.decide(EventLevel::kNotice, "kStays",
-                         fmt::format("A majority has confirmed this node in its place, in epoch {}",
-                                     epoch.value),
-                         arrival.now);
+  uses_.decisions.decide(
+      EventLevel::kNotice, "kStays",
+      fmt::format("A majority has confirmed in epoch {} that this node is still the primary", epoch.value),
+      arrival.now);
   uses_.heartbeats.broadcast_pong(arrival.now);
 }
 

@@ -151,11 +151,11 @@ void Elections::ask_for_votes(Now now) {
   const bool is_without_data = data_.offset.value == 0 && health(self().primary).offset.value > 0;
   uses_.decisions.decide(
       EventLevel::kWarning, "kAsk",
-      fmt::format("Starting a failover election for epoch {}.{}", voter_.current_epoch.value,
-                  is_without_data
-                      ? " This replica has none of its master's data, and no other has any: elected, it "
-                        "serves the slots EMPTY. To keep the data, start the master first."
-                      : ""),
+      fmt::format(
+          "Starting a failover election for epoch {}.{}", voter_.current_epoch.value,
+          is_without_data
+              ? " Neither this replica nor any other has the master's data. If elected, this replica serves the slots EMPTY. To keep the data, start the master first."
+              : ""),
       now);
   each_other([&](NodeIndex index) {
     if (!topology_.node(index).in_handshake()) send_request(index, now.mono);
@@ -227,13 +227,10 @@ void Elections::tell_standing(StandVerdict verdict, const StandingFacts& facts, 
       say("Currently unable to failover: cluster-replica-no-failover is set.");
       break;
     case StandVerdict::kOutdone:
-      say("Currently unable to failover: this replica has none of its master's data, and another one has some. "
-          "Should that one not be elected, its log says why; CLUSTER FAILOVER FORCE there makes it.");
+      say("Currently unable to failover: this replica has none of its master's data, and another replica has some. If that replica is not elected, check its log or run CLUSTER FAILOVER FORCE on it.");
       break;
     case StandVerdict::kNotInSync:
-      say("Currently unable to failover: this replica has not been in sync with its master since it was started or began "
-          "to follow it, so nobody knows what it lacks. With 'cluster-replica-validity-factor 0' it would stand all the "
-          "same, and CLUSTER FAILOVER FORCE makes it.");
+      say("Currently unable to failover: this replica has not been in sync with its master since it started or changed masters, so it may lack any amount of data. To promote it anyway, run CLUSTER FAILOVER FORCE or set 'cluster-replica-validity-factor 0'.");
       break;
     case StandVerdict::kDataTooOld:
       say(fmt::format(
@@ -263,14 +260,16 @@ void Elections::tell_election(Election::Step step, const Election::Situation& si
                       data_.offset.value));
       break;
     case Election::Step::kWaitForOffsets:
-      say(EventLevel::kNotice, "Start of election waits for the offsets of the other replicas.");
+      say(EventLevel::kNotice,
+          "Election postponed until the other replicas report their replication offsets.");
       break;
     case Election::Step::kWaitForTurn:
       say(EventLevel::kNotice,
           turn_.waits_for.is_none()
-              ? std::string("Start of election waits: another replica has just begun one.")
-              : fmt::format("Start of election waits for the one about {}, which failed, too.",
-                            topology_.node(turn_.waits_for).id.view()));
+              ? std::string("Election postponed because another replica has just started one.")
+              : fmt::format(
+                    "Election postponed until after the election to replace {}, which has also failed.",
+                    topology_.node(turn_.waits_for).id.view()));
       break;
     case Election::Step::kWaitToRetry:
       say(EventLevel::kWarning,

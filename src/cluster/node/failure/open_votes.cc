@@ -92,8 +92,7 @@ void OpenVotes::tell_wait(Now now) {
   uses_.decisions.decide(
       EventLevel::kWarning, "kVotedOut",
       fmt::format(
-          "Writes wait: a replica of {} was given votes, and who won is not known here. They go on when "
-          "all its replicas answer, or most of the other primaries do; CLUSTER FORGET one that is gone for good",
+          "Writes are blocked: a replica of {} received failover votes, and this node does not know the result. Writes resume when all replicas of that primary, or a majority of the other primaries, respond. Use CLUSTER FORGET on a replica that is permanently gone",
           name_node(topology_.node(lease_.voted_out().front()))),
       now);
 }

@@ -24,7 +24,7 @@ void TakeoverState::end_takeovers() {
   const bool was_handover = yield_.is_handover();
   yield_.end();
   outbox_.push(ResumeWriters{});
-  if (was_handover) outbox_.push(HandoverEnded{false, "this node's slots have gone otherwise", {}});
+  if (was_handover) outbox_.push(HandoverEnded{false, "this node lost its slots for another reason", {}});
 }
 
 }  // namespace skein::member

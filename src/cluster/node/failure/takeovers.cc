@@ -51,7 +51,7 @@ Result<void> Takeovers::failover(Args options, Now now) {
   const bool has_nothing = !was_in_sync && !uses_.caution_state.has_lost_data();
   if (force && has_nothing && !rival.is_none()) {
     return refusal(fmt::format(
-        "This replica has none of its master's data, and {} has them: send CLUSTER FAILOVER there",
+        "This replica has none of its master's data, but replica {} has it. Send CLUSTER FAILOVER to that replica",
         name_node(topology_.node(rival))));
   }
 
@@ -179,8 +179,7 @@ void Takeovers::on_takeover_wish(const Arrival& arrival) {
     return uses_.decisions.decide(
         EventLevel::kWarning, "kNotOffered",
         fmt::format(
-            "{} asks to take over, but this node has lost data: it offers its place by itself, to the "
-            "replica that has most of them. CLUSTER FAILOVER FORCE there does not wait for that",
+            "Ignoring the manual failover request from {}: this node has lost data and will ask its most up-to-date replica to take over. To override that, run CLUSTER FAILOVER FORCE on the requesting replica",
             name_node(topology_.node(replica))),
         arrival.now);
   }
@@ -216,8 +215,8 @@ void Takeovers::on_paused_primary(const Arrival& arrival) {
   if (!asked) {
     uses_.decisions.decide(EventLevel::kWarning, "kOffered",
                            fmt::format("Master {} {} this replica.", topology_.node(arrival.sender).id.view(),
-                                       has_no_data ? "has lost data that are here, and offers its place to"
-                                                   : "is about to end and hands over to"),
+                                       has_no_data ? "has lost data and is handing over to"
+                                                   : "is shutting down and handing over to"),
                            arrival.now);
   }
   if (has_no_data) return pursue_bid(arrival.now);
@@ -230,7 +229,8 @@ void Takeovers::on_unpaused_primary(const Arrival& arrival) {
   if (arrival.packet.type != MessageType::kPing || self().primary != arrival.sender ||
       !uses_.takeover.bid().on_unpaused())
     return;
-  uses_.decisions.decide(EventLevel::kWarning, "kWithdrawn", "The master does not hand over any more.",
+  uses_.decisions.decide(EventLevel::kWarning, "kWithdrawn",
+                         "Manual failover canceled: the master is no longer handing over to this replica.",
                          arrival.now);
   uses_.elections.stop();
 }
@@ -263,16 +263,17 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
   }
   const auto choice = choose_successor(topology_, replicas);
   const auto end = [&](std::string why) {
-    uses_.decisions.decide(EventLevel::kNotice, name_of(choice.verdict),
-                           fmt::format("This node hands over to nobody: {}", why), now);
+    uses_.decisions.decide(
+        EventLevel::kNotice, name_of(choice.verdict),
+        fmt::format("No failover before shutdown: this node hands over to nobody because {}", why), now);
     outbox_.push(HandoverEnded{false, std::move(why), {}});
   };
   switch (choice.verdict) {
     case HandoverVerdict::kNoSlots: return end("it owns no slots");
     case HandoverVerdict::kNoReplica:
       return end(uses_.caution_state.is_holding_back()
-                     ? "it has lost data, and has offered its place to no replica yet"
-                     : "it has no replica that may stand");
+                     ? "it has lost data and has not yet asked a replica to take over"
+                     : "it has no replica that is eligible for failover");
     case HandoverVerdict::kNotReachable: return end("no replica can be reached");
     case HandoverVerdict::kNoData: return end("no replica is known to have data");
     case HandoverVerdict::kAskAsClient: {
@@ -281,10 +282,11 @@ void Takeovers::begin_handover(Now now, std::span<const AcknowledgedOffset> ackn
       const std::uint16_t port = node.address.port_for(settings_.replication_port_kind());
       uses_.decisions.decide(
           EventLevel::kNotice, name_of(choice.verdict),
-          fmt::format("Handing over to replica {}, which is no Skein and is asked as a client asks it",
+          fmt::format("Handing over to replica {}, which does not run Skein, by sending it CLUSTER FAILOVER",
                       node.id.view()),
           now);
-      return outbox_.push(HandoverEnded{false, "the replica is no Skein and has to be asked as a client is",
+      return outbox_.push(HandoverEnded{false,
+                                        "the replica does not run Skein and must be sent CLUSTER FAILOVER",
                                         HandoverEnded::AskAsClient{node.id, node.address.ip, port}});
     }
     case HandoverVerdict::kHandOver: break;
@@ -316,7 +318,7 @@ void Takeovers::abandon_handover(Now now) {
   if (links(replica).can_send()) uses_.heartbeats.ping(replica, now);
   uses_.write_lease.doubt_after_yield(uses_.takeover.yield().begun_in(), now);
   outbox_.push(ResumeWriters{});
-  outbox_.push(HandoverEnded{false, "it was abandoned", {}});
+  outbox_.push(HandoverEnded{false, "the handover was aborted", {}});
 }
 
 }  // namespace skein::member

@@ -40,8 +40,9 @@ void WriteLease::keep_lease(Now now) {
     if (now.mono - (link.sends_inbound() ? link.in_created : link.out_created) <= settings_.node_timeout)
       return;
     if (!lease_.is_out_of_step(index, health(index).data_received)) return;
-    log(EventLevel::kVerbose, fmt::format("Link to node {} opened anew: pings or answers were lost on it",
-                                          topology_.node(index).id.view()));
+    log(EventLevel::kVerbose,
+        fmt::format("Reconnecting the cluster bus link to node {} because pings or pongs were lost on it",
+                    topology_.node(index).id.view()));
     if (link.sends_inbound()) return uses_.bus_links.close_in_link(index);
     uses_.bus_links.close_out_link(index, now.mono);
     uses_.bus_links.open_link(index, now.mono);
@@ -112,34 +113,32 @@ void WriteLease::tell_lease(LeaseVerdict before, Now now) {
     case LeaseVerdict::kTooFewAnswers:
       say(EventLevel::kWarning,
           fmt::format(
-              "Writes wait: {} of {} voters needed beside this one have answered within the node timeout, so a "
-              "replica may have taken over",
+              "Writes are blocked: only {} of the {} other primaries needed for a majority answered within the node timeout, so a replica may have taken over. Check the other primaries and the network",
               lease.answering, lease.needed));
       break;
     case LeaseVerdict::kElectionPossible:
       say(EventLevel::kWarning,
           fmt::format(
-              "Writes wait: a majority answers, but the cluster's epoch has become {} and not every owner of the "
-              "new ones is known. They go on as soon as each replica of this node has answered; without one that "
-              "is down after {} ms, or the node timeout where most primaries have just started",
+              "Writes are blocked: a majority of primaries is reachable, but the cluster epoch rose to {}, so a replica may have been elected. Writes resume once every replica of this node has answered. If one is down, they resume after {} ms, or after the node timeout if most primaries have just started",
               voter_.current_epoch.value, rejoin_delay(settings_.node_timeout).count()));
       break;
     case LeaseVerdict::kCalledFailed:
       say(EventLevel::kWarning,
           fmt::format(
-              "Writes wait: a majority answers, but others may have called this node failed and still elect a replica; "
-              "{} ms at most",
+              "Writes are blocked for up to {} ms: a majority of primaries is reachable, but some may have marked this node FAIL and could still elect a replica",
               called_failed_delay(settings_.node_timeout).count()));
       break;
     case LeaseVerdict::kHeld:
       if (!writers_were_told_) break;
       say(EventLevel::kNotice,
           fmt::format(
-              "Writes go on: a majority of voters has answered and nobody has taken over. They waited {} ms",
+              "Writes resumed after {} ms: a majority of primaries has answered and no replica has taken over",
               std::chrono::duration_cast<milliseconds>(now.mono - lease_.lapsed_at()).count()));
       break;
     case LeaseVerdict::kAlone:
-      if (writers_were_told_) say(EventLevel::kNotice, "Writes go on: no other primary has slots");
+      if (writers_were_told_)
+        say(EventLevel::kNotice,
+            "Writes resumed: no other primary has slots, so this node needs no majority");
       break;
     case LeaseVerdict::kNotNeeded: break;
   }

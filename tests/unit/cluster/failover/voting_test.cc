@@ -158,9 +158,10 @@ TEST(Voting, WithheldByOneThatMayHaveBeenReplaced) {
   Election e;
   e.facts.without_lease = true;
   EXPECT_EQ(e.verdict(), VoteVerdict::kNoLease);
-  EXPECT_EQ(e.description(),
-            "Failover auth denied to " + std::string(40, 'd') +
-                ": this node waits for a majority to answer and may have been replaced itself");
+  EXPECT_EQ(
+      e.description(),
+      "Failover auth denied to " + std::string(40, 'd') +
+          ": this node may have been replaced itself and is waiting for a majority of primaries to answer");
   e.us.note_vote(e.primary, e.candidate, kNow);
   EXPECT_EQ(e.verdict(), VoteVerdict::kNoLease) << "nor given again";
   e.ask.forced = true;

@@ -71,25 +71,25 @@ TEST(NodesConf, EpochsBeyondThoseOfPacketsAreRead) {
 
 TEST(NodesConf, RefusesDamageWithLineAndReason) {
   const auto vars = std::string("vars currentEpoch 6 lastVoteEpoch 5\n");
-  EXPECT_EQ(error_of(""), "no node is myself");
-  EXPECT_EQ(error_of("\n\n"), "no node is myself");
-  EXPECT_EQ(error_of(own_line() + "vars currentEpoch 6"), "line 2: cut short: the line does not end");
+  EXPECT_EQ(error_of(""), "no node has the 'myself' flag");
+  EXPECT_EQ(error_of("\n\n"), "no node has the 'myself' flag");
+  EXPECT_EQ(error_of(own_line() + "vars currentEpoch 6"), "line 2: the line is truncated");
   EXPECT_EQ(error_of(own_line().substr(0, 60) + "\n"), "line 1: too few fields");
-  EXPECT_EQ(error_of(own_line() + own_line()), "line 2: a second node is myself");
+  EXPECT_EQ(error_of(own_line() + own_line()), "line 2: duplicate 'myself' node");
   EXPECT_EQ(error_of(own_line() + line(kA, "127.0.0.1:7001@17001 master - 0 0 1 connected")),
-            "line 2: node " + kA + " twice");
-  EXPECT_EQ(error_of(own_line(" 1-3 3")), "line 1: slot 3 twice");
+            "line 2: node " + kA + " is listed twice");
+  EXPECT_EQ(error_of(own_line(" 1-3 3")), "line 1: slot 3 is listed twice");
   EXPECT_EQ(error_of(own_line(" 1-3") + line(kB, "127.0.0.1:7001@17001 master - 0 0 1 connected 2")),
             "line 2: slot 2 has an owner already");
   EXPECT_EQ(error_of(own_line(" 16384")), "line 1: malformed slots '16384'");
   EXPECT_EQ(error_of(own_line(" 5-4")), "line 1: malformed slots '5-4'");
-  EXPECT_EQ(error_of(own_line(" [5->-" + kB + "]")), "line 1: an open slot with the unknown node " + kB);
+  EXPECT_EQ(error_of(own_line(" [5->-" + kB + "]")), "line 1: a slot migration refers to unknown node " + kB);
   EXPECT_EQ(error_of(own_line(" [5>-" + kB + "]")), "line 1: malformed open slot '[5>-" + kB + "]'");
   EXPECT_EQ(error_of(own_line(" [5-")), "line 1: malformed open slot '[5-'");
   EXPECT_EQ(error_of(own_line() + line(kB, "127.0.0.1:7001@17001 slave " + kC + " 0 0 1 connected")),
             "line 2: unknown master " + kC);
   EXPECT_EQ(error_of(own_line() + line(kB, "127.0.0.1:7001@17001 slave " + kA + " 0 0 1 connected 5")),
-            "line 2: slots of a node that is no master");
+            "line 2: slots are assigned to a node that is not a master");
   EXPECT_EQ(error_of(own_line() + line(kB, "127.0.0.q:7001@17001 master - 0 0 1 connected")),
             "line 2: malformed address '127.0.0.q:7001@17001'");
   EXPECT_EQ(error_of(own_line() + line(kB, "127.0.0.1:70011@17001 master - 0 0 1 connected")),
@@ -99,7 +99,7 @@ TEST(NodesConf, RefusesDamageWithLineAndReason) {
   EXPECT_EQ(error_of(own_line() + line(kB, "127.0.0.1:7001@17001 master - 0 0 x connected")),
             "line 2: malformed epoch 'x'");
   EXPECT_EQ(error_of(own_line() + line(kB, "127.0.0.1:7001@17001 master - 0 0 1 conected")),
-            "line 2: neither connected nor disconnected but 'conected'");
+            "line 2: invalid link state 'conected'");
   EXPECT_EQ(error_of(own_line() + line("xyz", "127.0.0.1:7001@17001 master - 0 0 1 connected")),
             "line 2: malformed node id 'xyz'");
   EXPECT_EQ(error_of(own_line() + vars + vars), "line 3: a second vars line");

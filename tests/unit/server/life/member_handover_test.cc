@@ -117,7 +117,7 @@ TEST_F(HandingOverSlots, WithAReplicaThatMayNotStandItEndsAsThePrimary) {
   run_both_until([&] { return static_cast<bool>(holds(ask("CLUSTER NODES"), "nofailover")); });
   ask("SHUTDOWN");
   run_both_until([&] { return has_ended(); });
-  EXPECT_TRUE(has_logged("No replica takes over: it has no replica that may stand"));
+  EXPECT_TRUE(has_logged("No replica takes over: it has no replica that is eligible for failover"));
   EXPECT_EQ(heir_.info("role"), "slave");
 }
 

@@ -31,8 +31,7 @@ void Caution::hold_back_without_data(Now now) {
   uses_.decisions.decide(
       EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
       fmt::format(
-          "This node starts without data and has slots, and {} other(s) may have the data: it waits to "
-          "be replaced by one of them, and serves nothing meanwhile",
+          "This primary owns slots but starts without data, and {} other node(s) may have the data. Refusing clients and full syncs while waiting for one of them to take over",
           heirs.size()),
       now);
   uses_.caution_state.start().begin(std::move(heirs), now.mono);
@@ -127,10 +126,10 @@ void Caution::watch_caution(Now now) {
       if (!uses_.caution_state.is_silent()) offer_place(known, now);
       return tell_waiting(known, now);
     case CautionVerdict::kSpeakAgain:
-      uses_.decisions.decide(EventLevel::kNotice, name_of(verdict),
-                             "Nobody takes over from this node soon while it is silent: it speaks again, "
-                             "serves nothing, and offers its place to a replica that has the data",
-                             now);
+      uses_.decisions.decide(
+          EventLevel::kNotice, name_of(verdict),
+          "Not waiting any longer for an automatic failover: rejoining the cluster bus to ask a replica with data to take over. Clients are still refused",
+          now);
       return speak_again(now);
     case CautionVerdict::kReplaced:
       // This node becomes a replica of the new owner only after nodes.conf is saved. Keep the guard until
@@ -171,25 +170,25 @@ void Caution::end_caution(CautionVerdict verdict, Now now) {
     case CautionVerdict::kHoldBack:
     case CautionVerdict::kSpeakAgain: return;
     case CautionVerdict::kReplaced:
-      return say(EventLevel::kNotice, fmt::format("Another node owns the slots of this one, which started {}",
-                                                  was_old ? "with old data" : "without data"));
+      return say(EventLevel::kNotice,
+                 fmt::format("Another node has taken over the slots of this node, which started {}",
+                             was_old ? "with old data" : "without data"));
     case CautionVerdict::kNobodyHasData:
       return say(
           EventLevel::kNotice,
           was_old
-              ? "No replica has newer data than this node any more: it serves its slots"
-              : "None of the replicas of this node, which started without data, has any: it serves its slots");
+              ? "No replica has newer data than this node any more, so this node starts serving its slots"
+              : "This node started without data and its replicas have none either, so it starts serving its slots");
     case CautionVerdict::kCopied:
       return say(EventLevel::kNotice,
-                 "This node has copied the data that it had lost from its replica: it serves its slots");
+                 "This node has restored its lost data from a replica and starts serving its slots");
     case CautionVerdict::kTimeIsOver:
       if (was_old) return say(EventLevel::kWarning, served_old_data());
       return say(
           EventLevel::kWarning,
-          fmt::format("This node started without data, and no replica that has it was heard within {} ms: "
-                      "it serves its slots EMPTY. One that has the data would copy the empty data set "
-                      "when it comes back: to keep it, stop this node first, then start the replica",
-                      CautiousStart::longest_wait(settings_.node_timeout).count()));
+          fmt::format(
+              "This node started without data, and no replica with data responded within {} ms: it now serves its slots EMPTY. A replica that returns will resync and lose its data. To keep that data, stop this node before starting the replica",
+              CautiousStart::longest_wait(settings_.node_timeout).count()));
   }
 }
 

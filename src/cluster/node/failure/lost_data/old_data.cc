@@ -96,9 +96,9 @@ void Caution::hold_back_with_old_data(Now now) {
   }
   uses_.decisions.decide(
       EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
-      fmt::format("The data that this node has loaded are older than those of its replica {}: it offers its "
-                  "place, and serves nothing meanwhile. To have the older data, CLUSTER RESET there",
-                  name_node(topology_.node(replica))),
+      fmt::format(
+          "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica",
+          name_node(topology_.node(replica))),
       now);
   // Only replicas that were heard since this time are candidates, so it must include all the answers.
   uses_.caution_state.start().begin({}, compared_at_);
@@ -111,9 +111,7 @@ void Caution::hold_back_with_old_data(Now now) {
 
 std::string Caution::served_old_data() const {
   return fmt::format(
-      "A replica has newer data than this node, and was not heard for {} ms: this node serves its slots with "
-      "the OLD data. The replica would copy them when it comes back: to keep the newer ones, stop this node "
-      "first, then start the replica",
+      "A replica with newer data has not responded for {} ms: this node now serves its slots with the OLD data. When the replica returns, it will resync and lose the newer data. To keep that data, stop this node before starting the replica",
       CautiousStart::longest_wait(settings_.node_timeout).count());
 }
 

@@ -95,9 +95,9 @@ void Caution::copy_from(const FormerReplica& replica, Now now) {
   copies_from_ = node.id;
   uses_.decisions.decide(
       EventLevel::kNotice, "kCopy",
-      fmt::format("Copying the data that this node has lost from {}, which may not take over "
-                  "(cluster-replica-no-failover)",
-                  name_node(node)),
+      fmt::format(
+          "Restoring this node's lost data with a full sync from replica {}, which cannot take over because cluster-replica-no-failover is set",
+          name_node(node)),
       now);
 }
 
@@ -136,7 +136,7 @@ void Caution::offer_place(std::span<const FormerReplica> known, Now now) {
   }
   const Node& node = topology_.node(heir->index);
   uses_.decisions.decide(EventLevel::kNotice, "kOfferPlace",
-                         fmt::format("Offering the place of this node, which has lost data, to {}",
+                         fmt::format("Asking replica {} to take over, because this node has lost data",
                                      name_node(node)),
                          now);
   offered_to_ = node.id;
@@ -155,12 +155,11 @@ void Caution::tell_waiting(std::span<const FormerReplica> known, Now now) {
   uses_.decisions.decide(
       EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
       with_data == known.end()
-          ? std::string("This node, which has lost data, still serves nothing: too few primaries are in "
-                        "reach to tell whether it was replaced. Start the others")
-          : fmt::format("This node, which has lost data, still serves nothing: {} has the data and has not "
-                        "taken over. CLUSTER FAILOVER TAKEOVER there makes it; CLUSTER RESET there gives the "
-                        "data up",
-                        name_node(topology_.node(with_data->index))),
+          ? std::string(
+                "This node has lost data and is still refusing clients: too few primaries are reachable to determine whether it was replaced. Start the other primaries")
+          : fmt::format(
+                "This node has lost data and is still refusing clients: replica {} has the data but has not taken over. On that replica, run CLUSTER FAILOVER TAKEOVER to promote it, or CLUSTER RESET to discard the data",
+                name_node(topology_.node(with_data->index))),
       now);
 }
 

@@ -104,7 +104,7 @@ TEST_F(Caution, AloneItServesNothingAndSaysSo) {
     return std::any_of(logged.begin(), logged.end(),
                        [&](const LogEvent& e) { return e.text.find(text) != std::string::npos; });
   };
-  EXPECT_TRUE(says("too few primaries are in reach"));
+  EXPECT_TRUE(says("too few primaries are reachable"));
   EXPECT_FALSE(says("TAKEOVER")) << "that would take the slots from an heir";
 }
 

@@ -198,7 +198,7 @@ TEST(Failover, TheOnlyReplicaSaysThatItHasNoData) {
   net.host(3).data->primary_silence = milliseconds::max();
   net.run_for(3s);
   ASSERT_TRUE(net.kill_and_wait(0, 3));
-  EXPECT_TRUE(net.logged(3, "none of its master's data, and no other has any"));
+  EXPECT_TRUE(net.logged(3, "Neither this replica nor any other has the master's data"));
 }
 
 TEST(Failover, AReplicaThatHasNotReachedTheHeirStandsForIt) {

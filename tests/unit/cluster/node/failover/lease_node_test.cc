@@ -68,8 +68,8 @@ TEST(LeaseOfAMember, EndsWithinTheNodeTimeoutOfBeingCutOff) {
   cluster.run_for(kTimeout);
   EXPECT_FALSE(may_write(cluster, 0));
   EXPECT_TRUE(may_write(cluster, 1));
-  EXPECT_TRUE(said(cluster, 0, "Writes wait: 0 of 1 voters needed"));
-  EXPECT_FALSE(said(cluster, 1, "Writes wait"));
+  EXPECT_TRUE(said(cluster, 0, "Writes are blocked: only 0 of the 1 other primaries needed"));
+  EXPECT_FALSE(said(cluster, 1, "Writes are blocked"));
   cluster.run_for(3 * kTimeout);
   EXPECT_EQ(cluster.node(0).state(), ClusterState::kFail);
 
@@ -77,7 +77,7 @@ TEST(LeaseOfAMember, EndsWithinTheNodeTimeoutOfBeingCutOff) {
   cluster.run_for(3 * kTimeout);
   EXPECT_TRUE(may_write(cluster, 0));
   EXPECT_EQ(cluster.node(0).state(), ClusterState::kOk);
-  EXPECT_TRUE(said(cluster, 0, "Writes go on"));
+  EXPECT_TRUE(said(cluster, 0, "Writes resumed"));
 }
 
 TEST(LeaseOfAMember, OneOfTheOthersIsEnoughForThree) {
@@ -238,7 +238,7 @@ TEST(LeaseOfAMember, InDoubtForLongItHasItselfConfirmed) {
   put_in_doubt(net);
   EXPECT_TRUE(net.run_finely(500ms, [&] { return may_write(net, 0); }));
   EXPECT_GT(net.node(0).topology().self().config_epoch, before);
-  EXPECT_TRUE(net.logged(0, "A majority has confirmed this node in its place"));
+  EXPECT_TRUE(net.logged(0, "A majority has confirmed in epoch"));
   net.run_for(1000ms);
   net.expect_one_view();
 }
@@ -250,7 +250,7 @@ TEST(LeaseOfAMember, WhoAsksToBeConfirmedFollowsAnHeirThatItHears) {
   net.host(3).is_frozen = true;
   put_in_doubt(net);
   net.host(1).mute_to = net.host(2).mute_to = 0;
-  ASSERT_TRUE(net.run_finely(500ms, [&] { return net.logged(0, "asking for votes to stay in this place"); }));
+  ASSERT_TRUE(net.run_finely(500ms, [&] { return net.logged(0, "requesting votes to confirm"); }));
   const Node& self = net.node(0).topology().self();
   PacketHeader header;
   header.type = MessageType::kPing;

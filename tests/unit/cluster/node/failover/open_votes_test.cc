@@ -35,7 +35,7 @@ class VoteWithoutOutcome : public testing::Test {
     net_.restart(0);
     net_.run_for(3000ms);
     EXPECT_FALSE(net_.run_finely(10000ms, [&] { return has_lease(0) || has_lease(1); }));
-    EXPECT_EQ(net_.times_logged(0, "asking for votes to stay"), 0u) << "too few could give them";
+    EXPECT_EQ(net_.times_logged(0, "requesting votes to confirm"), 0u) << "too few could give them";
   }
 
   Shards net_{3, 1};
@@ -62,7 +62,7 @@ TEST_F(VoteWithoutOutcome, WhereTheOthersCannotConfirmTimeEndsTheDoubt) {
 TEST_F(VoteWithoutOutcome, TheWaitIsToldWithItsCure) {
   leave_old_primary_with_one_voter();
   for (const std::size_t i : {0u, 1u}) {
-    EXPECT_EQ(net_.times_logged(i, "was given votes, and who won is not known here"), 1u) << i;
+    EXPECT_EQ(net_.times_logged(i, "votes, and this node does not know the result"), 1u) << i;
     std::string cure;
     for (const auto& finding : net_.node(i).doctor_report(net_.now()).findings) {
       if (finding.name == "kNoWriteLease") cure = finding.cure;

@@ -385,7 +385,7 @@ TEST(Handover, InVainAndUnheardForTheNodeTimeoutItMayHaveBeenCalledFailed) {
   net.run_finely(5200ms);
   ASSERT_EQ(net.seen<ResumeWriters>(0).size(), 1u);
   net.run_finely(2900ms);
-  EXPECT_TRUE(net.logged(0, "Writes wait"));
+  EXPECT_TRUE(net.logged(0, "Writes are blocked"));
   net.host(0).is_mute = false;
   const auto verdict = [&] { return net.node(0).lease_figures().verdict; };
   ASSERT_TRUE(net.run_finely(9s, [&] { return verdict() != LeaseVerdict::kTooFewAnswers; }));

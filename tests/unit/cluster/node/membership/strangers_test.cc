@@ -290,7 +290,7 @@ TEST(Drops, AreToldOnceAPeer) {
     net.run_for(100ms);
   }
   EXPECT_EQ(told(0, "was dropped: unknown cluster state"), 1u);
-  EXPECT_THAT(net.node(0).doctor_text(net.now()), testing::HasSubstr("A packet of 127.0.0.1:7001 ("));
+  EXPECT_THAT(net.node(0).doctor_text(net.now()), testing::HasSubstr("packet from 127.0.0.1:7001 ("));
   // A sender that is no member is heard of once a second, and not by CLUSTER DOCTOR.
   const auto before = net.node(0).doctor_text(net.now());
   for (int i = 0; i < 100; ++i) {
@@ -299,7 +299,7 @@ TEST(Drops, AreToldOnceAPeer) {
     net.node(0).on_packet({LinkId::inbound(800), ip, "127.0.0.1"}, malformed, net.now());
     net.pump();
   }
-  EXPECT_EQ(told(0, "where no member is known"), 1u);
+  EXPECT_EQ(told(0, "packet from an unknown peer"), 1u);
   EXPECT_EQ(net.node(0).doctor_text(net.now()), before);
 }
 
