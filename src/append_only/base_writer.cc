@@ -26,10 +26,10 @@ namespace {
 constexpr std::size_t kPiece = 64UL * 1024;
 constexpr std::uint64_t kSealEvery = 1024UL * 1024;
 constexpr std::uint64_t kProgressKeys = 1024;
-// A collection is made in steps, so that none of a loader's commands takes long.
+// A large collection is split into several commands, so that no single command takes long to load.
 constexpr std::size_t kElementsACommand = 64;
 
-// Commands on their way to a sink, with seals between them.
+// Encodes commands and writes them to a sink, inserting checksum records between them.
 class Commands {
  public:
   Commands(ByteSink& sink, const RdbFacts& facts, const std::string& secret)
@@ -38,7 +38,7 @@ class Commands {
   }
 
   void line(std::string_view line) { text_.append(line); }
-  // As many words follow.
+  // Starts a command with this many arguments, including its name.
   void begin(std::size_t words) {
     if (since_seal_ >= kSealEvery) seal();
     request_text::append_head(text_, '*', words);
@@ -47,7 +47,7 @@ class Commands {
     if (word.size() < kPiece) {
       request_text::append_word(text_, word);
     } else {
-      // From where it lies.
+      // Write a large argument directly, without copying it into the buffer.
       request_text::append_head(text_, '$', word.size());
       flush();
       put(word);
@@ -81,7 +81,7 @@ class Commands {
   }
   void seal() {
     flush();
-    // Without a history the seal says nothing but what was written.
+    // If the dataset has no replication ID, the checksum record has "-" in its place.
     const auto& stand = facts_.replication;
     write(block_.seal(secret_, stand ? stand->id.view() : "-", stand ? stand->offset : ReplOffset{}));
     since_seal_ = 0;
@@ -96,7 +96,7 @@ class Commands {
   Result<void> status_;
 };
 
-// "RPUSH key" and its like, begun anew whenever one has enough elements.
+// Writes a collection as commands such as RPUSH, starting a new command whenever the current one is full.
 class Elements {
  public:
   Elements(Commands& out, std::string_view name, std::string_view key, std::size_t count,
@@ -144,7 +144,7 @@ void write_set(Commands& out, const Entry& entry) {
 void write_zset(Commands& out, const Entry& entry) {
   const ZsetView set(entry);
   Elements members(out, "ZADD", entry.key(), set.size(), 2);
-  std::array<char, 32> text;  // the shortest that reads as the same number
+  std::array<char, 32> text;  // Holds the shortest decimal form that parses back to the same score.
   set.each([&](std::string_view member, double score) {
     const char* const end = std::to_chars(text.begin(), text.end(), score).ptr;
     members.add({std::string_view(text.data(), static_cast<std::size_t>(end - text.data())), member});
@@ -161,7 +161,8 @@ void write_hash(Commands& out, const Entry& entry) {
   });
 }
 
-// XCLAIM forgets a delivered entry that is no longer in the stream.
+// Returns whether a consumer group has a pending entry that was deleted from the stream. XCLAIM cannot
+// recreate such an entry.
 bool waits_for_lost_entries(const Stream& stream) {
   return std::any_of(stream.groups().begin(), stream.groups().end(), [&](const auto& group) {
     bool has_lost = false;
@@ -174,7 +175,7 @@ bool waits_for_lost_entries(const Stream& stream) {
 }
 
 void write_entries(Commands& out, std::string_view key, const Stream& stream) {
-  // One that comes and goes makes a stream that is empty.
+  // Create an empty stream by adding an entry that MAXLEN 0 trims immediately.
   if (stream.size() == 0)
     return out.whole(
         {"XADD", key, "MAXLEN", "0", StreamIdText(std::max(stream.last_id(), StreamId{0, 1})), "-", "-"});
@@ -204,7 +205,8 @@ void write_group(Commands& out, std::string_view key, std::string_view name, con
   });
 }
 
-// Redis 6.2 does not know the options that set a stream's counters.
+// Falls back to RESTORE if commands cannot recreate the stream. For example, Redis 6.2 lacks the options that
+// set a stream's counters.
 void write_stream(Commands& out, const Entry& entry, RdbAudience audience) {
   const Stream& stream = stream_of(entry);
   if (audience.age == PeerAge::kRedis62 || waits_for_lost_entries(stream)) {
@@ -248,7 +250,7 @@ Result<void> write_base(const Keyspace& keyspace, const RdbFacts& facts, const B
     });
   }
   if (options.progress) options.progress(written);
-  // Where whoever goes on from here finds the stream.
+  // End by selecting the replication stream's current database, so that replication can resume from here.
   if (facts.replication) out.whole({"SELECT", Digits(facts.replication->selected_db)});
   return out.finish();
 }

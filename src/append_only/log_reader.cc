@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::string_view kTimestamp = "#TS:";
 
-// Where a command begins behind a line that was never finished: whoever wrote on has begun right there. Ours
-// and redis's lines have no asterisk; what others write between commands is theirs.
+// Returns the position of a command that was appended directly after a partly written annotation, or npos.
+// Skein's and Redis's annotations never contain an asterisk. Those of other tools may, so they are not split.
 std::size_t find_command_behind_torn(std::string_view line) {
   const std::size_t at = line.find('*');
   if (at == std::string_view::npos) return at;
@@ -38,8 +38,7 @@ std::size_t LogReader::read(std::string_view input, const Take& take, const Find
       case '*': step = read_command(input, at, take); break;
       case '\r':
       case '\n': step = read_blank(input, at); break;
-      default:
-        step = fail(fmt::format("there is {} where a command should begin", quote(input.substr(at, 1))));
+      default: step = fail(fmt::format("found {} where a command should begin", quote(input.substr(at, 1))));
     }
     offset_ += at - before;
   }
@@ -50,7 +49,7 @@ std::size_t LogReader::read(std::string_view input, const Take& take, const Find
 LogReader::Step LogReader::read_line(std::string_view input, std::size_t& at, const Find& find) {
   const std::string_view rest = input.substr(at);
   const std::size_t end = rest.find('\n');
-  // Whether or not the line has an end yet: a command begins where it stopped.
+  // Check for a partly written annotation first, because a command can follow it without a newline.
   const std::size_t behind = find_command_behind_torn(rest.substr(0, std::min(end, Seal::kLongestLine)));
   if (behind != std::string_view::npos) {
     if (!torn_line_) torn_line_ = offset_;
@@ -58,7 +57,8 @@ LogReader::Step LogReader::read_line(std::string_view input, std::size_t& at, co
     at += behind;
     return Step::kGoOn;
   }
-  if (std::min(end, rest.size()) > Seal::kLongestLine) return fail("a line between commands is too long");
+  if (std::min(end, rest.size()) > Seal::kLongestLine)
+    return fail("an annotation line between commands is too long");
   if (end == std::string_view::npos) return Step::kIncomplete;
   const std::string_view line = rest.substr(0, end + 1);
   if (!line.starts_with(Seal::kMark)) {
@@ -77,8 +77,8 @@ LogReader::Step LogReader::read_line(std::string_view input, std::size_t& at, co
   return Step::kGoOn;
 }
 
-// At the file's end an editor has left it, or somebody's echo, and it goes with what else is no command
-// there.
+// Handles empty lines. At the end of the file, where an editor or `echo` may have added them, they are
+// treated as a truncated tail. Elsewhere they are an error.
 LogReader::Step LogReader::read_blank(std::string_view input, std::size_t& at) {
   const std::size_t end = input.find_first_not_of("\r\n", at);
   if (end == std::string_view::npos) return Step::kIncomplete;
@@ -113,20 +113,21 @@ void LogReader::take_begin(std::string_view line) {
 LogReader::Step LogReader::take_seal(std::string_view line, const Find& find) {
   auto seal = Seal::read(line);
   const bool has_length = seal && seal->size == since_seal_;
-  // Nobody who edits a file keeps the checksum right: the seal itself is damaged.
+  // If only the recorded length is wrong and the checksum matches, the record itself is corrupt, because a
+  // manual edit would have changed the checksum.
   const bool may_be_edited =
       seal && !has_length && !seal->secret.empty() && !Seal::fits(Seal::with_size(line, since_seal_), sum_);
   if (has_length ? !Seal::fits(line, sum_) : !may_be_edited) {
-    if (!passes_flaws_) return fail_in_block("or their seal, are not what was written");
+    if (!passes_flaws_) return fail_in_block("do not match their checksum record");
     flaws_.push_back({.begin = offset_, .end = offset_ + line.size(), .doubtful_from = block_begin()});
     return Step::kGoOn;
   }
   if (may_be_edited) {
-    if (hides_damage(*seal, find)) return fail_in_block("or a line among them, are not what was written");
+    if (hides_damage(*seal, find)) return fail_in_block("contain a corrupt line or length prefix");
     edits_.note_block(offset_, since_seal_, sum_);
   }
   edits_.note_seal(offset_ + line.size(), seal->synced);
-  // A server that writes on says so first.
+  // A record for an empty block marks a closed file. Skein writes a `begin` record before it appends again.
   if (seal->size == 0) is_ours_ = false;
   last_seal_ = std::move(seal);
   return Step::kGoOn;
@@ -138,7 +139,8 @@ bool LogReader::hides_damage(const Seal& seal, const Find& find) {
   };
   std::uint64_t from = block_begin();
   for (const Line& line : lines_) {
-    // A length that was changed has made it a part of a value.
+    // The secret inside a command means that a corrupt length prefix has made a checksum record part of a
+    // value.
     if (find_secret(from, line.begin)) return true;
     from = line.end;
     if (!line.has_zeros && !find_secret(line.begin, line.end)) continue;
@@ -154,7 +156,7 @@ bool LogReader::is_damaged(std::string_view rest) const {
 
 LogReader::Step LogReader::read_command(std::string_view input, std::size_t& at, const Take& take) {
   arguments_.clear();
-  // The largest argument that any setting allows was written once.
+  // Accept arguments of any size, because the file may have been written with a higher proto-max-bulk-len.
   constexpr RequestLimits kAnySize{.max_bulk = INT64_MAX};
   const std::string_view rest = input.substr(at);
   const auto status = parser_.parse(rest, kAnySize, arguments_);
@@ -162,8 +164,7 @@ LogReader::Step LogReader::read_command(std::string_view input, std::size_t& at,
     const std::size_t end = rest.find_first_of("\r\n");
     if (end != std::string_view::npos && rest[end] == '\n') {
       return fail(
-          "its lines end with \\n alone, where \\r\\n was written: an editor, a transfer or dos2unix has changed them, "
-          "and unix2dos changes them back where no value has several lines");
+          "the file's lines end with \\n instead of \\r\\n. An editor, a file transfer or dos2unix has converted them; unix2dos restores them if no value contains a newline");
     }
   }
   switch (status) {
@@ -176,10 +177,11 @@ LogReader::Step LogReader::read_command(std::string_view input, std::size_t& at,
   for (const std::string_view argument : arguments_) {
     const auto end = static_cast<std::size_t>(argument.data() + argument.size() - rest.data());
     if (command[end] != '\r' || command[end + 1] != '\n')
-      return fail(fmt::format("a value does not have the {} bytes that its length says", argument.size()));
+      return fail(fmt::format("a value does not have the {} bytes that its length prefix specifies",
+                              argument.size()));
   }
   if (passes_flaws_ && !secret_.empty() && command.find(secret_) != std::string_view::npos)
-    return fail("a length in this command was changed: it holds others");
+    return fail("a corrupt length prefix makes this command include the commands after it");
   if (arguments_.size() == 1) note_unit(arguments_[0]);
   torn_line_.reset();
   take(arguments_);
@@ -195,10 +197,10 @@ void LogReader::note_unit(std::string_view name) {
   }
 }
 
-// A wrong byte can be anywhere in the block.
+// Reports an error and treats the whole block as invalid, because the corrupt byte can be anywhere in it.
 LogReader::Step LogReader::fail_in_block(const char* what) {
   unit_begin_ = std::min(whole_until(), unit_at_block_.value_or(block_begin()));
-  return fail(fmt::format("the {} bytes in front of it, {}", since_seal_, what));
+  return fail(fmt::format("the preceding {} bytes {}", since_seal_, what));
 }
 
 LogReader::Step LogReader::fail(std::string trouble) {

@@ -13,15 +13,15 @@ namespace skein::append_only {
 
 namespace {
 
-// Redis takes no longer lines.
+// Redis rejects longer manifest lines.
 constexpr std::size_t kLongestLine = 1022;
 constexpr std::string_view kSum = "#sum";
-// Scripts that watch the log know this one, as they do the beginnings of the others.
+// This text and the prefixes of several other errors match Redis, because scripts search the log for them.
 constexpr std::string_view kBadFormat = "Invalid AOF manifest file format";
 constexpr std::string_view kBoot = "#boot ";
 constexpr std::string_view kClosed = "#closed ";
 
-// Of all other lines.
+// Returns the #sum line, which has the count and the CRC-64 of `lines`.
 std::string sum_line(std::string_view lines) {
   return fmt::format("{} {} {:016x}\n", kSum, std::count(lines.begin(), lines.end(), '\n'), crc64(0, lines));
 }
@@ -42,30 +42,30 @@ std::optional<ListedFile::Kind> kind_of(std::string_view word) {
   return std::nullopt;
 }
 
-// Pairs of a word and its value; those of later versions are passed over.
+// Parses a manifest line of key-value pairs. Unknown keys are ignored for forward compatibility.
 Result<ListedFile> parse_file(std::string_view line) {
   const auto words = split_words(line);
   if (!words || words->size() < 6 || words->size() % 2 != 0)
-    return Error(fmt::format("{}: it should be \"file <name> seq <number> type <b, i or h>\"", kBadFormat));
+    return Error(fmt::format("{}: expected \"file <name> seq <number> type <b, i or h>\"", kBadFormat));
   ListedFile file;
   std::optional<ListedFile::Kind> kind;
   for (std::size_t i = 0; i < words->size(); i += 2) {
     const std::string& value = (*words)[i + 1];
     if (equals_ignore_case((*words)[i], "file")) {
       if (value.empty() || value.find('/') != std::string::npos || value == "..")
-        return Error(fmt::format("{}: {} is no name of a file in the folder", kBadFormat, quote(value)));
+        return Error(fmt::format("{}: {} is not a plain file name", kBadFormat, quote(value)));
       file.name = value;
     } else if (equals_ignore_case((*words)[i], "seq")) {
       file.seq = parse_int64(value).value_or(0);
     } else if (equals_ignore_case((*words)[i], "type")) {
       kind = kind_of(value);
-      if (!kind) return Error(fmt::format("Unknown AOF file type {}: b, i and h are", quote(value)));
+      if (!kind) return Error(fmt::format("Unknown AOF file type {}: expected b, i or h", quote(value)));
     }
   }
   if (file.name.empty() || file.seq <= 0 || !kind)
-    return Error(fmt::format("{}: name, type or a number above 0 is missing", kBadFormat));
+    return Error(fmt::format("{}: the name, type or positive sequence number is missing", kBadFormat));
   file.kind = *kind;
-  // Quoted otherwise it may have fitted.
+  // The line may become too long when it is written back with Skein's quoting.
   if (file_line(file).size() > kLongestLine) return Error("the name is too long");
   return file;
 }
@@ -83,7 +83,8 @@ Result<Manifest> Manifest::parse(std::string name, std::string_view text) {
       return Error(fmt::format("line {}: {}", number, why));
     };
     const std::size_t end = text.find('\n', at);
-    if (end == std::string_view::npos) return fail("it has no end: something was cut off");
+    if (end == std::string_view::npos)
+      return fail("the final newline is missing, so the manifest is truncated");
     const std::string_view line = text.substr(at, end - at);
     at = end + 1;
     if (line.size() > kLongestLine) return fail("The AOF manifest file contains too long line");
@@ -92,15 +93,15 @@ Result<Manifest> Manifest::parse(std::string name, std::string_view text) {
       others += text.substr(at);
       if (text.substr(at - line.size() - 1, line.size() + 1) != sum_line(others)) {
         return fail(
-            "the other lines are not those it was written with: something was cut off or changed (if that was on "
-            "purpose, delete those that begin with #)");
+            "checksum mismatch: the manifest was truncated or modified (if you edited it on purpose, delete the lines that begin with #)");
       }
       is_whole = true;
     }
-    // A comment is passed over: what was a line with a file must not become a part of one.
+    // Reject control characters even in comments, because a corrupt newline could hide a file entry in a
+    // comment.
     if (std::any_of(line.begin(), line.end(),
                     [](unsigned char c) { return c < ' ' && c != '\t' && c != '\r'; }))
-      return fail("it has characters that nobody writes");
+      return fail("the line contains control characters");
     if (line.starts_with(kBoot)) manifest.set_boot(std::string(line.substr(kBoot.size())));
     if (line.starts_with(kClosed))
       manifest.closed_size_ = parse_uint64(line.substr(kClosed.size())).value_or(0);
@@ -110,11 +111,10 @@ Result<Manifest> Manifest::parse(std::string name, std::string_view text) {
     if (const char* why = manifest.add(std::move(*file)); why != nullptr) return fail(why);
     ++files;
   }
-  if (files == 0 && !is_whole) return Error("Found an empty AOF manifest: it names no file");
+  if (files == 0 && !is_whole) return Error("Found an empty AOF manifest: it lists no files");
   if (!manifest.boot_.empty() && !is_whole) {
-    return Error(
-        fmt::format("its line {} is missing (if that was on purpose, delete the others that begin with #)",
-                    kSum));
+    return Error(fmt::format(
+        "the {} line is missing (if you removed it on purpose, delete all lines that begin with #)", kSum));
   }
   manifest.is_by_others_ = !is_whole;
   return manifest;
@@ -123,13 +123,13 @@ Result<Manifest> Manifest::parse(std::string name, std::string_view text) {
 const char* Manifest::add(ListedFile file) {
   switch (file.kind) {
     case ListedFile::Kind::kBase:
-      if (base_) return "Found duplicate base file information: there is a base already";
+      if (base_) return "Found duplicate base file information: only one base file is allowed";
       base_seq_ = file.seq;
       base_ = std::move(file);
       break;
     case ListedFile::Kind::kIncrement:
       if (file.seq <= increment_seq_)
-        return "Found a non-monotonic sequence number: increments stand in rising order";
+        return "Found a non-monotonic sequence number: incremental files must be in ascending order";
       increment_seq_ = file.seq;
       increments_.push_back(std::move(file));
       break;
@@ -145,7 +145,8 @@ std::string Manifest::text() const {
   if (base_) lines += file_line(*base_);
   for (const ListedFile& file : history_) lines += file_line(file);
   for (const ListedFile& file : increments_) lines += file_line(file);
-  // In front: whatever is cut off, it tells. And scripts look at the end for what is being written.
+  // The #sum line comes first so that it survives truncation, and because scripts read the last line to find
+  // the current incremental file.
   return sum_line(lines) + lines;
 }
 
@@ -174,7 +175,7 @@ const ListedFile& Manifest::add_increment() {
 }
 
 const ListedFile& Manifest::replace_base(bool is_rdb, std::size_t kept) {
-  // The latest first, as redis lists them.
+  // The newly obsolete files go before older history entries, as in Redis.
   const auto first_kept = increments_.end() - static_cast<std::ptrdiff_t>(std::min(kept, increments_.size()));
   std::vector<ListedFile> history(std::move_iterator(increments_.begin()), std::move_iterator(first_kept));
   increments_.erase(increments_.begin(), first_kept);

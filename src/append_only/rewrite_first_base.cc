@@ -1,5 +1,5 @@
-// RewriteMachine's first base: all data become a base, and the stream goes on from there in a new increment.
-// The manifest names neither before both are there.
+// The initial AOF rewrite: the whole dataset is written to a base file, while new writes go to a new
+// incremental file. The manifest lists neither file until both exist.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -14,7 +14,8 @@ using namespace rewrite_step;
 namespace {
 
 constexpr seconds kTryEvery{5};
-// Each try forks. After so many failures the next one waits for more room than there was, or for a minute.
+// Each attempt costs a fork. After this many failures, the next attempt waits until free disk space has grown
+// or a minute has passed.
 constexpr std::uint64_t kFewFailures = 3;
 constexpr seconds kLongestPause{60};
 constexpr std::uint64_t kMoreRoom = 1024 * 1024;
@@ -36,7 +37,8 @@ RewritePlan RewriteMachine::go_on(const RoomMeasuredForRetry& step, const Findin
 }
 
 RewritePlan RewriteMachine::try_first_base(bool turns_on, const Facts& facts) {
-  // Without a stream the manifest is read anew: no name is given twice, whatever became of earlier rounds.
+  // If no incremental file is open, reread the manifest, so that a file name from an earlier attempt is never
+  // reused.
   const RewriteEffect look =
       facts.stream.is_on ? RewriteEffect{KeepPutThere{}} : RewriteEffect{ReadManifest{}};
   return {.effects = {RestoreFolder{}, look}, .then = FirstFolderRead{turns_on}};
@@ -46,7 +48,7 @@ RewritePlan RewriteMachine::go_on(const FirstFolderRead& step, const Findings& f
   if (!found.outcome) return end_try(step.turns_on, found.outcome, facts);
   if (!facts.stream.is_on) manifest_ = found.manifest;
   if (manifest_) return make_first_increment(step.turns_on, facts);
-  // An empty manifest tells a start that the files beside it were never finished.
+  // Write an empty manifest, so that a restart knows that the files in the directory are incomplete.
   return {.effects = {WriteManifest{Manifest(std::string(facts.file_name))}},
           .then = FirstManifestWritten{step.turns_on}};
 }
@@ -59,7 +61,7 @@ RewritePlan RewriteMachine::go_on(const FirstManifestWritten& step, const Findin
 
 RewritePlan RewriteMachine::make_first_increment(bool turns_on, const Facts& facts) {
   Manifest next = manifest_.value_or(Manifest(std::string(facts.file_name)));
-  // The increments of earlier tries may still be open.
+  // Skip the sequence numbers of earlier attempts, whose incremental files may still be open.
   for (std::uint64_t i = 0; i < tries_.count; ++i) (void)next.add_increment();
   ++tries_.count;
   const ListedFile file = next.add_increment();
@@ -72,7 +74,8 @@ RewritePlan RewriteMachine::go_on(const FirstIncrementMade& step, const Findings
   Manifest next = step.next;
   const ListedFile file = next.increments().back();
   (void)next.replace_base(facts.base_is_snapshot, 1);
-  // Files with the old names may be a backup that somebody is just copying there.
+  // If the old files have disappeared, do not delete their names later: an operator may be restoring a backup
+  // there.
   if (found.old_files_are_gone) next.forget_history();
 
   Plan plan{.then = FirstForked{step.turns_on}};
@@ -94,21 +97,21 @@ RewritePlan RewriteMachine::end_try(bool turns_on, const Result<void>& outcome, 
   tries_.not_before = facts.now + kTryEvery;
   if (outcome) return {};
   const std::string& why = outcome.error().message();
-  Plan plan = after(Say{Say::Level::kWarning, fmt::format("Can't begin the AOF: {}", why)},
+  Plan plan = after(Say{Say::Level::kWarning, fmt::format("Can't start the AOF: {}", why)},
                     turns_on ? turn_off(facts) : note_trouble(why));
   plan.reply = refusal(outcome.error());
   return plan;
 }
 
 RewritePlan RewriteMachine::take_first_base(Manifest next, const BaseOutcome& base, const Facts& facts) {
-  // The child was killed, for a reason that has nothing to do with the disk.
+  // The child was killed for a reason unrelated to the disk, so retry without counting a failure.
   if (base.path.empty()) {
     in_use_->is_due = true;
     return {};
   }
   pace_.on_ended(base.written.has_value(), facts.now);
   if (!base.written) return fail_first_base(base.written.error(), facts);
-  // The increment that was to follow the base has been lost meanwhile.
+  // Discard the base file if its incremental file was lost while the child was running.
   if (is_due()) return drop(base);
   return {.effects = {persist(std::move(next), base.path, true, facts)}};
 }
@@ -124,9 +127,9 @@ RewritePlan RewriteMachine::go_on(const RoomMeasuredAtFailure& step, const Findi
   return note_trouble(step.why);
 }
 
-// The manifest on the disk names the first base.
+// Completes the initial rewrite, once the manifest on disk lists its base file.
 RewritePlan RewriteMachine::end_beginning(Plan plan) {
-  // The base is of data that have been replaced meanwhile, or its increment is lost.
+  // Another rewrite is needed if the dataset was replaced or the incremental file was lost in the meantime.
   if (is_due() || phase() == Phase::kAwaitingData) return plan;
   in_use_->phase = Phase::kOn;
   in_use_->has_had_base = true;
@@ -142,7 +145,8 @@ RewritePlan RewriteMachine::go_on(const StreamTrusted&, const Findings&, const F
   return note_trouble({});
 }
 
-// Writes are refused only where an earlier base has promised to keep them.
+// Sets or clears the error that makes the server refuse writes. It is ignored until the AOF has been complete
+// once, because no durability was promised before that.
 RewritePlan RewriteMachine::note_trouble(std::string trouble) {
   if (in_use_->trouble == trouble || !in_use_->has_had_base) return {};
   in_use_->trouble = std::move(trouble);

@@ -1,5 +1,5 @@
-// RewriteMachine's phases, its cron, and what all kinds of rounds share: the fork, the child's end, the
-// manifest that makes a base count.
+// RewriteMachine's phase changes and periodic work, and the steps that all rewrites share: forking, handling
+// the child's exit, and committing the new base file to the manifest.
 #include <skein/append_only/rewrite_machine.h>
 
 #include <fmt/format.h>
@@ -57,15 +57,17 @@ RewritePlan RewriteMachine::go_on(const TakenToTurnOn&, const Findings& found, c
   if (!found.outcome)
     return {.effects = {cannot_write(found.outcome.error())}, .reply = refusal(found.outcome.error())};
   in_use_ = InUse{};
-  // The writes of a transaction under way are in the data, and not in the stream yet.
+  // Do not fork inside a transaction, because its writes are already in the dataset but have not been
+  // propagated yet.
   if (!is_busy(facts) && !facts.is_in_transaction) return try_first_base(true, facts);
   in_use_->is_due = true;
   return {.effects = {TellNothingKept{.has_file = true},
                       Say{Say::Level::kNotice,
-                          "AOF is on; an AOF background was scheduled to write its first base."}}};
+                          "AOF enabled; an AOF background was scheduled to write the initial base file."}}};
 }
 
-// The phase stays until the stream has ended: its last sync may fail, which is an event.
+// The phase changes only after the file is closed, because the final fsync may fail and trigger another
+// event.
 RewritePlan RewriteMachine::turn_off(const Facts& facts) const {
   SKEIN_ASSERT(in_use_.has_value());
   Plan plan{.effects = {KillChild{.spares_snapshot = true}}, .then = EndedToTurnOff{}};
@@ -81,14 +83,14 @@ RewritePlan RewriteMachine::go_on(const EndedToTurnOff&, const Findings&, const 
   manifest_.reset();
   is_scheduled_ = false;
   ++round_;
-  // A job cannot be called back: nothing else begins until it has ended.
+  // A background job cannot be cancelled, so no other rewrite may start until it has finished.
   if (!is_changing_files()) work_ = Idle{};
   return plan;
 }
 
 RewritePlan RewriteMachine::on_stream_restarts(const Facts& facts) {
   if (!facts.stream.is_on) return {};
-  // The first base that comes has all that a waiting rewrite would write.
+  // Cancel a waiting rewrite, because the upcoming initial rewrite makes it redundant.
   if (in_use_) in_use_->awaits_quiet = false;
   return {.effects = {EndStream{.writes_out = true}}};
 }
@@ -104,7 +106,8 @@ RewritePlan RewriteMachine::go_on(const EndedForNewData& step, const Findings&, 
   in_use_->phase = Phase::kAwaitingData;
   in_use_->is_due = false;
   Plan plan{.effects = {NoteReplaced{step.by}}, .then = ReplacedNoted{}};
-  // A base of the old data may just be put in place, and the note has to be about that one.
+  // If a base file of the old dataset is being installed, wait for it, so that it is the one marked as
+  // outdated.
   return std::holds_alternative<Persisting>(work_) ? after(WaitForJobs{}, std::move(plan)) : plan;
 }
 
@@ -147,7 +150,8 @@ RewritePlan RewriteMachine::go_on(const CronPrepared& step, const Findings&, con
   if (is_busy(facts) || (in_use_ && in_use_->awaits_quiet)) return {};
   if (phase() == Phase::kAwaitingData) {
     if (facts.follows_primary) return {};
-    // The new data set could not be loaded, and nobody waits for another one.
+    // The full sync did not load and this node is no longer a replica, so rebuild the AOF from the current
+    // data.
     Plan plan = begin_anew_later();
     plan.then = step;
     return plan;

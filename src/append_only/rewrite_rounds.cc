@@ -1,5 +1,6 @@
-// RewriteMachine's rewrites, by BGREWRITEAOF or by growth: the usual one with its switch of increments, the
-// escape from an increment that takes no more, and the one with the file off.
+// Rewrites started by BGREWRITEAOF or by AOF growth. A normal rewrite switches to a new incremental file, a
+// recovery rewrite replaces an incremental file that cannot be written, and a one-off rewrite runs with the
+// AOF disabled.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -16,7 +17,7 @@ RewritePlan RewriteMachine::ask_rewrite(bool later, bool child_writes_base, cons
     return {.reply = RewriteReply{RewriteReply::Verdict::kUnderWay}};
   if (!later && !is_busy(facts) && !lacks_base()) return rewrite_when_quiet(facts);
   is_scheduled_ = true;
-  tries_.hurry();  // the operator may have made room
+  tries_.hurry();  // Skip the backoff, because the operator may have freed disk space.
   return {.reply = RewriteReply{RewriteReply::Verdict::kScheduled}};
 }
 
@@ -34,7 +35,8 @@ RewritePlan RewriteMachine::rewrite_grown(MonoTime now, const Facts& facts) {
   return {.effects = {Say{Say::Level::kWarning, std::move(text)}}};
 }
 
-// WriteOut would wait for the appender's threads, and the node would answer nobody meanwhile.
+// Defers the rewrite while a background write or fsync is running, because flushing the AOF buffer would
+// block the main thread until it finishes.
 RewritePlan RewriteMachine::rewrite_when_quiet(const Facts& facts) {
   if (!facts.stream.is_at_work) return start_rewrite(facts);
   SKEIN_ASSERT(in_use_.has_value());
@@ -51,23 +53,25 @@ RewritePlan RewriteMachine::on_quiet(const Facts& facts) {
 }
 
 RewritePlan RewriteMachine::start_rewrite(const Facts& facts) {
-  if (lacks_base()) return {.reply = refusal(Error("a first base comes anyway"))};
+  if (lacks_base()) return {.reply = refusal(Error("an initial AOF rewrite is already pending"))};
   if (!in_use_)
     return {.effects = {TakeFolder{}, ReadManifest{.keeps_strange = true}}, .then = AloneFolderRead{}};
   if (!facts.stream.has_trouble) return {.effects = {KeepPutThere{}, WriteOut{}}, .then = WrittenOut{}};
-  // The increment takes no more, and what it lacks is among the data. A new base may have room: then the
-  // stream goes on behind that. If not, or if the increment can be written again before, it stays.
+  // The incremental file cannot be written, but the missing writes are still in memory. If a new base file
+  // fits on the disk, the AOF continues from it. If it does not, or the incremental file becomes writable
+  // first, the old files stay in use.
   const Escape escape{.from = facts.stream.end, .db = facts.stream.db, .is_snapshot = facts.base_is_snapshot};
   return {.effects = {KeepPutThere{}, begin_round(escape)}, .then = EscapeForked{}};
 }
 
-// Snapshots has logged the reason.
+// Handles a failed fork. The Snapshots class has already logged the error.
 RewritePlan RewriteMachine::fail_fork(const Error& error) {
   work_ = Idle{};
   return {.reply = refusal(error)};
 }
 
-// The increments hold exactly what the child will write.
+// Forks after the AOF buffer has been flushed, so that the existing files hold exactly the data that the
+// child writes.
 RewritePlan RewriteMachine::go_on(const WrittenOut&, const Findings& found, const Facts& facts) {
   if (!found.outcome)
     return {.effects = {cannot_write(found.outcome.error())}, .reply = refusal(found.outcome.error())};
@@ -90,7 +94,8 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Fact
   Switching switching = std::get<Switching>(std::exchange(work_, Idle{}));
   if (switching.round != round_) return {};
   if (!switched) {
-    // Later writes go into the old increment, which the base was to replace: the base is worth nothing.
+    // Discard the new base file, because later writes still go to the incremental file that it was meant to
+    // replace.
     pace_.on_ended(false, facts.now);
     ++round_;
     const Plan left = switching.ended ? drop(*switching.ended) : Plan{};
@@ -102,7 +107,7 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Fact
   return {.effects = {MeasureFiles{}}};
 }
 
-// The child has ended, and later writes go into a new increment.
+// Installs the base file, once the child has exited and writes have switched to a new incremental file.
 RewritePlan RewriteMachine::take_base(WritingBase writing, const BaseOutcome& base, const Facts& facts) {
   pace_.on_ended(base.written.has_value(), facts.now);
   if (!base.written) return {};
@@ -122,7 +127,7 @@ RewritePlan RewriteMachine::take_escape(WritingEscape escape, const BaseOutcome&
 }
 
 RewritePlan RewriteMachine::go_on(const OldFileTried& step, const Findings& found, const Facts&) {
-  // The old increment could be written again, if only for a while: a usual rewrite follows.
+  // If the old incremental file has accepted writes again, even briefly, schedule a normal rewrite instead.
   is_scheduled_ = found.outcome.has_value() || found.has_passed;
   if (is_scheduled_ || phase() != Phase::kOn) return {.effects = {DropBase{step.base}}};
   Manifest next = *manifest_;
@@ -131,7 +136,7 @@ RewritePlan RewriteMachine::go_on(const OldFileTried& step, const Findings& foun
           .then = EscapeIncrementMade{step.escape, step.base, std::move(next)}};
 }
 
-// From here on the escape is a first base.
+// From this step on, a recovery rewrite is handled like an initial rewrite.
 RewritePlan RewriteMachine::go_on(const EscapeIncrementMade& step, const Findings& found,
                                   const Facts& facts) {
   if (!found.outcome) return {.effects = {cannot_write(found.outcome.error()), DropBase{step.base}}};
@@ -143,7 +148,8 @@ RewritePlan RewriteMachine::go_on(const EscapeIncrementMade& step, const Finding
   return {.effects = {StartOver{step.escape.from}, persist(std::move(next), step.base, true, facts)}};
 }
 
-// With the file off a base is for the server that will start with it. The folder is locked only meanwhile.
+// With the AOF disabled, a rewrite only produces a base file for a later start. The directory is locked only
+// during the rewrite.
 RewritePlan RewriteMachine::go_on(const AloneFolderRead&, const Findings& found, const Facts& facts) {
   if (!found.outcome) {
     return {.effects = {cannot_write(found.outcome.error()), ReleaseFolder{}},
@@ -167,7 +173,7 @@ RewritePlan RewriteMachine::go_on(const AloneForked&, const Findings& found, con
   return found.outcome ? Plan{} : after(ReleaseFolder{}, fail_fork(found.outcome.error()));
 }
 
-// The file may have been turned on meanwhile: then the folder stays locked, and a first base follows.
+// If the AOF was enabled during a one-off rewrite, the directory stays locked and an initial rewrite follows.
 RewritePlan RewriteMachine::take_alone(Manifest next, const BaseOutcome& base, const Facts& facts) {
   pace_.on_ended(base.written.has_value(), facts.now);
   if (base.written) return {.effects = {persist(std::move(next), base.path, false, facts)}};

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kSumDigits = 16;
 constexpr std::string_view kLineEnd = "\r\n";
 
-// The next word of a line, and the blank behind it.
+// Removes the next field and the space after it from `line`, and returns the field.
 std::string_view take_word(std::string_view& line) {
   const std::string_view word = line.substr(0, line.find(' '));
   line.remove_prefix(std::min(word.size() + 1, line.size()));
@@ -43,11 +43,12 @@ std::optional<Seal> Seal::read(std::string_view line) {
   const auto size = parse_uint64(take_word(words));
   const std::string_view replid = take_word(words);
   const auto offset = parse_int64(take_word(words));
-  // The first ones ended here.
+  // Records in the old format have no `synced` and `secret` fields.
   const bool is_old = words.find(' ') == std::string_view::npos;
   const auto synced = is_old ? 0 : parse_uint64(take_word(words));
   const std::string_view secret = is_old ? std::string_view() : take_word(words);
-  // With another line end it is none that was written, and still tells that the disk had what is in front.
+  // Accept any line ending. A record with a converted ending fails verification, but still proves that the
+  // preceding data reached the disk.
   const std::size_t digits = std::min(words.find_first_of("\r\n"), words.size());
   if (!size || replid.empty() || !offset || !synced || digits != kSumDigits) return std::nullopt;
   return Seal{*size, std::string(replid), ReplOffset{*offset}, *synced, std::string(secret)};

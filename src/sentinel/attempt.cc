@@ -45,13 +45,14 @@ ByHand judge_failover_by_hand(const Shard& shard, const std::string& own_id, Mon
   for (const auto& other : shard.sentinels) {
     if (other->is_down || !other->link->is_whole()) continue;
     const bool has_answered = other->leads_heard >= shard.step_since;
-    // It has been quicker, and its hello is still to come.
+    // The other Sentinel has already promoted a replica, and its hello message has not arrived yet.
     if (has_answered && other->config_epoch > shard.config_epoch) return ByHand::kGiveWay;
     if (has_answered && other->leads == Instance::Leading::kToPromotion) {
       if (is_late || other->run_id < own_id) return ByHand::kGiveWay;
       is_clear = false;
     }
-    // Votes that have not come by the end of kPatience are refused, which is why somebody asks by hand.
+    // Wait for another Sentinel's election only until kTimeout. By then its votes were probably refused,
+    // which is why the operator forced a failover.
     if (!has_answered || other->leads == Instance::Leading::kToElection) is_clear = false;
   }
   return is_clear || is_late ? ByHand::kLead : ByHand::kWait;

@@ -53,18 +53,21 @@ class Examination {
     if (!shard_.primary->link->refusal.empty()) refusing.push_back(shard_.primary);
     for (const auto& one : refusing) {
       add("kRefused", one == shard_.primary,
-          fmt::format("{} answers, and refuses this Sentinel: {}", place(one->address), one->link->refusal),
+          fmt::format("{} is reachable but rejects this Sentinel: {}", place(one->address),
+                      one->link->refusal),
           one->is_server()
-              ? fmt::format("SENTINEL SET {} auth-pass <its password>, and auth-user where it has users",
+              ? fmt::format("run SENTINEL SET {} auth-pass <password>, and set auth-user for an ACL user",
                             shard_.name)
-              : "SENTINEL CONFIG SET sentinel-pass <the password of the Sentinels>");
+              : "run SENTINEL CONFIG SET sentinel-pass <the password of the Sentinels>");
     }
   }
 
   void look_for_refused_commands() {
     for (const auto& [command, refusal] : shard_.refusals) {
-      if (refusal.sent_as != shard_.name_there(command)) continue;  // it has been told since
-      // Without the others a failover leaves a file as it was, or clients connected.
+      // Skip the error if the operator has changed rename-command since it occurred.
+      if (refusal.sent_as != shard_.name_there(command)) continue;
+      // A failover works without the other commands, although it may not rewrite a server's configuration
+      // file or disconnect its clients.
       const bool is_needed = command == "SLAVEOF" || command == "INFO" || command == "PING";
       add("kCommandRefused", is_needed, describe_refusal(command, refusal),
           cure_refusal(shard_, command, refusal));
@@ -87,45 +90,44 @@ class Examination {
     };
     add("kTwoPrimaries", true,
         fmt::format(
-            "{} (offset {}) was promoted by hand, and {} (offset {}), which clients are told, has been "
-            "written to as well",
+            "{} (offset {}) was promoted manually, and its data has diverged from {} (offset {}), which clients are still directed to",
             place(replica.address), offset(replica), place(primary.address), offset(primary)),
-        fmt::format("save what only one of them has; then {} keeps the data of {}, or {} those of {}",
-                    follow(replica, primary), place(primary.address), follow(primary, replica),
-                    place(replica.address)));
+        fmt::format(
+            "back up the data that only one of them has; then {} keeps the data of {}, or {} keeps the data of {}",
+            follow(replica, primary), place(primary.address), follow(primary, replica),
+            place(replica.address)));
   }
 
   void add_promoted_by_hand(const Instance& replica) {
     const std::string& refusal = shard_.handback.refusal;
     add("kPromotedByHand", true,
-        fmt::format("{} was promoted by hand, and clients are still told {}{}", place(replica.address),
-                    place(shard_.primary->address),
-                    refusal.empty() ? "" : ", which was not made a replica: " + refusal),
-        fmt::format("SENTINEL FAILOVER {} leads them there", shard_.name));
+        fmt::format("{} was promoted manually, but clients are still directed to {}{}",
+                    place(replica.address), place(shard_.primary->address),
+                    refusal.empty() ? "" : ", which could not be demoted: " + refusal),
+        fmt::format("run SENTINEL FAILOVER {} to direct clients to the promoted server", shard_.name));
   }
 
-  // False where nothing else is worth a word.
+  // Returns false if the primary's problem makes the remaining checks pointless.
   bool look_at_primary() {
     const Instance& primary = *shard_.primary;
     const Address& address = primary.address;
     if (address.ip.empty()) {
-      add("kNoAddress", true, fmt::format("the name {} has no address here", address.host),
-          fmt::format("SENTINEL REMOVE {}, then SENTINEL MONITOR with the right one", shard_.name));
+      add("kNoAddress", true, fmt::format("cannot resolve the hostname {}", address.host),
+          fmt::format("run SENTINEL REMOVE {}, then SENTINEL MONITOR with the right name", shard_.name));
       return false;
     }
     if (!primary.is_down || shard_.fails_over()) return true;
     if (primary.role == Role::kReplica && find_successor(shard_) == nullptr) {
       add("kIsReplica", true,
           fmt::format("{} is a replica of {}:{}", place(address), primary.primary_host, primary.primary_port),
-          fmt::format("SENTINEL REMOVE {}, then SENTINEL MONITOR {} with the address of its primary",
+          fmt::format("run SENTINEL REMOVE {}, then SENTINEL MONITOR {} with the address of its primary",
                       shard_.name, shard_.name));
       return false;
     }
     if (primary.link->refusal.empty()) {
-      add("kPrimaryDown", true, fmt::format("{} is down, and nobody has taken over", place(address)),
+      add("kPrimaryDown", true, fmt::format("{} is down, and no replica has been promoted", place(address)),
           fmt::format(
-              "what the findings below say; the failover is retried automatically. Only after checking on its host that "
-              "the primary is stopped: SENTINEL FAILOVER {}, which loses the writes that the promoted replica lacks",
+              "fix the findings below; the failover is retried automatically. Only after checking on its host that the primary is stopped: SENTINEL FAILOVER {}, which loses the writes that the promoted replica lacks",
               shard_.name));
     }
     return true;
@@ -138,26 +140,27 @@ class Examination {
     for (const auto& other : shard_.sentinels) {
       if (!other->is_down) continue;
       silent.push_back(other);
-      // The other Sentinel's hellos come through the servers, but nobody reaches it at the address it
-      // announces.
+      // Report a Sentinel whose hello messages still arrive through the servers, although it is unreachable
+      // at the address that it announces.
       if (!other->link->refusal.empty() || now_ - other->hello_heard > 3 * periods_.publish) continue;
       add("kSentinelUnreachable", false,
-          fmt::format("a Sentinel says it is at {}, where nobody answers", place(other->address)),
-          "there: SENTINEL CONFIG SET announce-ip <an address others reach>, and the port open");
+          fmt::format("a Sentinel announces the address {}, but is unreachable there", place(other->address)),
+          "run SENTINEL CONFIG SET announce-ip <reachable address> on that Sentinel, and open its port");
     }
     const std::size_t usable = all - silent.size();
     if (shard_.settings.quorum > all) {
-      // Sentinels need some time to find each other.
+      // Do not report this before the Sentinels have had time to discover each other.
       if (!knows_primary()) return;
       add("kQuorumTooLarge", true,
-          fmt::format("the quorum is {}, and {} Sentinels are known", shard_.settings.quorum, all),
-          all < 3 ? "more Sentinels: three, on machines that do not fail together"
-                  : fmt::format("SENTINEL SET {} quorum {} at each, or more Sentinels", shard_.name,
-                                all / 2 + 1));
+          fmt::format("the quorum is {}, but only {} Sentinels are known", shard_.settings.quorum, all),
+          all < 3 ? "add Sentinels: run three, on machines that fail independently"
+                  : fmt::format("run SENTINEL SET {} quorum {} on each Sentinel, or add Sentinels",
+                                shard_.name, all / 2 + 1));
     } else if (usable < needed) {
-      // A Sentinel that is reset forgets the replicas, too, and learns them from the primary alone.
+      // Do not suggest SENTINEL RESET while the primary is down: it also forgets the replicas, which can only
+      // be rediscovered through the primary.
       add("kTooFewUsable", true,
-          fmt::format("{} of {} Sentinels can be used, and a failover takes {}: {} does not answer", usable,
+          fmt::format("{} of {} Sentinels are usable, but a failover needs {}. Not responding: {}", usable,
                       all, needed, places(silent)),
           shard_.primary->is_down
               ? fmt::format(
@@ -165,19 +168,17 @@ class Examination {
                     "Only after checking on its host that it is stopped: SENTINEL FAILOVER {}",
                     shard_.name)
               : fmt::format(
-                    "start the others or fix the network. Only after checking on their hosts that they are gone for good, "
-                    "because both sides of a partition could fail over afterwards: SENTINEL RESET {} at one Sentinel after the other",
+                    "start the others or fix the network. Only after checking on their hosts that they are gone for good, because both sides of a partition could fail over afterwards: SENTINEL RESET {} on one Sentinel at a time",
                     shard_.name));
     } else if (!silent.empty()) {
-      add("kSentinelDown", false, "Sentinels do not answer: " + places(silent),
+      add("kSentinelDown", false, "Sentinels are not responding: " + places(silent),
           fmt::format(
-              "start them; if they are gone for good, SENTINEL RESET {} at one Sentinel after the other, while the "
-              "primary is up",
+              "start them; if they are gone for good, run SENTINEL RESET {} on one Sentinel at a time, while the primary is up",
               shard_.name));
     } else if (all < 3 && knows_primary()) {
       add("kTooFewSentinels", false,
-          fmt::format("{} of them watch it: without one there is no majority", all),
-          "three, on machines that do not fail together");
+          fmt::format("only {} Sentinel(s) monitor this primary, so losing one prevents a failover", all),
+          "run three Sentinels, on machines that fail independently");
     }
   }
 
@@ -190,7 +191,7 @@ class Examination {
     Shard::Members down;
     Shard::Members cut_off;
     bool has_heir = false;
-    bool is_undecided = false;  // add_undecided has said so, with the cure
+    bool is_undecided = false;  // If true, add_diverged() has already reported the problem.
     for (const auto& replica : shard_.replicas) {
       const Fitness fitness = judge_fitness(*replica, periods_, now_);
       has_heir = has_heir || fitness == Fitness::kFit;
@@ -204,30 +205,28 @@ class Examination {
       }
     }
     if (shard_.replicas.empty()) {
-      add("kNoReplica", false, "it has no replica that could take over",
-          "REPLICAOF at a server that is to be one");
+      add("kNoReplica", false, "the primary has no replica, so a failover is impossible",
+          "add a replica by running REPLICAOF on another server");
       return;
     }
     const std::string reasons = reasons_against(shard_, periods_, now_);
     if (const auto until = data_awaited_until(shard_, periods_, now_)) {
       add("kDataAwaited", true,
           fmt::format(
-              "the replicas that could take over have not got the data of {}; it has another {} s to come "
-              "back with them, then one takes over without: {}",
+              "the failover is delayed because no eligible replica has the data of {}; unless that primary returns within {} s, a replica is promoted without the data: {}",
               place(shard_.primary->address), std::chrono::ceil<seconds>(*until - now_).count(), reasons),
           fmt::format(
-              "start it; SENTINEL FAILOVER {} does not wait for it, and the data are gone unless its files "
-              "have them",
+              "start the primary; SENTINEL FAILOVER {} skips the wait, but the data is then lost unless the primary's RDB file or AOF has it",
               shard_.name));
     } else if (!has_heir && !is_undecided) {
-      add("kNoHeir", shard_.primary->is_down, "none of its replicas could take over; " + reasons,
-          "start them; CONFIG SET replica-priority 100 where it is 0");
+      add("kNoHeir", shard_.primary->is_down, "no replica can be promoted; " + reasons,
+          "start the replicas; run CONFIG SET replica-priority 100 on those with priority 0");
     } else if (!down.empty()) {
-      add("kReplicaDown", false, "replicas do not answer: " + places(down), "start them");
+      add("kReplicaDown", false, "replicas are not responding: " + places(down), "start them");
     }
     if (!cut_off.empty()) {
-      add("kReplicaCutOff", false, "replicas get nothing from the primary: " + places(cut_off),
-          "their logs say why; masterauth may be missing");
+      add("kReplicaCutOff", false, "replicas are disconnected from the primary: " + places(cut_off),
+          "check the logs of these replicas; masterauth may be missing");
     }
   }
 
@@ -241,25 +240,27 @@ class Examination {
 
 std::vector<Finding> examine(const OwnTrouble& own, bool tilts) {
   std::vector<Finding> findings;
-  const std::string cure = "let this Sentinel write the file and its folder, then SENTINEL FLUSHCONFIG";
+  const std::string cure =
+      "make the configuration file and its directory writable, then run SENTINEL FLUSHCONFIG";
   if (!own.storage.empty() && own.kept_in.empty()) {
     findings.push_back({"kNothingSaved", true,
-                        "its votes and what it learns are nowhere on the disk: " + own.storage, cure});
+                        "this Sentinel cannot save its votes and state to disk: " + own.storage, cure});
   } else if (!own.storage.empty()) {
-    findings.push_back({"kConfigurationNotWritten", false,
-                        fmt::format("the configuration file cannot be written ({}): {} has what is learnt",
-                                    own.storage, own.kept_in),
-                        cure});
+    findings.push_back(
+        {"kConfigurationNotWritten", false,
+         fmt::format("the configuration file cannot be written ({}), so the state is saved in {}",
+                     own.storage, own.kept_in),
+         cure});
   }
   if (!own.twin.empty()) {
     findings.push_back({"kSameId", true,
-                        fmt::format("the Sentinel at {} has the same id: the two count as one", own.twin),
-                        "there: stop it, delete the line `sentinel myid` from its file, start it"});
+                        fmt::format("the Sentinel at {} has the same ID, so the two count as one", own.twin),
+                        "stop that Sentinel, delete `sentinel myid` from its configuration, and start it"});
   }
   if (tilts) {
-    findings.push_back(
-        {"kTilt", true, "this machine stood still, and nothing is judged for half a minute",
-         "nothing to do, unless it happens again: then the machine has too little time for its processes"});
+    findings.push_back({"kTilt", true,
+                        "this Sentinel stalled and is in TILT mode, so it starts no failover for 30 s",
+                        "wait for TILT to end; if it recurs, check whether the machine is overloaded"});
   }
   return findings;
 }

@@ -11,15 +11,17 @@ namespace skein::sentinel {
 
 namespace {
 
-// Any client may publish a hello.
+// These limits bound memory use, because any client can publish a hello message.
 constexpr std::size_t kMostWatchers = 16;
 constexpr std::size_t kLongestHello = 1024;
-// Each says hello every two seconds.
+// A Sentinel publishes a hello message every two seconds, and counts as inactive after this long without one.
 constexpr seconds kHeardLately{7};
-// A replica is pinged each second, and not promoted after five without an answer: that is worth waiting for.
+// A Sentinel pings each replica every second, and does not promote one that has been silent for five. If a
+// lagging replica has stopped replying, the primary waits until that replica is ineligible.
 constexpr milliseconds kSilentAfter{1500};
 constexpr seconds kUnfitAfter{5};
-// About half a second. A quorum that needs a redis-sentinel never agrees, because this node still answers it.
+// Limits the wait for ODOWN to about half a second. If the quorum needs a redis-sentinel, ODOWN is never
+// reached, because this node still answers its PINGs.
 constexpr int kMostOdownPolls = 25;
 
 Address address_of(std::string_view host, std::string_view port) {
@@ -69,13 +71,14 @@ FailoverWish::Step FailoverWish::ask(Question question) {
 }
 
 FailoverWish::Step FailoverWish::refuse(std::string why) {
-  // A Sentinel that gives up may have given way to another one.
+  // An error after SENTINEL FAILOVER was accepted does not rule out a promotion, because the Sentinel may
+  // have yielded to another leader.
   is_refused_ = question_ <= Question::kFailover;
   return {.refusal = std::move(why)};
 }
 
 FailoverWish::Step FailoverWish::on_reply(const Reply& reply) {
-  // One without a password refuses it, and serves all the same.
+  // Ignore AUTH errors, because a Sentinel without a password rejects AUTH but still accepts commands.
   if (question_ == Question::kAuth) return ask(Question::kWho);
   const bool is_under_way = question_ == Question::kFailover && reply.text.starts_with("INPROG");
   if (reply.kind == Reply::Kind::kError && !is_under_way) return refuse(reply.text);
@@ -98,20 +101,20 @@ FailoverWish::Step FailoverWish::on_facts(const Reply& reply) {
     return reply.field("flags").find(flag) != std::string_view::npos;
   };
   if (question_ == Question::kWho || question_ == Question::kOdown) {
-    // A former primary that has come back is greeted, too.
-    if (reply.field("runid") != primary_.run_id) return refuse("it takes another server for the primary");
+    // Check the run ID, because Sentinels also publish hello messages on a former primary that has returned.
+    if (reply.field("runid") != primary_.run_id) return refuse("it regards another server as the primary");
     own_ = named;
     known_replicas_ = parse_uint64(reply.field("num-slaves")).value_or(0);
     is_only_sdown_ = has_flag("s_down") && !has_flag("o_down");
     return question_ == Question::kWho ? ask(Question::kQuorum) : await_odown();
   }
   const bool leads = has_flag("failover_in_progress");
-  if (!leads && named.is_same_place(own_)) return refuse("it has given the failover up; its log says why");
+  if (!leads && named.is_same_place(own_)) return refuse("it aborted the failover; see its log");
   return ask(Question::kWhere);
 }
 
-// A Sentinel chooses by priority first, and by offsets that may be seconds old: each that it could choose
-// must have everything.
+// Requires every replica that the Sentinel could promote to have caught up, because a Sentinel ranks replicas
+// by priority first, and then by offsets that may be seconds old.
 FailoverWish::Step FailoverWish::on_replicas(const Reply& reply) {
   auto unlisted = primary_.complete;
   for (const Reply& replica : reply.parts) {
@@ -125,18 +128,17 @@ FailoverWish::Step FailoverWish::on_replicas(const Reply& reply) {
         silence > kUnfitAfter)
       continue;
     if (silence > kSilentAfter) return ask(Question::kReplicas);
-    return refuse(
-        fmt::format("it might promote {}:{}, which has not got everything", place.host, place.port));
+    return refuse(fmt::format("it might promote {}:{}, which has not caught up", place.host, place.port));
   }
   if (known_replicas_ > reply.parts.size() + unlisted.size())
-    return refuse("it might promote a replica with 'replica-announced no', which has not got everything");
+    return refuse("it might promote a replica with 'replica-announced no', which has not caught up");
   return ask(Question::kFailover);
 }
 
 FailoverWish::Step FailoverWish::on_address(const Reply& reply) {
   const Address named =
       reply.parts.size() == 2 ? address_of(reply.parts[0].text, reply.parts[1].text) : Address{};
-  if (named.port == 0 || !is_host_text(named.host)) return refuse("it names no primary any more");
+  if (named.port == 0 || !is_host_text(named.host)) return refuse("it no longer reports a primary");
   return named.is_same_place(own_) ? ask(Question::kLeads) : Step{.heir = named};
 }
 

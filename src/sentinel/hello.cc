@@ -55,7 +55,7 @@ std::optional<Hello> read_hello(std::string_view text) {
   const auto current = parse_uint64(words[3]);
   const auto config = parse_uint64(words[7]);
   if (!port || !primary_port || !current || !config) return std::nullopt;
-  // They go into the log, the configuration and other Sentinels' messages.
+  // Validate these fields, because they are copied to the log, the configuration and outgoing messages.
   if (!is_host_text(words[0]) || !is_run_id(words[2]) || !is_host_text(words[5])) return std::nullopt;
   return Hello{.host = std::string(words[0]),
                .port = *port,

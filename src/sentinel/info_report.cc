@@ -11,7 +11,7 @@ namespace skein::sentinel {
 
 namespace {
 
-// The number at the beginning, as older servers and other programs may write something behind it.
+// Parses the leading integer and ignores any suffix that older servers or other implementations may add.
 std::int64_t leading_number(std::string_view text) {
   const std::size_t end = std::min(text.find_first_not_of("-0123456789"), text.size());
   return parse_int64(text.substr(0, end)).value_or(0);
@@ -24,7 +24,7 @@ std::string_view word_behind(std::string_view text, std::string_view name) {
   return text.substr(0, text.find(','));
 }
 
-// "ip=10.0.0.1,port=6379,state=online,..."
+// Parses a replica entry of the form "ip=10.0.0.1,port=6379,state=online,...".
 void read_replica(std::string_view value, InfoReport& report) {
   const std::string_view host = word_behind(value, "ip=");
   const std::string_view port = word_behind(value, "port=");
@@ -67,7 +67,7 @@ void read_history(std::string_view name, std::string_view value, History& histor
   } else if (name == "master_repl_offset") {
     history.end = place();
   } else if (name == "second_repl_offset") {
-    // The first byte that the former history does not have.
+    // Subtract one, because second_repl_offset is the first offset after the previous replication history.
     history.former_end = place() - (place() > 0 ? 1 : 0);
   } else if (name == "repl_backlog_active") {
     history.counts_writes = value == "1";
@@ -80,7 +80,7 @@ void read_field(std::string_view name, std::string_view value, InfoReport& repor
   } else if (name == "redis_version") {
     report.restart_loses_id = leading_number(value) < 7;
   } else if (name == "uptime_in_seconds") {
-    constexpr std::int64_t kLongest = 3'000'000'000;  // 95 years
+    constexpr std::int64_t kLongest = 3'000'000'000;  // About 95 years.
     report.uptime = seconds(std::clamp<std::int64_t>(leading_number(value), 0, kLongest));
   } else if (name == "role") {
     if (value == wire_words::kPrimary) report.role = Role::kPrimary;
@@ -105,7 +105,7 @@ void read_field(std::string_view name, std::string_view value, InfoReport& repor
 InfoReport read_info(std::string_view info) {
   InfoReport report;
   History history;
-  int unwritten = 0;  // of the two fields that say so
+  int unwritten = 0;  // Counts how many of rdb_changes_since_last_save and rdb_saves are 0.
   while (!info.empty()) {
     const std::size_t end = std::min(info.find("\r\n"), info.size());
     const std::string_view line = info.substr(0, end);

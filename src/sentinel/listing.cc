@@ -1,4 +1,4 @@
-// What a Sentinel shows of itself and of those it watches.
+// Formats a Sentinel's state for SENTINEL MASTERS, REPLICAS, SENTINELS, PENDING-SCRIPTS and DOCTOR.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -52,7 +52,7 @@ std::string flags_of(const Instance& instance) {
 const std::string& Sentinel::shown(const Address& address) const { return state_->shown(address); }
 std::string Sentinel::doctor_text(MonoTime now) const {
   std::string text =
-      fmt::format("Sentinel {} watches {}, epoch {}\n", state_->run_id,
+      fmt::format("Sentinel {} monitors {}, epoch {}\n", state_->run_id,
                   state_->shards.size() == 1 ? "one primary"
                                              : fmt::format("{} primaries", state_->shards.size()),
                   state_->current_epoch.value);
@@ -67,7 +67,7 @@ std::string Sentinel::doctor_text(MonoTime now) const {
         fmt::format("\n{}. {}: {} [{}]\n   cure: {}\n", ++number,
                     finding.is_critical ? "critical" : "warning", finding.text, finding.name, finding.cure);
   }
-  if (number == 0) text += "\nNothing is wrong that it could see.\n";
+  if (number == 0) text += "\nNothing is wrong that this Sentinel could see.\n";
   text += "\nLast decisions, the newest at the end:\n";
   for (const Decision& decision : state_->decisions)
     text += fmt::format("{} {}\n", local_time(decision.at), decision.text);

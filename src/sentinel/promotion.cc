@@ -12,8 +12,8 @@ namespace skein::sentinel {
 
 namespace {
 
-// A primary that hands over lets its heir catch up, so that offsets matter less than a disk that takes
-// writes.
+// Returns the sort key for promotion, lowest first. If the primary is up, the replica catches up during the
+// handover, so a working disk matters more than the offset.
 auto rank(const Instance& replica) {
   const bool catches_up = !replica.shard.primary->is_down;
   return std::tuple(replica.priority, catches_up && replica.disk_fails, UINT64_MAX - replica.offset,
@@ -29,21 +29,24 @@ std::shared_ptr<Instance> best_of(const Shard& shard, const Periods& periods, Mo
   return best;
 }
 
-// A replica that says it is a primary tells no offset, and a Sentinel that has just started knows of no
-// promotion. Its history shows whether it has all that the best one has, and more.
+// Returns a replica that already reports the primary role and has strictly more writes than `best`, or else
+// `best`. The comparison uses replication IDs and offsets, because such a server reports no
+// slave_repl_offset, and a newly started Sentinel does not know that it was promoted.
 std::shared_ptr<Instance> ahead_of(std::shared_ptr<Instance> best, const Periods& periods, MonoTime now) {
   for (const auto& other : best->shard.replicas) {
     if (other->role != Role::kPrimary || !other->history || !best->history) continue;
     if (judge_fitness(*other, periods, now) != Fitness::kFit) continue;
     History behind = *best->history;
-    // A redis-server that has only read its dump has no backlog, but a replica's offset is exact.
+    // A replica's offset is exact even without a backlog, as in a redis-server that has just loaded its RDB
+    // file.
     behind.counts_writes |= best->role == Role::kReplica;
     if (other->history->holds(behind) && !behind.holds(*other->history)) best = other;
   }
   return best;
 }
 
-// A replica with data would follow one without them, and throw them away.
+// Returns whether a running replica has or is loading data, which it would lose if an empty replica were
+// promoted.
 bool somebody_has_data(const Shard& shard) {
   return std::any_of(shard.replicas.begin(), shard.replicas.end(), [](const auto& replica) {
     return !replica->is_down && replica->info_at && (replica->is_loading || !replica->lacks_data);
@@ -59,12 +62,12 @@ std::string_view fitness_text(Fitness fitness) {
     case Fitness::kDown: return "is down";
     case Fitness::kDisconnected: return "cannot be reached";
     case Fitness::kSilent: return "has not answered the last PINGs";
-    case Fitness::kNeverPromoted: return "has replica-priority 0, which means never";
-    case Fitness::kInfoTooOld: return "has not said for some time how it is (INFO)";
-    case Fitness::kCutOffTooLong: return "has been without its primary for too long";
+    case Fitness::kNeverPromoted: return "has replica-priority 0, which forbids promotion";
+    case Fitness::kInfoTooOld: return "has not replied to INFO recently";
+    case Fitness::kCutOffTooLong: return "has been disconnected from its primary for too long";
     case Fitness::kLoading: return "is loading its data";
-    case Fitness::kLacksData: return "has not got the data of its primary yet";
-    case Fitness::kUndecided: return "has other writes than its former primary: a person decides";
+    case Fitness::kLacksData: return "has not received its primary's data yet";
+    case Fitness::kUndecided: return "was promoted manually and has diverged from its former primary";
   }
   return "";
 }
@@ -121,7 +124,7 @@ std::shared_ptr<Instance> choose_replica(const Shard& shard, const Periods& peri
   if (auto heir = find_heir_by_hand(shard); heir != nullptr) return heir;
   auto best = find_successor(shard);
   if (best != nullptr) {
-    // The primary copies from it, whatever there is.
+    // Accept this server even without data, because the old primary already replicates from it.
     const Fitness fitness = judge_fitness(*best, periods, now);
     if (fitness == Fitness::kFit || fitness == Fitness::kLacksData) return best;
   }
@@ -129,8 +132,8 @@ std::shared_ptr<Instance> choose_replica(const Shard& shard, const Periods& peri
   if (best != nullptr) return ahead_of(best, periods, now);
   if (data_awaited_until(shard, periods, now)) return nullptr;
   auto without = best_of(shard, periods, now, Fitness::kLacksData);
-  // A primary that answers has the data. Where a person wants it, it hands over to whoever has got them by
-  // then.
+  // A reachable primary still has the data. A forced failover may select a replica without data, because the
+  // primary hands over only after that replica has synced.
   if (!shard.primary->is_down) return shard.is_forced ? without : nullptr;
   if (without == nullptr || !somebody_has_data(shard)) return without;
   return best_of(shard, periods, now, Fitness::kCutOffTooLong);

@@ -8,13 +8,15 @@ namespace skein::sentinel {
 
 namespace {
 
-// INFO tells whole seconds, and comes late.
+// The tolerance for comparing start times, because INFO reports uptime in whole seconds and arrives with a
+// delay.
 constexpr seconds kSameStart{2};
-// A server whose history has no past is a replica that has lived alone for repl-backlog-ttl, or one that was
-// started beside its primary, as after a power cut.
+// The start time tolerance for a server without a previous replication ID. It is either a promoted replica
+// that dropped the ID after repl-backlog-ttl, or it started at about the same time as its primary, as after a
+// power failure.
 constexpr seconds kStartedTogether{60};
 
-// Others that say they are primaries may have been written to as well.
+// Returns whether `replica` has all the writes of the other replicas that report the primary role.
 bool has_all_of_others(const Instance& replica) {
   const auto& replicas = replica.shard.replicas;
   return std::all_of(replicas.begin(), replicas.end(), [&](const auto& other) {
@@ -23,15 +25,17 @@ bool has_all_of_others(const Instance& replica) {
   });
 }
 
-// While the primary was down, or out of sight of this Sentinel or of the replica.
+// Returns whether the replica was promoted while the primary was down, or unreachable from this Sentinel or
+// from the replica.
 bool was_promoted_by_hand(const Instance& replica, const Instance& primary) {
   const ReplicaPast& past = replica.past;
   if (past.was_promoted_by_hand) return true;
   if (past.was_replaced) return false;
   if (past.followed_until)
     return primary.last_silent >= *past.followed_until || replica.last_silent >= *past.followed_until;
-  // This Sentinel has started later. Of two histories with the same past one was left by a promotion, the
-  // other by a restart.
+  // This Sentinel never saw the process as a replica, so infer the answer from replication IDs and uptimes.
+  // If both servers have the same previous ID, the older process was promoted and the newer one was
+  // restarted.
   const History& own = *replica.history;
   const History& other = *primary.history;
   if (other.former_id == own.id) return false;
@@ -39,8 +43,9 @@ bool was_promoted_by_hand(const Instance& replica, const Instance& primary) {
   return replica.started + (own.former_id.empty() ? kStartedTogether : kSameStart) < primary.started;
 }
 
-// The primary cannot be asked, and clients have found the promoted one: nobody else is to take over. It may
-// also be the heir of a Sentinel that has told nobody yet.
+// Checks a promoted replica while the primary is unavailable for comparison. If clients have written to it,
+// no other replica should be promoted. It may also have been promoted by a Sentinel that has not announced
+// that yet.
 Rivalry judge_without_primary(const Instance& replica) {
   const ReplicaPast& past = replica.past;
   if (replica.rivalry == Rivalry::kBothWrote) return Rivalry::kBothWrote;
@@ -62,10 +67,10 @@ bool History::holds(const History& other) const {
 
 Rivalry judge_rivalry(const Instance& replica) {
   const Instance& primary = *replica.shard.primary;
-  // Servers before 4.0 do not tell their history.
+  // Servers before Redis 4.0 report no replication ID.
   if (replica.role != Role::kPrimary || !replica.history || replica.history->is_blank())
     return Rivalry::kNone;
-  // This case is decided.
+  // There is no conflict if the old primary already replicates from this server.
   if (primary.follows(replica.address)) return Rivalry::kNone;
   if (primary.is_down || primary.is_loading || primary.role != Role::kPrimary)
     return judge_without_primary(replica);

@@ -9,7 +9,7 @@ namespace skein::sentinel {
 
 namespace {
 
-// 30 s, a minute, two minutes and so on.
+// The retry delay starts at 30 s by default and doubles after each attempt.
 milliseconds retry_delay(const Periods& periods, int tries) {
   return periods.script_retry * (1 << (tries - 1));
 }
@@ -60,7 +60,7 @@ void ScriptQueue::on_failed(ScriptId script, Effects& effects) {
   const auto job = find(script);
   if (job == jobs_.end()) return;
   job->runs = false;
-  // As redis-sentinel tells of a process that could not be made.
+  // Report signal 99 and exit code 0, as redis-sentinel does when fork fails.
   effects.emplace_back(Event{Level::kWarning, "-script-error", fmt::format("{} 99 0", job->words[0])});
   if (job->tries == kMostTries) jobs_.erase(job);
 }
@@ -70,7 +70,7 @@ void ScriptQueue::on_ended(ScriptId script, End end, const Periods& periods, Mon
   if (job == jobs_.end()) return;
   effects.emplace_back(
       Event{Level::kDebug, "-script-child", fmt::format("{} {} {}", job->process, end.code, end.signal)});
-  // By its code 1 a script asks to be called again.
+  // Retry a script that was killed by a signal or exited with code 1.
   if ((end.signal != 0 || end.code == 1) && job->tries < kMostTries) {
     job->runs = false;
     job->process = 0;

@@ -1,5 +1,5 @@
-// Scripts of the operator that are told of events and of switched primaries: which runs when, how often it is
-// tried, and when it has run for too long.
+// Schedules the notification and client-reconfig scripts, retries those that fail, and kills those that run
+// for too long.
 #pragma once
 
 #include <cstddef>
@@ -22,24 +22,24 @@ class ScriptQueue {
 
   struct Job {
     ScriptId id;
-    std::vector<std::string> words;  // the script's path first
+    std::vector<std::string> words;  // The script's path, followed by its arguments.
     int tries = 0;
     bool runs = false;
     long process = 0;
-    MonoTime at{};  // begun, or to be tried again
+    MonoTime at{};  // The start time if the script is running, otherwise the time of its next retry.
   };
-  // How one ended: by a signal, or with a code.
+  // A script's exit status: the signal that killed it, or its exit code.
   struct End {
     int signal = 0;
     int code = 0;
   };
 
-  // The oldest that does not run makes room.
+  // Queues a script. If the queue is full, drops the oldest script that is not running.
   void add(std::vector<std::string> words);
 
   void tick(const Periods& periods, MonoTime now, Effects& effects);
   void on_started(ScriptId script, long process, Effects& effects);
-  // Nothing could be started.
+  // Called when the script's process could not be created.
   void on_failed(ScriptId script, Effects& effects);
   void on_ended(ScriptId script, End end, const Periods& periods, MonoTime now, Effects& effects);
 

@@ -91,7 +91,7 @@ Effects Sentinel::start(int port, Now now) {
   return take_effects();
 }
 
-// Sentinels that were started together are not to ask for votes together.
+// The interval is random, so that Sentinels that started together do not request votes at the same time.
 milliseconds Sentinel::until_next_tick() { return milliseconds(50 + state_->random.below(50)); }
 
 Effects Sentinel::tick(Now now) {
@@ -134,11 +134,12 @@ void Sentinel::watch(Shard& shard) {
     if (!parts_->judges.leaves_it_to_primary(shard) &&
         (parts_->failovers.begin_if_needed(shard) || parts_->rivals.begin_if_needed(shard)))
       parts_->judges.ask_others(shard, true);
-    // The primary's writers may be waiting: a step that needs no answer does not wait for the next tick.
+    // A forced failover runs as many steps as possible in one tick, because writes may be paused on the
+    // primary.
     for (FailoverStep step = FailoverStep::kNone; step != shard.step;) {
       step = shard.step;
       parts_->failovers.go_on(shard);
-      // The choice waits for the INFO that was just asked for.
+      // Replica selection must wait for the INFO replies that were just requested.
       if (!shard.is_forced || shard.step == FailoverStep::kSelectReplica) break;
     }
     parts_->rivals.go_on(shard);
@@ -174,7 +175,7 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
       const Awaited awaited = std::move(waiting.front());
       waiting.pop_front();
       if (const auto instance = awaited.asker.lock()) parts_->roles.note_refusal(*instance, awaited, reply);
-      // Tools that watch a Sentinel tell a wrong password by the flag "disconnected".
+      // Close the connection, because monitoring tools detect a wrong password by the "disconnected" flag.
       if (awaited.command == "SUBSCRIBE" && reply.text.starts_with("NOAUTH"))
         parts_->links.close(*link, channel);
     }
@@ -184,13 +185,13 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
   if (waiting.empty()) return {};
   const Awaited awaited = std::move(waiting.front());
   waiting.pop_front();
-  // Acting on the answer may make an end of the instance.
+  // Hold a reference, because handling the reply may remove the instance.
   if (const auto instance = awaited.asker.lock(); instance != nullptr) on_answer(awaited, *instance, reply);
   return take_effects();
 }
 
 void Sentinel::on_answer(const Awaited& awaited, Instance& instance, const Reply& reply) {
-  // A primary that cannot hand over is passed by.
+  // A rejected FAILOVER command is not recorded as a problem, because the replica can be promoted directly.
   if (awaited.use != AnswerUse::kHandover) parts_->roles.note_refusal(instance, awaited, reply);
   switch (awaited.use) {
     case AnswerUse::kNone: return;
@@ -233,7 +234,7 @@ void Sentinel::on_ping_answered(Instance& instance, const Reply& reply) {
   } else if (word != "BUSY" && link.refusal != word) {
     constexpr std::size_t kLongest = 32;
     link.refusal = word.size() <= kLongest && is_host_text(word) ? word : "ERR";
-    state_->say(fmt::format("{} answers, and refuses: {}", state_->describe(instance), link.refusal));
+    state_->say(fmt::format("{} rejects this Sentinel's PING: {}", state_->describe(instance), link.refusal));
   }
 }
 
@@ -279,7 +280,7 @@ Sentinel::Word Sentinel::ask(const Address& primary, Epoch epoch, const std::str
       const auto vote = parts_->elections.vote(*shard, epoch, candidate);
       word.leader = vote.leader;
       word.epoch = vote.epoch;
-      // A vote that could not be saved is not told until it is.
+      // If the last save failed, retry it, because a vote must be on disk before it is sent.
       if (!state.own.storage.empty() && state.own.kept_in.empty()) state.save();
     }
     break;
@@ -295,7 +296,8 @@ Result<void> Sentinel::monitor(const std::string& name, const std::string& host,
   if (!address) return Error("Can't resolve instance hostname.");
   const auto shard = parts_->members.add_shard(name, *address, quorum);
   if (!shard) return shard.error();
-  // The primary may have been watched before, and have got a vote in this epoch.
+  // Do not vote in the current epoch, because this Sentinel may already have done so before the primary was
+  // removed and added again.
   (*shard)->vote_epoch = state_->current_epoch;
   state_->save();
   state_->tell(Level::kWarning, "+monitor", *(*shard)->primary, fmt::format("quorum {}", quorum));
@@ -327,10 +329,11 @@ std::size_t Sentinel::reset(std::string_view pattern, Now now, Effects& effects)
 
 Result<void> Sentinel::fail_over(Shard& shard, Now now, Effects& effects) {
   state_->now = now;
-  // An attempt that still waits for votes may wait in vain, which is why somebody asks.
+  // SENTINEL FAILOVER may replace an attempt that is still waiting for votes, because those may never arrive.
   const bool waits_for_votes = shard.step == FailoverStep::kWaitStart && !shard.is_forced;
   if (shard.fails_over() && !waits_for_votes) return Error("INPROG Failover already in progress");
-  // A person who wants it now does not wait for data that nobody has, and decides where two were written to.
+  // Set this before selecting a replica: a forced failover does not wait for the primary's data, and accepts
+  // a manually promoted replica that has diverged.
   shard.is_forced = true;
   if (choose_replica(shard, state_->periods, now.mono) == nullptr) {
     shard.is_forced = false;

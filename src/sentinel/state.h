@@ -1,4 +1,4 @@
-// What the parts of a Sentinel share: what it was told, what it knows, and what it wants done.
+// The state that a Sentinel's components share: settings, monitored instances and pending effects.
 #pragma once
 
 #include <deque>
@@ -19,7 +19,7 @@
 
 namespace skein::sentinel {
 
-// As ctime writes it, without the end of the line: for texts beside the log, which has local time, too.
+// Formats a time like ctime(), without the newline. It uses local time to match the log's timestamps.
 [[nodiscard]] std::string local_time(UnixMillis moment);
 
 struct State {
@@ -28,48 +28,50 @@ struct State {
   Settings settings;
   Periods periods;
   std::string run_id;
-  int port = 0;  // where this Sentinel listens
+  int port = 0;  // The port that this Sentinel listens on.
   Epoch current_epoch;
   std::vector<std::unique_ptr<Shard>> shards;
   ScriptQueue scripts;
 
-  std::optional<MonoTime> tilts_since;  // the clock or the machine stood still: nothing is judged
+  std::optional<MonoTime> tilts_since;  // When TILT mode was entered; unset outside TILT.
   bool is_save_due = false;
   OwnTrouble own;
-  std::set<std::string> unresolved;  // names
+  std::set<std::string> unresolved;  // Hostnames whose failed lookup has already been logged.
   bool crashes_when_elected = false;
   bool crashes_after_promotion = false;
 
-  Now now;  // of the input that is being worked on
+  Now now;  // The time of the event that is being handled.
   Random random;
   Effects effects;
-  std::deque<Decision> decisions;  // the last ones
-  std::uint64_t last_number = 0;   // of links
+  std::deque<Decision> decisions;  // Recent warnings, for SENTINEL DOCTOR.
+  std::uint64_t last_number = 0;   // The last link ID that was assigned.
 
   [[nodiscard]] bool tilts() const { return tilts_since.has_value(); }
   [[nodiscard]] nanoseconds since(MonoTime then) const { return now.mono - then; }
-  // When a failover counts as begun: by chance, or Sentinels that lost together would try again together.
+  // Returns the current time plus up to a second of jitter, so that Sentinels do not retry together after a
+  // split vote.
   [[nodiscard]] MonoTime begins_about_now() { return now.mono + milliseconds(random.below(1000)); }
-  // As clients and others are told it.
+  // Returns the hostname or IP address to announce to clients and other instances.
   [[nodiscard]] const std::string& shown(const Address& address) const {
     const bool by_name = settings.announce_hostnames && settings.resolve_hostnames;
     return by_name || address.ip.empty() ? address.host : address.ip;
   }
-  // "slave 10.0.0.2:6379 10.0.0.2 6379 @ mymaster 10.0.0.1 6379"
+  // Formats an instance for an event, as in "slave 10.0.0.2:6379 10.0.0.2 6379 @ mymaster 10.0.0.1 6379".
   [[nodiscard]] std::string describe(const Instance& instance) const;
-  // Where others reach this Sentinel, as far as it can tell.
+  // Returns the port that this Sentinel announces.
   [[nodiscard]] int own_port() const { return settings.announce_port != 0 ? settings.announce_port : port; }
 
-  // An event about `instance`; `more` goes behind its description. Warnings call the shard's script.
+  // Emits an event whose text is the description of `instance` followed by `more`. A warning also runs the
+  // shard's notification script.
   void tell(Level level, std::string_view type, const Instance& instance, std::string_view more = {});
-  // The same with nothing but `text`.
+  // Emits an event with exactly this text.
   void tell_of(Level level, std::string_view type, const Shard* shard, std::string text);
   void remember(std::string text);
-  // A line for the log, and for the doctor.
+  // Logs a warning and keeps it for SENTINEL DOCTOR.
   void say(std::string text);
-  // Before anything that follows.
+  // Saves the state to disk before any later effect is performed.
   void save() { effects.emplace_back(Save{}); }
-  // With the next tick: what strangers bring about is not to keep the disk busy.
+  // Saves the state on the next tick, so that a flood of incoming messages cannot keep the disk busy.
   void save_soon() { is_save_due = true; }
 };
 

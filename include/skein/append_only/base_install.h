@@ -1,7 +1,6 @@
-// The order in which a base that a child has written becomes part of the folder.
-//
-// A small machine of its own, as the job thread runs it from beginning to end without the node's thread.
-// After a kill between any two steps the manifest on the disk names only files that are there.
+// The steps that install a newly written base file in the AOF directory. This is a separate state machine
+// because a background thread runs it to completion without the main thread. If the process is killed between
+// any two steps, the manifest on disk lists only files that exist.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +14,14 @@ namespace skein::append_only {
 class BaseInstall {
  public:
   enum class Step : std::uint8_t {
-    kRenameBase,           // from the child's path to its name in manifest()
-    kWriteManifest,        // the new base counts from here on
-    kRemoveUnnamedBase,    // after a failure, unless the manifest on the disk names it after all
-    kRemoveHistory,        // of manifest()
-    kWriteWithoutHistory,  // a failure does no harm: history need not exist
+    kRenameBase,     // Rename the child's temporary file to its name in manifest().
+    kWriteManifest,  // Write the manifest, which commits the new base file.
+    // After a failure, delete the new base file unless the manifest on disk lists it.
+    kRemoveUnnamedBase,
+    kRemoveHistory,  // Delete the obsolete (history) files that manifest() lists.
+    // Write the manifest without the history entries. A failure is harmless, because history files need not
+    // exist.
+    kWriteWithoutHistory,
     kDone,
   };
 

@@ -1,7 +1,6 @@
-// Writes a data set as the commands that make it: the base of an append-only file where
-// aof-use-rdb-preamble is off. Each key in its own commands, as redis writes them; sealed (seal.h).
-//
-// Knows no files and no processes, as rdb_writer.h, whose place it takes.
+// Writes the dataset as commands, for an AOF base file with `aof-use-rdb-preamble no`. As in Redis, each key
+// gets its own commands. The output includes checksum records (checksum_record.h). Like rdb_writer.h, it
+// writes to a sink and does not handle files or processes.
 #pragma once
 
 #include <cstdint>
@@ -15,13 +14,13 @@
 namespace skein::append_only {
 
 struct BaseOptions {
-  bool with_time = false;  // aof-timestamp-enabled: begins with when it was written
+  bool with_time = false;  // Start the file with a timestamp annotation (aof-timestamp-enabled).
   RdbAudience audience = {};
-  // Called after every thousand keys or so with how many are written.
+  // Called about every thousand keys with the number of keys written so far.
   std::function<void(std::uint64_t keys)> progress;
 };
 
-// Functions have no commands yet: there are none in `facts`.
+// Writes the keyspace to `sink`. Function libraries cannot be written as commands, so `facts` must have none.
 [[nodiscard]] Result<void> write_base(const Keyspace& keyspace, const RdbFacts& facts,
                                       const BaseOptions& options, ByteSink& sink);
 

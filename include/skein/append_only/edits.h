@@ -1,12 +1,12 @@
-// What tells that a person has changed an append-only file whose seals were true.
+// Detects manual edits to an AOF that has checksum records.
 //
-// A block has another length than was written, or a seal names a place that is not there any more. Data like
-// that are loaded, and belong to no history: replicas that know the old one have other data. Whoever loads
-// them leaves a line behind them,
+// A file counts as edited if a block's length differs from its record, or a record refers to an offset at
+// which no record ends any more. An edited AOF is loaded but gets a new replication ID, because replicas with
+// the old ID have different data. The server then appends this annotation:
 //
-//   #edited <sum of all edits in front of it>\r\n
+//   #edited <checksum of all earlier edits>\r\n
 //
-// so that they are not news at the next start. Others pass over it.
+// It stops the same edits from being reported at the next start. Redis ignores it.
 #pragma once
 
 #include <cstdint>
@@ -21,23 +21,26 @@ class Edits {
  public:
   static constexpr std::string_view kMark = "#edited ";
 
-  // Another file is read next, and what was found in those before counts on.
+  // Starts the next file of the AOF. Edits that were found in earlier files still count.
   void begin_file();
 
-  // The block up to the seal at `at` can be read, and has `size` bytes, which is not what its seal says.
+  // Records that the block before offset `at` is parsable, but that its `size` differs from its checksum
+  // record.
   void note_block(std::uint64_t at, std::uint64_t size, std::uint64_t sum);
-  // Files were put together: no server goes on with another secret.
+  // Records that files were concatenated. A server never changes the secret within one file.
   void note_other_secret(std::uint64_t at, std::string_view secret);
-  // A seal ends at `end`. When it was written `synced` bytes were on the disk, up to the end of another seal.
+  // Records a checksum record that ends at offset `end`. Its fsynced length, `synced`, must be the end of an
+  // earlier record; otherwise the file was edited.
   void note_seal(std::uint64_t end, std::uint64_t synced);
-  // A line of ours or of others: one that names these edits says that a history has begun behind them.
+  // Examines an annotation line. A matching #edited line means that the edits so far were already handled by
+  // changing the replication ID.
   void note_line(std::string_view line);
 
-  // Whether there are some that no line behind them names.
+  // Returns whether there are edits that no later #edited line covers.
   [[nodiscard]] bool are_new() const { return are_new_; }
-  // Where the first one of this file was noticed that was news then.
+  // Returns the offset at which the first new edit in this file was detected.
   [[nodiscard]] std::optional<std::uint64_t> first_at() const { return first_at_; }
-  // The line to be written behind them.
+  // Returns the #edited line that covers all edits found so far.
   [[nodiscard]] std::string line() const;
 
  private:
@@ -46,7 +49,8 @@ class Edits {
   std::uint64_t sum_ = 0;
   bool are_new_ = false;
   std::optional<std::uint64_t> first_at_;
-  std::deque<std::uint64_t> ends_;  // of seals, from the one that was synced last
+  // The end offsets of the checksum records, starting with the last fsynced one.
+  std::deque<std::uint64_t> ends_;
 };
 
 }  // namespace skein::append_only

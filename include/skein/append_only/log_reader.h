@@ -1,13 +1,12 @@
-// Reads an append-only file: commands one behind the other, as clients send them, with lines between them
-// that begin with `#`.
+// An incremental AOF parser. The file contains RESP commands, and annotation lines that start with `#`.
 //
-// Fed with the file piece by piece. Says how far the file is whole: a cut tail ends before the command that
-// was cut, and before the MULTI of a unit that has no EXEC, so that what is appended behind it is not taken
-// for a part of it.
+// The parser reports the length of the valid prefix. In a truncated file, that prefix ends before the
+// incomplete command, or before a MULTI without EXEC, so that commands appended later do not become part of
+// it.
 //
-// Between two seals the bytes are those that were written; an edit has happened; or they are damaged. An edit
-// can be read and has another length than was written. Damage leaves all bytes where they were: the length is
-// as it was, or another line of ours stands where nobody writes one, as a part of a value.
+// The block between two checksum records is intact, edited or corrupt. An edited block is parsable but has a
+// different length than recorded. Corruption does not move bytes: either the length matches and the checksum
+// does not, or the block contains another record that was damaged or has become part of a value.
 #pragma once
 
 #include <cstdint>
@@ -25,65 +24,72 @@ namespace skein::append_only {
 
 class LogReader {
  public:
-  // Gets a command; its arguments are good until it returns.
+  // Receives each parsed command. The arguments are valid only during the call.
   using Take = std::function<void(const Arguments& command)>;
-  // Where a text stands first between two places of the file. Asked of blocks that may have been edited.
+  // Returns the first offset of `text` in a range of the file. It is called for blocks that may have been
+  // edited.
   using Find = std::function<std::optional<std::uint64_t>(std::uint64_t from, std::uint64_t until,
                                                           std::string_view text)>;
-  // Bytes without which the file would be read as it is.
+  // A byte range that must be removed to make the file loadable.
   struct Flaw {
     std::uint64_t begin = 0;
     std::uint64_t end = 0;
-    std::uint64_t doubtful_from = 0;  // behind that something may not be what was written
+    std::uint64_t doubtful_from = 0;  // The data from this offset on may differ from what was written.
   };
 
-  // `edits`: of the files in front of this one.
+  // `edits` holds the edits that were found in the preceding files of the AOF.
   explicit LogReader(Edits edits = {}) : edits_(std::move(edits)) { edits_.begin_file(); }
-  // Reads on behind damage as long as there are commands, and collects what is wrong.
+  // Makes the parser continue past corruption while it can parse commands, and collect the bad ranges in
+  // flaws().
   void pass_flaws() { passes_flaws_ = true; }
 
-  // How many bytes of `input` have been read. The rest is the beginning of something: it comes again at the
-  // front of the next piece, with more behind it. Nothing more is read once the file is broken.
+  // Parses `input` and returns the number of bytes consumed. The caller must pass the incomplete remainder
+  // again at the start of the next chunk. After an error, nothing more is consumed.
   std::size_t read(std::string_view input, const Take& take, const Find& find = nullptr);
 
-  // Bytes read of the whole file.
+  // Returns the total number of bytes consumed so far.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }
-  // Up to there the file consists of whole units, and nothing tells that they are not what was written.
+  // Returns the length of the prefix that has only complete commands and transactions and no detected
+  // corruption.
   [[nodiscard]] std::uint64_t whole_until() const { return unit_begin_.value_or(command_begin()); }
-  // What is wrong at `offset`, where that is more than a missing end.
+  // Returns whether parsing stopped at offset() because of an error other than truncation.
   [[nodiscard]] bool is_broken() const { return !trouble_.empty(); }
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
-  // At the file's end, of what `read` has left: whether something else than a missing end keeps it from being
-  // read. A length that was changed makes a command as long as the file; a seal behind it was written when
-  // all was there.
+  // Returns whether the file is corrupt rather than truncated. Call it at the end of the file, with the bytes
+  // that read() did not consume. A corrupt length prefix looks like truncation, but a later checksum record
+  // proves that the command was written completely.
   [[nodiscard]] bool is_damaged(std::string_view rest) const;
   [[nodiscard]] const std::vector<Flaw>& flaws() const { return flaws_; }
   [[nodiscard]] const Edits& edits() const { return edits_; }
 
-  // The last one, and whether nothing but it is the file's end: then the stream goes on at its offset.
+  // Returns the last checksum record. If an unedited file ends with it, replication can resume at its offset.
   [[nodiscard]] const std::optional<Seal>& last_seal() const { return last_seal_; }
   [[nodiscard]] bool ends_sealed() const { return last_seal_ && since_seal_ == 0 && !edits_.are_new(); }
-  // Of `aof-timestamp-enabled`: when what follows was written, in seconds; 0: nobody has said.
+  // Returns the Unix time in seconds from the last #TS annotation (aof-timestamp-enabled), or 0 if there was
+  // none.
   [[nodiscard]] std::int64_t timestamp() const { return timestamp_; }
-  // Where the line begins that says so.
+  // Returns the file offset of the last #TS annotation.
   [[nodiscard]] std::uint64_t timestamp_at() const { return timestamp_at_; }
-  // Of the last `begin`; empty: there was none, or an old one.
+  // Returns the secret of the last `begin` record. It is empty if there was no such record or it had the old
+  // format.
   [[nodiscard]] const std::string& secret() const { return secret_; }
-  // Whether what follows the last line of ours is. Others write without one.
+  // Returns whether Skein wrote the bytes after the last #SKEIN record. Redis appends without a `begin`
+  // record.
   [[nodiscard]] bool is_ours() const { return is_ours_; }
-  // Behind the last line of ours: what follows it is what the next seal stands for.
+  // Returns the offset after the last #SKEIN record, where the block that the next checksum covers starts.
   [[nodiscard]] std::uint64_t block_begin() const { return offset_ - since_seal_; }
 
  private:
   enum class Step : std::uint8_t { kGoOn, kIncomplete };
-  // What is not a command and no seal either.
+  // An annotation line that is neither a timestamp nor a checksum record.
   struct Line {
     std::uint64_t begin;
     std::uint64_t end;
-    bool has_zeros;  // which are lost sectors, and maybe commands
+    bool has_zeros;  // NUL bytes indicate lost disk sectors, which may have held commands.
   };
 
-  // With the torn line in front of it, which is one only as long as a command follows.
+  // Returns the offset of the current command, including an incomplete annotation line just before it. Such a
+  // line is valid only while a command follows it.
   [[nodiscard]] std::uint64_t command_begin() const { return torn_line_.value_or(offset_); }
 
   Step read_line(std::string_view input, std::size_t& at, const Find& find);
@@ -91,13 +97,14 @@ class LogReader {
   void note_line(std::string_view line);
   void take_begin(std::string_view line);
   Step take_seal(std::string_view line, const Find& find);
-  // Of a block with another length than `seal` says: whether that is because a line of ours was damaged.
+  // Given a block whose length differs from its checksum record, returns whether the cause is corruption that
+  // hid an earlier record, rather than an edit.
   bool hides_damage(const Seal& seal, const Find& find);
   Step read_command(std::string_view input, std::size_t& at, const Take& take);
   void note_unit(std::string_view name);
   Step fail(std::string trouble);
   Step fail_in_block(const char* what);
-  // What has been read up to `at` belongs to the block.
+  // Adds the input up to `at` to the current block's length and checksum.
   void add_to_block(std::string_view input, std::size_t at);
   void begin_block(std::size_t at);
 
@@ -106,7 +113,8 @@ class LogReader {
   std::uint64_t offset_ = 0;
   std::optional<std::uint64_t> torn_line_;
   std::optional<std::uint64_t> unit_begin_;
-  std::optional<std::uint64_t> unit_at_block_;  // that was open where the block began
+  // The offset of the MULTI that was open at the start of the current block, if any.
+  std::optional<std::uint64_t> unit_at_block_;
   std::string trouble_;
   std::vector<Flaw> flaws_;
   bool passes_flaws_ = false;
@@ -116,7 +124,8 @@ class LogReader {
   bool is_ours_ = false;
   std::int64_t timestamp_ = 0;
   std::uint64_t timestamp_at_ = 0;
-  // Since the last line of ours: bytes, their checksum, and how much of this piece is in it.
+  // These fields hold the current block's length, its checksum, and how much of the current input chunk they
+  // cover.
   std::uint64_t since_seal_ = 0;
   std::uint64_t sum_ = 0;
   std::size_t summed_ = 0;

@@ -1,15 +1,14 @@
-// The manifest of an append-only folder: which files hold the data, and in which order they are read.
+// The manifest of a multi-part AOF, which lists the files in load order.
 //
-// One line a file, as redis 7.0 writes them: "file <name> seq <number> type <b, i or h>". A base comes first,
-// at most one; increments follow in rising order; history waits to be deleted. Lines that begin with `#` are
-// comments there. One of ours counts the others and sums them up, so that a manifest that was cut is not
-// taken for a shorter one; another says since which start of the machine the files are written, for they may
-// have lost what was not on the disk when it began anew. Redis drops them when it writes the manifest.
+// Each file has a line in the format of Redis 7.0: "file <name> seq <number> type <b, i or h>". There is at
+// most one base file, followed by incremental files in ascending order. History files are waiting to be
+// deleted.
 //
-// One that names nothing says that the first files are still being made: there is no data yet.
+// Skein adds comment lines, which Redis drops when it rewrites the manifest. #sum has the count and checksum
+// of the other lines, to detect truncation. #boot has the machine's boot ID, because a reboot may have lost
+// data that was not fsynced. A manifest without files means that the initial rewrite has not finished.
 //
-// A value: each step gives what the next manifest says, and whoever takes it writes that before the files
-// change.
+// This class does no I/O. The caller must write a changed manifest to disk before it relies on the change.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +25,7 @@ namespace skein::append_only {
 struct ListedFile {
   enum class Kind : char { kBase = 'b', kIncrement = 'i', kHistory = 'h' };
 
-  std::string name;  // within the folder
+  std::string name;  // The name is relative to the AOF directory.
   std::int64_t seq = 0;
   Kind kind = Kind::kIncrement;
   bool operator==(const ListedFile&) const = default;
@@ -34,18 +33,19 @@ struct ListedFile {
 
 class Manifest {
  public:
-  // `name` is `appendfilename`, from which those of new files are made.
+  // `name` is `appendfilename`, the prefix for the names of new files.
   explicit Manifest(std::string name) : name_(std::move(name)) {}
-  // The error says in which line something is wrong, and what.
+  // Parses a manifest. An error gives the line number and the problem.
   [[nodiscard]] static Result<Manifest> parse(std::string name, std::string_view text);
   [[nodiscard]] std::string text() const;
   [[nodiscard]] bool empty() const { return !base_ && increments_.empty(); }
-  // Another server has written it, or a person has deleted lines.
+  // Returns whether the #sum line is missing, because Redis wrote the manifest or an operator edited it.
   [[nodiscard]] bool is_by_others() const { return is_by_others_; }
-  // Of the machine's start; empty: unknown.
+  // Returns the machine's boot ID at the time the files were written, or an empty string if it is unknown.
   [[nodiscard]] const std::string& boot() const { return boot_; }
   void set_boot(std::string id) { boot_ = std::move(id); }
-  // How long the last increment was when a server ended in order: later it is no shorter. 0: unknown.
+  // Returns the size of the last incremental file at the last clean shutdown, or 0 if it is unknown. The file
+  // should never be shorter than this.
   [[nodiscard]] std::uint64_t closed_size() const { return closed_size_; }
   void set_closed_size(std::uint64_t size) { closed_size_ = size; }
 
@@ -55,19 +55,21 @@ class Manifest {
 
   [[nodiscard]] bool names(std::string_view file) const;
 
-  // Of before redis 7: one file that was all of it, and is the base from now on.
+  // Adopts a single-file AOF from before Redis 7 as the base file.
   void take_over(std::string file);
-  // What is written goes there from now on.
+  // Adds an incremental file, which receives all later writes.
   const ListedFile& add_increment();
-  // A rewrite has ended: what it wrote stands for all there was when the last `kept` increments began.
+  // Adds the base file of a rewrite. The old base and all but the last `kept` incremental files become
+  // history.
   const ListedFile& replace_base(bool is_rdb, std::size_t kept);
-  // They have been deleted.
+  // Removes the entries of the obsolete (history) files.
   void forget_history() { history_.clear(); }
 
  private:
-  // Null, or what is wrong with adding it.
+  // Adds a parsed entry. Returns an error message, or null on success.
   [[nodiscard]] const char* add(ListedFile file);
-  // With the next number. What is history may still lie there, and will be removed by its name.
+  // Returns a file name with the next free sequence number. It skips the names of history files, which will
+  // be deleted by name.
   [[nodiscard]] std::string new_name(std::int64_t& seq, std::string_view end) const;
 
   std::string name_;
@@ -77,7 +79,7 @@ class Manifest {
   std::optional<ListedFile> base_;
   std::vector<ListedFile> increments_;
   std::vector<ListedFile> history_;
-  // The last numbers given.
+  // The last sequence numbers that were assigned.
   std::int64_t base_seq_ = 0;
   std::int64_t increment_seq_ = 0;
 };

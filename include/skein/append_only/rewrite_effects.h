@@ -1,5 +1,5 @@
-// The words between RewriteMachine and its owner: the facts it is told, the effects it asks for, and what
-// these have found. When each effect is asked for is rewrite_machine.h's.
+// The types that RewriteMachine exchanges with its caller: the server state that it reads, the actions
+// (effects) that it requests, and their results. rewrite_machine.h decides when each effect is requested.
 #pragma once
 
 #include <cstdint>
@@ -17,140 +17,150 @@
 
 namespace skein::append_only {
 
-// The node as it is at the moment of an event. Facts that cost a system call are asked for by effects.
+// The server's state at the time of an event. Anything that needs a system call is requested by an effect
+// instead.
 struct RewriteFacts {
-  // The appender, which carries the stream of writes into the last increment.
+  // The state of the AOF writer, which appends the stream of writes to the last incremental file.
   struct Stream {
     bool is_on = false;
-    bool is_at_work = false;   // another thread writes or syncs
-    bool has_trouble = false;  // the increment takes no more
+    bool is_at_work = false;   // A background thread is writing or fsyncing.
+    bool has_trouble = false;  // Writes to the incremental file are failing.
     ReplOffset end;
-    int db = 0;  // selected at `end`
+    int db = 0;  // The database that is selected at offset `end`.
   };
 
   MonoTime now{};
-  std::string_view file_name;  // appendfilename
+  std::string_view file_name;  // The value of appendfilename.
   RewritePace::Rule growth;
-  bool keeps_history = false;    // aof-disable-auto-gc
-  bool base_is_snapshot = true;  // else a base begun now consists of commands
-  bool has_child = false;        // of any kind: there is one at most
+  bool keeps_history = false;    // The value of aof-disable-auto-gc.
+  bool base_is_snapshot = true;  // A new base file would use the RDB format rather than commands.
+  bool has_child = false;        // A child process of any kind is running. Only one can run at a time.
   bool is_loading = false;
   bool is_in_transaction = false;
   bool follows_primary = false;
   Stream stream;
-  std::uint64_t size = 0;       // of all files
-  std::uint64_t base_size = 0;  // `size` when the last base was put in place
+  std::uint64_t size = 0;       // The total size of the AOF files.
+  std::uint64_t base_size = 0;  // The total size when the last base file was installed.
 };
 
-// A primary's data set that is about to replace the node's.
+// Describes the dataset from a full sync that is about to replace this node's data.
 struct NewData {
   bool is_in_dump = false;
-  bool is_emptier = false;  // than the files, so that a copy of them is kept
+  // The new dataset is smaller than the one in the AOF, so a copy of the old AOF is kept.
+  bool is_emptier = false;
 };
 
-// The end of a child that ForkBase began.
+// The result of the child process that ForkBase started.
 struct BaseOutcome {
   Result<void> written;
-  std::string path;  // a temporary name; empty: the child was killed
+  std::string path;  // The temporary file, or empty if the child was killed.
 };
 
 namespace rewrite_effect {
 
-// The folder. Effects marked "may fail" end their list when they do.
-struct TakeFolder {};     // makes and locks it; may fail
-struct RestoreFolder {};  // TakeFolder, if somebody has removed the folder and the lock with it
+// Effects on the AOF directory. If an effect marked "May fail" fails, the rest of its list is skipped.
+struct TakeFolder {};     // Creates and locks the directory. May fail.
+struct RestoreFolder {};  // Recreates and locks the directory if it has been deleted.
 struct ReleaseFolder {};
-// ReleaseFolder at turning off. The files of `written` are this process's own when it comes back.
+// Unlocks the directory when the AOF is disabled. Remembers that this process wrote the files in `written`,
+// so that they need no backup copy if the AOF is enabled again.
 struct LeaveFolder {
   std::optional<Manifest> written;
 };
-// The files of a rewrite with the file off are this process's own, too.
+// Remembers that this process wrote these files, in a rewrite with the AOF disabled.
 struct NoteOwnFiles {
   Manifest written;
 };
-// Finds `manifest`; may fail.
+// Reads the manifest into RewriteResults::manifest. May fail.
 struct ReadManifest {
-  bool keeps_strange = false;  // a copy of files that are not this process's own
+  bool keeps_strange = false;  // Keep a copy of any files that this process neither wrote nor loaded.
 };
-// May fail.
+// Writes the manifest to disk. May fail.
 struct WriteManifest {
   Manifest manifest;
 };
-struct KeepPutThere {};     // a copy of files that somebody has put in the place of those being written
-struct LookForOldFiles {};  // finds `old_files_are_gone`
-struct MeasureRoom {};      // finds `room`
-// The machine's manifest names other files now.
+// Keeps a copy of any files that an operator has put in place of the open AOF files.
+struct KeepPutThere {};
+struct LookForOldFiles {};  // Sets RewriteResults::old_files_are_gone.
+struct MeasureRoom {};      // Reports the free disk space in RewriteResults.
+// Recomputes the size of the AOF after the manifest has changed.
 struct MeasureFiles {
   bool has_new_base = false;
 };
-// Makes the empty file for the next BeginStream or StartOver; may fail.
+// Creates the empty incremental file for the next BeginStream or StartOver. May fail.
 struct MakeIncrement {
   ListedFile file;
   int db = 0;
 };
-// Removes the file, unless the manifest on the disk names it.
+// Deletes the file, unless the manifest on disk lists it.
 struct RemoveUnnamed {
   ListedFile file;
 };
-// On the job thread.
+// Deletes obsolete AOF files on the background thread.
 struct RemoveHistory {
   std::vector<ListedFile> files;
 };
 
-// The note in the folder's lock file.
-struct NoteDump {};  // the one saved last
-// The files on the disk hold data that are not the node's any more; may fail.
+// Effects on the metadata in the AOF directory's lock file.
+struct NoteDump {};  // Records which RDB file this server saved last.
+// Marks the AOF on disk as outdated, because a full sync replaces the dataset. May fail.
 struct NoteReplaced {
   NewData by;
 };
 struct ForgetReplaced {};
 
-// The child. ForkBase may fail; if it does not, on_base_ended follows from the event loop.
+// Effects on the child process. ForkBase may fail. If it succeeds, the event loop calls on_base_ended() when
+// the child exits.
 struct ForkBase {
   std::uint64_t round = 0;
 };
 struct KillChild {
-  bool spares_snapshot = false;  // a child that writes no base goes on
+  bool spares_snapshot = false;  // If true, the child is killed only if it is writing an AOF base file.
 };
 struct EndStalledChild {};
 struct DropBase {
   std::string path;
 };
 
-// The appender. After BeginStream and StartOver no write is safe until TrustStream.
+// Effects on the AOF writer. After BeginStream or StartOver, no write counts as durable until TrustStream.
 struct BeginStream {};
-// The old increment is given up: a base has all up to `from`.
+// Abandons the old incremental file and continues in a new one. A new base file covers all writes up to
+// `from`.
 struct StartOver {
   ReplOffset from;
 };
 struct TrustStream {};
-// Writes all that waits; may fail. Finds `has_passed`.
+// Writes all buffered data to the incremental file, and sets RewriteResults::has_passed. May fail.
 struct WriteOut {
   std::optional<ReplOffset> mark;
 };
-struct AwaitQuiet {};  // on_quiet follows, unless EndStream comes first
-// Another thread syncs the increment, makes the last one of `next`, then writes `next`. on_switched follows.
+// Requests a call to on_idle() once no background write or fsync is running. EndStream cancels the request.
+struct AwaitQuiet {};
+// On a background thread, fsyncs the current incremental file, creates the last one in `next`, and writes
+// `next` as the manifest. The caller then calls on_switched().
 struct SwitchIncrement {
   Manifest next;
   int db = 0;
 };
 struct EndStream {
-  bool writes_out = false;  // and syncs, as far as the disk lets it
+  bool writes_out = false;  // Try to write and fsync the buffered data before closing the file.
 };
-// Tells WAITAOF that nothing is on the disk.
+// Notifies WAITAOF that no write is durable in the AOF.
 struct TellNothingKept {
   bool has_file = false;
 };
 
-// The job thread runs a BaseInstall. on_persisted follows.
+// Installs the new base file (BaseInstall) on the background thread. The caller then calls on_persisted().
 struct Persist {
   Manifest next;
-  std::string base;  // the child's path
+  std::string base;  // The temporary file that the child wrote.
   bool keeps_history = false;
 };
 struct WaitForJobs {};
 
-struct RefreshGates {};  // trouble() or Status::is_being_replaced may have changed
+// Rechecks whether writes must be refused, because the AOF error or Status::is_being_replaced may have
+// changed.
+struct RefreshGates {};
 struct Say {
   enum class Level : std::uint8_t { kNotice, kWarning };
   Level level;
@@ -170,11 +180,11 @@ using RewriteEffect = rewrite_effect::Effect;
 
 // The results of one list of effects.
 struct RewriteFindings {
-  Result<void> outcome;              // the error of the effect that ended the list
-  std::optional<Manifest> manifest;  // nothing: the folder never had data
-  bool old_files_are_gone = false;   // removed, and no others stand in their place
-  bool has_passed = false;           // the increment has bytes from behind WriteOut's mark
-  std::uint64_t room = 0;            // free bytes on the disk
+  Result<void> outcome;              // The error of the effect that failed, if any.
+  std::optional<Manifest> manifest;  // Unset if the directory has never held a complete AOF.
+  bool old_files_are_gone = false;   // The old AOF files were deleted and not replaced.
+  bool has_passed = false;           // The incremental file has data beyond WriteOut::mark.
+  std::uint64_t room = 0;            // The free disk space in bytes.
 };
 
 }  // namespace skein::append_only

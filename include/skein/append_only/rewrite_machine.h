@@ -1,26 +1,25 @@
-// Decides when the append-only file gets a new base, and in which order its files and its manifest change.
+// Decides when to rewrite the AOF, and in which order to change its files and manifest. It does no I/O: each
+// event returns a plan of effects for the caller to perform. The server and a simulator run the same class.
+// The caller handles loading at startup and the final write at shutdown.
 //
-// Knows no disk, clock, thread or log: it is told what happened and gives a plan of effects. The daemon and a
-// simulator run the same machine. Loading at the start and the last write at the end are its owner's.
-//
-// The phase says what the files are worth:
+// The phase says whether the files on disk are up to date:
 //
 //            turn_on                first base persisted
 //     Off -----------> Beginning -------------------------> On <--- on_started
 //                          ^     <-------------------------
-//         begin_anew_later |      begin_anew_later, escape
+//         schedule_restart |     schedule_restart, recovery
 //                     AwaitingData
 //
-// turn_off leads to Off from every phase, before_new_data to AwaitingData from every phase but Off.
+// turn_off() leads to Off from every phase. before_new_data() leads to AwaitingData from every phase but Off.
 //
-// The work says what other processes and threads do for them; each fork begins a new round:
+// The work state says what is running in the background. Each fork starts a numbered attempt, called a round:
 //
-//     Idle -+-> WritingFirstBase --------------+-> Persisting --> Idle
-//           +-> Switching --> WritingBase -----+
-//           +-> WritingEscape (in trouble) ----+      a failure leads to Idle
-//           +-> WritingAlone (file off) -------+
+//     Idle -+-> WritingFirstBase ---------------+-> Persisting --> Idle
+//           +-> Switching --> WritingBase ------+
+//           +-> WritingRecovery (write error) --+      any failure returns to Idle
+//           +-> WritingOneOff (AOF disabled) ---+
 //
-// The files that the manifest on the disk names stay as they are until another manifest has replaced it.
+// The files that the manifest on disk lists are kept until another manifest has replaced it.
 #pragma once
 
 #include <cstddef>
@@ -43,66 +42,74 @@ class RewriteMachine {
 
   enum class Phase : std::uint8_t {
     kOff,
-    kAwaitingData,  // a primary's: the old data are gone, the new ones not there yet
-    kBeginning,     // a first base is being written, or will be; the files on the disk are older
+    kAwaitingData,  // A full sync has discarded the old dataset and has not loaded the new one yet.
+    kBeginning,     // An initial rewrite is running or pending, and the files on disk are outdated.
     kOn,
   };
   struct Status {
     Phase phase = Phase::kOff;
     bool is_scheduled = false;
-    bool awaits_quiet = false;       // is_scheduled, and only the appender's threads are in the way
-    bool is_changing_files = false;  // Switching or Persisting: the disk may be ahead of manifest()
-    bool is_being_replaced = false;  // a first base is on its way, and no try has failed
-    std::uint64_t failures = 0;      // of rewrites, in a row
+    bool awaits_quiet = false;  // A scheduled rewrite is waiting only for a background write or fsync.
+    // A background thread is changing the files, so the manifest on disk may be newer than manifest().
+    bool is_changing_files = false;
+    // An initial rewrite is running or pending, and no attempt has failed.
+    bool is_being_replaced = false;
+    std::uint64_t failures = 0;  // The number of consecutive failed rewrites.
   };
 
-  // The owner has read or written this manifest itself, at the start or at the end.
+  // Sets the manifest that the caller itself read or wrote, at startup or shutdown.
   void know_manifest(Manifest manifest) { manifest_ = std::move(manifest); }
-  // The start is over: the stream goes into the last increment of manifest().
+  // Called when startup is complete and writes are being appended to the last incremental file of manifest().
   void on_started();
   [[nodiscard]] Plan turn_on() const;
   [[nodiscard]] Plan turn_off(const Facts& facts) const;
-  // BGREWRITEAOF. `later`: not before the call is over.
+  // Handles BGREWRITEAOF. If `later` is set, the rewrite is only scheduled, and starts after the current
+  // command.
   [[nodiscard]] Plan ask_rewrite(bool later, bool child_writes_base, const Facts& facts);
-  // The manifest drops its history, and then these files go.
+  // Removes the history entries from the manifest, and then deletes their files.
   [[nodiscard]] Plan forget_history();
   [[nodiscard]] Plan on_cron(MonoTime now, const Facts& facts) const;
 
   [[nodiscard]] Plan before_new_data(const NewData& by, const Facts& facts);
   [[nodiscard]] Plan on_stream_restarts(const Facts& facts);
-  // The files cannot be continued: new data are in place, or the increment is lost.
+  // Schedules an initial rewrite because the current files cannot be appended to: the dataset was replaced,
+  // or the incremental file was lost.
   [[nodiscard]] Plan begin_anew_later();
 
   [[nodiscard]] Plan on_quiet(const Facts& facts);
   [[nodiscard]] Plan on_base_ended(std::uint64_t round, const BaseOutcome& base, const Facts& facts);
   [[nodiscard]] Plan on_switched(const Result<void>& switched, const Facts& facts);
   [[nodiscard]] Plan on_persisted(const Result<void>& outcome, const Manifest& written, const Facts& facts);
-  // A plan's effects have been carried out, up to the first that failed.
+  // Continues after the caller has performed a plan's effects, up to the first that failed.
   [[nodiscard]] Plan resume(const rewrite_step::Step& step, const Findings& found, const Facts& facts);
 
   [[nodiscard]] Status status() const;
   [[nodiscard]] const std::optional<Manifest>& manifest() const { return manifest_; }
-  // The reason why a first base that is owed cannot be written; empty: it can, or none is owed.
+  // Returns the error that prevents a required initial rewrite, or an empty string.
   [[nodiscard]] const std::string& trouble() const;
   [[nodiscard]] bool may_forget_history(const Facts& facts) const;
 
  private:
-  // The state of every phase but kOff.
+  // The state that exists only while the AOF is enabled.
   struct InUse {
     Phase phase = Phase::kBeginning;
-    // A first base is still to be begun. In kOn only where turn_on came while the start was loading.
+    // An initial rewrite still has to be started. In phase kOn, this is set only if the AOF was enabled while
+    // the server was loading at startup.
     bool is_due = false;
-    bool has_had_base = false;        // until then nobody has been promised anything
-    bool awaits_quiet = false;        // a rewrite waits for the appender's threads
-    std::optional<ListedFile> tried;  // the increment of the last try, which no manifest names yet
+    // The AOF has been complete at least once, so clients rely on its durability.
+    bool has_had_base = false;
+    bool awaits_quiet = false;  // A rewrite is waiting for a background write or fsync.
+    // The incremental file of the last attempt, which no manifest lists yet.
+    std::optional<ListedFile> tried;
     std::string trouble;
   };
-  // The tries of a first base. Turning off does not forget them: the disk is the same afterwards.
+  // The retry state of the initial rewrite. It is kept when the AOF is disabled, because that does not fix
+  // the disk.
   struct Tries {
     std::uint64_t count = 0;
     MonoTime not_before{};
     MonoTime failed_at{};
-    std::uint64_t room = 0;  // at `failed_at`
+    std::uint64_t room = 0;  // The free disk space at the last failure.
 
     void hurry() { not_before = failed_at = {}; }
   };
@@ -113,13 +120,14 @@ class RewriteMachine {
   };
   struct WritingBase {
     bool is_snapshot;
-    std::size_t increments_before;  // which the base replaces
+    std::size_t increments_before;  // The number of incremental files that the new base file replaces.
   };
   struct Switching {
     std::uint64_t round;
     WritingBase base;
     Manifest next;
-    std::optional<BaseOutcome> ended;  // the child was faster than the switch
+    // Set if the child exited before the switch to the new incremental file finished.
+    std::optional<BaseOutcome> ended;
   };
   using WritingEscape = rewrite_step::Escape;
   struct WritingAlone {
@@ -132,7 +140,7 @@ class RewriteMachine {
   using Work =
       std::variant<Idle, WritingFirstBase, WritingBase, Switching, WritingEscape, WritingAlone, Persisting>;
 
-  // rewrite_machine.cc: phases, the cron, and what all rounds share.
+  // Defined in rewrite_machine.cc: phase changes, periodic work, and the steps that all rewrites share.
   [[nodiscard]] Phase phase() const { return in_use_ ? in_use_->phase : Phase::kOff; }
   [[nodiscard]] bool lacks_base() const { return in_use_ && in_use_->phase != Phase::kOn; }
   [[nodiscard]] bool is_due() const { return in_use_ && in_use_->is_due; }
@@ -153,7 +161,7 @@ class RewriteMachine {
   Plan go_on(const rewrite_step::HistoryForgotten& step, const Findings& found, const Facts& facts);
   Plan go_on(const rewrite_step::CronPrepared& step, const Findings& found, const Facts& facts);
 
-  // rewrite_first_base.cc
+  // Defined in rewrite_first_base.cc: the initial rewrite.
   [[nodiscard]] Plan retry_first_base(MonoTime now, const Facts& facts) const;
   [[nodiscard]] static Plan try_first_base(bool turns_on, const Facts& facts);
   [[nodiscard]] Plan make_first_increment(bool turns_on, const Facts& facts);
@@ -170,7 +178,7 @@ class RewriteMachine {
   Plan go_on(const rewrite_step::RoomMeasuredAtFailure& step, const Findings& found, const Facts& facts);
   Plan go_on(const rewrite_step::StreamTrusted& step, const Findings& found, const Facts& facts);
 
-  // rewrite_rounds.cc: rewrites that are asked for, or come by growth.
+  // Defined in rewrite_rounds.cc: rewrites started by BGREWRITEAOF or by AOF growth.
   [[nodiscard]] Plan rewrite_grown(MonoTime now, const Facts& facts);
   [[nodiscard]] Plan rewrite_when_quiet(const Facts& facts);
   [[nodiscard]] Plan start_rewrite(const Facts& facts);
@@ -190,17 +198,17 @@ class RewriteMachine {
 
   std::optional<InUse> in_use_;
   Work work_;
-  std::uint64_t round_ = 0;  // the outcome of an earlier round is nobody's any more
+  // The number of the current attempt. Results of earlier attempts are discarded.
+  std::uint64_t round_ = 0;
   std::optional<Manifest> manifest_;
-  bool is_scheduled_ = false;  // a rewrite, also with the file off
+  bool is_scheduled_ = false;  // A rewrite is scheduled, which is also possible with the AOF disabled.
   Tries tries_;
   RewritePace pace_;
-  std::uint64_t told_failures_ = 0;  // in the log
+  std::uint64_t told_failures_ = 0;  // The failure count for which the backoff was last logged.
 };
 
-// Carries out `plan` and the plans that follow from it. `owner` has `RewriteFacts facts()` and
-// `void carry_out(const RewriteEffect&, RewriteFindings&)`. An effect may cause an event, whose plan is then
-// carried out inside it.
+// Executes `plan` and the plans that follow from it. `owner` supplies the current RewriteInputs and performs
+// each effect. An effect may trigger another event, whose plan then runs in a nested call.
 template <typename Owner>
 RewriteReply run_plan(RewriteMachine& machine, RewritePlan plan, Owner& owner) {
   RewriteReply reply;

@@ -1,7 +1,6 @@
-// A plan is RewriteMachine's answer to an event: effects, and the step that goes on from their results.
-//
-// Steps mean nothing to the machine's owner, which only hands them back. A step travels with its plan, and
-// not in the machine, because an effect may cause another event before the plan is over.
+// A plan is RewriteMachine's response to an event: a list of effects, and the step that continues from their
+// results. The caller treats the step as opaque and passes it to resume(). The step is stored in the plan
+// rather than in the machine, because an effect may trigger another event before the plan has finished.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +13,7 @@
 
 namespace skein::append_only {
 
-// Each step is named after what has just been tried.
+// Each step is named after the action that has just been attempted.
 namespace rewrite_step {
 
 struct TakenToTurnOn {};
@@ -28,7 +27,8 @@ struct CronPrepared {
   MonoTime now;
 };
 
-// A first base. `turns_on`: CONFIG SET waits for the try, and a failure turns the file off again.
+// The steps of an initial rewrite. If `turns_on` is set, CONFIG SET appendonly yes is waiting for the attempt
+// to start, and a failure disables the AOF again.
 struct RoomMeasuredForRetry {
   MonoTime now;
 };
@@ -50,13 +50,13 @@ struct RoomMeasuredAtFailure {
 };
 struct StreamTrusted {};
 
-// A rewrite.
+// The steps of a normal rewrite.
 struct WrittenOut {};
 struct Forked {};
 
-// A rewrite in trouble.
+// The steps of a recovery rewrite, which runs while writes to the incremental file are failing.
 struct Escape {
-  ReplOffset from;  // the end of the stream at the fork
+  ReplOffset from;  // The replication offset at the time of the fork.
   int db;
   bool is_snapshot;
 };
@@ -71,7 +71,7 @@ struct EscapeIncrementMade {
   Manifest next;
 };
 
-// A rewrite with the file off.
+// The steps of a one-off rewrite: BGREWRITEAOF with the AOF disabled.
 struct AloneFolderRead {};
 struct AloneManifestWritten {};
 struct AloneForked {};
@@ -84,17 +84,18 @@ using Step = std::variant<TakenToTurnOn, EndedToTurnOff, EndedForNewData, Replac
 
 }  // namespace rewrite_step
 
-// The reply to the caller of an event: BGREWRITEAOF, or CONFIG SET.
+// The result for the command that caused the event, BGREWRITEAOF or CONFIG SET.
 struct RewriteReply {
   enum class Verdict : std::uint8_t { kDone, kScheduled, kUnderWay, kFailed };
   Verdict verdict = Verdict::kDone;
-  std::string why;  // with kFailed
+  std::string why;  // The error message, if the verdict is kFailed.
 };
 
 struct RewritePlan {
   std::vector<RewriteEffect> effects;
   std::optional<rewrite_step::Step> then;
-  std::optional<RewriteReply> reply;  // nothing: an earlier plan's stands, or kDone
+  // If unset, the reply of the preceding plan applies, or kDone if there was none.
+  std::optional<RewriteReply> reply;
 };
 
 }  // namespace skein::append_only

@@ -1,17 +1,16 @@
-// Seals: lines in an append-only file that tell whether the bytes in front of them are those that were
-// written, and where the replication stream stood.
+// Checksum records are AOF annotation lines that verify the preceding bytes and store the replication
+// position:
 //
-//   #SKEIN:begin <secret>\r\n                                              sealed bytes begin behind it
-//   #SKEIN:<size> <replid> <offset> <synced> <secret> <checksum>\r\n       so many bytes in front of it
+//   #SKEIN:begin <secret>\r\n                                          starts the checksummed data
+//   #SKEIN:<size> <replid> <offset> <synced> <secret> <checksum>\r\n   covers the preceding <size> bytes
 //
-// `synced` is how much of the file was known to be on the disk: what is wrong there later was changed, and
-// has not been lost with the power. A seal of no bytes is written when the file is closed. The secret is one
-// that no client knows, so that no value can look like a seal where bytes are searched for them.
+// `synced` is the length of the file that was known to be fsynced, so damage before that offset cannot be a
+// torn write from a power failure. A record with size 0 is written when the file is closed. Clients never see
+// the secret, so a stored value cannot imitate a record when the file is searched for one.
 //
-// Redis passes over lines that begin with `#` and stand between commands, and so does redis-check-aof. The
-// checksum (crc64, as in RDB files) covers the block and the line up to itself. What redis-server has
-// appended to such a file, or a process that was killed before its next seal, lies in front of a `begin` and
-// is loaded as it is.
+// Redis and redis-check-aof ignore lines between commands that start with `#`. The checksum (CRC-64, as in
+// RDB files) covers the block and the record up to that field. Data that redis-server appended, or that Skein
+// wrote just before it was killed, is followed by a `begin` record and is loaded without verification.
 #pragma once
 
 #include <cstdint>
@@ -25,10 +24,10 @@
 namespace skein::append_only {
 
 struct Seal {
-  std::uint64_t size = 0;  // of the block
+  std::uint64_t size = 0;  // The length of the block in bytes.
   std::string replid;
-  ReplOffset offset{};       // of the stream once the block has been applied
-  std::uint64_t synced = 0;  // bytes of the file
+  ReplOffset offset{};       // The replication offset at the end of the block.
+  std::uint64_t synced = 0;  // The number of bytes of the file that were known to be fsynced.
   std::string secret;
 
   static constexpr std::string_view kMark = "#SKEIN:";
@@ -37,27 +36,28 @@ struct Seal {
   static constexpr std::size_t kLongestLine = 1000;
 
   [[nodiscard]] static std::string begin_line(std::string_view secret);
-  // Another one for each file.
+  // Generates a random secret. Each file gets its own.
   [[nodiscard]] static std::string make_secret();
-  // The line behind a block whose checksum is `sum`.
+  // Encodes this record for a block whose checksum is `sum`.
   [[nodiscard]] std::string line(std::uint64_t sum) const;
-  // What such a line says, true or not; nothing where it is none.
+  // Parses a record without verifying its checksum. Returns nullopt if the line is malformed.
   [[nodiscard]] static std::optional<Seal> read(std::string_view line);
-  // Whether a line that reads as one was written behind a block of this checksum.
+  // Returns whether `line`, which must be a well-formed record, matches a block whose checksum is `sum`.
   [[nodiscard]] static bool fits(std::string_view line, std::uint64_t sum);
-  // The line as it would be if the block had this size.
+  // Returns `line` with its size field replaced by `size`.
   [[nodiscard]] static std::string with_size(std::string_view line, std::uint64_t size);
 };
 
-// Whether `visit` says true to a seal with this secret that stands somewhere in `bytes`, at any place.
+// find_record() calls `visit` for each checksum record with this secret at any position in `bytes`, and
+// returns true as soon as `visit` does.
 using VisitSeal = std::function<bool(std::size_t at, const Seal&)>;
 [[nodiscard]] bool find_seal(std::string_view bytes, std::string_view secret, const VisitSeal& visit);
 
-// Counts and sums up what is written, until it is sealed.
+// Accumulates the length and checksum of the bytes written since the last checksum record.
 class Block {
  public:
   void add(std::string_view bytes);
-  // The line to be written next; a new block begins behind it.
+  // Returns the checksum record for the current block, and starts a new block.
   [[nodiscard]] std::string seal(std::string_view secret, std::string_view replid, ReplOffset offset,
                                  std::uint64_t synced = 0);
 

@@ -1,4 +1,4 @@
-// Where a server or another Sentinel is: as somebody wrote it, and what that means.
+// The address of a server or another Sentinel, both as configured and as resolved.
 #pragma once
 
 #include <cstdint>
@@ -9,11 +9,11 @@
 namespace skein::sentinel {
 
 struct Address {
-  std::string host;  // a name or an IP address
-  std::string ip;    // empty: the name means nothing so far
-  int port = 0;      // 0: none is known
+  std::string host;  // A hostname or an IP address.
+  std::string ip;    // Empty until the hostname is resolved.
+  int port = 0;      // 0 if the port is unknown.
 
-  // A name and an address are the same place when one of them leads to the other.
+  // Returns whether the ports match, and either the resolved IPs or the hostnames match.
   [[nodiscard]] bool is_same_place(const Address& other) const {
     return port == other.port && ((!ip.empty() && ip == other.ip) || equals_ignore_case(host, other.host));
   }

@@ -1,7 +1,8 @@
-// Whether a failover that was tried before stands in the way of the next one.
+// Decides when a Sentinel may start another failover attempt.
 //
-// Two Sentinels are not to lead at once. So whoever has begun a failover, or has voted for another to lead
-// one, leaves that attempt its time: twice failover-timeout, or until it is known to have come to nothing.
+// Two Sentinels must not lead a failover at the same time. A Sentinel that has started a failover, or voted
+// for another leader, therefore waits twice failover-timeout, unless it learns earlier that the attempt
+// failed.
 #pragma once
 
 #include <cstdint>
@@ -13,40 +14,42 @@
 
 namespace skein::sentinel {
 
-// Nobody leads a failover that this Sentinel has begun or voted for: each of the others has said so since,
-// unless it does not answer and has no vote of ours.
+// Returns whether the last failover that this Sentinel started or voted for has ended. Every other Sentinel
+// must have reported since then that it is not leading, except those that are down and did not get our vote.
 [[nodiscard]] bool is_attempt_over(const Shard& shard, const Periods& periods, MonoTime now);
 
-// The attempt promoted nobody, and the primary has answered since: the next failure has nothing to do with
-// it.
+// Returns whether the last attempt ended without a promotion and the primary has replied since. Such an
+// attempt must not delay the next failover.
 [[nodiscard]] bool is_attempt_forgotten(const Shard& shard, const Periods& periods, MonoTime now);
 
 enum class NextAttempt : std::uint8_t {
   kNow,
-  kNoData,         // the replicas lack the primary's, which gets some time to come back
-  kPrimaryIsBack,  // as a replica has just copied from it, though it does not answer us yet
+  kNoData,  // The eligible replicas lack the primary's data, so the primary is given time to return.
+  // A replica has just synced from the primary, although the primary has not replied to this Sentinel yet.
+  kPrimaryIsBack,
   kTooSoon,
   kAnotherMayLead,
-  kNoHeir,      // it would come to nothing again
-  kNoMajority,  // the same
+  kNoHeir,      // A retry would fail because no replica can be promoted.
+  kNoMajority,  // A retry would fail because too few Sentinels are reachable.
 };
-// While the primary is down.
+// Decides whether a failover may start now. Call it while the primary is down.
 [[nodiscard]] NextAttempt judge_next_attempt(const Shard& shard, const Periods& periods, MonoTime now);
 
-// Of two who are told by hand to fail over at the same time one goes on. Nobody's votes are needed for that,
-// so the others are asked whether they lead.
+// If two Sentinels receive SENTINEL FAILOVER at the same time, only one may proceed. A forced failover needs
+// no votes, so each Sentinel asks the others whether they are leading one.
 enum class ByHand : std::uint8_t {
   kLead,
-  kWait,     // until all who answer have said so, and one with a higher id has given way
-  kGiveWay,  // another leads
+  kWait,     // A reachable Sentinel has not replied yet, or a competing one has not yielded yet.
+  kGiveWay,  // Another Sentinel is leading a failover.
 };
 [[nodiscard]] ByHand judge_failover_by_hand(const Shard& shard, const std::string& own_id, MonoTime now);
-// A Sentinel that has not answered may lead, too, and of two failovers with one epoch neither ever gives way.
-// So one epoch is left out for each Sentinel with a lower id.
+// Returns how many epochs a forced failover skips. A Sentinel that has not replied may also be leading, and
+// two configurations with the same epoch never converge. In that case the failover skips one epoch for each
+// Sentinel with a lower ID.
 [[nodiscard]] std::uint64_t epochs_to_leave(const Shard& shard, const std::string& own_id);
 
-// Since the last attempt began: from the first time on a next one begins if it can succeed, from the second
-// on in any case.
+// Both delays count from the start of the last failover attempt. After the minimum delay the Sentinel retries
+// if the failover can succeed; after the maximum delay it retries unconditionally.
 [[nodiscard]] milliseconds shortest_pause(const ShardSettings& settings, const Periods& periods);
 [[nodiscard]] milliseconds longest_pause(const ShardSettings& settings);
 

@@ -1,6 +1,5 @@
-// What is wrong with a primary that is watched, as far as a Sentinel can tell, and what cures it.
-//
-// Examines what is known, asks nobody and changes nothing. Where all is well there are no findings.
+// Produces the findings of SENTINEL DOCTOR: problems with the monitored primaries, and how to fix them. The
+// checks only read the Sentinel's state and send no requests. A healthy deployment has no findings.
 #pragma once
 
 #include <string>
@@ -14,27 +13,28 @@
 namespace skein::sentinel {
 
 struct Finding {
-  std::string_view name;  // for programs: it stays what it is
+  std::string_view name;  // A stable identifier for scripts.
   bool is_critical =
-      false;  // a primary that is gone now is not replaced; else that would be so after one more failure
+      // True if a failover would not work now. Otherwise it would stop working after one more failure.
+      false;
   std::string text;
   std::string cure;
 };
 
-// What a Sentinel has said last in its log, as a warning.
+// A recent warning from the Sentinel's log.
 struct Decision {
   UnixMillis at;
   std::string text;
 };
 
-// What a Sentinel knows of itself.
+// Problems of the Sentinel itself, rather than of the servers that it monitors.
 struct OwnTrouble {
-  std::string storage;  // why the configuration could not be written; empty: it could
-  std::string kept_in;  // where its content is then; empty: nowhere
-  std::string twin;     // the address of another Sentinel with the same id
+  std::string storage;  // The error from the last write of the configuration file, if it failed.
+  std::string kept_in;  // The fallback file that holds the state instead, if there is one.
+  std::string twin;     // The address of another Sentinel with the same ID.
 };
 [[nodiscard]] std::vector<Finding> examine(const OwnTrouble& own, bool tilts);
-// Critical ones first.
+// Returns the findings for one monitored primary, critical ones first.
 [[nodiscard]] std::vector<Finding> examine(const Shard& shard, const Periods& periods, MonoTime now);
 
 }  // namespace skein::sentinel

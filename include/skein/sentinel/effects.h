@@ -1,4 +1,5 @@
-// What a Sentinel wants done, in order: each before the next, so that what follows a save has been saved.
+// The actions (effects) that the Sentinel state machine asks its caller to perform. The caller must perform
+// them in order, so that the state is on disk before any effect that follows a Save.
 #pragma once
 
 #include <compare>
@@ -11,51 +12,52 @@
 
 namespace skein::sentinel {
 
-// Everything between this Sentinel and one other process: a connection for requests and, with servers, one
-// that listens. Numbers are never used twice.
+// Identifies the link to one instance: a command connection and, for a server, a Pub/Sub connection. IDs are
+// never reused.
 struct LinkId {
   std::uint64_t value = 0;
   friend constexpr auto operator<=>(LinkId, LinkId) = default;
 };
 enum class Channel : std::uint8_t { kRequests, kMessages };
 
-// Connect, and keep what is sent until that is done; on_closed tells when it could not, or ends.
+// Opens a connection, buffering requests until it is established. The caller calls on_closed() if the attempt
+// fails or the connection closes later.
 struct Open {
   LinkId link;
   Channel channel = Channel::kRequests;
   Address to;
 };
-// Nothing more is heard of it.
+// Closes a connection. The caller must report no further events for it.
 struct Close {
   LinkId link;
   Channel channel = Channel::kRequests;
 };
-// Each request is answered by on_reply, in their order.
+// Sends a command. The caller passes the replies to on_reply() in request order.
 struct Send {
   LinkId link;
   Channel channel = Channel::kRequests;
   std::vector<std::string> words;
 };
 
-// The hello message needs the address by which the other end is reached: a word that is put in as it is sent.
+// A placeholder in a hello message. The sender replaces it with the local IP address of the connection.
 inline constexpr char kOwnIp[] = "\x01ip\x01";
 
 enum class Level : std::uint8_t { kDebug, kVerbose, kNotice, kWarning };
 
-// For the log and, unless it is for debugging, for those who listen to the channel of this name.
+// Logs a Sentinel event and, unless its level is kDebug, publishes it on the Pub/Sub channel named `type`.
 struct Event {
   Level level = Level::kNotice;
   std::string type;
   std::string text;
 };
-// For the log alone.
+// Writes a line to the log without publishing it.
 struct Say {
   Level level = Level::kNotice;
   std::string text;
 };
-// All that must survive a crash goes to the disk now.
+// Saves the Sentinel's persistent state to disk now.
 struct Save {};
-// Ask for the address of a name, and tell on_resolved.
+// Resolves a hostname. The caller passes the result to on_resolved().
 struct Resolve {
   std::string host;
 };
@@ -64,7 +66,8 @@ struct ScriptId {
   std::uint64_t value = 0;
   friend constexpr auto operator<=>(ScriptId, ScriptId) = default;
 };
-// on_script_started or on_script_failed tells how it went, on_script_ended the end.
+// Starts a script. The caller calls on_script_started() or on_script_failed(), and on_script_ended() when the
+// script exits.
 struct StartScript {
   ScriptId script;
   std::vector<std::string> words;
@@ -72,7 +75,7 @@ struct StartScript {
 struct KillScript {
   ScriptId script;
 };
-// Somebody wants to see what the others make of a crash: SENTINEL SIMULATE-FAILURE.
+// Crashes the process, as requested by SENTINEL SIMULATE-FAILURE.
 struct Crash {};
 
 using Effect = std::variant<Open, Close, Send, Event, Say, Save, Resolve, StartScript, KillScript, Crash>;

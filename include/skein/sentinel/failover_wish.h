@@ -1,10 +1,14 @@
-// The other side of Sentinel: a primary that is about to end asks one of those that watch it for a failover.
+// Runs in a primary that is shutting down, and asks one of its Sentinels for a failover. The requests are:
 //
-//   AUTH -> SENTINEL MASTER -> CKQUORUM ->    SLAVES ->         FAILOVER -> where is the primary? <-+
-//           is it this node?   most in reach? all with all data?            does it still lead?  --+
+//   1. AUTH, if the primary has a password.
+//   2. SENTINEL MASTER, to check that the Sentinel regards this node as the primary.
+//   3. SENTINEL CKQUORUM, to check that it can reach a majority.
+//   4. SENTINEL SLAVES, to check that every replica that it could promote has caught up.
+//   5. SENTINEL FAILOVER.
+//   6. GET-MASTER-ADDR-BY-NAME and MASTER in turn, until the primary changes or the failover aborts.
 //
-// SENTINEL FAILOVER needs no votes, so a Sentinel that is cut off with this node is not asked: its epoch
-// might undo what the majority has done. Both kinds of Sentinel answer all of it.
+// Step 3 matters because SENTINEL FAILOVER needs no votes: a Sentinel in a minority partition could override
+// the majority's failover with its own epoch. Skein and Redis Sentinels both support all of these requests.
 //
 // If the Sentinel already counts this node as down, MASTER is polled after CKQUORUM until a quorum agrees.
 // Logs and notification scripts then see +sdown, +odown and +try-failover in the same order as with Redis.
@@ -24,11 +28,11 @@
 
 namespace skein::sentinel {
 
-// The Sentinels that have published their hello on this server.
+// Tracks the Sentinels that have published a hello message on this server.
 class Watchers {
  public:
   void on_hello(std::string_view text, MonoTime now);
-  // Those heard lately, the last one first.
+  // Returns the last hello message of each recently active Sentinel, newest first.
   [[nodiscard]] std::vector<Hello> recent(MonoTime now) const;
 
  private:
@@ -36,29 +40,30 @@ class Watchers {
     Hello hello;
     MonoTime at;
   };
-  std::vector<Heard> heard_;  // the last one behind the others
+  std::vector<Heard> heard_;  // Ordered from oldest to newest.
 };
 
-// The talk with one Sentinel, a request at a time.
+// Requests a failover from one Sentinel, sending one command at a time.
 class FailoverWish {
  public:
   struct Step {
-    std::vector<std::string> request{};  // empty: it is over
-    bool is_repeated = false;            // the request may wait a moment
+    std::vector<std::string> request{};  // The next command to send, or empty if the exchange has ended.
+    bool is_repeated = false;            // The command is a poll, so the caller may delay it briefly.
     std::optional<Address> heir{};
     std::string refusal{};
   };
 
   struct Primary {
     std::string run_id;
-    std::string password;           // Sentinels that have one mostly have that of their servers
-    std::vector<Address> complete;  // the replicas that have everything
+    std::string password;           // The primary's requirepass, which its Sentinels usually share.
+    std::vector<Address> complete;  // The replicas that have received every write.
   };
   FailoverWish(std::string shard, Primary primary) : shard_(std::move(shard)), primary_(std::move(primary)) {}
 
   [[nodiscard]] Step begin();
   [[nodiscard]] Step on_reply(const Reply& reply);
-  // The Sentinel may be promoting a replica: no other one is asked, and no write acknowledged.
+  // Returns whether the Sentinel may be promoting a replica. If so, the primary must neither ask another
+  // Sentinel nor acknowledge a write.
   [[nodiscard]] bool may_be_granted() const { return question_ >= Question::kFailover && !is_refused_; }
 
  private:
@@ -73,9 +78,9 @@ class FailoverWish {
   std::string shard_;
   Primary primary_;
   Question question_ = Question::kAuth;
-  Address own_;                       // as that Sentinel writes it
-  std::uint64_t known_replicas_ = 0;  // to it, also those that it does not list
-  bool is_only_sdown_ = false;        // in its last reply to SENTINEL MASTER
+  Address own_;                       // This primary's address, as the Sentinel reports it.
+  std::uint64_t known_replicas_ = 0;  // The Sentinel's replica count, including unannounced replicas.
+  bool is_only_sdown_ = false;        // The last SENTINEL MASTER reply had s_down but not o_down.
   int odown_polls_ = 0;
   bool is_refused_ = false;
 };

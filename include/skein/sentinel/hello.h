@@ -1,5 +1,5 @@
-// What Sentinels tell each other on the channel __sentinel__:hello of the servers they watch, and directly.
-// The text is the one that redis-sentinel 7.0 writes: eight words between commas.
+// The hello messages that Sentinels exchange, both directly and through the __sentinel__:hello channel of the
+// monitored servers. The format is that of redis-sentinel 7.0: eight comma-separated fields.
 #pragma once
 
 #include <optional>
@@ -12,16 +12,17 @@
 namespace skein::sentinel {
 
 using wire_words::kHelloChannel;
-inline constexpr std::size_t kRunIdSize = 40;  // hex digits, of servers and Sentinels
-// Whether others' word for a Sentinel may go into the log, the configuration and messages.
+// The number of hex digits in a server's or Sentinel's run ID.
+inline constexpr std::size_t kRunIdSize = 40;
+// Returns whether a run ID received from a peer is safe to write to the log, the configuration and messages.
 [[nodiscard]] bool is_run_id(std::string_view text);
 
 struct Hello {
-  std::string host;  // of who speaks
+  std::string host;  // The host of the sending Sentinel.
   int port = 0;
   std::string run_id;
   Epoch current_epoch;
-  std::string shard;  // the name of a primary, and where it is
+  std::string shard;  // The name of the monitored primary.
   std::string primary_host;
   int primary_port = 0;
   Epoch config_epoch;
@@ -30,12 +31,13 @@ struct Hello {
 [[nodiscard]] std::string write_hello(const Hello& hello);
 [[nodiscard]] std::optional<Hello> read_hello(std::string_view text);
 
-// What a Skein primary says on the same channel when its writers wait for its end. A redis-sentinel passes it
-// over.
+// Encodes the goodbye message that a Skein primary publishes on the hello channel when it pauses writes to
+// shut down. A redis-sentinel ignores it.
 [[nodiscard]] std::string write_goodbye(std::string_view run_id);
-// The run id in it; empty: the text is no goodbye.
+// Returns the run ID in a goodbye message, or an empty string if `text` is not one.
 [[nodiscard]] std::string_view read_goodbye(std::string_view text);
-// No Sentinel has taken on a failover: the primary is judged by its answers again.
+// Encodes the message with which a primary withdraws its shutdown announcement because no Sentinel accepted
+// the failover. The Sentinels then go back to checking it by PING.
 [[nodiscard]] std::string write_stay(std::string_view run_id);
 [[nodiscard]] std::string_view read_stay(std::string_view text);
 

@@ -1,5 +1,4 @@
-// Which data a server has, as its INFO names them: the id of the history it writes, and the one that began
-// in.
+// A server's replication history as INFO reports it: its current and previous replication IDs and offsets.
 #pragma once
 
 #include <cstdint>
@@ -9,20 +8,22 @@ namespace skein::sentinel {
 
 struct History {
   std::string id;
-  std::uint64_t end = 0;         // how far it goes
-  std::string former_id;         // empty: it began with nothing that a history names
-  std::uint64_t former_end = 0;  // where it left that one
-  bool counts_writes = false;    // without a backlog no write moves `end`
-  bool is_untouched = false;     // no client has written since the process has started
+  std::uint64_t end = 0;         // The current replication offset (master_repl_offset).
+  std::string former_id;         // The previous replication ID (master_replid2), or empty.
+  std::uint64_t former_end = 0;  // The last offset under the previous replication ID.
+  // False if the server has no replication backlog, in which case writes do not advance its offset.
+  bool counts_writes = false;
+  bool is_untouched = false;  // No client has written since the process started.
   bool has_keys = false;
 
-  // Written to since it has its id, as far as that can be excluded: PINGs to replicas move `end`, too.
+  // Returns whether the server may have accepted writes under its current replication ID. False positives are
+  // possible, because PINGs to replicas also advance the offset.
   [[nodiscard]] bool has_grown() const {
     return former_id.empty() || (!is_untouched && (!counts_writes || end > former_end));
   }
-  // The server has started without data, and has none yet.
+  // Returns whether the server started empty and still has no keys.
   [[nodiscard]] bool is_blank() const { return !has_keys && former_id.empty(); }
-  // Everything that the other one has is here, too.
+  // Returns whether this server has every write that `other` has.
   [[nodiscard]] bool holds(const History& other) const;
 
  private:

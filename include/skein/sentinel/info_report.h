@@ -1,4 +1,4 @@
-// What a server says of itself in its INFO, as far as a Sentinel wants to know it.
+// Parses the fields that a Sentinel needs from a server's INFO reply.
 #pragma once
 
 #include <cstdint>
@@ -19,27 +19,28 @@ struct InfoReport {
     std::string host;
     int port = 0;
   };
-  std::string run_id;  // empty: it does not say
+  std::string run_id;  // Empty if INFO has no run_id.
   std::optional<Role> role;
   std::vector<Listed> replicas;
-  milliseconds link_down{0};     // since when a replica has lost its primary
-  std::optional<bool> has_keys;  // nothing: it does not say, or cannot say yet
-  // Of a primary: how far its data go. Nothing where that is not what they say, as a log of writes brings
-  // back more.
+  milliseconds link_down{0};     // How long a replica's link to its primary has been down.
+  std::optional<bool> has_keys;  // Unset if INFO has no keyspace section or the server is loading.
+  // A primary's replication offset. Unset if the AOF is enabled, because a restart from an AOF restores more
+  // data than the offset indicates.
   std::optional<std::uint64_t> end_of_data;
-  std::optional<History> history;  // nothing: it does not say, or still loads its data
+  std::optional<History> history;  // Unset if INFO has no replication ID or the server is loading.
   bool is_loading = false;
   bool logs_writes = false;
-  // A restart may bring back its keys without their replication ID: it uses an AOF, or is older than 7.0.
+  // A restart may restore the server's keys without their replication ID, because it uses an AOF or is older
+  // than 7.0.
   bool restart_loses_id = false;
-  bool disk_fails = false;  // the last snapshot, or the last write to its log
+  bool disk_fails = false;  // The last background save or AOF write failed.
   seconds uptime{0};
 
-  // Of a replica. What is not there has not changed.
+  // The remaining fields apply to replicas. If one is unset, the Sentinel keeps its previous value.
   std::optional<std::string> primary_host;
   std::optional<int> primary_port;
   std::optional<bool> link_is_up;
-  bool was_never_linked = false;  // since it started
+  bool was_never_linked = false;  // The replication link has not been up since the replica started.
   std::optional<int> priority;
   std::optional<std::uint64_t> offset;
   std::optional<bool> is_announced;

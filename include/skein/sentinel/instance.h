@@ -1,4 +1,4 @@
-// The instances that a Sentinel talks to, as it knows them: servers, and other Sentinels.
+// The state that a Sentinel keeps for each primary, replica and other Sentinel that it connects to.
 #pragma once
 
 #include <cstdint>
@@ -36,28 +36,29 @@ enum class AnswerUse : std::uint8_t {
 };
 struct Awaited {
   AnswerUse use = AnswerUse::kNone;
-  std::weak_ptr<Instance> asker;  // it may be forgotten before the answer comes
-  std::string command{};          // by its original name
+  std::weak_ptr<Instance> asker;  // The instance may be removed before the reply arrives.
+  std::string command{};          // The command's name before rename-command is applied.
 };
 
-// Shared by those who stand for the same Sentinel beside several primaries: one connection, one PING.
+// The connections to one instance. If another Sentinel monitors several of the same primaries, its Instance
+// objects share one Link, and so one connection and one PING.
 struct Link {
   struct Connection {
-    bool is_there = false;  // or on its way
+    bool is_there = false;  // Also true while the connection is being established.
     MonoTime since{};
     std::deque<Awaited> awaited;
   };
   LinkId id;
   Connection requests;
-  Connection messages;  // with servers
+  Connection messages;  // The Pub/Sub connection, which is opened only to servers.
   bool listens = false;
   MonoTime last_message{};
   MonoTime last_try{};
-  std::optional<MonoTime> ping_since;  // one that has no answer yet
-  std::string refusal;                 // the word with which PING is refused; empty: it is not
+  std::optional<MonoTime> ping_since;  // When the oldest unanswered PING was sent.
+  std::string refusal;                 // The error code with which the instance rejects PING, or empty.
   MonoTime last_ping{};
-  MonoTime last_answer{};  // to a PING, whatever it was
-  MonoTime last_good{};    // that says the process can be used
+  MonoTime last_answer{};  // When any reply to PING last arrived.
+  MonoTime last_good{};    // When PING last returned PONG, LOADING or MASTERDOWN.
 
   [[nodiscard]] bool is_whole() const { return requests.is_there && (!listens || messages.is_there); }
 };
@@ -72,85 +73,91 @@ struct Instance : std::enable_shared_from_this<Instance> {
   const Kind kind;
   std::string name;
   Address address;
-  std::string run_id;  // empty: not known yet
+  std::string run_id;  // Empty until the instance has reported its run ID.
   std::shared_ptr<Link> link;
   MonoTime hello_sent{};
 
-  bool is_down = false;  // to us: SDOWN
-  MonoTime went_down{};  // the last time
+  bool is_down = false;  // The instance is subjectively down (SDOWN).
+  MonoTime went_down{};  // When the instance last entered SDOWN.
   bool has_killed_script = false;
 
-  // Of servers, by their INFO.
+  // The following fields apply to servers, and are derived from their INFO replies.
   std::string info;
   std::optional<MonoTime> info_at;
-  Role role = Role::kPrimary;  // that it says it has
+  Role role = Role::kPrimary;  // The role that the server reports.
   MonoTime role_since{};
-  std::optional<MonoTime> restarted;  // and not answered since
+  // When a restart of the primary was detected. The next PONG clears it.
+  std::optional<MonoTime> restarted;
   bool has_keys = false;
-  bool has_come_back = false;  // and has not said yet what data it has
-  bool is_first_seen = true;   // this Sentinel knows of no process before it, nor of a failover to it
-  std::optional<std::uint64_t> end_of_data;  // of a primary, as InfoReport has it
+  bool has_come_back = false;  // The server has restarted and has not reported its keyspace yet.
+  // This Sentinel has seen neither a restart of this server nor a failover to it.
+  bool is_first_seen = true;
+  std::optional<std::uint64_t> end_of_data;  // A primary's replication offset; see InfoReport.
   bool is_loading = false;
   bool disk_fails = false;
-  std::optional<MonoTime> lost_data;   // a primary that came back without what its replicas have
-  std::optional<MonoTime> away_since;  // of such a one, as its replicas tell: we did not watch it then
-  std::optional<MonoTime> goodbye;     // a primary that has said that it ends: it counts as down
+  // When the primary was found to have restarted with less data than its replicas.
+  std::optional<MonoTime> lost_data;
+  // When the replicas lost their link to a primary that restarted empty before this Sentinel first saw it.
+  std::optional<MonoTime> away_since;
+  // When the primary announced its shutdown. It counts as down while this is set.
+  std::optional<MonoTime> goodbye;
   std::optional<History> history;
-  MonoTime started{};      // by its own word
-  MonoTime last_silent{};  // it had not answered for some seconds then
+  MonoTime started{};      // The server's start time, computed from its reported uptime.
+  MonoTime last_silent{};  // The last time at which the server had been unresponsive for several seconds.
   milliseconds link_down{0};
   std::string primary_host;
   int primary_port = 0;
   MonoTime primary_since{};
   bool link_is_up = false;
-  bool was_in_sync = false;  // with whatever it has loaded since
-  bool lacks_data = false;   // it has never had a whole data set of its primary
-  MonoTime got_data{};       // when it said first that it has one
+  bool was_in_sync = false;  // The replica has completed a sync, and has not restarted empty since.
+  bool lacks_data = false;   // The replica has no complete copy of its primary's dataset.
+  MonoTime got_data{};       // When the replica first reported a complete dataset after lacking one.
   int priority = 100;
   std::uint64_t offset = 0;
   bool is_announced = true;
-  MonoTime last_listed{};        // by the primary, as a replica
+  MonoTime last_listed{};        // When the primary's INFO last listed this replica.
   bool is_newly_listed = false;  // The primary has reported this replica, which has not answered INFO yet.
   Membership membership;
 
-  // The last transaction that was to give it its role.
+  // The last role change (the SLAVEOF transaction) that was sent to this server.
   struct RoleOrder {
-    std::vector<std::string> slaveof;  // empty: it has its role
+    std::vector<std::string> slaveof;  // Empty if the server has already changed its role by itself.
     MonoTime sent{};
-    bool is_refused = false;  // SLAVEOF itself
+    bool is_refused = false;  // The server rejected the SLAVEOF command itself.
   };
   RoleOrder order;
   bool lacks_exec = false;
 
-  // Of a replica that says it is a primary.
+  // These fields are used to decide whether a replica that reports the primary role was promoted manually.
   ReplicaPast past;
   Rivalry rivalry = Rivalry::kNone;
 
-  // Of a replica during a failover.
+  // These fields track a replica's progress during a failover.
   enum class Reconfiguration : std::uint8_t { kNone, kSent, kUnderWay, kDone };
   Reconfiguration reconfiguration = Reconfiguration::kNone;
   MonoTime reconfiguration_sent{};
   bool is_promoted = false;
 
-  // Of a Sentinel.
+  // The remaining fields apply to other Sentinels.
   MonoTime hello_heard{};
-  bool says_down = false;  // of the primary
-  MonoTime last_word{};    // about it
-  std::string vote;        // the run id of whom it wants to lead; empty: nobody
+  bool says_down = false;  // That Sentinel reports the primary as down.
+  MonoTime last_word{};    // When that Sentinel last replied to IS-MASTER-DOWN-BY-ADDR.
+  std::string vote;        // The run ID of the leader that it voted for, or empty.
   Epoch vote_epoch;
-  // Whether it leads a failover, by its own word.
+  // The stage of the failover that the other Sentinel is leading, according to its SENTINEL MASTER reply.
   enum class Leading : std::uint8_t { kNothing, kToElection, kToPromotion, kPromoted };
   Leading leads = Leading::kNothing;
   MonoTime leads_asked{};
   MonoTime leads_heard{};
-  Epoch config_epoch;  // of the last failover that it knew of then
+  Epoch config_epoch;  // The config epoch in its last SENTINEL MASTER reply.
 
-  // As its INFO said.
+  // Returns whether this server's last INFO showed it as a replica of `other`.
   [[nodiscard]] bool follows(const Address& other) const {
     return role == Role::kReplica && primary_port == other.port &&
            (primary_host == other.ip || equals_ignore_case(primary_host, other.host));
   }
-  // Behind a new connection there may be another process: this one has said who it is.
+  // Returns whether the server has replied to INFO on the current connection. An older reply may have come
+  // from a different process.
   [[nodiscard]] bool is_introduced() const { return info_at && *info_at >= link->requests.since; }
   [[nodiscard]] bool is_server() const { return kind != Kind::kSentinel; }
 };

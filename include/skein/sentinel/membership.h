@@ -13,15 +13,16 @@ struct InfoReport;
 struct Instance;
 
 enum class MembershipVerdict : std::uint8_t {
-  kConfirmed,  // Its INFO links it to the shard. This holds until the process exits.
-  kPresumed,   // It has no keys to lose, or looks as the member would after a restart.
-  kLoading,    // It must show a link to the shard, and cannot until it has loaded its data.
+  kConfirmed,  // The server's INFO shows that it is a member. This holds until its process exits.
+  kPresumed,   // The server has no keys to lose, or looks as the member would after a restart.
+  kLoading,    // The server's membership cannot be checked until it has loaded its data.
   kUnrelated,
 };
 
 // What a Sentinel knows about the last confirmed member at an address.
 struct Membership {
-  MembershipVerdict verdict = MembershipVerdict::kPresumed;  // of the server that answered last
+  // The verdict on the server that last replied at this address.
+  MembershipVerdict verdict = MembershipVerdict::kPresumed;
   std::string run_id;
   std::string replication_id;
   bool was_replica = false;
@@ -35,14 +36,14 @@ struct Membership {
   }
 };
 
-// `report` is the INFO that has just come from the address of `replica`.
+// Decides whether the server at the address of `replica` is a member, given its latest INFO in `report`.
 [[nodiscard]] MembershipVerdict check_membership(const Instance& replica, const InfoReport& report);
 
 // Returns whether hello messages may be sent and received through `instance`. Through an unrelated server
 // they would merge two sets of Sentinels that use the same primary name.
 [[nodiscard]] bool may_relay_hellos(const Instance& instance);
 
-// For the log and SENTINEL DOCTOR: the problem with an unrelated server, and how to fix it.
+// These functions describe an unrelated server and the fix, for the log and SENTINEL DOCTOR.
 [[nodiscard]] std::string describe_unrelated(const Instance& replica);
 [[nodiscard]] std::string advice_for_unrelated(const Instance& replica);
 

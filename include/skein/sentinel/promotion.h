@@ -1,5 +1,5 @@
-// Which replica takes over: the same choice as redis-sentinel's, with a reason for each that is passed over,
-// and never at the cost of a data set that somebody has.
+// Selects the replica to promote. The ranking follows redis-sentinel, but each rejected replica gets a
+// reason, and a replica without data is not selected while another running server has the data.
 #pragma once
 
 #include <cstdint>
@@ -15,36 +15,37 @@ namespace skein::sentinel {
 
 enum class Fitness : std::uint8_t {
   kFit,
-  kUnrelated,  // another server has its address
+  kUnrelated,  // An unrelated server now has the replica's address.
   kDown,
   kDisconnected,
-  kSilent,         // no answer to the last five PINGs
-  kNeverPromoted,  // its priority is 0
+  kSilent,         // The replica has not answered the last five PINGs.
+  kNeverPromoted,  // Its replica-priority is 0.
   kInfoTooOld,
-  kCutOffTooLong,  // it had lost its primary long before that was down
+  kCutOffTooLong,  // Its replication link broke long before the primary went down.
   kLoading,
-  kLacksData,  // it has never had a whole data set of its primary
-  kUndecided,  // promoted by hand, and another one has writes that it lacks
+  kLacksData,  // It has no complete copy of its primary's dataset.
+  kUndecided,  // It was promoted manually, and another server has writes that it lacks.
 };
 [[nodiscard]] std::string_view fitness_text(Fitness fitness);
 
 [[nodiscard]] Fitness judge_fitness(const Instance& replica, const Periods& periods, MonoTime now);
-// "10.0.0.2:6379 is down; 10.0.0.3:6379 ..."; empty: there are none.
+// Describes each replica's eligibility, as in "10.0.0.2:6379 is down; 10.0.0.3:6379 ...". Returns an empty
+// string if there are no replicas.
 [[nodiscard]] std::string reasons_against(const Shard& shard, const Periods& periods, MonoTime now);
 
-// A replica that the primary follows itself, and that is a primary: whoever had them do so has told nobody
-// yet.
+// Returns the replica that has swapped roles with the primary in a failover that has not been announced yet,
+// or null.
 [[nodiscard]] std::shared_ptr<Instance> find_successor(const Shard& shard);
 
-// Only replicas without the primary's data could take over, and the primary gets until then to come
-// back with them. Nothing: it is not so, it is over, or a person does not want to wait.
+// If the only eligible replicas lack the primary's data, returns the deadline until which the failover waits
+// for the primary to return. Returns nullopt otherwise, after the deadline, and for a forced failover.
 [[nodiscard]] std::optional<MonoTime> data_awaited_until(const Shard& shard, const Periods& periods,
                                                          MonoTime now);
 
-// Whom a person has promoted, or the successor, if there is one. Of the fit ones that with the lowest
-// priority, then the most data, then a disk that works, then the lowest run id. Where the primary's data are
-// awaited no longer, one that was cut off long ago, then one without any, unless another that runs has them.
-// Null: there is none.
+// Returns the replica to promote, or null. A manually promoted replica comes first, then one that has already
+// swapped roles with the primary. Other eligible replicas are ranked by lowest priority, highest offset, a
+// working disk, and lowest run ID. Once the wait for the primary's data has ended, a long-disconnected
+// replica is accepted, or a replica without data if no running replica has any.
 [[nodiscard]] std::shared_ptr<Instance> choose_replica(const Shard& shard, const Periods& periods,
                                                        MonoTime now);
 

@@ -1,4 +1,5 @@
-// The state that a Sentinel keeps of a replica promoted by hand, and of its primary. rivalry.h judges it.
+// The state that a Sentinel keeps about a manually promoted replica and its primary. The decisions are in
+// conflict.h.
 #pragma once
 
 #include <cstdint>
@@ -10,32 +11,36 @@
 namespace skein::sentinel {
 
 enum class Rivalry : std::uint8_t {
-  kNone,       // it may be made a replica
-  kHasAll,     // promoted by hand; it has all that the primary has, and more
-  kBothWrote,  // promoted by hand; the primary has what it lacks, too: a person decides
+  kNone,    // There is no manual promotion to protect, so the server may be made a replica.
+  kHasAll,  // The replica was promoted manually and has all of the primary's writes.
+  // The replica was promoted manually and each server has writes that the other lacks. The operator must
+  // decide.
+  kBothWrote,
 };
 
-// A replica's past, as a Sentinel has seen it.
+// The roles that this Sentinel has seen a server in.
 struct ReplicaPast {
-  std::optional<MonoTime> followed_until;  // this very process said last then that it is a replica
-  bool was_replaced = false;               // it was the primary, until a Sentinel had another one take over
-  bool was_promoted_by_hand = false;       // and has not been a replica since
+  std::optional<MonoTime> followed_until;  // When the current process last reported the replica role.
+  bool was_replaced = false;  // The server was the primary until a Sentinel failover replaced it.
+  // The server was promoted manually and has not been a replica since.
+  bool was_promoted_by_hand = false;
 };
 
-// The primary's way to a replica's place, under a Sentinel that was elected for it.
+// The progress of an elected Sentinel in demoting the primary in favour of a manually promoted replica.
 struct Handback {
   enum class Phase : std::uint8_t {
     kNone,
-    kPausing,    // the primary's writers are to wait
-    kComparing,  // both are asked once more what they have
-    kFollowing,  // the primary has been told whom to follow
+    kPausing,    // CLIENT PAUSE WRITE has been sent to the primary.
+    kComparing,  // INFO has been sent to both servers, to compare their offsets again.
+    kFollowing,  // SLAVEOF has been sent to the primary.
   };
   Phase phase = Phase::kNone;
   bool primary_has_answered = false;
   bool replica_has_answered = false;
-  bool is_reason = false;              // of the failover: the primary is not down
-  std::optional<MonoTime> not_before;  // when one may begin
-  std::string refusal;                 // why the last one came to nothing
+  // The current failover was started for this demotion, not because the primary is down.
+  bool is_reason = false;
+  std::optional<MonoTime> not_before;  // The earliest time for the next attempt.
+  std::string refusal;                 // The reason why the last attempt failed.
 
   [[nodiscard]] bool holds_writers() const { return phase == Phase::kPausing || phase == Phase::kComparing; }
 };

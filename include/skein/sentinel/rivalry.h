@@ -1,8 +1,9 @@
-// A replica that a person has made a primary while its own was down, and what that one has when it is back.
+// Detects a replica that an operator promoted while its primary was down, and compares the data of both
+// servers when the primary returns.
 //
-// Sentinels make a replica that says it is a primary a replica again: it may be what a failed failover left,
-// a former primary that returns, or one that was started without its `replicaof`. After a promotion by hand
-// that would throw away what clients have written since. docs/internals/sentinel.md has the cases.
+// Sentinels normally demote a replica that reports the primary role, because it is left over from a failed
+// failover, is a returning former primary, or was started without `replicaof`. After a manual promotion, that
+// would discard the writes made since. docs/internals/sentinel.md lists the cases.
 #pragma once
 
 #include <memory>
@@ -15,9 +16,10 @@ struct Instance;
 struct Shard;
 
 [[nodiscard]] Rivalry judge_rivalry(const Instance& replica);
-// The server copies from a replica that was promoted by hand.
+// Returns whether `replica` replicates from a manually promoted replica.
 [[nodiscard]] bool follows_rival(const Instance& replica);
-// The replica that a person made the primary. Null: nobody, or there is something left to decide.
+// Returns the manually promoted replica that should become the primary. Returns null if there is none, or if
+// its data has diverged and the failover is not forced.
 [[nodiscard]] std::shared_ptr<Instance> find_heir_by_hand(const Shard& shard);
 
 }  // namespace skein::sentinel

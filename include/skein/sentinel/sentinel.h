@@ -1,9 +1,7 @@
-// One Sentinel: watches primaries with their replicas, agrees with others on who is down, and has a replica
-// take over.
-//
-// Decides everything and touches nothing: it is told of ticks, answers and operators' wishes, and gives
-// effects in order. The process and the simulator run the same object. docs/internals/sentinel.md has the
-// steps drawn.
+// The Sentinel state machine: monitors primaries and their replicas, agrees with other Sentinels that a
+// primary is down, and promotes a replica. It does no I/O. Its inputs are timer ticks, replies and commands,
+// and its output is an ordered list of effects. The server and the simulator run the same class. See
+// docs/internals/sentinel.md.
 #pragma once
 
 #include <cstdint>
@@ -34,47 +32,54 @@ class Sentinel {
   Sentinel(const Sentinel&) = delete;
   Sentinel& operator=(const Sentinel&) = delete;
 
-  // What stands behind `sentinel` in the configuration, as words. Lines may come in any order, and are read
-  // by the number they get here.
+  // Given the arguments of a `sentinel ...` configuration line, returns the pass in which to apply it, lowest
+  // first. This lets the file have its lines in any order.
   [[nodiscard]] static int turn_of(const std::vector<std::string>& statement);
-  // `can_run` says whether a path is a program. The error is for the operator.
+  // Applies one configuration line. `can_run` returns whether a script path is executable. The error message
+  // is suitable for showing to the operator.
   Result<void> read_statement(const std::vector<std::string>& statement,
                               const std::function<bool(const std::string&)>& can_run);
-  // The same with all that must be known after a restart: what Save writes.
+  // Returns the configuration lines that a Save effect writes, including all state that must survive a
+  // restart.
   [[nodiscard]] std::vector<std::vector<std::string>> write_statements() const;
 
-  // Once the configuration has been read. `port`: where it listens.
+  // Starts monitoring. Call it after the configuration is loaded, with the port that this Sentinel listens
+  // on.
   Effects start(int port, Now now);
-  // Every 50 to 100 ms, by chance: `until_next_tick`.
+  // Runs the periodic work. Call it again after until_next_tick(), a random delay of 50 to 100 ms.
   Effects tick(Now now);
   [[nodiscard]] milliseconds until_next_tick();
 
   Effects on_closed(LinkId link, Channel channel, Now now);
-  // Also each message on the channel that is listened to.
+  // Handles a command reply or a Pub/Sub message.
   Effects on_reply(LinkId link, Channel channel, const Reply& reply, Now now);
-  // An empty `ip`: nobody knows the name.
+  // Handles the result of a DNS lookup. `ip` is empty if the lookup failed.
   Effects on_resolved(const std::string& host, const std::string& ip, Now now);
   Effects on_script_started(ScriptId script, long process, Now now);
   Effects on_script_failed(ScriptId script, Now now);
   Effects on_script_ended(ScriptId script, int signal, int code, Now now);
 
-  // A hello that another Sentinel sent directly, by PUBLISH.
+  // Handles a hello message that another Sentinel sent directly with PUBLISH.
   Effects on_hello(std::string_view text, Now now);
-  // SENTINEL IS-MASTER-DOWN-BY-ADDR: the answer may leave when the effects have been carried out.
+  // The reply to SENTINEL IS-MASTER-DOWN-BY-ADDR. The caller must perform the effects, which save the vote,
+  // before sending it.
   struct Word {
     bool is_down = false;
-    std::string leader;  // whom we vote for; empty: nobody, or it was not asked
+    // The run ID that this Sentinel voted for. Empty if no vote was requested or cast.
+    std::string leader;
     Epoch epoch;
   };
   Word ask(const Address& primary, Epoch epoch, const std::string& candidate, Now now, Effects& effects);
 
-  // An operator's. The errors are for him.
+  // These functions implement SENTINEL MONITOR, REMOVE, RESET and FAILOVER. Their errors are sent to the
+  // client.
   Result<void> monitor(const std::string& name, const std::string& host, int port, unsigned quorum, Now now,
                        Effects& effects);
   void remove(Shard& shard, Now now, Effects& effects);
   std::size_t reset(std::string_view pattern, Now now, Effects& effects);
   Result<void> fail_over(Shard& shard, Now now, Effects& effects);
-  // One by which servers, or other Sentinels, know us has changed: they are called anew.
+  // These functions close the connections to the servers or to the other Sentinels, so that they are reopened
+  // with changed credentials.
   void call_servers_anew(Shard& shard, Effects& effects);
   void call_sentinels_anew(Effects& effects);
   void simulate_crash(bool when_elected, bool after_promotion);
@@ -84,28 +89,29 @@ class Sentinel {
   [[nodiscard]] Shard* find(std::string_view name);
   [[nodiscard]] Settings& settings();
   [[nodiscard]] Periods& periods();
-  // As clients and others are told an address.
+  // Returns the hostname or IP address to announce to clients and other instances.
   [[nodiscard]] const std::string& shown(const Address& address) const;
-  // Everything SENTINEL MASTERS and its relatives tell of one, by redis-sentinel's names and in its order.
+  // An instance's fields in SENTINEL MASTERS, REPLICAS and SENTINELS, with redis-sentinel's names and order.
   using Fields = std::vector<std::pair<std::string_view, std::string>>;
   [[nodiscard]] Fields fields_of(const Instance& instance, MonoTime now) const;
-  // Since when nothing is judged, as the clock or the process stood still.
+  // Returns when this Sentinel entered TILT mode, or nullopt if it is not in TILT.
   [[nodiscard]] std::optional<MonoTime> tilts_since() const;
   struct Script {
     std::vector<std::string> words;
     bool runs = false;
     long process = 0;
     int tries = 0;
-    milliseconds time{};  // that it has run, or until it is tried again
+    milliseconds time{};  // How long the script has been running, or the time until its next retry.
   };
   [[nodiscard]] std::vector<Script> scripts(MonoTime now) const;
-  // For people: what is wrong and what cures it, and what was decided last.
+  // Returns the SENTINEL DOCTOR report: problems, their fixes, and recent decisions.
   [[nodiscard]] std::string doctor_text(MonoTime now) const;
-  // Why the configuration could not be written the last time, and where its content is instead. Both may be
-  // empty.
+  // Records the error from the last write of the configuration file, and the fallback file that holds the
+  // state instead. Either may be empty.
   void note_storage(std::string trouble, std::string kept_in);
-  [[nodiscard]] int simulated_crashes() const;  // bits: when elected, after a promotion
-  // SENTINEL SET has changed something.
+  // Returns the SIMULATE-FAILURE flags: 1 for crash-after-election, 2 for crash-after-promotion.
+  [[nodiscard]] int simulated_crashes() const;
+  // Emits the +set event after SENTINEL SET has changed a setting.
   void tell_of_setting(const Shard& shard, std::string_view text, Now now, Effects& effects);
 
  private:
@@ -114,7 +120,7 @@ class Sentinel {
   Effects take_effects();
   void watch(Instance& instance);
   void watch(Shard& shard);
-  // False while nothing may be judged.
+  // Leaves TILT mode if its period has passed. Returns false while TILT is still active.
   bool judge_tilt();
   void on_ping_answered(Instance& instance, const Reply& reply);
   void on_answer(const Awaited& awaited, Instance& instance, const Reply& reply);

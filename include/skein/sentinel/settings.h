@@ -1,4 +1,4 @@
-// What an operator tells a Sentinel: for all it watches, and for each primary by its name.
+// A Sentinel's settings, both global and per monitored primary.
 #pragma once
 
 #include <array>
@@ -10,11 +10,12 @@
 
 namespace skein::sentinel {
 
-// SENTINEL DEBUG shows and changes these. Who mixes with others keeps to what they expect.
+// The timing parameters that SENTINEL DEBUG gets and sets. The defaults match redis-sentinel, as a mixed
+// group requires.
 struct Periods {
   milliseconds info{10'000};
   milliseconds ping{1000};
-  milliseconds ask{1000};  // other Sentinels, whether a primary is down
+  milliseconds ask{1000};  // The interval for asking other Sentinels whether a primary is down.
   milliseconds publish{2000};
   milliseconds default_down_after{30'000};
   milliseconds default_failover_timeout{180'000};
@@ -31,7 +32,7 @@ struct PeriodName {
   std::string_view name;
   milliseconds Periods::*value;
 };
-// In the order in which SENTINEL DEBUG lists them.
+// The names of the timing parameters, in the order in which SENTINEL DEBUG lists them.
 inline constexpr std::array kPeriodNames{
     PeriodName{"INFO-PERIOD", &Periods::info},
     PeriodName{"PING-PERIOD", &Periods::ping},
@@ -49,27 +50,28 @@ inline constexpr std::array kPeriodNames{
 };
 
 struct Settings {
-  std::string announce_ip;  // empty: the address by which a server is reached
-  int announce_port = 0;    // 0: where this Sentinel listens
+  std::string announce_ip;  // If empty, the local address of each connection is announced.
+  int announce_port = 0;    // If 0, the listening port is announced.
   bool deny_scripts_reconfig = true;
   bool resolve_hostnames = false;
   bool announce_hostnames = false;
-  std::string user;  // at other Sentinels
+  std::string user;  // The user for authenticating to other Sentinels (sentinel-user).
   std::string password;
-  std::string requirepass;  // ours; the others may have the same
+  // This Sentinel's own password, which it sends to other Sentinels if sentinel-pass is not set.
+  std::string requirepass;
 };
 
 struct ShardSettings {
   unsigned quorum = 1;
   milliseconds down_after{30'000};
   milliseconds failover_timeout{180'000};
-  milliseconds reboot_down_after{0};  // 0: a restart is not looked at
+  milliseconds reboot_down_after{0};  // master-reboot-down-after-period; 0 disables the check.
   int parallel_syncs = 1;
   std::string notification_script;
   std::string client_reconfig_script;
   std::string user;
   std::string password;
-  std::map<std::string, std::string> renamed_commands;  // by the usual name, in capitals
+  std::map<std::string, std::string> renamed_commands;  // Keyed by the original name in upper case.
 };
 
 }  // namespace skein::sentinel

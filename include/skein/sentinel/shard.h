@@ -1,4 +1,4 @@
-// A primary that is watched under a name, its replicas, and the other Sentinels that watch it.
+// A shard is one named primary, its replicas, and the other Sentinels that monitor it.
 #pragma once
 
 #include <algorithm>
@@ -18,13 +18,13 @@ namespace skein::sentinel {
 
 enum class FailoverStep : std::uint8_t {
   kNone,
-  kWaitStart,  // until enough Sentinels have voted for us
+  kWaitStart,  // This Sentinel is waiting for enough votes.
   kSelectReplica,
   kSendPromotion,
   kWaitPromotion,
-  kTurnPrimary,  // the living primary is to follow a replica that was promoted by hand
+  kTurnPrimary,  // The running primary is being demoted in favour of a manually promoted replica.
   kReconfigureReplicas,
-  kUpdateConfig,  // the promoted replica is to take the primary's place
+  kUpdateConfig,  // This Sentinel is about to monitor the promoted replica as the primary.
 };
 [[nodiscard]] std::string_view step_name(FailoverStep step);
 
@@ -36,51 +36,53 @@ struct Shard {
   std::shared_ptr<Instance> primary;
   Members replicas;
   Members sentinels;
-  Members aliases;  // other addresses at which the servers above answer
+  Members aliases;  // Additional addresses of the primary and the replicas.
 
-  std::vector<std::string> histories;  // the last ones that its primaries have shown
+  std::vector<std::string> histories;  // The latest replication IDs that the shard's primaries reported.
 
-  // A command that a server does not know by the name it was sent, or does not allow.
+  // Describes a command that an instance rejected as unknown or denied by an ACL.
   struct Refusal {
-    std::string server;  // host and port
+    std::string server;  // The instance's address as host:port.
     std::string sent_as;
     bool is_unknown = false;
-    std::string right;  // the rule that the user lacks; empty: the server has not said which
+    std::string right;  // The missing ACL rule, or empty if the error did not identify it.
     bool is_of_sentinel = false;
   };
-  std::map<std::string, Refusal> refusals;  // by the command's original name
+  std::map<std::string, Refusal> refusals;  // Keyed by the command's original name.
 
-  bool is_objectively_down = false;  // ODOWN: a quorum says so
+  bool is_objectively_down = false;  // A quorum of Sentinels considers the primary down (ODOWN).
   MonoTime objectively_down_since{};
   Epoch config_epoch;
-  std::string vote;  // ours: the run id of the Sentinel that is to lead
+  std::string vote;  // The run ID of the leader that this Sentinel voted for.
   Epoch vote_epoch;
-  std::optional<MonoTime> voted_at;  // for another
+  std::optional<MonoTime> voted_at;  // When this Sentinel last voted for another Sentinel.
 
   FailoverStep step = FailoverStep::kNone;
   Epoch failover_epoch;
   MonoTime step_since{};
-  std::optional<MonoTime> last_attempt;  // ours, or one we voted for
-  std::optional<MonoTime> told_to_wait;  // for which of them that was logged
-  std::optional<MonoTime> told_of_lack;  // of data: until when they are awaited
+  // The start of the last failover attempt that this Sentinel made or voted for.
+  std::optional<MonoTime> last_attempt;
+  std::optional<MonoTime> told_to_wait;  // The attempt for which "Next failover delay" was last logged.
+  // The last logged deadline for the primary to return with its data.
+  std::optional<MonoTime> told_of_lack;
   bool is_forced = false;
-  bool is_handed_over = false;  // by the primary itself, which was asked to
+  bool is_handed_over = false;  // The primary was sent FAILOVER and performs the role swap itself.
   std::shared_ptr<Instance> promoted;
   Handback handback;
 
   [[nodiscard]] bool fails_over() const { return step != FailoverStep::kNone; }
-  // Clients are led to the promoted replica once it has said that it is a primary.
+  // Returns the primary's address for clients. It changes as soon as the promotion is confirmed.
   [[nodiscard]] const Address& current_address() const {
     return promoted != nullptr && step >= FailoverStep::kReconfigureReplicas ? promoted->address
                                                                              : primary->address;
   }
-  // What its servers call a command (rename-command).
+  // Returns the name under which the shard's servers know `command` (rename-command).
   [[nodiscard]] std::string name_there(const std::string& command) const {
     const auto other = settings.renamed_commands.find(command);
     return other != settings.renamed_commands.end() ? other->second : command;
   }
   [[nodiscard]] std::size_t voters() const { return sentinels.size() + 1; }
-  // Most of all known Sentinels, and a quorum.
+  // A leader needs a majority of all known Sentinels, and at least the quorum.
   [[nodiscard]] std::size_t votes_needed() const {
     return std::max<std::size_t>(voters() / 2 + 1, settings.quorum);
   }

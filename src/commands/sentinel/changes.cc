@@ -360,26 +360,26 @@ constexpr ArgSpec kDebugArgs[] = {optional(multiple(block_arg("data", kOptionArg
 constexpr ArgSpec kFailureArgs[] = {optional(multiple(text_arg("crash")))};
 
 constexpr CommandSpec kMonitor =
-    sentinel_sub("MONITOR", "Begins to watch a primary.", exactly(6), monitor, kMonitorArgs);
+    sentinel_sub("MONITOR", "Starts monitoring a primary.", exactly(6), monitor, kMonitorArgs);
 constexpr CommandSpec kRemove =
-    sentinel_sub("REMOVE", "Watches a primary no longer.", exactly(3), remove, kShardArgs);
-constexpr CommandSpec kReset = sentinel_sub("RESET", "Forgets what was learnt of primaries, but not them.",
+    sentinel_sub("REMOVE", "Stops monitoring a primary.", exactly(3), remove, kShardArgs);
+constexpr CommandSpec kReset = sentinel_sub("RESET", "Clears the discovered state of the matching primaries.",
                                             exactly(3), reset, kPatternArgs);
 constexpr CommandSpec kFailover =
-    sentinel_sub("FAILOVER", "Has a replica take over, whatever other Sentinels think.", exactly(3), failover,
+    sentinel_sub("FAILOVER", "Forces a failover without the votes of other Sentinels.", exactly(3), failover,
                  kShardArgs);
 constexpr CommandSpec kFlushconfig =
-    sentinel_sub("FLUSHCONFIG", "Writes the configuration with all that is known.", exactly(2), flushconfig);
+    sentinel_sub("FLUSHCONFIG", "Saves the current state to the configuration file.", exactly(2),
+                 flushconfig);
 constexpr CommandSpec kSimulateFailure =
-    sentinel_sub("SIMULATE-FAILURE", "Has this Sentinel crash in the middle of its next failover.",
-                 at_least(3), simulate_failure, kFailureArgs);
+    sentinel_sub("SIMULATE-FAILURE", "Makes this Sentinel crash during its next failover.", at_least(3),
+                 simulate_failure, kFailureArgs);
 constexpr CommandSpec kSet =
-    sentinel_sub("SET", "Changes how a primary is watched.", at_least(5), set, kSetArgs);
-constexpr CommandSpec kConfig = sentinel_sub("CONFIG", "Shows or changes what holds for all primaries.",
+    sentinel_sub("SET", "Changes the settings of a monitored primary.", at_least(5), set, kSetArgs);
+constexpr CommandSpec kConfig = sentinel_sub("CONFIG", "Gets or sets the global settings of this Sentinel.",
                                              at_least(3), config, kConfigArgs);
-constexpr CommandSpec kDebug =
-    sentinel_sub("DEBUG", "Shows or changes the times by which this Sentinel goes.", at_least(2), debug,
-                 kDebugArgs);
+constexpr CommandSpec kDebug = sentinel_sub("DEBUG", "Gets or sets the timing parameters of this Sentinel.",
+                                            at_least(2), debug, kDebugArgs);
 
 }  // namespace
 

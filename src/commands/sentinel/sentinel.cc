@@ -21,7 +21,7 @@ std::span<const CommandSpec* const> subcommands() {
 const CommandSpec& container() {
   static const CommandSpec spec{
       .name = "SENTINEL",
-      .summary = "Shows and changes what a Sentinel watches.",
+      .summary = "Inspects and configures a Sentinel.",
       .complexity = "Depends on the subcommand",
       .since = "2.8.4",
       .group = Group::kSentinel,
@@ -43,7 +43,7 @@ void publish(Call& call) {
 constexpr ArgSpec kPublishArgs[] = {text_arg("channel"), text_arg("message")};
 constexpr CommandSpec kPublish{
     .name = "PUBLISH",
-    .summary = "Takes the hello message of another Sentinel.",
+    .summary = "Receives a hello message from another Sentinel.",
     .complexity = "O(1)",
     .since = "2.0.0",
     .group = Group::kPubsub,
@@ -64,7 +64,7 @@ void role(Call& call) {
 
 constexpr CommandSpec kRole{
     .name = "ROLE",
-    .summary = "Tells that this is a Sentinel, and whom it watches.",
+    .summary = "Returns the Sentinel role and the names of the monitored primaries.",
     .complexity = "O(1)",
     .since = "2.8.12",
     .group = Group::kServer,

@@ -148,34 +148,33 @@ constexpr ArgSpec kAskArgs[] = {text_arg("ip"), int_arg("port"), int_arg("curren
 constexpr ArgSpec kNamesArgs[] = {optional(multiple(text_arg("master-name")))};
 
 constexpr CommandSpec kMasters =
-    sentinel_sub("MASTERS", "Lists the primaries that are watched.", exactly(2), masters);
+    sentinel_sub("MASTERS", "Lists the monitored primaries.", exactly(2), masters);
 constexpr CommandSpec kMaster =
-    sentinel_sub("MASTER", "Tells what is known of a primary.", exactly(3), master, kShardArgs);
+    sentinel_sub("MASTER", "Returns the state of a primary.", exactly(3), master, kShardArgs);
 constexpr CommandSpec kReplicas =
     sentinel_sub("REPLICAS", "Lists the replicas of a primary.", exactly(3), replicas, kShardArgs);
 constexpr CommandSpec kSlaves =
     sentinel_sub("SLAVES", "Lists the replicas of a primary.", exactly(3), replicas, kShardArgs);
 constexpr CommandSpec kSentinels =
-    sentinel_sub("SENTINELS", "Lists the other Sentinels that watch a primary.", exactly(3), sentinels,
+    sentinel_sub("SENTINELS", "Lists the other Sentinels that monitor a primary.", exactly(3), sentinels,
                  kShardArgs);
 constexpr CommandSpec kGetMasterAddrByName =
-    sentinel_sub("GET-MASTER-ADDR-BY-NAME", "Tells clients where a primary is.", exactly(3),
+    sentinel_sub("GET-MASTER-ADDR-BY-NAME", "Returns the address of a primary.", exactly(3),
                  get_master_addr_by_name, kShardArgs);
 constexpr CommandSpec kMyid = sentinel_sub("MYID", "Returns the id of this Sentinel.", exactly(2), myid);
 constexpr CommandSpec kInfoCache =
-    sentinel_sub("INFO-CACHE", "Returns what servers have last answered to INFO.", at_least(3), info_cache,
+    sentinel_sub("INFO-CACHE", "Returns the cached INFO replies of the servers.", at_least(3), info_cache,
                  kNamesArgs);
 constexpr CommandSpec kCkquorum =
-    sentinel_sub("CKQUORUM", "Tells whether there are enough Sentinels for a failover.", exactly(3), ckquorum,
-                 kShardArgs);
+    sentinel_sub("CKQUORUM", "Checks whether there are enough Sentinels for a failover.", exactly(3),
+                 ckquorum, kShardArgs);
 constexpr CommandSpec kDoctor =
-    sentinel_sub("DOCTOR", "Tells what is wrong and what cures it, and what was decided last.", exactly(2),
-                 doctor);
+    sentinel_sub("DOCTOR", "Reports problems, their fixes and recent decisions.", exactly(2), doctor);
 constexpr CommandSpec kIsMasterDownByAddr =
-    sentinel_sub("IS-MASTER-DOWN-BY-ADDR", "Answers another Sentinel whether a primary is down, and votes.",
+    sentinel_sub("IS-MASTER-DOWN-BY-ADDR", "Returns whether a primary is down, and votes for a leader.",
                  exactly(6), is_master_down_by_addr, kAskArgs);
 constexpr CommandSpec kPendingScripts =
-    sentinel_sub("PENDING-SCRIPTS", "Lists scripts that run or wait.", exactly(2), pending_scripts);
+    sentinel_sub("PENDING-SCRIPTS", "Lists the running and queued scripts.", exactly(2), pending_scripts);
 
 }  // namespace
 

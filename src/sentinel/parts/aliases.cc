@@ -14,7 +14,8 @@ bool contains(const Shard::Members& members, const std::shared_ptr<Instance>& on
   return std::find(members.begin(), members.end(), one) != members.end();
 }
 
-// Clients and other Sentinels are led to the address that is kept: to where the primary finds it.
+// Returns whether `one` should replace `known` as the server's main address. Clients and other Sentinels are
+// given that address, so prefer the one that the primary listed most recently.
 bool is_better(const Instance& one, const Instance& known) {
   return known.is_down || one.last_listed > known.last_listed;
 }
@@ -35,7 +36,8 @@ bool Aliases::merge_by_run_id(Instance& server, const std::string& run_id) {
                      : replica != shard.replicas.end() ? *replica
                                                        : nullptr;
   if (known == nullptr) {
-    // Another server has come to this address. The primary lists it if it is a replica.
+    // If this was an alias, a different server now has the address. If that server is a replica, it will be
+    // rediscovered through the primary's INFO.
     if (is_alias) forget(self);
     return is_alias;
   }
@@ -56,7 +58,7 @@ bool Aliases::merge_by_run_id(Instance& server, const std::string& run_id) {
 
 void Aliases::set_aside(const std::shared_ptr<Instance>& one, const Instance& known) {
   Shard& shard = one->shard;
-  state_.say(fmt::format("{} is the same server as {} {}:{}: it counts once", state_.describe(*one),
+  state_.say(fmt::format("{} is the same server as {} {}:{}, so it is counted once", state_.describe(*one),
                          known.kind == Kind::kPrimary ? "the primary" : "the replica",
                          state_.shown(known.address), known.address.port));
   std::erase(shard.replicas, one);
@@ -77,7 +79,7 @@ void Aliases::tend(Shard& shard) {
     links_.tend(*alias);
     links_.close_if_silent(*alias);
     const bool is_silent = state_.since(alias->link->last_good) > shard.settings.down_after;
-    // The primary would have us add it again.
+    // Keep an alias that the primary still lists, because its next INFO would add the address again.
     const bool is_listed = state_.since(alias->last_listed) < 3 * state_.periods.info;
     if (is_silent && !is_listed) forget(alias);
   }

@@ -1,8 +1,7 @@
-// One server at several addresses: its IP and a name, a virtual address, one that it has moved from.
-//
-// A run id is drawn anew at each start, so a server that shows a known run id is the server we know. That
-// server counts once, as a replica and as an heir, and at its other addresses it is told nothing: it would be
-// told to follow itself.
+// Detects a server that is known under several addresses, such as an IP and a hostname, a virtual IP, or a
+// previous address. A run ID is generated at each start, so equal run IDs mean the same process. The Sentinel
+// counts that server once and never reconfigures it through an alias, which could make it replicate from
+// itself.
 #pragma once
 
 #include <memory>
@@ -17,10 +16,10 @@ class Aliases {
  public:
   Aliases(State& state, Links& links) : state_(state), links_(links) {}
 
-  // `server` shows this run id. True where nothing else follows from what it says: we know it by an address
-  // that is better.
+  // Merges `server` with any known instance that has the same `run_id`. Returns true if `server` is an alias,
+  // in which case the caller must ignore its INFO reply.
   bool merge_by_run_id(Instance& server, const std::string& run_id);
-  // Addresses where nobody answers any more are forgotten.
+  // Keeps the aliases connected, and removes those that no longer respond.
   void tend(Shard& shard);
 
  private:

@@ -13,8 +13,8 @@ namespace skein::sentinel {
 
 namespace {
 
-// No epoch gets this far by failovers. A Sentinel that was led there all the same goes on from there, a few
-// epochs at a time.
+// Failovers never raise the epoch as far as kFarEpoch. Above it, a Sentinel accepts only epochs that exceed
+// its own by at most kFewEpochs, so elections still work there.
 constexpr std::uint64_t kFarEpoch = 1ULL << 62;
 constexpr std::uint64_t kFewEpochs = 1ULL << 20;
 
@@ -45,7 +45,7 @@ Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& ca
     state_.save();
     state_.tell_of(Level::kWarning, "+vote-for-leader", &shard,
                    fmt::format("{} {}", shard.vote, shard.vote_epoch.value));
-    // Another leads: it gets its time before we try ourselves.
+    // Give the other Sentinel time to finish its failover before this one starts an attempt.
     if (!is_own) {
       shard.last_attempt = state_.begins_about_now();
       shard.voted_at = state_.now.mono;
@@ -54,15 +54,16 @@ Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& ca
   return {shard.vote, shard.vote_epoch};
 }
 
-// The Sentinel that has our vote is about to promote a replica, or we are. Another one that was late to hear
-// of that may ask for votes in a newer epoch: both would lead.
+// Returns whether this Sentinel, or another one that it recently voted for, is about to promote a replica.
+// Voting for `candidate` in a newer epoch could then elect a second leader.
 bool Elections::leads_another(const Shard& shard, const std::string& candidate) const {
   if (shard.fails_over() && shard.step != FailoverStep::kWaitStart) return true;
   return shard.voted_at && state_.since(*shard.voted_at) < state_.periods.election / 2 &&
          !equals_ignore_case(shard.vote, candidate);
 }
 
-// A redis-sentinel promotes a replica that has no data yet, and does not wait for the primary that has them.
+// Returns whether to withhold the vote because no replica has the primary's data. A redis-sentinel would
+// promote such a replica without waiting for the primary to return.
 bool Elections::would_lose_data(const Shard& shard) const {
   const auto& replicas = shard.replicas;
   const bool all_lack_it = std::all_of(replicas.begin(), replicas.end(), [](const auto& replica) {
@@ -70,7 +71,8 @@ bool Elections::would_lose_data(const Shard& shard) const {
   });
   if (replicas.empty() || !all_lack_it) return false;
   if (!shard.primary->is_down) return true;
-  // The others have not found it down at the very same time.
+  // Start granting votes shortly before the wait for the primary ends, because the other Sentinels' deadlines
+  // differ slightly from ours.
   const auto until = data_awaited_until(shard, state_.periods, state_.now.mono);
   return until && *until - state_.now.mono > state_.periods.election / 2;
 }

@@ -1,5 +1,5 @@
-// Votes: whom this Sentinel wants to lead a failover, and who has enough of them. One vote an epoch and
-// primary, which is saved before anybody hears of it.
+// Leader election: casts this Sentinel's votes and counts those of the others. A Sentinel votes once per
+// epoch and primary, and saves the vote to disk before revealing it.
 #pragma once
 
 #include <optional>
@@ -15,17 +15,18 @@ class Elections {
   explicit Elections(State& state) : state_(state) {}
 
   struct Vote {
-    std::string leader;  // empty: none has been given
+    std::string leader;  // Empty if no vote has been cast.
     Epoch epoch;
   };
-  // Ours for `candidate`, or the one that was given in this epoch already.
+  // Votes for `candidate` if that is allowed. Returns this Sentinel's latest vote, which may be an earlier
+  // one.
   Vote vote(Shard& shard, Epoch epoch, const std::string& candidate);
-  // The Sentinel that has the votes of most known Sentinels and of a quorum. We vote now if we have not: for
-  // the candidate with the most votes, else for ourselves.
+  // Returns the Sentinel that has the votes of both a majority and the quorum, if any. If this Sentinel has
+  // not voted yet, it votes for the candidate with the most votes, or for itself if there is none.
   [[nodiscard]] std::optional<std::string> leader(Shard& shard, Epoch epoch);
 
-  // Whether there can be such an epoch. One message with the last one of all would end all elections for
-  // good.
+  // Returns whether a received epoch is plausible. Accepting the maximum value would make all later elections
+  // impossible.
   [[nodiscard]] bool is_credible(Epoch epoch) const;
   void learn_epoch(Epoch epoch, const Shard& shard);
 

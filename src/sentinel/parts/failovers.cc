@@ -16,15 +16,16 @@ using Reconfiguration = Instance::Reconfiguration;
 
 namespace {
 
-// Writers stand still meanwhile.
+// The maximum timeout for the primary's FAILOVER command, during which writes are paused.
 constexpr milliseconds kHandoverTime{5000};
-constexpr milliseconds kHandoverEnd{1000};  // that its end is heard of
+// The extra time allowed for the result of FAILOVER to show in INFO.
+constexpr milliseconds kHandoverEnd{1000};
 
 milliseconds handover_time(const Shard& shard) {
   return std::min(kHandoverTime, std::max(shard.settings.failover_timeout / 2, milliseconds{1}));
 }
 
-// Also under another name.
+// Returns whether `replica` is the promoted replica, possibly under another hostname.
 bool is_heir(const Instance& replica) {
   const auto& promoted = replica.shard.promoted;
   return replica.is_promoted || (promoted != nullptr && replica.address.is_same_place(promoted->address));
@@ -79,15 +80,14 @@ bool Failovers::begin_if_needed(Shard& shard) {
 
 void Failovers::tell_of_lack(Shard& shard) {
   const auto until = data_awaited_until(shard, state_.periods, state_.now.mono);
-  // The replicas' last INFO may be older than the primary's end.
+  // Wait for fresh INFO replies before logging, because the last ones may predate the primary's failure.
   constexpr seconds kToHearThem{2};
   if (!until || until == shard.told_of_lack || state_.since(shard.objectively_down_since) < kToHearThem)
     return;
   shard.told_of_lack = until;
   const auto left = std::chrono::duration_cast<milliseconds>(*until - state_.now.mono);
   state_.say(fmt::format(
-      "No replica of '{}' that could take over has got the data of the primary yet. It has until {} to come back "
-      "with them; then one takes over without. SENTINEL FAILOVER {} does that at once ({})",
+      "Delaying the failover of '{}' because no eligible replica has the primary's data. Unless the primary returns by {}, a replica is promoted without the data. SENTINEL FAILOVER {} does that immediately ({})",
       shard.name, local_time(state_.now.wall + left), shard.name,
       reasons_against(shard, state_.periods, state_.now.mono)));
 }
@@ -100,8 +100,7 @@ void Failovers::tell_to_wait(Shard& shard) {
     return local_time(state_.now.wall + std::chrono::duration_cast<milliseconds>(left));
   };
   state_.say(fmt::format(
-      "Next failover delay: I will not start a failover before {}, and until {} only when nobody leads "
-      "one and a replica can take over",
+      "Next failover delay: I will not start a failover before {}. Until {}, a retry also requires an eligible replica and that no other Sentinel is leading a failover",
       when(shortest_pause(shard.settings, state_.periods)), when(longest_pause(shard.settings))));
 }
 
@@ -134,7 +133,7 @@ void Failovers::on_tilt(Shard& shard) {
 void Failovers::go_on(Shard& shard) {
   switch (shard.step) {
     case FailoverStep::kNone:
-    case FailoverStep::kTurnPrimary:  // Rivals
+    case FailoverStep::kTurnPrimary:  // ConflictResolver performs this step.
     case FailoverStep::kUpdateConfig: return;
     case FailoverStep::kWaitStart: return wait_for_votes(shard);
     case FailoverStep::kSelectReplica: return choose(shard);
@@ -145,7 +144,7 @@ void Failovers::go_on(Shard& shard) {
 }
 
 void Failovers::wait_for_votes(Shard& shard) {
-  // Votes are asked for in the current epoch, which the failover of another primary may have raised.
+  // Votes are requested in the current epoch, which the failover of another primary may have raised.
   if (!shard.is_forced) shard.failover_epoch = state_.current_epoch;
   const auto leader = elections_.leader(shard, shard.failover_epoch);
   if (!shard.is_forced && !(leader && equals_ignore_case(*leader, state_.run_id))) {
@@ -156,8 +155,7 @@ void Failovers::wait_for_votes(Shard& shard) {
   if (shard.is_forced) {
     const ByHand verdict = judge_failover_by_hand(shard, state_.run_id, state_.now.mono);
     if (verdict == ByHand::kGiveWay) {
-      state_.say(
-          fmt::format("Another Sentinel fails over '{}' already: this one leaves it to that", shard.name));
+      state_.say(fmt::format("Aborting: another Sentinel is already failing over '{}'", shard.name));
       give_up(shard, "-failover-abort-not-elected");
     }
     if (verdict != ByHand::kLead) return;
@@ -186,11 +184,12 @@ void Failovers::choose(Shard& shard) {
   // If the replica that was selected before is the only candidate, it gets time to reconnect.
   if (replica == nullptr && shard.promoted != nullptr && !is_late) return;
   if (replica == nullptr || (shard.handback.is_reason && !is_by_hand)) {
-    state_.say(fmt::format("No replica of '{}' is promoted: {}", shard.name,
+    state_.say(fmt::format("Aborting the failover of '{}' because no replica is eligible: {}", shard.name,
                            reasons_against(shard, state_.periods, state_.now.mono)));
     return give_up(shard, "-failover-abort-no-good-slave");
   }
-  // A replica that fell silent together with its primary would take over when both are back, and all is well.
+  // Require a fresh INFO reply. Otherwise a replica that became unreachable together with its primary could
+  // be promoted needlessly when both return.
   if (!replica->is_introduced() || (shard.primary->is_down && replica->info_at <= shard.step_since)) {
     if (is_late) give_up(shard, "-failover-abort-no-good-slave");
     return;
@@ -208,7 +207,7 @@ void Failovers::choose(Shard& shard) {
 void Failovers::promote(Shard& shard) {
   const Instance& primary = *shard.primary;
   const bool answers = !primary.is_down && primary.role == Role::kPrimary && primary.link->is_whole();
-  // A primary that is back would lose what it has taken since.
+  // Abort if the primary is back, because a failover would lose the writes that it has accepted since.
   if (answers && !shard.is_forced) return give_up(shard, "-failover-abort-master-is-back");
   // The selection holds only for the process that answered INFO. A new connection may lead to one that has
   // restarted without its data.
@@ -219,24 +218,25 @@ void Failovers::promote(Shard& shard) {
     shard.promoted->is_promoted = false;
     return start_selection(shard);
   }
-  // The only data may be where nobody answers for a moment.
+  // Do not promote a replica without data while the primary is only briefly unreachable, because the primary
+  // may have the only copy.
   const bool is_unclear = shard.promoted->lacks_data && !primary.is_down && !answers;
   if (is_unclear || !shard.promoted->link->is_whole()) return wait_for_promotion(shard);
   shard.is_handed_over = shard.is_forced && answers;
   if (shard.promoted->lacks_data && !answers) {
-    state_.say(
-        fmt::format("WARNING: {} takes over without the data of the primary, which is down and the only one "
-                    "that has them",
-                    state_.describe(*shard.promoted)));
+    state_.say(fmt::format(
+        "WARNING: promoting {} without the primary's data. The primary is down and has the only copy",
+        state_.describe(*shard.promoted)));
   }
   shard.is_handed_over ? ask_to_hand_over(shard) : send_role(*shard.promoted, nullptr);
-  // Clients are led to it once it says that it is a primary.
+  // Request INFO now, because clients are directed to the replica only once it reports the primary role.
   if (!shard.is_handed_over) links_.ask(*shard.promoted, AnswerUse::kInfo, {"INFO"});
   state_.tell(Level::kNotice, "+failover-state-wait-promotion", *shard.promoted);
   enter(shard, FailoverStep::kWaitPromotion);
 }
 
-// The primary holds its writers until the replica has everything, and nothing that was acknowledged is lost.
+// Sends FAILOVER to the primary, which pauses writes until the replica has caught up, so that no acknowledged
+// write is lost.
 void Failovers::ask_to_hand_over(Shard& shard) {
   const Address& heir = shard.promoted->address;
   links_.ask(*shard.primary, AnswerUse::kHandover,
@@ -244,36 +244,37 @@ void Failovers::ask_to_hand_over(Shard& shard) {
               fmt::format("{}", handover_time(shard).count())});
 }
 
-// A primary that cannot hand over, as it is older or we may not ask it, is passed by, as ever. A primary that
-// will not has its reason: it serves, and a replica that took over from it now would lose what the primary
-// has acknowledged.
+// If the primary lacks the FAILOVER command or an ACL denies it, the replica is promoted directly, as
+// redis-sentinel does. Any other error aborts the failover, because the primary is still serving and a
+// promotion would lose acknowledged writes.
 void Failovers::on_not_handed_over(Shard& shard, std::string_view why) {
   if (shard.step != FailoverStep::kWaitPromotion || !std::exchange(shard.is_handed_over, false)) return;
   const bool can_be_asked = !why.starts_with("NOPERM") && !is_unknown_command(why);
   if (!can_be_asked && !shard.promoted->lacks_data) {
     state_.say(fmt::format(
-        "The primary of '{}' cannot be asked to hand over ({}): the replica is promoted without it, and "
-        "what it has not got yet is lost",
+        "The primary of '{}' does not accept the FAILOVER command ({}). Promoting the replica directly, which loses any writes that it has not received",
         shard.name, why));
     return send_role(*shard.promoted, nullptr);
   }
-  state_.say(fmt::format("The primary of '{}' does not hand over, and stays: {}", shard.name, why));
+  state_.say(
+      fmt::format("Failover of '{}' aborted because the primary did not hand over: {}", shard.name, why));
   give_up(shard, "-failover-abort-slave-timeout");
 }
 
 void Failovers::wait_for_promotion(Shard& shard) {
-  // The primary may come back without data before another attempt begins, and its replicas would copy that.
+  // If the primary fails during the handover, promote the replica now. Before another attempt, the primary
+  // could restart empty and its replicas would resync from it.
   if (shard.is_handed_over && shard.primary->is_down && !shard.promoted->lacks_data) {
     shard.is_handed_over = false;
-    state_.say(
-        fmt::format("The primary of '{}' went down before it had handed over: {} is promoted without it",
-                    shard.name, state_.describe(*shard.promoted)));
+    state_.say(fmt::format("The primary of '{}' went down during the handover: promoting {} directly",
+                           shard.name, state_.describe(*shard.promoted)));
     return send_role(*shard.promoted, nullptr);
   }
-  // A primary that still answers has called it off by then; one that is silent is about to be down.
+  // If the primary still replies after the FAILOVER timeout, it has cancelled the handover. If it is silent,
+  // it will soon be marked down, which is handled above.
   const MonoTime called_off = shard.step_since + handover_time(shard);
   if (shard.primary->link->last_answer > called_off && state_.since(called_off) > kHandoverEnd) {
-    on_not_handed_over(shard, "the replica was not in sync in time");
+    on_not_handed_over(shard, "the replica did not catch up in time");
     if (!shard.fails_over()) return;
   }
   if (state_.since(shard.step_since) > shard.settings.failover_timeout)
@@ -286,7 +287,7 @@ void Failovers::on_promoted(Instance& replica) {
     roles_.note_own_change(replica);
     roles_.note_own_change(*shard.primary);
   }
-  // The others follow whoever shows the newest one.
+  // The other Sentinels adopt the configuration with the highest config epoch.
   shard.config_epoch = shard.failover_epoch;
   enter(shard, FailoverStep::kReconfigureReplicas);
   state_.save();
@@ -303,14 +304,16 @@ void Failovers::lead_replicas(Shard& shard) {
   for (const auto& replica : shard.replicas) {
     if (under_way >= shard.settings.parallel_syncs) break;
     if (is_heir(*replica) || replica->reconfiguration == Reconfiguration::kDone) continue;
-    if (replica->rivalry != Rivalry::kNone) {  // a person decides
+    // Do not reconfigure a manually promoted replica; the operator decides what happens to its data.
+    if (replica->rivalry != Rivalry::kNone) {
       replica->reconfiguration = Reconfiguration::kDone;
       continue;
     }
     if (replica->reconfiguration == Reconfiguration::kSent &&
         state_.since(replica->reconfiguration_sent) > state_.periods.replica_reconfiguration) {
       state_.tell(Level::kNotice, "-slave-reconf-sent-timeout", *replica);
-      // The replica will be found to follow the wrong primary, and mended then.
+      // A later INFO reply will show that the replica has the wrong primary, and +fix-slave-config corrects
+      // it.
       replica->reconfiguration = Reconfiguration::kDone;
       continue;
     }
@@ -326,7 +329,7 @@ void Failovers::lead_replicas(Shard& shard) {
 
 void Failovers::end_if_done(Shard& shard) {
   const bool is_late = state_.since(shard.step_since) > shard.settings.failover_timeout;
-  // Should it stay away, another one takes over from it.
+  // If the promoted replica stays down, end this failover at the timeout so that another one can replace it.
   if (shard.promoted->is_down && !is_late) return;
   const bool is_done = std::all_of(shard.replicas.begin(), shard.replicas.end(), [](const auto& replica) {
     return is_heir(*replica) || replica->is_down || replica->reconfiguration == Reconfiguration::kDone;

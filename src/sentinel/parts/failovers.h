@@ -1,7 +1,6 @@
-// From a primary that is down to another one in its place, step by step.
-//
-// docs/internals/sentinel.md has the steps drawn. Up to kWaitPromotion a failover can be given up; after that
-// the replica is a primary, and the rest follows it however long that takes.
+// The failover state machine, whose states are listed in docs/internals/sentinel.md. A failover can abort
+// only until the promotion is confirmed. After that, the other servers are always reconfigured to replicate
+// from the new primary, however long that takes.
 #pragma once
 
 #include "elections.h"
@@ -17,22 +16,22 @@ class Failovers {
   Failovers(State& state, Links& links, Roles& roles, Members& members, Elections& elections)
       : state_(state), links_(links), roles_(roles), members_(members), elections_(elections) {}
 
-  // Whether one was begun: a quorum says the primary is down, and the last attempt is long enough ago.
+  // Starts a failover if the primary is in ODOWN and the retry delay has passed. Returns whether it did.
   bool begin_if_needed(Shard& shard);
-  // An operator's wish needs no votes.
+  // Starts a failover. A forced one (SENTINEL FAILOVER) needs no votes.
   void begin(Shard& shard, bool is_forced);
   void go_on(Shard& shard);
   // Aborts an automatic failover that has not sent its promotion yet. TILT lasts longer than the voters wait,
   // so another leader may have promoted another replica by the time it ends.
   void on_tilt(Shard& shard);
-  // The primary that was asked to hand over does not.
+  // Called when the FAILOVER command that was sent to the primary is rejected or times out.
   void on_not_handed_over(Shard& shard, std::string_view why);
-  // The chosen replica says that it is a primary.
+  // Called when the selected replica reports the primary role.
   void on_promoted(Instance& replica);
-  // The promoted replica takes the primary's place here, too.
+  // Emits +switch-master and starts monitoring the promoted replica as the primary.
   void end(Shard& shard);
 
-  // REPLICAOF with what goes with it; without an address the server becomes a primary.
+  // Makes `server` a replica of `primary`, or promotes it if `primary` is null.
   void send_role(Instance& server, const Address* primary);
   void call_clients_script(const Shard& shard, std::string_view role, const Address& from, const Address& to);
 

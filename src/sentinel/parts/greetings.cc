@@ -14,23 +14,26 @@ void Greetings::on_hello(std::string_view text) {
   Shard* const shard = members_.find(hello->shard);
   if (shard == nullptr) return;
   Instance* const sentinel = meet(*shard, *hello);
-  // No failover has an epoch that is still to come.
+  // The current epoch must never be lower than a config epoch.
   elections_.learn_epoch(std::max(hello->current_epoch, hello->config_epoch), *shard);
   if (sentinel == nullptr) return;
   sentinel->hello_heard = state_.now.mono;
   if (shard->config_epoch < hello->config_epoch) follow(*shard, *sentinel, *hello);
 }
 
-// Our own comes back to us. One from elsewhere is of a Sentinel with a copy of our configuration.
+// Handles a hello message with this Sentinel's own ID. It is normally an echo, but if the port differs,
+// another Sentinel is running with a copy of this one's configuration file.
 void Greetings::note_twin(const Hello& hello) {
   if (hello.port == state_.own_port()) return;
   const std::string twin = fmt::format("{}:{}", hello.host, hello.port);
   if (state_.own.twin == twin) return;
   state_.own.twin = twin;
-  state_.say(fmt::format("The Sentinel at {} has the same id as this one: they count as one", twin));
+  state_.say(
+      fmt::format("The Sentinel at {} has the same ID, so the two count as one. See SENTINEL DOCTOR", twin));
 }
 
-// The one we know, or a new one. Null: its address means nothing to us.
+// Returns the Sentinel that sent `hello`, adding it if it is new. Returns null if its address is unusable or
+// too many Sentinels are known.
 Instance* Greetings::meet(Shard& shard, const Hello& hello) {
   const auto address = members_.read_address(hello.host, hello.port);
   if (!address) return nullptr;
@@ -46,7 +49,7 @@ Instance* Greetings::meet(Shard& shard, const Hello& hello) {
                 fmt::format("ip {} port {} for {}", hello.host, hello.port, hello.run_id));
   } else if (const auto other = std::find_if(shard.sentinels.begin(), shard.sentinels.end(), is_there);
              other != shard.sentinels.end()) {
-    // Two cannot be at one place: the one that was there has gone, beside whichever primary.
+    // Two Sentinels cannot share an address, so remove the previous one from every monitored primary.
     state_.tell(Level::kNotice, "+sentinel-invalid-addr", **other);
     const std::string gone = (*other)->run_id;
     for (const auto& each : state_.shards) members_.forget_sentinel(*each, gone);

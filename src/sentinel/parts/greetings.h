@@ -1,5 +1,5 @@
-// Acts on the hello messages of other Sentinels: their senders are met, found again after a move, and
-// followed when they show a newer configuration.
+// Handles hello messages from other Sentinels: discovers the senders, tracks their address changes, and
+// adopts their configuration if it has a higher epoch.
 #pragma once
 
 #include <string>

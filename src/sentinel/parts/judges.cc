@@ -11,10 +11,11 @@ namespace skein::sentinel {
 
 namespace {
 
-// A primary waits five seconds for the failover that it has asked for. A primary that answers later has not
-// ended.
+// A primary that is shutting down waits five seconds for its failover. If it still replies after this time,
+// it has not shut down.
 constexpr milliseconds kGoodbyeTime{5500};
-// By then it has been asked again.
+// After a shutdown announcement, automatic failovers are suppressed for this long, which leaves time for
+// another PING after kGoodbyeTime.
 constexpr seconds kGoodbyeOver{8};
 
 }  // namespace
@@ -35,7 +36,7 @@ void Judges::on_goodbye(std::string_view run_id) {
     Instance& primary = *shard->primary;
     if (primary.run_id != run_id || primary.goodbye || state_.tilts()) continue;
     primary.goodbye = state_.now.mono;
-    state_.say(fmt::format("{} says that it ends", state_.describe(primary)));
+    state_.say(fmt::format("{} announced that it is shutting down", state_.describe(primary)));
     judge(primary);
     ask_others(*shard, true);
     for (const auto& replica : shard->replicas) {
@@ -69,8 +70,9 @@ bool Judges::seems_down(const Instance& instance) const {
   if (is_silent(instance) || instance.goodbye || instance.membership.is_excluded()) return true;
   if (instance.kind != Instance::Kind::kPrimary) return false;
   if (instance.lost_data && state_.since(*instance.lost_data) < settings.failover_timeout) return true;
-  // A server that says for long that it is a replica is of no use as a primary. Where another has taken over
-  // by the hand of a Sentinel that has ended since, nobody tells us.
+  // A primary that keeps reporting the replica role counts as down. The timeout is shorter if it replicates
+  // from one of its former replicas, because the Sentinel that led that failover may have exited without
+  // announcing it.
   const nanoseconds patience = find_successor(instance.shard) != nullptr
                                    ? nanoseconds(2 * state_.periods.publish)
                                    : settings.down_after + 2 * state_.periods.info;
@@ -126,7 +128,7 @@ void Judges::ask_others(Shard& shard, bool at_once) {
   }
 }
 
-// [whether it is down, the run id that was voted for or "*", the epoch of that vote]
+// Handles a reply to IS-MASTER-DOWN-BY-ADDR: [down flag, run ID of the voted leader or "*", vote epoch].
 void Judges::on_word(Instance& sentinel, const Reply& reply) {
   using enum Reply::Kind;
   const auto& parts = reply.parts;
@@ -146,7 +148,7 @@ void Judges::on_word(Instance& sentinel, const Reply& reply) {
 }
 
 void Judges::ask_for_leaders(Shard& shard) {
-  // A Sentinel that is told by hand to fail over must know at once.
+  // Poll faster during SENTINEL FAILOVER, which waits for these replies before it proceeds.
   const bool is_urgent = shard.is_forced && shard.step == FailoverStep::kWaitStart;
   if (!is_urgent && (!shard.last_attempt || shard.fails_over())) return;
   const milliseconds period = is_urgent ? milliseconds{100} : state_.periods.ask;
@@ -157,7 +159,7 @@ void Judges::ask_for_leaders(Shard& shard) {
   }
 }
 
-// [name, value, name, value...], as redis-sentinel answers, too.
+// Handles a reply to SENTINEL MASTER, a list of field-value pairs from both Skein and Redis Sentinels.
 void Judges::on_facts(Instance& sentinel, const Reply& reply) {
   const std::string_view flags = reply.field("flags");
   if (flags.empty()) return;

@@ -1,4 +1,5 @@
-// Judges which instances are down: to us (SDOWN), and to a quorum of Sentinels (ODOWN), whom we ask.
+// Failure detector: marks instances subjectively down (SDOWN), and marks a primary objectively down (ODOWN)
+// when a quorum of Sentinels agrees.
 #pragma once
 
 #include <skein/resp/reply.h>
@@ -14,15 +15,17 @@ class Judges {
 
   void judge(Instance& instance);
   void judge_with_others(Shard& shard);
-  // Asks the other Sentinels whether the primary is down: those that have not answered for a while, or all.
+  // Asks the other Sentinels whether the primary is down. Skips those that replied recently, unless `at_once`
+  // is set.
   void ask_others(Shard& shard, bool at_once);
   void on_word(Instance& sentinel, const Reply& reply);
-  // Whether they lead a failover, while one that was tried before stands in the way of the next.
+  // Asks the other Sentinels whether they are leading a failover, if an earlier attempt is delaying the next
+  // one or a forced failover is about to start.
   void ask_for_leaders(Shard& shard);
   void on_facts(Instance& sentinel, const Reply& reply);
 
-  // A primary that ends is down from its goodbye on, and asks one Sentinel for the failover. The others begin
-  // none of their own meanwhile: its end may still be called off.
+  // Marks a primary as down when it announces its shutdown. The primary asks one Sentinel for the failover.
+  // The others do not start their own meanwhile, because the shutdown may still be aborted.
   void on_goodbye(std::string_view run_id);
   void on_stay(std::string_view run_id);
   void on_pong(Instance& instance) const;

@@ -12,7 +12,7 @@ namespace skein::sentinel {
 
 namespace {
 
-// A link that does not answer is not filled any further.
+// Periodic commands are not sent on a link that has this many pending replies.
 constexpr std::size_t kMostAwaited = 100;
 
 Link::Connection& connection_of(Link& link, Channel channel) {
@@ -44,7 +44,7 @@ void Links::give(Instance& instance) {
   instance.link = std::make_shared<Link>();
   instance.link->id = {++state_.last_number};
   instance.link->listens = instance.is_server();
-  // An instance that cannot be reached at all is down after a while, too.
+  // Act as if a PING were pending, so that an instance that is never reachable is also marked down.
   instance.link->ping_since = now;
   instance.link->last_answer = instance.link->last_good = now;
 }
@@ -153,14 +153,15 @@ void Links::send_due(Instance& instance) {
   if (link.requests.awaited.size() >= kMostAwaited * static_cast<std::size_t>(instance.link.use_count()))
     return;
 
-  // Replicas are watched closely while one may have to take over, or has done so by another's hand.
-  // So is a primary that loads: its replicas copy what it has found a few seconds later.
+  // Poll a replica's INFO every second while it may have to be promoted, or has been promoted externally. Do
+  // the same for a loading primary, because its replicas will resync from it seconds after it finishes.
   const bool closely = instance.kind == Instance::Kind::kReplica
                            ? shard.is_objectively_down || shard.fails_over() ||
                                  instance.link_down.count() != 0 || instance.lacks_data ||
                                  instance.membership.is_excluded() || instance.role == Role::kPrimary
                            : instance.is_loading;
-  // After a handover clients are led to nobody who takes writes until we know of it.
+  // Poll fastest during a handover, because clients are directed to the demoted primary until this Sentinel
+  // sees the role change.
   const milliseconds info_period = shard.is_handed_over ? milliseconds{100}
                                    : closely            ? milliseconds{1000}
                                                         : state_.periods.info;
@@ -172,7 +173,8 @@ void Links::send_due(Instance& instance) {
   if (state_.since(link.last_answer) > ping_period && state_.since(link.last_ping) > ping_period / 2)
     send_ping(instance);
 
-  // Where writers are paused, redis-server holds a PUBLISH back, and all that we send behind it.
+  // Send no hello message during CLIENT PAUSE WRITE, because redis-server would block the PUBLISH and every
+  // command after it on this connection.
   const bool is_paused = instance.kind == Instance::Kind::kPrimary && shard.handback.holds_writers();
   if (state_.since(instance.hello_sent) > state_.periods.publish && !is_paused &&
       may_relay_hellos(instance) && !awaits(instance, AnswerUse::kHello))
@@ -210,7 +212,7 @@ void Links::close_if_silent(Instance& instance) {
       link.ping_since && state_.since(*link.ping_since) > patience &&
       state_.since(link.last_answer) > patience)
     close(link, Channel::kRequests);
-  // Our own hello comes back there.
+  // A working Pub/Sub connection receives at least this Sentinel's own hello messages.
   if (link.messages.is_there && state_.since(link.messages.since) > periods.least_between_reconnects &&
       state_.since(link.last_message) > 3 * periods.publish)
     close(link, Channel::kMessages);

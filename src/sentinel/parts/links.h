@@ -1,4 +1,4 @@
-// Connections of a Sentinel, and what goes over them unasked: PING, INFO, hello.
+// Manages a Sentinel's connections, and sends the periodic PING, INFO and hello messages.
 #pragma once
 
 #include <string>
@@ -13,22 +13,23 @@ class Links {
  public:
   explicit Links(State& state) : state_(state) {}
 
-  // An instance that is new gets one; a Sentinel that is known beside another primary shares that one's.
+  // Gives a new instance its link. A Sentinel that is already known through another primary shares its
+  // existing link.
   void give(Instance& instance);
-  // The instance gives up its link, which is closed unless another instance shares it.
+  // Detaches the instance from its link, and closes the link unless another instance shares it.
   void release(Instance& instance);
   void close(Link& link, Channel channel);
   void close(Link& link);
 
-  // Connects where nobody does, and sends what is due.
+  // Opens any missing connections and sends the periodic commands that are due.
   void tend(Instance& instance);
-  // A connection that seems alive and says nothing is made anew.
+  // Closes a connection that has received nothing for too long, so that it is reopened.
   void close_if_silent(Instance& instance);
 
-  // The first word by the name that the server knows it by.
+  // Sends a command on the command connection, applying rename-command to its name.
   void ask(Instance& instance, AnswerUse use, std::vector<std::string> words);
   void send_ping(Instance& instance);
-  // Hello goes out with the next tick.
+  // Schedules a hello message to every instance of the shard for the next tick.
   void greet_soon(Shard& shard);
 
   [[nodiscard]] Link* find(LinkId id);

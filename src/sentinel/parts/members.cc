@@ -12,8 +12,8 @@ namespace skein::sentinel {
 
 namespace {
 
-// More replicas and Sentinels than anybody runs. A client that may publish on a server could make up others
-// without end.
+// These limits exceed any real deployment. Without them, a client that can publish on a monitored server
+// could announce an unlimited number of fake instances.
 constexpr std::size_t kMostReplicas = 250;
 constexpr std::size_t kMostSentinels = 250;
 
@@ -30,7 +30,7 @@ std::optional<Address> Members::read_address(const std::string& host, int port) 
   if (is_ip_address(host)) return Address{host, host, port};
   if (!state_.settings.resolve_hostnames) return std::nullopt;
   Address address{host, {}, port};
-  // Names that were asked for before.
+  // Reuse the IP address of a known instance with the same hostname.
   for (const auto& shard : state_.shards) {
     for (const auto* members : {&shard->replicas, &shard->sentinels}) {
       for (const auto& member : *members) {
@@ -47,7 +47,7 @@ void Members::on_resolved(const std::string& host, const std::string& ip) {
   if (ip.empty()) {
     if (state_.unresolved.size() >= kMostUnresolved) state_.unresolved.clear();
     if (state_.unresolved.insert(host).second)
-      state_.say(host + " has no address: the name is not known here");
+      state_.say(host + " cannot be resolved. Check the hostname and this machine's DNS settings");
     return;
   }
   state_.unresolved.erase(host);
@@ -63,7 +63,7 @@ void Members::on_resolved(const std::string& host, const std::string& ip) {
   }
 }
 
-// Two servers with different names may turn out to be at one place.
+// Removes replicas whose hostnames have resolved to the address of another known server.
 void Members::drop_doubles(Shard& shard) {
   auto& replicas = shard.replicas;
   for (std::size_t i = replicas.size(); i-- > 0;) {
@@ -214,7 +214,7 @@ void Members::switch_primary(Shard& shard, Address to) {
     if (const Instance* replica = add_replica(shard, address))
       state_.tell(Level::kNotice, "+slave", *replica);
   }
-  // A promotion by hand is one beside the new primary, too.
+  // Keep each replica's role history, so that a manual promotion is still recognized under the new primary.
   shard.primary->last_silent = state_.now.mono;
   for (const auto& one : known) {
     if (const auto replica = find_replica(shard, one->address); replica != nullptr) {

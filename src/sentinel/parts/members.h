@@ -1,5 +1,5 @@
-// The instances that belong to a primary: replicas and Sentinels that come, change their address, and go; and
-// the primary's own place, when another server takes it.
+// Maintains the instances of each monitored primary: adds, moves and removes replicas and Sentinels, and
+// switches to the new primary after a failover.
 #pragma once
 
 #include <string>
@@ -17,25 +17,26 @@ class Members {
   Members(State& state, Links& links) : state_(state), links_(links) {}
 
   [[nodiscard]] Shard* find(std::string_view name);
-  // The error is one for the operator.
+  // Starts monitoring a primary. The error message is suitable for showing to the operator.
   Result<Shard*> add_shard(std::string name, Address address, unsigned quorum);
   void remove(Shard& shard);
-  // Null where it is known already.
+  // These functions return null if the instance is already known, its port is invalid, or the limit is
+  // reached.
   Instance* add_replica(Shard& shard, const Address& address);
   Instance* add_sentinel(Shard& shard, const Address& address, const std::string& run_id);
-  // Also by another address of it.
+  // Finds a replica by its main address or by an alias.
   [[nodiscard]] std::shared_ptr<Instance> find_replica(const Shard& shard, const Address& address) const;
-  // By its run id, beside this primary.
+  // Removes the Sentinel with this run ID from `shard` only. Returns whether it was known.
   bool forget_sentinel(Shard& shard, std::string_view run_id);
-  // The Sentinel has moved: its entries beside other primaries get the new address, too.
+  // Copies a Sentinel's new address to its entries under the other monitored primaries.
   void move_sentinel(const Instance& sentinel);
 
-  // Forgets what was learnt at run time.
+  // Clears the discovered replicas and the failover state, and optionally the discovered Sentinels.
   void reset(Shard& shard, bool also_sentinels);
-  // The old primary is a replica from now on, as far as we are concerned.
+  // Starts monitoring `to` as the primary, and the old primary as a replica.
   void switch_primary(Shard& shard, Address to);
 
-  // An address as somebody wrote it. Nothing where it is no IP address and names are not wanted.
+  // Builds an Address. Returns nullopt if `host` is a hostname and resolve-hostnames is off.
   [[nodiscard]] std::optional<Address> read_address(const std::string& host, int port) const;
   void on_resolved(const std::string& host, const std::string& ip);
 

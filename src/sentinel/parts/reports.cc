@@ -16,16 +16,15 @@ using Reconfiguration = Instance::Reconfiguration;
 
 namespace {
 
-constexpr std::size_t kMostInfo = 64UL * 1024;  // that is kept of each
+constexpr std::size_t kMostInfo = 64UL * 1024;  // The maximum size of a cached INFO reply.
 
-// Of a replica without a link.
+// Returns whether a replica whose replication link is down lacks its primary's data.
 bool lacks_data(const Instance& replica, const InfoReport& report) {
   const auto& histories = replica.shard.histories;
-  // redis-server drops what it has before it loads a new data set: its place in the history is 1 until that
-  // is whole.
+  // redis-server flushes its keys before it loads a full sync, and reports offset 1 until the load completes.
   if (!*report.has_keys) return report.offset == 1 || !replica.was_in_sync;
-  // The replica's keys may be those of another primary. An append-only file does not bring back whose they
-  // are.
+  // An unknown replication ID means that the replica's keys came from another primary, unless it uses an AOF,
+  // which does not restore the ID.
   return !replica.was_in_sync && !report.logs_writes && report.history && !histories.empty() &&
          std::find(histories.begin(), histories.end(), report.history->id) == histories.end();
 }
@@ -40,17 +39,20 @@ bool was_emptied_by_another(const Shard& shard, const InfoReport& report) {
   });
 }
 
-// `had_keys`: the primary may have had some before its start.
+// Returns whether the replica has data that the primary lacks. `had_keys` says whether the primary may have
+// had keys before it restarted.
 bool has_more(const Instance& replica, const Instance& primary, bool had_keys) {
   if (replica.is_down || replica.lacks_data) return false;
   const bool has_what_is_gone = had_keys && !primary.has_keys && replica.has_keys;
   return has_what_is_gone || (primary.end_of_data && *primary.end_of_data < replica.offset);
 }
 
-// When the primary had its last replica, if that was before its start and one of the last ones has more than
-// it. A replica that was cut off long before the others says nothing of what the primary had at its end.
+// Detects data loss in a primary restart that this Sentinel did not observe. Returns the time at which the
+// last replica was disconnected, if that was before the primary started and a replica disconnected then has
+// more data. Replicas that were disconnected much earlier are ignored, because they do not show what the
+// primary had when it stopped.
 std::optional<MonoTime> find_unseen_loss(const Shard& shard) {
-  constexpr seconds kRounding{1};  // INFO counts whole seconds
+  constexpr seconds kRounding{1};  // INFO reports times in whole seconds.
   const Instance& primary = *shard.primary;
   const auto cut_off_at = [&](const Instance& replica) -> std::optional<MonoTime> {
     if (!replica.was_in_sync || !replica.follows(primary.address)) return std::nullopt;
@@ -58,7 +60,7 @@ std::optional<MonoTime> find_unseen_loss(const Shard& shard) {
   };
   std::optional<MonoTime> last;
   for (const auto& replica : shard.replicas) {
-    // A replica that a person has promoted is for Rivals to judge: a failover would pass it over.
+    // Leave a manually promoted replica to ConflictResolver, because a failover might select another one.
     if (replica->role == Role::kPrimary || replica->link_is_up) return std::nullopt;
     last = std::max(last, cut_off_at(*replica));
   }
@@ -181,7 +183,7 @@ void Reports::note_history(Shard& shard, const std::string& id) {
 
 void Reports::note_sync(Instance& server, const InfoReport& report) {
   server.is_loading = report.is_loading;
-  // Other programs may not tell, and one that loads cannot yet.
+  // The keyspace section may be missing in other implementations, and is incomplete during loading.
   if (!report.has_keys) return;
   if (server.kind == Kind::kPrimary) {
     if (report.role != Role::kPrimary) return;
@@ -191,7 +193,7 @@ void Reports::note_sync(Instance& server, const InfoReport& report) {
   }
   const bool lacked_data = server.lacks_data;
   if (report.role == Role::kPrimary) {
-    // A former primary that has come back empty, say, and is to be made a replica.
+    // This may be a former primary that restarted empty and has not been converted to a replica yet.
     server.lacks_data = !*report.has_keys;
   } else if (report.link_is_up) {
     if (server.has_come_back && !*report.has_keys) server.was_in_sync = false;
@@ -202,8 +204,8 @@ void Reports::note_sync(Instance& server, const InfoReport& report) {
   if (lacked_data && !server.lacks_data) server.got_data = state_.now.mono;
 }
 
-// Replicas would copy from it what is older than what they have, or the void: until one of them has taken
-// over it counts as down.
+// Detects a primary that restarted with less data than its replicas. It counts as down until a replica is
+// promoted, because the replicas would otherwise resync from it and lose data.
 void Reports::note_data(Instance& server, const InfoReport& report) {
   const bool has_restarted = std::exchange(server.has_come_back, false);
   const bool had_keys = std::exchange(server.has_keys, *report.has_keys);
@@ -217,11 +219,12 @@ void Reports::note_data(Instance& server, const InfoReport& report) {
   if (has_restarted && has_lost) note_loss(server);
 }
 
-// A Sentinel that has started with the primary, or just before its end, knows no former run id of it. The
-// replicas show the restart: their links are down for longer than the primary runs. The restart is judged
-// anew with each INFO, as they answer one after the other.
+// Detects a restart of the primary when this Sentinel never saw its previous run ID, for example because both
+// started together. The evidence is that the replication links have been down for longer than the primary's
+// uptime. The check is repeated on each INFO reply, because the replicas reply at different times.
 void Reports::note_unseen_restart(Shard& shard) {
-  constexpr seconds kJustStarted{10};  // later on the primary has writes of its own to lose
+  // After this much uptime, a failover could lose new writes that the primary has accepted.
+  constexpr seconds kJustStarted{10};
   Instance& primary = *shard.primary;
   if (!primary.is_first_seen || primary.role != Role::kPrimary || shard.fails_over()) return;
   const auto away_since = find_unseen_loss(shard);
@@ -229,7 +232,8 @@ void Reports::note_unseen_restart(Shard& shard) {
     primary.lost_data.reset();
     primary.away_since.reset();
   } else if (!primary.lost_data && state_.since(primary.started) <= kJustStarted) {
-    // A primary with data of its own is not to be replaced by a replica that was cut off for long.
+    // Relax the limit on a replica's link downtime only if the primary is empty. A primary with data must not
+    // be replaced by a long-disconnected replica.
     if (primary.history->is_blank()) primary.away_since = away_since;
     note_loss(primary);
   }
@@ -238,8 +242,7 @@ void Reports::note_unseen_restart(Shard& shard) {
 void Reports::note_loss(Instance& primary) {
   primary.lost_data = state_.now.mono;
   state_.say(fmt::format(
-      "{} has come back with less data than its replicas have: it counts as down until one of them has "
-      "taken over",
+      "{} restarted with less data than its replicas have. Marking it as down so that a replica is promoted",
       state_.describe(primary)));
 }
 
@@ -270,7 +273,8 @@ void Reports::on_false_primary(Instance& replica) {
     if (shard.step == FailoverStep::kWaitPromotion) failovers_.on_promoted(replica);
     return;
   }
-  // Another Sentinel may have promoted it: its hello comes first.
+  // Wait before demoting the server, because another Sentinel may have promoted it and its hello message may
+  // still be on the way.
   const milliseconds patience = 4 * state_.periods.publish;
   if (replica.rivalry != Rivalry::kNone) return;
   if (!is_sane(*shard.primary) || !was_up_for(replica, patience) ||

@@ -1,5 +1,5 @@
-// Acts on the reports that servers give of themselves: replicas that come, roles that are not as they should
-// be, replicas that have reached their new primary.
+// Handles INFO replies: discovers replicas, detects restarts and lost data, corrects servers with the wrong
+// role or primary, and tracks the reconfiguration of replicas during a failover.
 #pragma once
 
 #include <skein/sentinel/info_report.h>
@@ -25,7 +25,7 @@ class Reports {
   // Marks the addresses that `newcomer` may have moved from.
   void mark_vacated_addresses(const Instance& newcomer);
   void note(Instance& server, const InfoReport& report);
-  // Whether it is another process than before.
+  // Records the run ID, and returns whether it shows that the server has restarted.
   bool note_run_id(Instance& server, const std::string& run_id);
   void note_history(Shard& shard, const std::string& id);
   void note_sync(Instance& server, const InfoReport& report);

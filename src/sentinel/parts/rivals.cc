@@ -13,8 +13,8 @@ using Phase = Handback::Phase;
 
 namespace {
 
-// The primary's writers wait meanwhile, and with redis-server also what Sentinels publish there. The order to
-// follow leaves in the first half of it: a write that comes later cannot be in front of that.
+// The duration of CLIENT PAUSE WRITE on the primary. On redis-server it also blocks the Sentinels' hello
+// messages. SLAVEOF is sent only in the first half of the pause, so that it arrives before writes resume.
 constexpr milliseconds kPause{2000};
 constexpr milliseconds kMostFollowing{5000};
 constexpr int kUnansweredPings = 3;
@@ -36,7 +36,8 @@ void Rivals::judge(Shard& shard) {
 
 void Rivals::judge(Instance& replica) {
   const Instance& primary = *replica.shard.primary;
-  if (!replica.info_at) return;  // what the file says of it stands
+  // Keep the state from the configuration file until the replica has replied to INFO.
+  if (!replica.info_at) return;
   if (!primary.is_down && !primary.is_introduced() && replica.role == Role::kPrimary) return;
   const Rivalry before = std::exchange(replica.rivalry, judge_rivalry(replica));
   if (replica.rivalry == before) return;
@@ -44,10 +45,9 @@ void Rivals::judge(Instance& replica) {
   state_.save_soon();
   if (replica.rivalry != Rivalry::kBothWrote || primary.is_down) return;
   state_.say(fmt::format(
-      "{} was promoted by hand, and both it and its former primary have been written to: neither is made a "
-      "replica until somebody decides, see SENTINEL DOCTOR",
+      "{} was promoted manually, and its data has diverged from its former primary. Neither is demoted until you choose which data to keep; see SENTINEL DOCTOR",
       state_.describe(replica)));
-  // Started again as a replica it would throw its data away.
+  // Persist the promotion, because the server would lose its writes if it restarted as a replica.
   links_.ask(replica, AnswerUse::kNone, {"CONFIG", "REWRITE"});
 }
 
@@ -64,10 +64,10 @@ bool Rivals::begin_if_needed(Shard& shard) {
     if (!shard.fails_over()) handback.not_before.reset();
     return false;
   }
-  // By chance, or Sentinels that see it together would ask for votes together.
+  // Add a random delay, so that the Sentinels do not all request votes at the same time.
   if (!handback.not_before) handback.not_before = state_.begins_about_now();
   if (state_.now.mono < *handback.not_before) return false;
-  // Another one that has our vote gets its time.
+  // If this Sentinel recently voted for another one, give that leader time to finish.
   const milliseconds election = std::min(state_.periods.election, shard.settings.failover_timeout);
   if (shard.last_attempt && state_.since(*shard.last_attempt) < election) return false;
   handback.is_reason = true;
@@ -92,10 +92,10 @@ void Rivals::go_on(Shard& shard) {
       return;
     case Phase::kPausing:
     case Phase::kComparing:
-      if (passed > kPause / 2) give_up(shard, "one of them does not answer in time");
+      if (passed > kPause / 2) give_up(shard, "one of the two servers did not reply in time");
       return;
     case Phase::kFollowing:
-      if (passed > kMostFollowing) return give_up(shard, "it has not said in time that it follows");
+      if (passed > kMostFollowing) return give_up(shard, "it did not report the replica role in time");
       links_.ask(*shard.primary, AnswerUse::kInfo, {"INFO"});
       return;
   }
@@ -104,7 +104,7 @@ void Rivals::go_on(Shard& shard) {
 void Rivals::on_paused(Instance& primary, const Reply& reply) {
   Shard& shard = primary.shard;
   if (shard.step != FailoverStep::kTurnPrimary || shard.handback.phase != Phase::kPausing) return;
-  if (reply.kind == Reply::Kind::kError) return give_up(shard, "its writers cannot be paused: " + reply.text);
+  if (reply.kind == Reply::Kind::kError) return give_up(shard, "CLIENT PAUSE failed: " + reply.text);
   shard.handback.phase = Phase::kComparing;
   links_.ask(primary, AnswerUse::kComparison, {"INFO"});
   links_.ask(*shard.promoted, AnswerUse::kComparison, {"INFO"});
@@ -153,8 +153,9 @@ void Rivals::compare(Shard& shard) {
   const bool is_decided =
       replica.role == Role::kPrimary && (shard.is_forced || replica.rivalry == Rivalry::kHasAll);
   if (!is_decided || shard.primary->role != Role::kPrimary)
-    return give_up(shard, "it has been written to, or one of them has changed its role");
-  // Writers go on behind it, so it has to act whether or not the server takes the transaction.
+    return give_up(shard, "the primary accepted new writes, or one of the two servers changed its role");
+  // Also send SLAVEOF outside the transaction. CLIENT UNPAUSE resumes writes, so the demotion must take
+  // effect even if the server rejects the transaction.
   links_.ask(*shard.primary, AnswerUse::kNone,
              {"SLAVEOF", state_.shown(replica.address), fmt::format("{}", replica.address.port)});
   failovers_.send_role(*shard.primary, &replica.address);
@@ -168,7 +169,7 @@ void Rivals::give_up(Shard& shard, std::string_view why) {
   handback.phase = Phase::kNone;
   handback.refusal = why;
   handback.not_before = state_.now.mono + 2 * shard.settings.failover_timeout;
-  state_.say(fmt::format("The primary of '{}' is not made a replica of the one that was promoted by hand: {}",
+  state_.say(fmt::format("Could not demote the primary of '{}' after a replica was promoted manually: {}",
                          shard.name, why));
   failovers_.give_up(shard, "-failover-abort-slave-timeout");
 }

@@ -1,8 +1,7 @@
-// A promotion by hand that came while the primary was down: what Sentinels make of it when that one is back.
-//
-// Where the replica has all that the primary has, one Sentinel is elected as for a failover; it has the
-// primary's writers wait, compares both once more, and makes the primary a replica. Where both have been
-// written to, nobody is made a replica until a person decides.
+// Resolves the conflict when a primary returns after an operator has manually promoted one of its replicas.
+// If the replica has all of the primary's writes, the Sentinels elect a leader as for a failover. The leader
+// pauses writes on the primary, compares both servers again, and demotes the primary. If their data has
+// diverged, neither is demoted until the operator decides.
 #pragma once
 
 #include <string_view>
@@ -21,19 +20,19 @@ class Rivals {
   Rivals(State& state, Links& links, Failovers& failovers)
       : state_(state), links_(links), failovers_(failovers) {}
 
-  // With each tick.
+  // Rechecks each replica for a manual promotion. Called on every tick.
   void judge(Shard& shard);
-  // Whether an election was begun.
+  // Starts an election if the primary can be demoted safely. Returns whether it did.
   bool begin_if_needed(Shard& shard);
   void go_on(Shard& shard);
 
-  // Before `server` has taken over what the report says.
+  // Records the replication history from an INFO reply. Call it before the reply is applied to `server`.
   void note(Instance& server, const InfoReport& report);
-  // After that.
+  // Called after an INFO reply has been applied to `server`.
   void on_info(Instance& server);
-  // The primary's answer to CLIENT PAUSE.
+  // Handles the primary's reply to CLIENT PAUSE.
   void on_paused(Instance& primary, const Reply& reply);
-  // The primary or the promoted replica has answered after that pause.
+  // Called when the primary or the promoted replica replies to the INFO that was sent after CLIENT PAUSE.
   void on_compared(Instance& server);
 
  private:

@@ -12,10 +12,10 @@ namespace skein::sentinel {
 
 namespace {
 
-// A refusal that comes later is of a decision that may not stand any more.
+// A rejected role change is retried only within this time, because the decision may be outdated afterwards.
 constexpr seconds kOrderStands{2};
 
-// A Sentinel uses one channel.
+// Returns the ACL rule that fixes a NOPERM error. A channel error can only refer to the hello channel.
 std::string right_lacking(std::string_view error) {
   const bool is_channel = error.find("channel") != std::string_view::npos;
   return is_channel ? fmt::format("&{}", kHelloChannel) : missing_right(error);
@@ -45,7 +45,8 @@ void Roles::send_parts(Instance& server, AnswerUse of_slaveof) {
   links_.ask(server, AnswerUse::kNone, {"CLIENT", "KILL", "TYPE", "pubsub"});
 }
 
-// redis-server queues nothing while its memory is full, and takes SLAVEOF alone.
+// An OOM error does not count as a rejection of SLAVEOF. At maxmemory, redis-server refuses to queue any
+// command in MULTI, but accepts SLAVEOF on its own.
 void Roles::on_role(Instance& server, const Reply& reply) {
   server.order.is_refused = reply.kind == Reply::Kind::kError && !reply.text.starts_with("OOM");
 }
@@ -53,7 +54,8 @@ void Roles::on_role(Instance& server, const Reply& reply) {
 void Roles::on_exec(Instance& server, const Reply& reply) {
   if (reply.kind != Reply::Kind::kError) return;
   if (is_unknown_command(reply.text)) {
-    // Where MULTI was taken the connection would queue all that follows.
+    // EXEC is unavailable. Reconnect, because after a successful MULTI the server would queue every later
+    // command.
     server.lacks_exec = true;
     return links_.close(*server.link, Channel::kRequests);
   }
@@ -67,7 +69,7 @@ void Roles::on_exec(Instance& server, const Reply& reply) {
 
 void Roles::note_refusal(const Instance& server, const Awaited& awaited, const Reply& reply) {
   Shard& shard = server.shard;
-  // Not its name: that of a primary is the shard's.
+  // Identify the server by address, because a primary's instance name is the name of its shard.
   const auto place = [&] { return fmt::format("{}:{}", server.address.host, server.address.port); };
   if (reply.kind != Reply::Kind::kError) {
     const auto known = shard.refusals.find(awaited.command);
@@ -94,13 +96,12 @@ std::string describe_refusal(const std::string& command, const Shard::Refusal& r
 
 std::string cure_refusal(const Shard& shard, const std::string& command, const Shard::Refusal& refusal) {
   if (!refusal.is_unknown) {
-    return fmt::format("give the Sentinel's user ({}) the right {}",
+    return fmt::format("give the Sentinel's ACL user ({}) the permission {}",
                        refusal.is_of_sentinel ? "sentinel-user" : "auth-user",
-                       refusal.right.empty() ? "to it" : refusal.right);
+                       refusal.right.empty() ? "to run it" : refusal.right);
   }
   return fmt::format(
-      "where it is renamed there, SENTINEL SET {0} rename-command {1} <its name>, which is 'sentinel "
-      "rename-command {0} {1} <its name>' in the file",
+      "if the server has renamed the command, run SENTINEL SET {0} rename-command {1} <its name>, or add 'sentinel rename-command {0} {1} <its name>' to the Sentinel's configuration",
       shard.name, command);
 }
 

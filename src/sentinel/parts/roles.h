@@ -1,8 +1,6 @@
-// Telling a server its role, with what goes with that: it writes its file, and its clients ask anew where to
-// go.
-//
-// All of it is one transaction. A server refuses that as a whole where one command is renamed or not allowed;
-// then it is sent the commands one by one, and takes those it can.
+// Changes a server's role with one transaction: SLAVEOF, CONFIG REWRITE, and CLIENT KILL so that clients look
+// up the primary again. If the server rejects the transaction because a command is renamed or denied by an
+// ACL, the commands are sent again separately.
 #pragma once
 
 #include <string>
@@ -19,14 +17,15 @@ class Roles {
  public:
   Roles(State& state, Links& links) : state_(state), links_(links) {}
 
-  // Without an address the server becomes a primary.
+  // Makes `server` a replica of `primary`, or promotes it if `primary` is null.
   void send(Instance& server, const Address* primary);
-  // The server has changed its role itself.
+  // Sends only CONFIG REWRITE and CLIENT KILL, to a server that has already changed its role through
+  // FAILOVER.
   void note_own_change(Instance& server);
 
   void on_role(Instance& server, const Reply& reply);
   void on_exec(Instance& server, const Reply& reply);
-  // Of each answer of a server: for the log and the doctor.
+  // Called for each reply. Records unknown-command and NOPERM errors for the log and SENTINEL DOCTOR.
   void note_refusal(const Instance& server, const Awaited& awaited, const Reply& reply);
 
  private:

@@ -15,11 +15,11 @@ namespace skein::sentinel {
 namespace {
 
 constexpr std::string_view kUnknown = "Unrecognized sentinel configuration statement.";
-// <name> <host> <port> and perhaps the word below. A comment for redis-sentinel and older versions, which may
-// have changed what is around it.
+// This marker is followed by <name> <host> <port> and optionally "undecided". redis-sentinel and older Skein
+// versions treat the line as a comment, so it may be stale after they have rewritten the file.
 constexpr std::string_view kPromotedByHand = "#skein:promoted-by-hand";
 constexpr std::string_view kUndecided = "undecided";
-// <name> <host> <port>: Membership::is_vacated.
+// This marker is followed by <name> <host> <port>, and persists Membership::is_vacated.
 constexpr std::string_view kVacated = "#skein:vacated";
 constexpr std::string_view kNoSuchShard = "No such master with specified name.";
 
@@ -27,7 +27,7 @@ constexpr std::array<std::string_view, 9> kGlobal{
     "announce-ip",   "announce-port", "deny-scripts-reconfig", "sentinel-user",     "sentinel-pass",
     "current-epoch", "myid",          "resolve-hostnames",     "announce-hostnames"};
 
-// As the files have always been read: what is no number is 0.
+// Parses an integer. For compatibility with existing files, an invalid number is read as 0.
 std::int64_t number_of(const std::string& word) { return parse_int64(word).value_or(0); }
 
 Result<void> read_yes_no(const std::string& word, bool& value, std::string_view error) {
@@ -170,16 +170,17 @@ Result<void> Statements::read_of_shard(const Words& words,
   return {};
 }
 
-// known-replica <name> <host> <port>, known-sentinel <name> <host> <port> <run id>
+// Parses `known-replica <name> <host> <port>` or `known-sentinel <name> <host> <port> <run id>`.
 Result<void> Statements::read_member(Shard& shard, const Words& words) {
   const bool is_sentinel = equals_ignore_case(words[0], "known-sentinel");
   if (words.size() != 4 && !(is_sentinel && words.size() == 5)) return Error(std::string(kUnknown));
-  if (is_sentinel && words.size() == 4) return {};  // of a time when they had no ids
+  // Ignore known-sentinel lines in the old format, which has no run ID.
+  if (is_sentinel && words.size() == 4) return {};
   const int port = static_cast<int>(number_of(words[3]));
   if (port < 0 || port > 65535) return Error("Invalid port number.");
   const auto address = members_.read_address(words[2], port);
   if (!address) return Error("Can't resolve instance hostname.");
-  // An instance that stands in the file twice is known all the same.
+  // A duplicate entry in the file is ignored rather than reported as an error.
   is_sentinel ? members_.add_sentinel(shard, *address, words[4]) : members_.add_replica(shard, *address);
   return {};
 }
@@ -240,14 +241,14 @@ void Statements::write_shard(const Shard& shard, std::vector<Words>& lines) cons
   add("config-epoch", text_of(shard.config_epoch));
   add("leader-epoch", text_of(shard.vote_epoch));
   for (const auto& replica : shard.replicas) {
-    // The promoted one stands in the first line already; the old primary is in its place.
+    // The promoted replica is already in the `monitor` line, so list the old primary as a replica instead.
     const Address& address =
         replica->address.is_same_place(primary) ? shard.primary->address : replica->address;
     lines.push_back({"known-replica", shard.name, state_.shown(address), fmt::format("{}", address.port)});
     if (&address != &replica->address) continue;
     if (replica->membership.is_vacated) lines.emplace_back(lines.back()).front() = kVacated;
-    // Without a remark, a replica promoted by hand could not be told from a former primary that returns, once
-    // both have been started anew.
+    // Save a marker for a manually promoted replica. Once both it and this Sentinel have restarted, it would
+    // otherwise be indistinguishable from a returning former primary.
     if (!replica->past.was_promoted_by_hand) continue;
     Words& remark = lines.emplace_back(lines.back());
     remark.front() = kPromotedByHand;

@@ -1,5 +1,5 @@
-// The statements behind the word `sentinel` in a configuration file: what the operator wants, and what a
-// Sentinel must know after a restart. These are the lines that redis-sentinel 7.0 reads and writes.
+// Parses and generates the `sentinel ...` lines of the configuration file, which hold both the operator's
+// settings and the state that must survive a restart. The format is that of redis-sentinel 7.0.
 #pragma once
 
 #include <functional>
@@ -20,9 +20,10 @@ class Statements {
  public:
   Statements(State& state, Members& members) : state_(state), members_(members) {}
 
-  // Lines may come in any order: those with a lower number are to be read first.
+  // Returns the pass in which to apply a line, lowest first, so that the file may have its lines in any
+  // order.
   [[nodiscard]] static int turn_of(const Words& words);
-  // `can_run` says whether a path is a program.
+  // Applies one configuration line. `can_run` returns whether a script path is executable.
   Result<void> read(const Words& words, const std::function<bool(const std::string&)>& can_run);
   [[nodiscard]] std::vector<Words> write() const;
 

@@ -29,12 +29,13 @@ namespace fs = std::filesystem;
 using append_only::LogReader;
 using append_only::Manifest;
 
-// One file, and what it is to whoever asked.
+// One AOF file to check, with the name and type to print for it.
 struct Part {
   std::string path;
   std::string shown;
   std::string_view role;
-  bool is_last = true;  // nothing that was written later would be left behind a cut
+  // Only the last file may be truncated, because later files depend on the earlier ones.
+  bool is_last = true;
 };
 
 std::string read_head(const std::string& path, std::size_t size) {
@@ -45,7 +46,7 @@ std::string read_head(const std::string& path, std::size_t size) {
   return head;
 }
 
-// Comments may stand in front of what it names.
+// Recognizes a manifest by its first line that is not a comment.
 bool is_manifest(const std::string& path) {
   std::istringstream lines(read_head(path, 4096));
   for (std::string line; std::getline(lines, line);) {
@@ -64,7 +65,7 @@ class PartCheck {
  public:
   PartCheck(const AofCheckWish& wish, const Part& part) : wish_(wish), part_(part) {}
 
-  // Nothing: it is whole now. Else why nothing more can be done.
+  // Returns nullopt if the file is valid or was repaired, and an error message otherwise.
   std::optional<std::string> run() {
     std::error_code failed;
     size_ = fs::file_size(part_.path, failed);
@@ -102,13 +103,14 @@ class PartCheck {
     }
     find_end(*file);
     if (foreign_ > 0) {
-      fmt::print("[info] Skein does not load {}: it does not know {} of its commands, the first is {}. {}\n",
+      fmt::print("[info] Skein cannot load {}: {} of its commands are unknown, the first is {}. {}\n",
                  part_.shown, foreign_, first_foreign_, kCureForForeignCommands);
     }
     return std::nullopt;
   }
 
-  // A command of a module, or of a later version, is no damage.
+  // Counts unknown commands. They may come from a module or a newer server, so they are not reported as
+  // corruption.
   void note_if_foreign(const Arguments& words) {
     if (commands_.resolve_original(words) != nullptr || is_passed_over(words)) return;
     if (foreign_++ == 0) first_foreign_ = quote(words[0].substr(0, 64));
@@ -130,7 +132,7 @@ class PartCheck {
     }
     std::sort(flaws_.begin(), flaws_.end(), [](const auto& a, const auto& b) { return a.begin < b.begin; });
     for (const LogReader::Flaw& flaw : flaws_) {
-      fmt::print("0x{:16x}: something from offset {} on is not what was written\n", flaw.begin,
+      fmt::print("0x{:16x}: corrupt or modified data at or after offset {}\n", flaw.begin,
                  flaw.doubtful_from);
     }
     was_edited_ = reader.edits().are_new();
@@ -147,9 +149,7 @@ class PartCheck {
       return fmt::format("AOF {} has nothing before timestamp {}, aborting...", part_.path, *wish_.until);
     if (!part_.is_last) {
       return fmt::format(
-          "Failed to truncate AOF {} to timestamp {} to offset {} because it is not the last file.\n"
-          "If that is what you want, delete the files that follow it in the manifest, and their lines there, and run "
-          "this again.",
+          "Failed to truncate AOF {} to timestamp {} to offset {} because it is not the last file.\nTo truncate it anyway, delete the later files and their lines in the manifest, and run this again.",
           part_.path, *wish_.until, *later_at_);
     }
     if (auto trouble = cut(*later_at_)) return trouble;
@@ -162,15 +162,16 @@ class PartCheck {
     fmt::print("AOF analyzed: filename={}, size={}, ok_up_to={}, ok_up_to_line={}, diff={}\n", part_.shown,
                size_, sure, lines_, size_ - sure);
     if (was_edited_)
-      fmt::print("{} was edited: it is loaded as it is, and replicas copy all data\n", part_.shown);
+      fmt::print("{} was edited: it can be loaded, but replicas will need a full sync\n", part_.shown);
     if (sure == size_) {
       say_sound();
       return std::nullopt;
     }
-    // The commands behind it are no part of a transaction.
+    // An edit removed the EXEC. Do not truncate at the MULTI, which would also discard the unrelated commands
+    // after it.
     if (lacks_exec_) {
       return fmt::format(
-          "AOF {} is not valid: the MULTI at offset {} has no EXEC. Put one in, or take the MULTI out.",
+          "AOF {} is not valid: the MULTI at offset {} has no EXEC. Add the EXEC or remove the MULTI.",
           part_.shown, whole_);
     }
     if (!wish_.fix)
@@ -181,9 +182,7 @@ class PartCheck {
   std::optional<std::string> fix() {
     if (whole_ < size_ && !part_.is_last) {
       return fmt::format(
-          "Failed to truncate AOF {} because it is not the last file.\n"
-          "To do without the files that follow it, delete their lines in the manifest and those that begin with #, and "
-          "run this again.",
+          "Failed to truncate AOF {} because it is not the last file.\nTo discard the later files, delete their lines and all lines that begin with # from the manifest, and run this again.",
           part_.shown);
     }
     std::uint64_t left = whole_;
@@ -202,7 +201,7 @@ class PartCheck {
   [[nodiscard]] std::optional<std::string> cut(std::uint64_t size) const {
     const auto copy = mend_file(part_.path, size, flaws_);
     if (!copy) return fmt::format("Failed to truncate AOF {}: {}", part_.shown, copy.error().message());
-    fmt::print("The whole file, as it was, is {}\n", *copy);
+    fmt::print("The original file was saved as {}\n", *copy);
     return std::nullopt;
   }
   void say_sound() const { fmt::print("{} {} is valid\n", part_.role, part_.shown); }
@@ -210,17 +209,17 @@ class PartCheck {
   const AofCheckWish& wish_;
   const Part& part_;
   const CommandTable commands_{all_command_specs()};
-  std::uint64_t foreign_ = 0;  // commands that the table does not have
+  std::uint64_t foreign_ = 0;  // The number of commands in the file that Skein does not know.
   std::string first_foreign_;
   std::uint64_t size_ = 0;
-  std::uint64_t begin_ = 0;  // of the commands
+  std::uint64_t begin_ = 0;  // The offset of the first command, after any RDB preamble.
   std::uint64_t whole_ = 0;
   std::vector<LogReader::Flaw> flaws_;
   bool was_edited_ = false;
   bool lacks_exec_ = false;
   std::uint64_t lines_ = 1;
   std::optional<std::uint64_t> later_at_;
-  bool has_earlier_ = false;  // commands in front of it
+  bool has_earlier_ = false;  // The file has commands from before the requested timestamp.
 };
 
 int check_folder(const AofCheckWish& wish) {
@@ -252,9 +251,9 @@ int check_aof(const AofCheckWish& wish) {
   std::error_code failed;
   if (!fs::exists(wish.path, failed))
     return give_up(fmt::format("Cannot open file {}: No such file or directory", wish.path));
-  // It is read more than once.
+  // A pipe cannot be checked, because the input is read more than once.
   if (!fs::is_regular_file(wish.path, failed))
-    return give_up(fmt::format("Cannot check {}: it is no plain file. Write it to one first", wish.path));
+    return give_up(fmt::format("Cannot check {}: not a regular file. Save it to a file first", wish.path));
   if (is_manifest(wish.path)) return check_folder(wish);
   fmt::print("Start checking Old-Style AOF\n");
   const Part part{wish.path, wish.path, "AOF", true};

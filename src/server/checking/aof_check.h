@@ -1,5 +1,5 @@
-// Reads an append-only file, or a folder of them by its manifest, and says how far it is whole; cuts it
-// there, or at a point in time, when that is wished.
+// Implements skein-check-aof: validates a single AOF or the files of a manifest, and optionally truncates the
+// AOF to its valid prefix or to a timestamp.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,10 @@ namespace skein {
 struct AofCheckWish {
   std::string path;
   bool fix = false;
-  std::optional<std::int64_t> until;  // in seconds; what came later goes
+  std::optional<std::int64_t> until;  // Truncate the commands written after this Unix time, in seconds.
 };
 
-// The program's exit code: 0 where everything is, or has become, whole.
+// Returns the exit code, which is 0 if the AOF is valid or was repaired.
 [[nodiscard]] int check_aof(const AofCheckWish& wish);
 
 }  // namespace skein

@@ -10,7 +10,7 @@ namespace skein {
 
 namespace {
 
-// Empties the line that the fault names. False where it names none of this file.
+// Blanks the line that the error message refers to. Returns false if it refers to no line of this file.
 bool blank_line(std::string& text, const std::string& file, std::string_view fault) {
   if (file.empty() || !fault.starts_with(file + ":")) return false;
   fault.remove_prefix(file.size() + 1);

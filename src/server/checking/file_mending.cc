@@ -16,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Earlier copies may hold more than the file does by then.
+// Returns an unused backup name. Earlier backups are never overwritten, because they may hold more data.
 std::string free_name(const std::string& path) {
   std::string name = path + ".before-fix";
   std::error_code unknown;
@@ -34,10 +34,10 @@ Result<std::string> copy_whole(const std::string& path) {
   if (kept) return name;
   std::error_code ignored;
   fs::remove(name, ignored);
-  return kept.error().within("no copy can be made in " + name);
+  return kept.error().within("cannot create the backup " + name);
 }
 
-// What stands in the copy between two places goes on in the file.
+// Copies the range [from, until) of the backup to the current position in `file`.
 Result<void> write_piece(const FileReader& copy, std::uint64_t from, std::uint64_t until,
                          std::fstream& file) {
   std::vector<char> bytes(1024UL * 1024);
@@ -46,7 +46,7 @@ Result<void> write_piece(const FileReader& copy, std::uint64_t from, std::uint64
         copy.read_at(from, std::span(bytes.data(), std::min<std::uint64_t>(bytes.size(), until - from)));
     if (!got) return got.error();
     if (*got == 0 || !file.write(bytes.data(), static_cast<std::streamsize>(*got)))
-      return Error("it cannot be written");
+      return Error("write failed");
     from += *got;
   }
   return {};
@@ -66,7 +66,7 @@ Result<std::string> mend_file(const std::string& path, std::uint64_t end,
   for (std::size_t i = 0; i < flaws.size() && flaws[i].end < end; ++i) {
     const std::uint64_t until = i + 1 < flaws.size() ? std::min(end, flaws[i + 1].begin) : end;
     if (auto written = write_piece(*copy, flaws[i].end, until, file); !written)
-      return written.error().within(fmt::format("{}, whose copy is {}", path, *name));
+      return written.error().within(fmt::format("{} (backed up as {})", path, *name));
     size += until - flaws[i].end;
   }
   file.close();

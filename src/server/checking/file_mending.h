@@ -1,4 +1,4 @@
-// Leaves of an append-only file what can be read, and keeps a copy of all there was.
+// Repairs an AOF by removing its unreadable parts, after making a backup copy.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +10,9 @@
 
 namespace skein {
 
-// Takes the flaws out, and what stands behind `end`. The file stays the same one, with its owner. Returns the
-// name of the copy, which is on the disk before anything goes; without room for it the file stays as it is.
+// Removes the `flaws` ranges and everything after `end`. The file is modified in place, so it keeps its inode
+// and owner. Returns the name of the backup, which is fsynced first. If the backup fails, the file is not
+// changed.
 [[nodiscard]] Result<std::string> mend_file(const std::string& path, std::uint64_t end,
                                             const std::vector<append_only::LogReader::Flaw>& flaws);
 

@@ -20,11 +20,11 @@ void tell(std::uint64_t offset, std::string_view what) { fmt::print("[offset {}]
 
 struct Reading {
   Result<void> outcome;
-  std::uint64_t size = 0;        // of what was read
-  bool is_summed_right = false;  // after an error: the file ends with the checksum of all before it
+  std::uint64_t size = 0;        // The number of bytes read.
+  bool is_summed_right = false;  // The file's trailing checksum is correct, although parsing failed.
 };
 
-// Behind an error the rest is only summed up.
+// Feeds the file to `loader`. After a parse error, the rest of the file is only checksummed.
 Reading read_all(const FileReader& file, RdbLoader& loader) {
   std::array<char, 256UL * 1024> piece;
   Reading reading;
@@ -40,7 +40,7 @@ Reading read_all(const FileReader& file, RdbLoader& loader) {
     if (!reading.outcome && !loader.cannot_hold() && loader.is_tried()) return reading;
   }
   if (reading.outcome) reading.outcome = loader.finish();
-  // Bytes with their own checksum behind them sum up to 0.
+  // The CRC-64 of data followed by its own checksum is 0.
   reading.is_summed_right = sum == 0 && (loader.cannot_hold() || !loader.is_tried());
   return reading;
 }
@@ -48,11 +48,11 @@ Reading read_all(const FileReader& file, RdbLoader& loader) {
 void tell_sound(const RdbLoader& loader) {
   if (loader.scraps() > 0)
     tell(loader.offset() - loader.scraps(),
-         fmt::format("{} bytes behind the end are passed over", loader.scraps()));
+         fmt::format("Ignoring {} bytes after the end of the RDB data", loader.scraps()));
   tell(loader.offset(), "\\o/ RDB looks OK! \\o/");
   for (const std::string& remark : loader.remarks()) fmt::print("[info] {}\n", remark);
   if (const std::string skipped = loader.skipped(); !skipped.empty()) {
-    fmt::print("[info] Skein cannot hold, and loads the rest only with 'rdb-skip-unsupported yes': {}\n",
+    fmt::print("[info] Unsupported data; Skein loads the rest only with 'rdb-skip-unsupported yes': {}\n",
                skipped);
   }
 }
@@ -62,10 +62,10 @@ void tell_unread(const RdbLoader& loader, const Reading& reading) {
   tell(loader.offset(), reading.outcome.error().message());
   if (reading.is_summed_right) {
     fmt::print(
-        "That is no damage: the checksum is right. Load the file with a server of the kind that has written it\n");
+        "The file is not corrupt: its checksum is correct. Load it with the server version that wrote it\n");
   } else if (loader.cannot_hold()) {
     fmt::print(
-        "That need not be damage, but no checksum shows it: check the file with a server of the kind that has written it\n");
+        "The file may be intact, but no checksum confirms that. Check it with the server version that wrote it\n");
   }
 }
 

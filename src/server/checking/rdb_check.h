@@ -1,4 +1,4 @@
-// Reads an RDB file to its end and says what is in it, or what is wrong and where.
+// Implements skein-check-rdb: reads an RDB file and prints a summary, or the error and its offset.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 
 namespace skein {
 
-// `shown` is what it is called on the way. Where the data ends, if it is sound; `may_go_on`: something else
-// may follow there.
+// Returns the offset at which the RDB data ends, or nullopt if it is invalid. `shown` is the file name to
+// print. `may_go_on` allows trailing data, as after an AOF's RDB preamble.
 [[nodiscard]] std::optional<std::uint64_t> check_rdb_file(const std::string& path, const std::string& shown,
                                                           bool may_go_on);
 

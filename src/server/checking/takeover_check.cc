@@ -34,13 +34,13 @@ InfoFields fields_in(std::string_view info) {
   return fields;
 }
 
-// Of "calls=3,usec=9".
+// Returns the first value of an INFO field, such as "3" for "calls=3,usec=9".
 std::string_view first_value_in(std::string_view pairs) {
   pairs = pairs.substr(0, pairs.find(','));
   return pairs.substr(pairs.find('=') + 1);
 }
 
-// `text` is another server's, and is printed on a terminal.
+// Truncates and escapes text from the other server, so that it is safe to print on a terminal.
 std::string shown_word(std::string_view text) { return quote(text.substr(0, 100)); }
 
 class TakeoverCheck {
@@ -51,7 +51,7 @@ class TakeoverCheck {
     const auto info = ask_({{"INFO", "everything"}});
     if (!info) return info.error();
     if (info->front().kind != Reply::Kind::kText)
-      return Error("it answers INFO with " + shown_word(info->front().text));
+      return Error("the server replied to INFO with " + shown_word(info->front().text));
     info_ = fields_in(info->front().text);
     const bool is_valkey = info_.contains("valkey_version");
     const std::string mode = info_[info_.contains("server_mode") ? "server_mode" : "redis_mode"];
@@ -66,7 +66,7 @@ class TakeoverCheck {
     check_functions();
     const bool has_modules = check_modules();
     if (mode == "cluster") check_cluster();
-    // Beside modules only arrays have a type of their own.
+    // Scan the keys only if the server may have unsupported types, which come from modules or arrays (ARSET).
     const auto arrays = ask_one({"COMMAND", "INFO", "ARSET"}, "");
     if (has_modules || !arrays || (!arrays->parts.empty() && arrays->parts[0].kind != Reply::Kind::kNull))
       check_keys();
@@ -74,13 +74,13 @@ class TakeoverCheck {
   }
 
  private:
-  // Nothing where it is refused; `subject` then counts as not checked.
+  // Sends one command. If it fails, returns nullopt and lists a non-empty `subject` as not checked.
   std::optional<Reply> ask_one(const AskedWords& words, std::string_view subject) {
     auto replies = ask_({words});
     if (replies && replies->front().kind != Reply::Kind::kError) return std::move(replies->front());
     if (!subject.empty()) {
       found_.unchecked.push_back(
-          fmt::format("{}: {} gets {}", subject, words[0],
+          fmt::format("{}: {} failed with {}", subject, words[0],
                       shown_word(replies ? replies->front().text : replies.error().message())));
     }
     return std::nullopt;
@@ -101,8 +101,8 @@ class TakeoverCheck {
       const bool is_optional = later != nullptr && later->is_optional;
       (is_optional ? found_.notes : found_.obstacles)
           .push_back(fmt::format("command {}, with {} calls: {}{}", shown_word(name), first_value_in(figures),
-                                 later != nullptr ? describe(*later) : "Skein does not have it",
-                                 is_optional ? ". Clients mostly go on without it" : ""));
+                                 later != nullptr ? describe(*later) : "Skein does not support it",
+                                 is_optional ? ". Most clients work without it" : ""));
     }
   }
 
@@ -126,12 +126,12 @@ class TakeoverCheck {
         unknown.push_back(shown_word(name));
       } else if (judge_later_line(*later, std::span(&value, 1)) == LaterVerdict::kRefused) {
         found_.obstacles.push_back(
-            fmt::format("setting {} {}: here {}", name, shown_word(value), later->lacking));
+            fmt::format("setting {} {}: in Skein, {}", name, shown_word(value), later->lacking));
       }
     }
     if (!unknown.empty())
       found_.notes.push_back(
-          fmt::format("settings that must not stand in Skein's file: {}", fmt::join(unknown, ", ")));
+          fmt::format("unknown settings to omit from Skein's configuration: {}", fmt::join(unknown, ", ")));
   }
 
   void check_users() {
@@ -160,7 +160,7 @@ class TakeoverCheck {
         shown_word(name)));
   }
 
-  // Redis 6.2 has no functions, and refuses.
+  // Redis 6.2 has no functions, so its error for FUNCTION LIST does not count as a skipped check.
   void check_functions() {
     const auto libraries = ask_one({"FUNCTION", "LIST", "WITHCODE"},
                                    info_["redis_version"].starts_with("6.") ? "" : "functions");
@@ -173,22 +173,22 @@ class TakeoverCheck {
             fmt::format("library {} does not load in Skein: {}", name, quote(missing.error().message())));
       } else if (!missing->empty()) {
         found_.obstacles.push_back(
-            fmt::format("library {} names {}, which Skein does not have", name, fmt::join(*missing, ", ")));
+            fmt::format("library {} uses {}, which Skein does not have", name, fmt::join(*missing, ", ")));
       }
     }
   }
 
-  // True where there may be keys of modules.
+  // Reports the loaded modules, and returns whether the server may have keys of module types.
   bool check_modules() {
     const auto modules = ask_one({"MODULE", "LIST"}, "modules");
     if (!modules) return true;
     bool has_types = false;
     for (const Reply& module : modules->parts) {
-      // Valkey's scripts run in a module.
+      // Skip the built-in module that runs Valkey's Lua scripts.
       if (module.field("name") == "lua") continue;
       has_types = true;
       found_.notes.push_back(fmt::format(
-          "module {}: Skein has no modules, which matters where its keys or commands are named here",
+          "module {}: Skein does not support modules. This matters only if this report lists its keys or commands",
           shown_word(module.field("name"))));
     }
     return has_types;
@@ -197,14 +197,14 @@ class TakeoverCheck {
   void check_cluster() {
     for (const auto& [field, figures] : info_) {
       if (is_database(field) && field != "db0")
-        found_.obstacles.push_back(
-            fmt::format("{} keys in {}: a cluster has database 0 alone", first_value_in(figures), field));
+        found_.obstacles.push_back(fmt::format("{} keys in {}: a Skein cluster has only database 0",
+                                               first_value_in(figures), field));
     }
     const auto nodes = ask_one({"CLUSTER", "NODES"}, "slots");
     if (nodes &&
         (nodes->text.find("->-") != std::string::npos || nodes->text.find("-<-") != std::string::npos))
       found_.obstacles.emplace_back(
-          "slots are being moved: let that end first, see redis-cli --cluster check");
+          "slots are being migrated: finish that first (redis-cli --cluster check)");
   }
 
   static bool is_database(std::string_view field) {
@@ -212,8 +212,9 @@ class TakeoverCheck {
   }
 
   void check_keys() {
-    (void)ask_one({"READONLY"}, "");  // a cluster's replica sends the asker away otherwise
-    std::map<std::string, std::pair<std::uint64_t, std::string>> by_type;  // how many, and the first
+    (void)ask_one({"READONLY"}, "");  // Without READONLY, a cluster replica would reply with MOVED.
+    // Maps each unsupported type to its key count and an example key.
+    std::map<std::string, std::pair<std::uint64_t, std::string>> by_type;
     for (const auto& [field, figures] : info_) {
       if (!is_database(field)) continue;
       if (!ask_one({"SELECT", std::string_view(field).substr(2)}, "keys")) continue;
@@ -226,7 +227,7 @@ class TakeoverCheck {
       } while (cursor != "0");
     }
     for (const auto& [type, keys] : by_type) {
-      found_.obstacles.push_back(fmt::format("{} keys of type {}, such as {}: Skein cannot hold them",
+      found_.obstacles.push_back(fmt::format("{} keys of type {}, such as {}: Skein cannot load them",
                                              keys.first, shown_word(type), shown_word(keys.second)));
     }
   }
@@ -241,7 +242,7 @@ class TakeoverCheck {
     const auto types = ask_(requests);
     for (std::size_t i = 0; i < keys.size(); ++i) {
       if (!types || (*types)[i].kind == Reply::Kind::kError) {
-        found_.unchecked.push_back("keys: TYPE gets " +
+        found_.unchecked.push_back("keys: TYPE failed with " +
                                    shown_word(types ? (*types)[i].text : types.error().message()));
         return false;
       }
@@ -254,7 +255,7 @@ class TakeoverCheck {
 
   const Ask& ask_;
   const CommandTable commands_{all_command_specs()};
-  Config config_;  // the settings of the other server
+  Config config_;  // Holds the settings of the server that is being checked.
   InfoFields info_;
   TakeoverFindings found_;
 };
@@ -266,10 +267,10 @@ Result<TakeoverFindings> check_takeover(const Ask& ask) { return TakeoverCheck(a
 std::string TakeoverFindings::text() const {
   std::string text = server + "\n";
   for (const auto& [title, lines] :
-       {std::pair{"In the way", &obstacles}, {"Not checked", &unchecked}, {"To know", &notes}}) {
+       {std::pair{"Blockers", &obstacles}, {"Not checked", &unchecked}, {"Notes", &notes}}) {
     if (!lines->empty()) text += fmt::format("\n{}:\n- {}\n", title, fmt::join(*lines, "\n- "));
   }
-  if (exit_code() == 0) text += "\nNothing was found that keeps Skein from taking its place.\n";
+  if (exit_code() == 0) text += "\nNothing was found that prevents Skein from replacing this server.\n";
   return text;
 }
 

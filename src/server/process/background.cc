@@ -90,10 +90,9 @@ void Starter::tell_failure(std::string_view why) {
 
 Result<Starter> daemonize() {
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0)
-    return Error(fmt::format("Can't go into the background: {}", std::strerror(errno)));
+  if (::pipe2(ends, O_CLOEXEC) != 0) return Error(fmt::format("Can't daemonize: {}", std::strerror(errno)));
   const pid_t child = ::fork();
-  if (child < 0) return Error(fmt::format("Can't go into the background: {}", std::strerror(errno)));
+  if (child < 0) return Error(fmt::format("Can't daemonize: {}", std::strerror(errno)));
   if (child > 0) {
     ::close(ends[1]);
     wait_for(child, ends[0]);

@@ -18,7 +18,7 @@ std::optional<std::int64_t> number_in(std::string_view text, std::int64_t below)
   return number && *number >= 0 && *number < below ? number : std::nullopt;
 }
 
-// Adds one item of the list.
+// Adds one CPU number or range to the set. Returns false if it is invalid.
 bool add(std::string_view item, cpu_set_t& to) {
   const std::size_t colon = std::min(item.find(':'), item.size());
   const std::string_view range = item.substr(0, colon);
@@ -49,15 +49,14 @@ std::optional<cpu_set_t> parse_cpu_list(std::string_view list) {
 Result<void> run_on(std::string_view list, pid_t whom) {
   if (list.empty()) return {};
   const auto set = parse_cpu_list(list);
-  if (!set) return Error(fmt::format("'{}' is no list of processors, as 0-3,8-14:2 is one", list));
+  if (!set) return Error(fmt::format("'{}' is not a valid CPU list (example: 0-3,8-14:2)", list));
   if (!may_call(RiskyCall::kChooseProcessors)) {
     return Error(fmt::format(
-        "Cannot run on the processors {}: the service's filter of system calls forbids it. Its unit may have "
-        "CPUAffinity, or SystemCallFilter=sched_setaffinity",
+        "Cannot set the CPU affinity to {}: the system call filter forbids it. Set CPUAffinity or SystemCallFilter=sched_setaffinity in the systemd unit",
         list));
   }
   if (::sched_setaffinity(whom, sizeof *set, &*set) == 0) return {};
-  return Error(fmt::format("Cannot run on the processors {}: {}", list, std::strerror(errno)));
+  return Error(fmt::format("Cannot set the CPU affinity to {}: {}", list, std::strerror(errno)));
 }
 
 }  // namespace skein

@@ -32,10 +32,10 @@ std::optional<MemoryFault> test_memory(std::span<volatile std::uint64_t> words,
   if (auto fault = run(words, [](std::size_t) { return std::uint64_t{0}; })) return fault;
   on_step("ones");
   if (auto fault = run(words, [](std::size_t) { return ~std::uint64_t{0}; })) return fault;
-  on_step("chequers");
+  on_step("checkerboard");
   if (auto fault = run(words, [](std::size_t i) { return i % 2 == 0 ? kChequers : ~kChequers; }))
     return fault;
-  on_step("chequers the other way");
+  on_step("inverted checkerboard");
   if (auto fault = run(words, [](std::size_t i) { return i % 2 == 0 ? ~kChequers : kChequers; }))
     return fault;
   on_step("noise");

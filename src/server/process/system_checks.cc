@@ -34,8 +34,7 @@ std::string overcommit_trouble(const SystemFacts& facts) {
 
 std::string huge_page_trouble(const SystemFacts& facts) {
   if (!facts.huge_pages || facts.huge_pages->find("[always]") == std::string::npos) return "";
-  return "Transparent huge pages are on for all: while a child saves, a changed byte copies 2 MB, which costs time and "
-         "memory. Run 'echo madvise > /sys/kernel/mm/transparent_hugepage/enabled', and have it run at each boot.";
+  return "Transparent huge pages are set to 'always'. During a background save, changing one byte copies a 2 MB page, which increases latency and memory use. Run 'echo madvise > /sys/kernel/mm/transparent_hugepage/enabled' now and at each boot.";
 }
 
 // Slow clock sources ask a device or the hypervisor each time; every turn of the server reads the clock.

@@ -13,7 +13,7 @@ namespace skein {
 
 namespace {
 
-// For the signal's handler, in nanoseconds of the boot clock.
+// The signal handler reads these values. Both are in nanoseconds of the boot clock.
 std::atomic<std::int64_t> fed_at{0};
 std::atomic<std::int64_t> longest{0};
 

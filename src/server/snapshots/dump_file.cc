@@ -37,17 +37,17 @@ Result<void> DumpFile::make_room(const std::string& path, std::uint64_t keys, co
   if (keeper_.judge(path, keys, by) == OldDump::kMayGo) return {};
   const auto kept = keep_copy(path, read_wall_clock());
   if (!kept) return kept.error();
-  tell_copies(path,
-              "which a full sync replaces, holds more than the new data set, or was not this server's own");
+  tell_copies(path, "which a full sync replaces, has more keys than the new dataset or was not written here");
   return {};
 }
 
 Result<void> DumpFile::keep_original(const std::string& path) {
-  // No save touches what a link of somebody else's leads to.
+  // If the path is a symbolic link to a file that this server does not own, the target needs no copy, because
+  // a save never modifies it.
   const std::string file = DumpPlace(path).file();
   const auto kept = keep_copy(file, read_wall_clock());
   if (!kept) return kept.error();
-  tell_copies(file, "which has been loaded in part, holds what this server cannot");
+  tell_copies(file, "which was only partly loaded, contains unsupported data");
   return {};
 }
 
@@ -67,8 +67,8 @@ std::string DumpFile::find_dump() {
     if (place.kind() == DumpPlace::Kind::kMounted) ::unlink(place.whole_copy().c_str());
     return path();
   }
-  log_.warning(
-      fmt::format("{} was cut while it was written over: {} has its data", path(), place.whole_copy()));
+  log_.warning(fmt::format("{} is incomplete after an interrupted save: loading {} instead", path(),
+                           place.whole_copy()));
   return place.whole_copy();
 }
 
@@ -101,15 +101,18 @@ void DumpFile::mend_mounted_dump() {
   if (!place.is_half_written()) return;
   const auto mended = place.copy_in();
   keeper_.note(path(), std::nullopt);
-  if (!mended) log_.warning(fmt::format("{} is cut: {}", path(), mended.error().message()));
+  if (!mended)
+    log_.warning(fmt::format("Cannot repair the incomplete {}: {}", path(), mended.error().message()));
 }
 
 void DumpFile::note_saved(const std::string& path, std::uint64_t keys) {
   keeper_.note(path, keys);
-  tell_copies(path, "which a save has replaced, was not this server's own, or all its keys had expired");
+  tell_copies(path,
+              "which a save has replaced, was not written by this server or contained only expired keys");
 }
 
-// A child keeps them, too, and cannot log.
+// Logs each new kept copy of the RDB file. It scans the directory because the child process also makes copies
+// and cannot log.
 void DumpFile::tell_copies(const std::string& path, std::string_view why) {
   const std::filesystem::path in = std::filesystem::path(path).parent_path();
   std::vector<std::string> found;
@@ -117,7 +120,7 @@ void DumpFile::tell_copies(const std::string& path, std::string_view why) {
     found.push_back((in / copy.name).string());
     if (std::find(kept_.begin(), kept_.end(), found.back()) != kept_.end()) continue;
     log_.warning(fmt::format(
-        "{}, {}: it is kept as {}. Start a server with 'dbfilename {}' to get at its data, or delete it.",
+        "{}, {}. The original is kept as {}. Start a server with 'dbfilename {}' to recover its data, or delete it.",
         path, why, found.back(), copy.name));
   }
   kept_ = std::move(found);

@@ -1,5 +1,5 @@
-// The file that `dbfilename` names: where it is, what stands in the way of a save there, and the copies that
-// are kept of it. When a snapshot is written, and by which process, is decided in snapshots.cc.
+// Manages the RDB file (`dbfilename`): its path, problems that would prevent a save, and its backup copies.
+// snapshots.cc decides when to save and in which process.
 #pragma once
 
 #include <cstdint>
@@ -23,25 +23,26 @@ class DumpFile {
  public:
   DumpFile(const Config& config, Log& log);
 
-  // Absolute: a folder that was removed and made again is found again.
+  // Returns an absolute path, so that saving still works after the directory is deleted and recreated.
   [[nodiscard]] std::string folder() const;
   [[nodiscard]] std::string path() const;
   [[nodiscard]] DumpKeeper& keeper() { return keeper_; }
   [[nodiscard]] RdbLoadOptions load_options(bool drops_expired) const;
 
-  // These four as those of Snapshots.
+  // The next four functions implement the Snapshots functions of the same names; see snapshots.h.
   void look_at_place();
   [[nodiscard]] std::string find_dump();
   [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by);
   [[nodiscard]] Result<void> keep_original(const std::string& path);
-  // The paths of the copies that are still there.
+  // Returns the paths of the kept copies that still exist.
   [[nodiscard]] std::vector<std::string> kept_copies() const;
 
-  // Warns where the save will replace a link.
+  // Returns the destination of the next save, and logs a warning if the save will replace a symbolic link.
   [[nodiscard]] DumpPlace place_of_next_dump() const;
   void note_saved(const std::string& path, std::uint64_t keys);
   [[nodiscard]] std::string explain_failed_save(const Error& error) const;
-  // The folder with the whole copy may go with its container, so the mounted file is not left cut.
+  // Repairs a partly overwritten, bind-mounted RDB file from the complete copy next to it. That copy is not
+  // enough, because its directory may disappear with the container.
   void mend_mounted_dump();
 
  private:
@@ -50,8 +51,8 @@ class DumpFile {
   const Config& config_;
   Log& log_;
   DumpKeeper keeper_;
-  std::optional<NameClaim> claim_;  // of dbfilename
-  std::vector<std::string> kept_;   // paths of copies
+  std::optional<NameClaim> claim_;  // Detects another server that uses the same dbfilename.
+  std::vector<std::string> kept_;   // The paths of the known kept copies.
 };
 
 }  // namespace skein

@@ -9,7 +9,7 @@ namespace skein {
 
 namespace {
 
-// Some give each hour's dump a name of its own, and come back to it a day or a week later.
+// Remember enough files for deployments that change dbfilename every hour and reuse the names after a week.
 constexpr std::size_t kMostKnown = 200;
 
 }  // namespace

@@ -238,14 +238,14 @@ class Loading::State {
     loaded.end = job_->loader.offset() - loaded.scraps;
     if (job_->loader.could_skip()) {
       loaded.outcome = Error(fmt::format(
-          "{}. A start with 'rdb-skip-unsupported yes' loads the rest, and keeps the original under another name",
+          "{}. Start with 'rdb-skip-unsupported yes' to load the rest and keep the original file under another name",
           loaded.outcome.error().message()));
     }
     if (loaded.outcome) {
       loaded.skipped = job_->loader.skipped();
       if (!loaded.skipped.empty())
-        log_.warning(
-            fmt::format("{}: left out, as 'rdb-skip-unsupported' allows: {}", job_->path, loaded.skipped));
+        log_.warning(fmt::format("{}: skipped unsupported data ('rdb-skip-unsupported'): {}", job_->path,
+                                 loaded.skipped));
       tell_remarks(job_->path, job_->loader);
     }
     job_.reset();

@@ -13,16 +13,12 @@ std::vector<std::string> warn_of_dump_place(const Settings& settings, const std:
   if (const std::string folder = DumpPlace(dump).folder();
       !settings.save.empty() && !can_write_folder(folder)) {
     warnings.push_back(fmt::format(
-        "WARNING: {} cannot be written, and there are save points. Once one is due writes are refused, and once "
-        "the data has changed SIGTERM does not end this server. Make it writable (under systemd by ReadWritePaths=, "
-        "too), choose another 'dir', or say "
-        "'save \"\"'.",
+        "WARNING: {} is not writable, but save points are configured. Writes will be refused once a save fails, and SIGTERM will not stop the server while it has unsaved changes. Make the directory writable (under systemd, also add it to ReadWritePaths=), choose another 'dir', or set 'save \"\"'.",
         folder));
   }
   if (is_shared) {
     warnings.push_back(fmt::format(
-        "WARNING: another server uses {}, too: each saves over the other's data, and may load it at its next "
-        "start. Give each a 'dir' or a 'dbfilename' of its own.",
+        "WARNING: another server uses {}, too. Each overwrites the other's data and may load it at its next start. Give each server its own 'dir' or 'dbfilename'.",
         dump));
   }
   return warnings;
@@ -30,8 +26,7 @@ std::vector<std::string> warn_of_dump_place(const Settings& settings, const std:
 
 std::string tell_of_other_link(const std::string& dump) {
   return fmt::format(
-      "{} is a link to a file that no server of this folder has saved, or that cannot be replaced: that file stays, "
-      "and the new dump takes the link's place. Dumps are written through a link that leads to no file yet.",
+      "{} is a symbolic link to a file that was not saved from this directory or cannot be replaced. The new RDB file replaces the link, and the target is left unchanged. To save through a link, point it to a file that does not exist yet.",
       dump);
 }
 

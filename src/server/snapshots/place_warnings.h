@@ -1,4 +1,4 @@
-// Warnings in the log about the dump's place, before a save goes wrong there.
+// Warnings about problems with the RDB file's location, which are logged before they affect a save.
 #pragma once
 
 #include <string>
@@ -12,10 +12,9 @@ namespace skein {
 struct Settings;
 
 inline constexpr std::string_view kMountedDumpNeeds =
-    "It is mounted as a single file, and is only written over while a whole copy stands beside it: `dir` has to "
-    "be writable and have room for that. Mount the folder instead";
+    "The RDB file is mounted as a single file, so Skein writes a complete copy next to it before overwriting it. `dir` must be writable and have space for that copy. Mount the directory instead";
 
-// `is_shared`: another server has the same `dump`.
+// Returns the warnings for the RDB path `dump`. `is_shared` means that another server uses the same path.
 [[nodiscard]] std::vector<std::string> warn_of_dump_place(const Settings& settings, const std::string& dump,
                                                           bool is_shared);
 [[nodiscard]] std::string tell_of_other_link(const std::string& dump);

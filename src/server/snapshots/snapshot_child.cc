@@ -69,7 +69,7 @@ class HeardSink final : public ByteSink {
  public:
   HeardSink(ByteSink& to, const bool& heard) : to_(to), heard_(heard) {}
   Result<void> write(std::string_view bytes) override {
-    if (!heard_) return Error("the server has gone");
+    if (!heard_) return Error("the parent process has exited");
     return to_.write(bytes);
   }
 
@@ -127,7 +127,7 @@ Result<void> write_in_child(const SnapshotPlan& plan, ByteSink& to, ChildReport&
   };
   auto written = write(plan, note, sink);
   if (written) note(plan.what.with_keys ? plan.keyspace.total_keys() : 0);
-  if (written && !heard) written = Error("the server has gone");
+  if (written && !heard) written = Error("the parent process has exited");
   return written;
 }
 

@@ -179,7 +179,7 @@ class Snapshots::State {
 
   Result<void> write_base(const std::string& path) {
     if (keyspace_.context().rules.is_half_changed)
-      return Error("it needs a new base, and a script is halfway through its writes");
+      return Error("the AOF needs a new base file, which cannot be written while a script is still writing");
     return write_snapshot_file(base_plan(), path);
   }
   // A base of commands has keys alone.
@@ -248,7 +248,7 @@ class Snapshots::State {
   }
 
   Result<void> reload(const Reload& how) {
-    if (loading_.is_loading()) return Error("ERR A data set is being loaded already");
+    if (loading_.is_loading()) return Error("ERR A dataset is already being loaded");
     if (how.save) {
       // A background save would put the data it began with over the file that is saved now.
       if (job_ && job_->is_save) kill_child();
@@ -267,7 +267,7 @@ class Snapshots::State {
                                   : loading_.load_file_now(dump_.path(), options);
       loaded = read.outcome;
       if (loaded && !how.merge && std::ranges::find_first_of(had, read.facts.functions) != had.end())
-        loaded = Error("a function library of the file is there already");
+        loaded = Error("a function library in the RDB file already exists");
       if (loaded) dump_.keeper().note(dump_.path(), std::nullopt);
       if (how.flush) keyspace_.context().unsaved.on_all_saved();
     }

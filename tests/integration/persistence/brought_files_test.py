@@ -93,7 +93,7 @@ class BehindTheEnd(FilesTest):
         dump = (self.saved(*range(3000)).folder / "dump.rdb").read_bytes()
         self.assertEqual(0, self.check("rdb", "/dev/stdin", given=dump)[0])
         self.assertEqual(1, self.check("rdb", "/dev/stdin", given=dump[:-20])[0])
-        self.assertIn("no plain file", self.check("aof", "/dev/stdin", given=dump)[1])
+        self.assertIn("not a regular file", self.check("aof", "/dev/stdin", given=dump)[1])
 
 
 @beyond_redis
@@ -141,7 +141,7 @@ class OfOtherServers(FilesTest):
         self.assertRegex(self.refusal(server), "version of Valkey 99 is not supported(?!.*--fix)")
         code, said = self.check("aof", "--fix", base.parent / "appendonly.aof.manifest", given=b"y\n")
         self.assertEqual((1, before), (code, base.read_bytes()))
-        self.assertIn("That need not be damage", said)
+        self.assertIn("The file may be intact", said)
 
     def test_the_locks_of_a_dead_machine(self):
         server = self.saved("a", appendonly="yes")
@@ -213,7 +213,7 @@ class Linked(FilesTest):
         server.ask("SAVE")
         self.assertEqual((False, ["a"]), (self.is_link(server), self.keys_in(target)))
         self.assertEqual(["a", "b"], self.keys_in(server.folder / "dump.rdb"))
-        self.assertIn("that file stays", server.log())
+        self.assertIn("the target is left unchanged", server.log())
 
     def test_a_full_sync_goes_there_too_and_keeps_what_was_fuller(self):
         primary, replica = self.server().start(), self.server()
@@ -325,7 +325,7 @@ class Folders(FilesTest):
 
     @needs_mounts
     def test_save_points_that_cannot_be_met_are_told_of(self):
-        warning = "cannot be written, and there are save points"
+        warning = "is not writable, but save points are configured"
         self.assertIn(warning, self.unwritable(save="3600 1").log())
         cache = self.unwritable()
         self.assertNotIn(warning, cache.log())

@@ -127,7 +127,7 @@ class EditedFolderTest(unittest.TestCase):
             "another value": ({increment: whole[increment].replace(b"three", b"eight")}, "skein-check-aof --fix"),
             "dos2unix": ({increment: whole[increment].replace(b"\r\n", b"\n")}, "dos2unix"),
             "an empty line": ({increment: whole[increment].replace(three, b"\n" + three)}, "skein-check-aof --fix"),
-            "a line of the manifest": ({manifest: b"".join(line for line in lines if b"incr" not in line)}, "delete those that begin with #"),
+            "a line of the manifest": ({manifest: b"".join(line for line in lines if b"incr" not in line)}, "delete the lines that begin with #"),
         }
         for name, (changes, expected) in edits.items():
             with self.subTest(name):

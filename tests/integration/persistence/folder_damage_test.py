@@ -88,7 +88,7 @@ class FolderDamageTest(unittest.TestCase):
         if code is not None:
             self.assertEqual(code, 1, server.log()[-3000:])
             self.assertRegex(server.log(), r"appendonly\.aof\.\S*")
-            self.assertRegex(server.log(), r"at offset \d+|up to offset \d+|line \d+|is missing|No such file|is not\. Bring it back|names no file")
+            self.assertRegex(server.log(), r"at offset \d+|up to offset \d+|line \d+|is missing|No such file|is not\. Bring it back|lists no files")
             return "refused"
         if digest(server) == wanted:
             return "equal"

@@ -107,7 +107,7 @@ class OfEachVersion(NewerFilesTest):
         for folder in FOLDERS:
             with self.subTest(folder.name):
                 code, said = check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")
-                self.assertEqual((0, False), (code, "does not know" in said), said)
+                self.assertEqual((0, False), (code, "are unknown" in said), said)
                 server = self.server(appendonly="yes")
                 shutil.copytree(folder / "appendonlydir", server.folder / "appendonlydir")
                 self.assert_holds(server.start(), folder / "appendonlydir.txt")
@@ -188,7 +188,7 @@ class WhatCannotBeHeld(NewerFilesTest):
     def test_the_rest_of_a_dump_loads_and_the_original_stays(self):
         for appendonly in ("no", "yes"):
             server = self.server(UNSUPPORTED, rdb_skip_unsupported="yes", appendonly=appendonly).start()
-            self.assertRegex(server.log(), "left out.*" + self.COUNTED)
+            self.assertRegex(server.log(), "skipped unsupported data.*" + self.COUNTED)
             kept, = server.folder.glob("dump.rdb.kept-*")
             self.assertEqual(str(kept), server.info("persistence")["kept_copy"])
             with server.connect() as client:
@@ -214,7 +214,7 @@ class WhatCannotBeHeld(NewerFilesTest):
         (folder / "appendonly.aof.1.incr.aof").write_bytes(request_bytes("INCR", "b") + 2 * request_bytes("VREM", "v", "e"))
         code, said = check("aof", folder / "appendonly.aof.manifest")
         self.assertEqual(0, code)
-        self.assertRegex(said, 'does not know 2 of its commands, the first is "VREM".*BGREWRITEAOF')
+        self.assertRegex(said, ': 2 of its commands are unknown, the first is "VREM".*BGREWRITEAOF')
         self.assertNotEqual(0, server.launch().wait())
         self.assertRegex(server.log().splitlines()[-1], "VREM.*BGREWRITEAOF")
         self.assertEqual(UNSUPPORTED.read_bytes(), (folder / "appendonly.aof.1.base.rdb").read_bytes())
@@ -255,8 +255,8 @@ class WhatCannotBeHeld(NewerFilesTest):
             self.assertEqual(0, code)
             self.assertRegex(said, self.COUNTED)
         unknown = with_sum(b"REDIS0017\x64\x01k...\xff")
-        for data, wanted, words in ((unknown, 0, "That is no damage"), (with_sum(b"VALKEY099...\xff"), 0, "That is no damage"),
-                                    (unknown[:-1], 1, "need not be damage"), (UNSUPPORTED.read_bytes()[:-20], 1, "ERROR DETECTED")):
+        for data, wanted, words in ((unknown, 0, "The file is not corrupt"), (with_sum(b"VALKEY099...\xff"), 0, "The file is not corrupt"),
+                                    (unknown[:-1], 1, "may be intact"), (UNSUPPORTED.read_bytes()[:-20], 1, "ERROR DETECTED")):
             (folder / "other.rdb").write_bytes(data)
             code, said = check("rdb", folder / "other.rdb")
             self.assertEqual((wanted, True), (code, words in said), said)

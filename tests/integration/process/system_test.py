@@ -86,7 +86,7 @@ class Filtered(SystemTest):
                 primary.ask("BGREWRITEAOF")
                 wait_until(lambda server=primary: "AOF rewrite finished successfully" in server.log(), 30, "the rewrite")
                 wait_caught_up(primary, replica)
-                self.assertIn("filter of system calls forbids it", primary.log())
+                self.assertIn("system call filter forbids it", primary.log())
                 for server in (replica, primary):
                     server.ask("CONFIG", "REWRITE")
                     self.assertEqual(0, server.terminate())

@@ -59,7 +59,7 @@ class OfTheReference(unittest.TestCase):
         with Server(reference_binary()) as redis:
             redis.ask("FUNCTION", "LOAD", "#!lua name=timed\nredis.register_function('now', function() return os.clock() end)")
             code, told = check(redis.address)
-            self.assertEqual((1, True), (code, 'library "timed" names os.clock' in told))
+            self.assertEqual((1, True), (code, 'library "timed" uses os.clock' in told))
 
     def test_a_library_is_reported_exactly_when_it_fails_in_skein(self):
         with Server(reference_binary()) as redis, Server() as skein, skein.connect() as client:
@@ -94,7 +94,7 @@ class OfTheReference(unittest.TestCase):
         with Server(reference_binary(), rename_command=["CONFIG", "OTHER"]) as redis:
             code, told = check(redis.address)
             self.assertEqual(2, code)
-            self.assertIn("Not checked:\n- settings: CONFIG gets", told)
+            self.assertIn("Not checked:\n- settings: CONFIG failed with", told)
 
     def test_over_tls(self):
         with tls_server(reference_binary()) as redis:

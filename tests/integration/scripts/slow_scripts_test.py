@@ -88,7 +88,7 @@ class OneNode(WithScripts):
             path.unlink()
         self.enterContext(self.server.connect()).send(request_bytes("SHUTDOWN", "NOSAVE"))
         self.server.wait()
-        self.assertIn("a script is halfway through its writes", self.server.log())
+        self.assertIn("while a script is still writing", self.server.log())
 
     def test_nobody_reads_its_write_before_the_file_has_it(self):
         self.server.ask("CONFIG", "SET", "appendfsync", "always", "auto-aof-rewrite-percentage", 0, "busy-reply-threshold", 0)

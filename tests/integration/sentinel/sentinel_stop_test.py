@@ -55,10 +55,10 @@ class HandsOver(Stopped):
         stale.ask("CLIENT", "KILL", "TYPE", "master")
         self.primary.ask("SET", "key", "last")
         self.assertEqual(0, self.primary.terminate())
-        self.assertIn(f"{stale.port}, which has not got everything", self.primary.log())
+        self.assertIn(f"{stale.port}, which has not caught up", self.primary.log())
         self.assertEqual(["slave", "slave"], self.roles())
         for sentinel in self.sentinels:
-            wait_until(lambda: "says that it ends" not in sentinel.log() or "-sdown master" in sentinel.log(), 1, "no haste")
+            wait_until(lambda: "announced that it is shutting down" not in sentinel.log() or "-sdown master" in sentinel.log(), 1, "no haste")
         self.assertEqual(b"OK", self.primary.start().ask("SET", "key", "as before"))
 
 

@@ -226,7 +226,7 @@ class OnlyDataSet(Watched, unittest.TestCase):
         self.primary.ask("SAVE")
         # It hands over to nobody who has not got its data.
         self.assertEqual(b"+OK\r\n", self.fail_over())
-        wait_until(lambda: "does not hand over, and stays" in self.sentinels[0].log(), 20, "its refusal")
+        wait_until(lambda: "the primary did not hand over" in self.sentinels[0].log(), 20, "its refusal")
         self.primary.kill()
         self.await_wait()
         self.primary.start()
@@ -238,7 +238,7 @@ class OnlyDataSet(Watched, unittest.TestCase):
         self.await_wait()
         self.assertEqual(b"+OK\r\n", self.fail_over())
         wait_until(self.heir, 20, "a new primary")
-        self.assertIn("takes over without the data of the primary", self.sentinels[0].log())
+        self.assertIn("without the primary's data. The primary is down", self.sentinels[0].log())
 
 
 class OnlyDataSetOfRedis(OnlyDataSet):

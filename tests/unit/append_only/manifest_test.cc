@@ -59,18 +59,19 @@ TEST(Manifest, PassesOverCommentsAndWhatLaterVersionsSay) {
 }
 
 TEST(Manifest, SaysWhatIsWrongAndWhere) {
-  EXPECT_THAT(refusal(""), HasSubstr("it names no file"));
-  EXPECT_THAT(refusal("# nothing\n"), HasSubstr("it names no file"));
-  EXPECT_THAT(refusal("file a seq 1 type b\nfile b seq 1 type i"), HasSubstr("line 2: it has no end"));
+  EXPECT_THAT(refusal(""), HasSubstr("it lists no files"));
+  EXPECT_THAT(refusal("# nothing\n"), HasSubstr("it lists no files"));
+  EXPECT_THAT(refusal("file a seq 1 type b\nfile b seq 1 type i"),
+              HasSubstr("line 2: the final newline is missing"));
   EXPECT_THAT(refusal("\nfile a seq 1 type b\n"),
               HasSubstr("line 1: Invalid AOF manifest file format: it should be"));
-  EXPECT_THAT(refusal("file a seq 1\n"), HasSubstr("it should be"));
-  EXPECT_THAT(refusal("file \"a seq 1 type b\n"), HasSubstr("it should be"));
-  EXPECT_THAT(refusal("file ../a seq 1 type b\n"), HasSubstr("no name of a file"));
-  EXPECT_THAT(refusal("file a seq 0 type b\n"), HasSubstr("number above 0"));
+  EXPECT_THAT(refusal("file a seq 1\n"), HasSubstr("expected \"file"));
+  EXPECT_THAT(refusal("file \"a seq 1 type b\n"), HasSubstr("expected \"file"));
+  EXPECT_THAT(refusal("file ../a seq 1 type b\n"), HasSubstr("not a plain file name"));
+  EXPECT_THAT(refusal("file a seq 0 type b\n"), HasSubstr("positive sequence number"));
   EXPECT_THAT(refusal("file a seq 1 type x\n"), HasSubstr("Unknown AOF file type"));
-  EXPECT_THAT(refusal("file a seq 1 type b\nfile b seq 2 type b\n"), HasSubstr("there is a base already"));
-  EXPECT_THAT(refusal("file a seq 2 type i\nfile b seq 2 type i\n"), HasSubstr("rising order"));
+  EXPECT_THAT(refusal("file a seq 1 type b\nfile b seq 2 type b\n"), HasSubstr("only one base file"));
+  EXPECT_THAT(refusal("file a seq 2 type i\nfile b seq 2 type i\n"), HasSubstr("ascending order"));
   EXPECT_THAT(refusal("file " + std::string(1100, 'a') + " seq 2 type i\n"), HasSubstr("too long"));
   EXPECT_THAT(refusal("file " + std::string(300, '\xf9') + " seq 2 type i\n"), HasSubstr("too long"))
       << "it is longer when it is written";
@@ -91,10 +92,10 @@ TEST(Manifest, ACutOneIsNoShorterOne) {
   ASSERT_TRUE(Manifest::parse("a", text));
   for (std::size_t line = text.find('\n') + 1; line < text.size(); line = text.find('\n', line) + 1) {
     EXPECT_FALSE(Manifest::parse("a", text.substr(0, line - 1)));
-    EXPECT_THAT(refusal(text.substr(0, line)), HasSubstr("not those it was written with"));
+    EXPECT_THAT(refusal(text.substr(0, line)), HasSubstr("checksum mismatch"));
     std::string without = text;
     without.erase(line, text.find('\n', line) + 1 - line);
-    EXPECT_THAT(refusal(without), HasSubstr("not those it was written with")) << without;
+    EXPECT_THAT(refusal(without), HasSubstr("checksum mismatch")) << without;
   }
   for (std::size_t at = 0; at < text.size(); ++at) {
     std::string changed = text;

@@ -1,6 +1,6 @@
-// Checks of data files without a server: the work of redis-check-rdb and redis-check-aof, for a program
-// started under such a name, on files of redis-server and of Skein. What is said, and what is answered to a
-// question, is theirs as far as scripts read it.
+// Offline checks of RDB and AOF files written by Redis or Skein. They run when the program's name contains
+// "-check-rdb" or "-check-aof". The output and prompts that scripts depend on match redis-check-rdb and
+// redis-check-aof.
 #pragma once
 
 #include <optional>
@@ -9,8 +9,8 @@
 
 namespace skein {
 
-// Does what the program's name (`words[0]`) stands for and returns its exit code; nothing where that is no
-// check.
+// Runs the check that the program name (`words[0]`) selects and returns its exit code. Returns nullopt if the
+// name selects no check.
 [[nodiscard]] std::optional<int> run_check(std::span<const std::string> words);
 
 }  // namespace skein

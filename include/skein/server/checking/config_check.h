@@ -1,4 +1,4 @@
-// A configuration as a start judges it, without starting.
+// Validates a configuration as startup would, without starting the server.
 #pragma once
 
 #include <functional>
@@ -15,18 +15,20 @@ namespace skein {
 
 struct CommandSpec;
 
-// The commands of a process that was started by these words.
+// Returns the commands that a process with this command line supports: a Sentinel's or a server's.
 [[nodiscard]] std::span<const CommandSpec* const> commands_of(const CommandLine& command_line);
 
-// `rename-command` and the users can be judged only beside the table of commands.
+// Validates `rename-command` and the ACL users, both of which need the command table.
 [[nodiscard]] Result<void> check_with_commands(const LoadedConfig& loaded, const CommandLine& command_line);
 
 struct CheckedConfig {
-  std::vector<std::string> faults;     // each would stop the start
-  std::optional<LoadedConfig> loaded;  // without the lines that are wrong; none where that does not help
+  std::vector<std::string> faults;  // Each of these errors would prevent startup.
+  // The configuration without its invalid lines. Unset if it cannot be loaded even without them.
+  std::optional<LoadedConfig> loaded;
 };
-// A start ends at the first fault; this goes on behind each line of the file itself. `files` gives the disk
-// as seen from where the start would be. `check_machine` runs on a configuration that is valid in itself.
+// Validates the configuration. Unlike startup, it continues after an invalid line in the main file, to report
+// all errors. `files` provides file access relative to the server's working directory. `check_machine` runs
+// only on a configuration that is otherwise valid.
 [[nodiscard]] CheckedConfig check_config(
     const CommandLine& command_line, const std::optional<std::string>& standard_input,
     const std::function<std::unique_ptr<ConfigFiles>()>& files,

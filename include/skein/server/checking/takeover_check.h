@@ -1,7 +1,5 @@
-// Asks a running redis-server or Valkey, by commands that only read, what would not work with Skein in its
-// place.
-//
-// Knows no socket: `Ask` sends the requests.
+// Checks whether Skein can replace a running Redis or Valkey server, using only read-only commands. It does
+// no I/O itself: the caller supplies a function that sends the requests.
 #pragma once
 
 #include <functional>
@@ -14,23 +12,24 @@
 namespace skein {
 
 struct TakeoverFindings {
-  std::string server;       // "Redis 8.8.0, mode cluster"
-  std::string config_file;  // on its machine; empty: none
+  std::string server;       // For example, "Redis 8.8.0, mode cluster".
+  std::string config_file;  // The path on the server's machine, or empty if it has no configuration file.
   bool is_sentinel = false;
-  std::vector<std::string> obstacles;  // would stop the start, lose data or fail clients
+  std::vector<std::string> obstacles;  // Problems that would prevent startup, lose data or break clients.
   std::vector<std::string> notes;
-  std::vector<std::string> unchecked;  // what the server would not tell
+  std::vector<std::string> unchecked;  // Checks that were skipped because a request failed.
 
   [[nodiscard]] std::string text() const;
-  // 0: nothing is in the way. 1: something is. 2: not known.
+  // Returns 0 if Skein can replace the server, 1 if there are blocking problems, and 2 if some checks were
+  // skipped.
   [[nodiscard]] int exit_code() const;
 };
 
-// Sends all requests at once, and gives a reply for each.
+// The callback sends all requests as one pipeline, and returns one reply per request.
 using AskedWords = std::vector<std::string_view>;
 using Ask = std::function<Result<std::vector<Reply>>(const std::vector<AskedWords>&)>;
 
-// Fails where the server cannot be asked at all.
+// Runs all checks. Returns an error only if the initial INFO request fails.
 [[nodiscard]] Result<TakeoverFindings> check_takeover(const Ask& ask);
 
 }  // namespace skein

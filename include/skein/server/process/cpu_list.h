@@ -1,4 +1,4 @@
-// Which processors threads and processes run on: server_cpulist and its relatives.
+// Sets the CPU affinity of threads and processes, for server_cpulist and the related directives.
 #pragma once
 
 #include <sched.h>
@@ -11,10 +11,11 @@
 
 namespace skein {
 
-// "0-3,8-14:2": numbers, ranges, and ranges with a step. Nothing where it is no such list.
+// Parses a list of CPU numbers, ranges and ranges with a step, such as "0-3,8-14:2". Returns nullopt if it is
+// invalid.
 [[nodiscard]] std::optional<cpu_set_t> parse_cpu_list(std::string_view list);
 
-// `whom` is a thread or a process, 0 the calling thread. An empty list leaves it where it is.
+// Sets the CPU affinity of a thread or process; ID 0 means the calling thread. An empty list changes nothing.
 [[nodiscard]] Result<void> run_on(std::string_view list, pid_t whom = 0);
 
 }  // namespace skein

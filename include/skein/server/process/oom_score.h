@@ -1,4 +1,4 @@
-// How soon the kernel ends this process when memory runs out: oom-score-adj.
+// Implements oom-score-adj, which controls how likely the kernel's OOM killer is to choose this process.
 #pragma once
 
 #include <sys/types.h>
@@ -16,8 +16,8 @@ class OomScore {
  public:
   enum class Role : std::uint8_t { kPrimary, kReplica, kChild };
 
-  // Of this process, whenever its role or the configuration may be another. What it was before is put back
-  // when it is no longer ours to say.
+  // Sets this process's OOM score. Call it whenever the role or configuration may have changed. Restores the
+  // original score when oom-score-adj is turned off.
   [[nodiscard]] Result<void> apply(const Settings& settings, Role role);
   // Sets the score of a child that has just been forked. The score is raised even with `oom-score-adj no`,
   // because the server is always a little larger than its child and the kernel would kill it first.
@@ -26,7 +26,7 @@ class OomScore {
  private:
   [[nodiscard]] int score_of(const Settings& settings, Role role) const;
 
-  std::optional<int> before_;  // we came; set while it is ours
+  std::optional<int> before_;  // The original OOM score. It is set only while oom-score-adj is enabled.
   std::optional<int> current_;
 };
 

@@ -1,5 +1,5 @@
-// Children that this process has not started: as process 1 of a container it inherits what health checks
-// leave behind, and those stay in the table of processes until it collects them.
+// Reaps orphaned processes. As PID 1 in a container, the server inherits the processes that health checks
+// leave behind, and they remain zombies until it waits for them.
 #pragma once
 
 #include <functional>
@@ -8,8 +8,8 @@
 
 namespace skein {
 
-// Collects the ones that have ended. A child for which `is_own` says yes is left to the code that waits for
-// its result, and so are those behind it, until the next call.
+// Reaps exited children. It stops at a child for which `is_own` returns true, because other code needs that
+// exit status. The remaining zombies are reaped by a later call.
 void collect_orphans(const std::function<bool(pid_t)>& is_own);
 
 }  // namespace skein

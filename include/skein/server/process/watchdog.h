@@ -1,6 +1,5 @@
-// Says in the log where the node thread is when nobody has been served for too long: watchdog-period.
-//
-// A timer of the process interrupts it, so there is one of these at most.
+// Implements watchdog-period: logs a stack trace when the main thread has been blocked for too long. It uses
+// the process-wide SIGALRM timer, so only one instance may exist.
 #pragma once
 
 #include <skein/base/time.h>
@@ -14,7 +13,7 @@ class Watchdog {
   Watchdog(const Watchdog&) = delete;
   Watchdog& operator=(const Watchdog&) = delete;
 
-  // How long it may take from one `feed` to the next; 0: as long as it likes.
+  // Sets the maximum time between calls to feed(). A period of 0 disables the watchdog.
   void set(milliseconds period);
   void feed();
 

@@ -1,7 +1,6 @@
-// Which dump may be replaced, and which has to stay under another name (skein/disk/kept_copies.h).
-//
-// A dump that this server has written or loaded is its own. Any other was put in its place by somebody, who
-// may have no other copy.
+// Decides whether an RDB file may be overwritten or must first be kept under another name
+// (skein/disk/kept_copies.h). A file that this server neither wrote nor loaded is kept, because it may be the
+// only copy of its data.
 #pragma once
 
 #include <cstdint>
@@ -15,29 +14,30 @@
 
 namespace skein {
 
-// A data set that comes in the place of a node's.
+// Describes the dataset from a full sync that replaces this node's data.
 struct NewDataSet {
   std::uint64_t keys = 0;
-  bool has_ours = false;  // it goes on with the history of the data that it replaces
+  bool has_ours = false;  // The new dataset continues the replication history of the old one.
 };
 
 enum class OldDump : std::uint8_t { kMayGo, kOfOthers, kFuller };
 
 class DumpKeeper {
  public:
-  // The file there has been written or loaded just now.
+  // Records that this server has just written or loaded the file at `path`.
   void note(const std::string& path, std::optional<std::uint64_t> keys);
-  // A server before this one has noted it.
+  // Records a file that a previous run of this server wrote or loaded.
   void note(const FileStamp& file) { add({file, std::nullopt}); }
-  // The last one noted.
+  // Returns the most recently recorded file.
   [[nodiscard]] std::optional<FileStamp> last() const;
 
-  // Where the node's own data is saved to it.
+  // Decides whether a normal save may overwrite the file at `path`.
   [[nodiscard]] OldDump judge(const std::string& path) const;
-  // Where another data set takes the place of the node's, which has `keys` keys in memory.
+  // Decides whether a full sync may overwrite the file at `path`. `keys` is the number of keys now in memory.
   [[nodiscard]] OldDump judge(const std::string& path, std::uint64_t keys, const NewDataSet& by) const;
 
-  // Right before something of this node's is written over it. Also in a child process.
+  // Keeps a copy of the file if necessary. Call it just before a save overwrites the file. A child process
+  // may call it.
   Result<void> make_room(const std::string& path) const;
 
  private:
@@ -48,7 +48,7 @@ class DumpKeeper {
   void add(const Known& known);
   [[nodiscard]] const Known* find(const std::string& path) const;
 
-  std::vector<Known> known_;  // the last one behind the others
+  std::vector<Known> known_;  // Ordered from oldest to newest.
 };
 
 }  // namespace skein

@@ -74,7 +74,7 @@ TEST_F(AppendFolders, AFileThatTheManifestNamesMustBeThere) {
 
 TEST_F(AppendFolders, ADamagedManifestIsNamedWithItsLine) {
   put("aof/x.manifest", "file x.1.base.rdb seq 1 type b\nfile x.1.incr");
-  EXPECT_EQ(found(), "aof/x.manifest: line 2: it has no end: something was cut off");
+  EXPECT_EQ(found(), "aof/x.manifest: line 2: the final newline is missing, so the manifest is truncated");
 }
 
 TEST_F(AppendFolders, FilesWithoutTheirManifestAreNotTakenForNoData) {

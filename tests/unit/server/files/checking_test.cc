@@ -65,7 +65,7 @@ TEST_F(CheckingFiles, WhatIsNoFileIsRefused) {
   EXPECT_EQ(check("skein-check-aof none"), 1);
   EXPECT_EQ(printed_, "Cannot open file none: No such file or directory\n");
   EXPECT_EQ(check("skein-check-aof ."), 1);
-  EXPECT_TRUE(has_printed("it is no plain file"));
+  EXPECT_TRUE(has_printed("not a regular file"));
   EXPECT_EQ(check("skein-check-rdb none"), 1);
 }
 
@@ -105,14 +105,14 @@ TEST_F(CheckingFiles, OneWhoseExecWasEditedOutIsLeftToThePerson) {
       replaced(SealedText().block("MULTI\nSET a 1\nEXEC\nSET b 2").bytes(), as_arrays("EXEC"), "");
   put("x.aof", edited);
   EXPECT_EQ(fix("x.aof"), 1);
-  EXPECT_TRUE(has_printed("has no EXEC. Put one in, or take the MULTI out."));
+  EXPECT_TRUE(has_printed("has no EXEC. Add the EXEC or remove the MULTI."));
   EXPECT_EQ(read_file("x.aof"), edited);
 }
 
 TEST_F(CheckingFiles, AnEditedFileIsValidAndSaidToBeEdited) {
   put("x.aof", replaced(SealedText().block("SET a 1\nFLUSHALL").bytes(), as_arrays("FLUSHALL"), ""));
   EXPECT_EQ(check("skein-check-aof x.aof"), 0);
-  EXPECT_TRUE(has_printed("x.aof was edited: it is loaded as it is"));
+  EXPECT_TRUE(has_printed("x.aof was edited: it can be loaded"));
 }
 
 TEST_F(CheckingFiles, AFixForAChangedByteKeepsEveryCommandAndTheServerStarts) {
@@ -211,7 +211,7 @@ TEST_F(CheckingFiles, ADumpThatIsCutOrChangedIsAnErrorAndBytesBehindItsEndAreNot
   }
   put("x.rdb", dump + "scraps");
   EXPECT_EQ(check("skein-check-rdb x.rdb"), 0);
-  EXPECT_TRUE(has_printed("6 bytes behind the end are passed over"));
+  EXPECT_TRUE(has_printed("Ignoring 6 bytes after the end"));
 }
 
 using MendingFiles = InFolder;
@@ -235,7 +235,7 @@ TEST_F(MendingFiles, NoEarlierCopyIsOverwritten) {
 TEST_F(MendingFiles, WithoutRoomForTheCopyTheFileStaysAsItIs) {
   put("x", std::string(100'000, 'x'));
   const SizeLimit full(50'000);
-  EXPECT_TRUE(holds(failure_of(mend_file("x", 10, {})), "no copy can be made in x.before-fix"));
+  EXPECT_TRUE(holds(failure_of(mend_file("x", 10, {})), "cannot create the backup x.before-fix"));
   EXPECT_EQ(fs::file_size("x"), 100'000U);
   EXPECT_EQ(names_in("."), "x");
 }

@@ -178,7 +178,7 @@ TEST_F(LoadingAFolder, AChangedByteEndsTheStartAndTheRepairIsNamed) {
   const std::string damaged = replaced(text_.block("SET a good").bytes(), "good", "gold");
   put_increments({damaged});
   const std::string why = refusal();
-  EXPECT_TRUE(holds(why, "are not what was written"));
+  EXPECT_TRUE(holds(why, "do not match their checksum record"));
   EXPECT_TRUE(holds(why, "'skein-check-aof --fix " + (folder_ / kManifest).string() + "'"));
   EXPECT_EQ(read_file(kFirstIncrement), damaged);
 }

@@ -207,7 +207,7 @@ TEST_F(SavingDumps, ALinkToABackupIsReplacedAndTheBackupStays) {
   ASSERT_EQ(say("INCR a\nSAVE"), ":2\r\n+OK\r\n");
   EXPECT_FALSE(fs::is_symlink("dump.rdb"));
   EXPECT_EQ(read_file("backups/monday.rdb"), backup);
-  EXPECT_TRUE(has_logged("dump.rdb is a link to a file that no server of this folder has saved"));
+  EXPECT_TRUE(has_logged("dump.rdb is a symbolic link to a file that was not saved from this directory"));
 }
 
 TEST_F(SavingDumps, TheStartRemovesWhatAKilledSaveHasLeft) {

@@ -220,7 +220,7 @@ TEST_F(OwnProcess, AListOfProcessorsBindsTheThreadAndAnEmptyOrWrongOneDoesNot) {
               tell(before - processors());
               tell(run_on(std::to_string(::sched_getcpu())) ? processors() : -1);
             }),
-            "'0-' is no list of processors, as 0-3,8-14:2 is one 0 1 exit 0");
+            "'0-' is not a valid CPU list (example: 0-3,8-14:2) 0 1 exit 0");
 }
 
 TEST_F(OwnProcess, TheStarterOfADaemonEndsWithZeroOnlyOnceThatIsReady) {
@@ -259,7 +259,7 @@ TEST_F(OwnProcess, AFolderThatItsUserMayNotWriteIsWarnedOfWhereThereAreSavePoint
     }
   });
   EXPECT_TRUE(
-      holds(said, "save : save 3600 1: WARNING: data/ cannot be written, and there are save points."));
+      holds(said, "save : save 3600 1: WARNING: data/ is not writable, but save points are configured."));
 }
 
 TEST_F(OwnProcess, ThePidFileOfAKilledServerIsWrittenOverAndOneWithoutAFolderIsAnError) {
