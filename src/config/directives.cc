@@ -36,11 +36,12 @@ constexpr std::pair<std::string_view, const std::array<Row, Size>&> group(std::s
 
 constexpr auto kDirectives =
     table(group("Network and clients", kNetworkRows), group("Process", kProcessRows),
-          group("Who may do what", kAccessRows), group("Keyspace and the loop", kKeyspaceRows),
+          group("Access control", kAccessRows), group("Keyspace and periodic tasks", kKeyspaceRows),
           group("Memory", kMemoryRows), group("Encodings", kEncodingRows), group("Scripts", kScriptRows),
-          group("Statistics", kStatisticsRows), group("Snapshots and append-only file", kPersistenceRows),
+          group("Statistics", kStatisticsRows), group("RDB snapshots and AOF", kPersistenceRows),
           group("Replication", kReplicationRows), group("Cluster", kClusterRows),
-          group("Sentinel", kSentinelRows), group("TLS", kTlsRows), group("The file itself", kFileRows));
+          group("Sentinel", kSentinelRows), group("TLS", kTlsRows),
+          group("Includes and obsolete directives", kFileRows));
 
 }  // namespace
 

@@ -83,10 +83,7 @@ class Loader {
       const auto origin = set_at_.find(&row);
       if (origin == set_at_.end()) continue;
       if (row.has_value() && loaded_.config.is_default(row)) continue;
-      if (row.standing == Standing::kRefused) {
-        return config_error(origin->second, row.name,
-                            std::string(row.note) + "; " + std::string(row.consequence));
-      }
+      if (row.standing == Standing::kRefused) return config_error(origin->second, row.name, row.note);
       if (auto idle = idle_notice(loaded_.config, row); !idle.empty()) {
         loaded_.warnings.push_back({origin->second, std::move(idle)});
       }

@@ -1,5 +1,7 @@
-// How the rows of the directive table are written down: one builder per type of value,
-// and what differs from the usual said by name behind it.
+// Builders for the rows of the directive table: one function per value type, and chained modifiers.
+//
+// Every row needs a `///` comment that tells users what the directive does. The documentation test in
+// tests/unit/config copies these comments into docs/reference/configuration.md, and fails if one is missing.
 #pragma once
 
 #include <skein/config/directives.h>
@@ -15,9 +17,6 @@ inline constexpr std::uint64_t kUintMax = UINT_MAX;
 inline constexpr std::uint64_t kLongMax = INT64_MAX;
 inline constexpr std::uint64_t kPortMax = 65535;
 inline constexpr std::int64_t kMebibyte = 1024 * 1024;
-
-inline constexpr std::string_view kLessProtected =
-    "a server less protected than its configuration says must not run";
 
 template <typename T>
 concept TimeSpan = requires(T span) {
@@ -37,10 +36,9 @@ constexpr NumberField number_field() {
   return field;
 }
 
-// A Directive that is being described: each word changes it and hands it on.
+// A Directive under construction. Each modifier returns the changed row, so calls can be chained.
 struct Row : Directive {
-  constexpr Row acts(SettingAction on_change = SettingAction::kNone) {
-    standing = Standing::kActs;
+  constexpr Row acts(SettingAction on_change) {
     action = on_change;
     return *this;
   }
@@ -52,8 +50,13 @@ struct Row : Directive {
     traits = static_cast<std::uint16_t>(traits | more);
     return *this;
   }
-  constexpr Row noted(std::string_view text) {
-    note = text;
+  constexpr Row as(ValueKind value_kind) {
+    kind = value_kind;
+    return *this;
+  }
+  constexpr Row no_effect(std::string_view why = {}) {
+    standing = Standing::kAccepted;
+    note = why;
     return *this;
   }
   constexpr Row holds(std::string_view text) {
@@ -72,19 +75,16 @@ struct Row : Directive {
     check = how;
     return *this;
   }
-  constexpr Row refused(std::string_view why, std::string_view then = kLessProtected) {
+  constexpr Row refused(std::string_view why) {
     standing = Standing::kRefused;
-    consequence = then;
-    return noted(why);
+    note = why;
+    return *this;
   }
 };
 
 template <auto Member>
 constexpr Row boolean(std::string_view name, std::string_view default_text) {
-  Row row;
-  row.name = name;
-  row.kind = ValueKind::kBool;
-  row.default_text = default_text;
+  Row row{{.name = name, .kind = ValueKind::kBool, .default_text = default_text}};
   row.number = number_field<Member>();
   return row;
 }
@@ -92,10 +92,7 @@ constexpr Row boolean(std::string_view name, std::string_view default_text) {
 template <auto Member>
 constexpr Row integer(std::string_view name, std::string_view default_text, std::int64_t lowest,
                       std::uint64_t highest) {
-  Row row;
-  row.name = name;
-  row.kind = ValueKind::kInteger;
-  row.default_text = default_text;
+  Row row{{.name = name, .kind = ValueKind::kInteger, .default_text = default_text}};
   row.lowest = lowest;
   row.highest = highest;
   row.number = number_field<Member>();
@@ -115,10 +112,7 @@ constexpr Row memory(std::string_view name, std::string_view default_text, std::
 template <auto Member>
 constexpr Row choice(std::string_view name, std::string_view default_text,
                      std::span<const std::string_view> words) {
-  Row row;
-  row.name = name;
-  row.kind = ValueKind::kEnum;
-  row.default_text = default_text;
+  Row row{{.name = name, .kind = ValueKind::kEnum, .default_text = default_text}};
   row.words = words;
   row.number = number_field<Member>();
   return row;
@@ -126,33 +120,22 @@ constexpr Row choice(std::string_view name, std::string_view default_text,
 
 template <auto Member>
 constexpr Row text(std::string_view name, std::string_view default_text) {
-  Row row;
-  row.name = name;
-  row.kind = ValueKind::kString;
-  row.default_text = default_text;
+  Row row{{.name = name, .kind = ValueKind::kString, .default_text = default_text}};
   row.string = Member;
   return row;
 }
 
 constexpr Row special(std::string_view name, std::string_view default_text, SpecialField field) {
-  Row row;
-  row.name = name;
-  row.kind = ValueKind::kSpecial;
-  row.default_text = default_text;
+  Row row{{.name = name, .kind = ValueKind::kSpecial, .default_text = default_text}};
   row.special = field;
   return row;
 }
 
 constexpr Row file_only(std::string_view name, int needed_words) {
-  Row row;
-  row.name = name;
-  row.kind = ValueKind::kFileOnly;
-  row.change = Change::kAtStartOnly;
-  row.needed_words = needed_words;
-  return row;
+  return Row{{.name = name, .kind = ValueKind::kFileOnly}}.at_start().needs(needed_words);
 }
 
-// A name from the past: read and forgotten.
+// An obsolete directive, which is accepted in files and ignored.
 constexpr Row ignored(std::string_view name) {
   Row row = file_only(name, 1);
   row.standing = Standing::kIgnored;

@@ -41,151 +41,185 @@ constexpr Row with_field(Row row, NumberField field) {
   return row;
 }
 
-constexpr Row shutdown_bits(std::string_view name, NumberField field) {
-  Row row;
-  row.name = name;
-  row.kind = ValueKind::kEnumBits;
-  row.default_text = "default";
-  row.words = kShutdownWords;
-  row.traits = kManyWords;
-  row.check = check_shutdown_words;
-  row.number = field;
-  return row;
-}
-
-constexpr Row octal_permissions() {
-  Row row = integer<&Settings::unixsocketperm>("unixsocketperm", "0", 0, 0777);
-  row.kind = ValueKind::kOctal;
-  return row;
-}
-
-constexpr Row memory_or_percent() {
-  Row row = memory<&Settings::maxmemory_clients>("maxmemory-clients", "0", -100, kLongMax);
-  row.kind = ValueKind::kMemoryOrPercent;
-  return row.acts();
+template <auto Member>
+constexpr Row shutdown_bits(std::string_view name) {
+  Row row = choice<Member>(name, "default", kShutdownWords);
+  return row.as(ValueKind::kEnumBits).trait(kManyWords).checked(check_shutdown_words);
 }
 
 using S = Settings;
 
 inline constexpr std::array kNetworkRows{
+    /// The addresses to listen on; an address with a `-` prefix is skipped if it is unavailable.
     special("bind", "* -::*", kBindField).trait(kManyWords).acts(SettingAction::kListen),
-    text<&S::bind_source_addr>("bind-source-addr", "").checked(check_host).acts(),
+    /// The local address that outgoing connections to other servers use.
+    text<&S::bind_source_addr>("bind-source-addr", "").checked(check_host),
+    /// The TCP port for clients without TLS; 0 disables it.
     integer<&S::port>("port", "6379", 0, kPortMax).acts(SettingAction::kListen),
-    integer<&S::tcp_backlog>("tcp-backlog", "511", 0, kIntMax).at_start().acts(),
-    text<&S::unixsocket>("unixsocket", "").at_start().acts(),
-    octal_permissions().at_start().acts(),
-    boolean<&S::protected_mode>("protected-mode", "yes").acts(),
-    integer<&S::timeout>("timeout", "0", 0, kIntMax).acts(),
-    integer<&S::tcp_keepalive>("tcp-keepalive", "300", 0, kIntMax).acts(),
+    /// The length of the kernel's queue of connections that have not been accepted yet.
+    integer<&S::tcp_backlog>("tcp-backlog", "511", 0, kIntMax).at_start(),
+    /// The path of a Unix socket on which the server also accepts clients.
+    text<&S::unixsocket>("unixsocket", "").at_start(),
+    /// The file permissions of the Unix socket; with 0, the umask decides.
+    integer<&S::unixsocketperm>("unixsocketperm", "0", 0, 0777).as(ValueKind::kOctal).at_start(),
+    /// Rejects clients from other hosts while the default user has no password.
+    boolean<&S::protected_mode>("protected-mode", "yes"),
+    /// Disconnects a client that has been idle for this many seconds; 0 disables the timeout.
+    integer<&S::timeout>("timeout", "0", 0, kIntMax),
+    /// Sends TCP keepalive probes after this many idle seconds; 0 disables them.
+    integer<&S::tcp_keepalive>("tcp-keepalive", "300", 0, kIntMax),
+    /// The number of connected clients at which new connections are rejected.
     integer<&S::maxclients>("maxclients", "10000", 1, kUintMax).acts(SettingAction::kClientLimit),
-    integer<&S::socket_mark_id>("socket-mark-id", "0", 0, kUintMax).at_start().acts(),
-    memory<&S::client_query_buffer_limit>("client-query-buffer-limit", "1073741824", kMebibyte, kLongMax)
-        .acts(),
-    memory<&S::proto_max_bulk_len>("proto-max-bulk-len", "536870912", kMebibyte, kLongMax).acts(),
-    memory_or_percent(),
+    /// The `SO_MARK` value of listening sockets, for firewall and routing rules; 0 sets none.
+    integer<&S::socket_mark_id>("socket-mark-id", "0", 0, kUintMax).at_start(),
+    /// Disconnects a client whose unprocessed input exceeds this size.
+    memory<&S::client_query_buffer_limit>("client-query-buffer-limit", "1073741824", kMebibyte, kLongMax),
+    /// The maximum size of one command argument or string value.
+    memory<&S::proto_max_bulk_len>("proto-max-bulk-len", "536870912", kMebibyte, kLongMax),
+    /// Disconnects the largest clients when all clients together use more than this size or percentage of
+    /// `maxmemory`; 0 means no limit.
+    memory<&S::maxmemory_clients>("maxmemory-clients", "0", -100, kLongMax).as(ValueKind::kMemoryOrPercent),
+    /// Takes `<class> <hard> <soft> <seconds>`, and disconnects a client whose pending output exceeds the
+    /// hard limit, or exceeds the soft limit for that long. See [Replication](../internals/replication.md)
+    /// for replicas in a full sync.
     special("client-output-buffer-limit",
             "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", kOutputLimitField)
         .trait(kManyWords | kRepeats)
-        .needs(4)
-        .acts()
-        .noted("see docs/internals/replication.md on a replica in its full sync"),
-    integer<&S::tracking_table_max_keys>("tracking-table-max-keys", "1000000", 0, kLongMax).acts(),
-    integer<&S::io_threads>("io-threads", "1", 1, 128).at_start(),
-    boolean<&S::io_threads_do_reads>("io-threads-do-reads", "no").at_start(),
+        .needs(4),
+    /// The number of keys tracked for client-side caching above which keys are invalidated early; 0 means no
+    /// limit.
+    integer<&S::tracking_table_max_keys>("tracking-table-max-keys", "1000000", 0, kLongMax),
+    /// In Redis, sets the number of threads for socket I/O.
+    integer<&S::io_threads>("io-threads", "1", 1, 128).at_start().no_effect(),
+    /// In Redis, makes the I/O threads read requests as well as write replies.
+    boolean<&S::io_threads_do_reads>("io-threads-do-reads", "no").at_start().no_effect(),
 };
 
 inline constexpr std::array kProcessRows{
-    boolean<&S::daemonize>("daemonize", "no").at_start().acts(),
-    choice<&S::supervised>("supervised", "no", kSupervisedWords).at_start().acts(),
-    text<&S::pidfile>("pidfile", "").at_start().acts().noted("/var/run/redis.pid when daemonized"),
-    text<&S::dir>("dir", "")
-        .trait(kProtected | kNotWhileLoading)
-        .acts(SettingAction::kEnterDirectory)
-        .noted("the directory the server is started in"),
-    text<&S::logfile>("logfile", "").at_start().trait(kEmptyIsValue).acts().noted("empty: standard output"),
+    /// Detaches the server from the terminal and runs it in the background.
+    boolean<&S::daemonize>("daemonize", "no").at_start(),
+    /// The service manager to notify when the server is ready; `auto` detects it from the environment.
+    choice<&S::supervised>("supervised", "no", kSupervisedWords).at_start(),
+    /// The file that receives the process ID; a daemonized server defaults to `/var/run/redis.pid`.
+    text<&S::pidfile>("pidfile", "").at_start(),
+    /// The working directory, which holds the data files and defaults to where the server was started.
+    text<&S::dir>("dir", "").trait(kProtected | kNotWhileLoading).acts(SettingAction::kEnterDirectory),
+    /// The file to log to; if empty, the server logs to standard output.
+    text<&S::logfile>("logfile", "").at_start().trait(kEmptyIsValue),
+    /// The lowest severity that is logged.
     choice<&S::loglevel>("loglevel", "notice", kLogLevelWords).acts(SettingAction::kLogLevel),
-    boolean<&S::syslog_enabled>("syslog-enabled", "no").at_start().acts(),
-    text<&S::syslog_ident>("syslog-ident", "redis").at_start().trait(kEmptyIsValue).acts(),
-    choice<&S::syslog_facility>("syslog-facility", "local0", kSyslogWords).at_start().acts(),
-    boolean<&S::always_show_logo>("always-show-logo", "no").at_start().acts(),
-    boolean<&S::set_proc_title>("set-proc-title", "yes").at_start().acts(),
+    /// Also sends log lines to syslog.
+    boolean<&S::syslog_enabled>("syslog-enabled", "no").at_start(),
+    /// The program name in syslog messages.
+    text<&S::syslog_ident>("syslog-ident", "redis").at_start().trait(kEmptyIsValue),
+    /// The facility of syslog messages.
+    choice<&S::syslog_facility>("syslog-facility", "local0", kSyslogWords).at_start(),
+    /// Prints the startup logo even if the log does not go to a terminal.
+    boolean<&S::always_show_logo>("always-show-logo", "no").at_start(),
+    /// Replaces the command line that `ps` shows with `proc-title-template`.
+    boolean<&S::set_proc_title>("set-proc-title", "yes").at_start(),
+    /// The format of the process title, with variables in braces.
     text<&S::proc_title_template>("proc-title-template", "{title} {listen-addr} {server-mode}")
         .trait(kEmptyIsValue)
-        .checked(check_title)
-        .acts(),
-    integer<&S::shutdown_timeout>("shutdown-timeout", "10", 0, kIntMax)
-        .acts()
-        .noted("seconds; 0: neither replicas nor a handover are waited for"),
-    boolean<&S::sentinel_handover_on_shutdown>("sentinel-handover-on-shutdown", "yes")
-        .acts()
-        .noted("not redis's: a primary that ends asks a Sentinel that watches it for a failover first"),
-    shutdown_bits("shutdown-on-sigint", number_field<&S::shutdown_on_sigint>()).acts(),
-    shutdown_bits("shutdown-on-sigterm", number_field<&S::shutdown_on_sigterm>()).acts(),
+        .checked(check_title),
+    /// How many seconds a shutdown waits for a handover or for replicas to catch up; 0 skips both.
+    integer<&S::shutdown_timeout>("shutdown-timeout", "10", 0, kIntMax),
+    /// Makes a primary ask one of its Sentinels for a failover before it shuts down. Skein only.
+    boolean<&S::sentinel_handover_on_shutdown>("sentinel-handover-on-shutdown", "yes"),
+    /// The `SHUTDOWN` options that apply when the server receives SIGINT.
+    shutdown_bits<&S::shutdown_on_sigint>("shutdown-on-sigint"),
+    /// The `SHUTDOWN` options that apply when the server receives SIGTERM.
+    shutdown_bits<&S::shutdown_on_sigterm>("shutdown-on-sigterm"),
+    /// Writes a crash report to the log when the server crashes.
     boolean<&S::crash_log_enabled>("crash-log-enabled", "yes").acts(SettingAction::kCrashReports),
+    /// In Redis, runs a memory test after a crash.
     boolean<&S::crash_memcheck_enabled>("crash-memcheck-enabled", "yes")
         .holds("no")
-        .noted("a process that has crashed ends at once; memory is tested by --test-memory"),
+        .no_effect("Skein exits immediately after a crash; use --test-memory to test memory"),
+    /// Exits with an error status instead of aborting after a failed assertion.
     boolean<&S::use_exit_on_panic>("use-exit-on-panic", "no")
         .trait(kHidden)
         .acts(SettingAction::kCrashReports),
-    boolean<&S::disable_thp>("disable-thp", "yes").at_start().acts(),
+    /// Turns off transparent huge pages for the process, because they make copy-on-write expensive.
+    boolean<&S::disable_thp>("disable-thp", "yes").at_start(),
+    /// Applies `oom-score-adj-values`, either as absolute values or relative to the value at startup (`yes`,
+    /// `relative`).
     with_field(choice<&S::oom_score_adj>("oom-score-adj", "no", kOomWords), kOomScoreAdjField)
         .acts(SettingAction::kOomScore),
+    /// The Linux OOM killer adjustments for a primary, a replica and a background child process.
     special("oom-score-adj-values", "0 200 800", kOomValuesField)
         .trait(kManyWords)
         .needs(3)
         .acts(SettingAction::kOomScore),
-    text<&S::server_cpulist>("server_cpulist", "").at_start().acts().noted("as 0-3,8-14:2"),
-    text<&S::bio_cpulist>("bio_cpulist", "").at_start().acts(),
-    text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "").at_start().acts(),
-    text<&S::bgsave_cpulist>("bgsave_cpulist", "").at_start().acts(),
-    text<&S::ignore_warnings>("ignore-warnings", "")
-        .trait(kEmptyIsValue)
-        .acts()
-        .noted("slow-clocksource, overcommit, THP: what the start warns of"),
+    /// The CPUs that the main thread may run on, for example `0-3,8-14:2`.
+    text<&S::server_cpulist>("server_cpulist", "").at_start(),
+    /// The CPUs that background threads may run on.
+    text<&S::bio_cpulist>("bio_cpulist", "").at_start(),
+    /// The CPUs that the AOF rewrite process may run on.
+    text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "").at_start(),
+    /// The CPUs that the background save process may run on.
+    text<&S::bgsave_cpulist>("bgsave_cpulist", "").at_start(),
+    /// The startup warnings to suppress: any of `slow-clocksource`, `overcommit` and `THP`.
+    text<&S::ignore_warnings>("ignore-warnings", "").trait(kEmptyIsValue),
+    /// Logs a stack trace when the event loop stalls for this many milliseconds; 0 disables it.
     integer<&S::watchdog_period>("watchdog-period", "0", 0, kIntMax)
         .trait(kHidden)
         .acts(SettingAction::kWatchdog),
 };
 
 inline constexpr std::array kAccessRows{
-    text<&S::requirepass>("requirepass", "").trait(kSensitive).acts(),
-    file_only("rename-command", 2).trait(kRepeats).acts().noted("<command> <new name, or \"\" to remove it>"),
-    text<&S::aclfile>("aclfile", "")
-        .at_start()
-        .acts()
-        .noted("the file with the users, in place of `user` lines"),
-    file_only("user", 1).trait(kRepeats | kNoComment).acts().noted("<name> <rules>"),
-    choice<&S::acl_pubsub_default>("acl-pubsub-default", "resetchannels", kPubsubWords).acts(),
-    boolean<&S::acl_filter_keys>("acl-filter-keys", "no")
-        .acts()
-        .noted("KEYS, SCAN and RANDOMKEY show only keys that the user may read"),
-    integer<&S::acllog_max_len>("acllog-max-len", "128", 0, kLongMax).acts(),
-    choice<&S::enable_protected_configs>("enable-protected-configs", "no", kPermitWords).at_start().acts(),
-    choice<&S::enable_debug_command>("enable-debug-command", "no", kPermitWords).at_start().acts(),
-    choice<&S::enable_module_command>("enable-module-command", "no", kPermitWords).at_start().acts(),
+    /// The password of the default user.
+    text<&S::requirepass>("requirepass", "").trait(kSensitive),
+    /// Takes `<command> <new name>` and renames the command, or disables it if the new name is `""`.
+    file_only("rename-command", 2).trait(kRepeats),
+    /// The file that defines the ACL users, as an alternative to `user` lines.
+    text<&S::aclfile>("aclfile", "").at_start(),
+    /// Takes `<name> <rules>` and defines an ACL user, with the same rules as `ACL SETUSER`.
+    file_only("user", 1).trait(kRepeats | kNoComment),
+    /// Gives new ACL users access to all Pub/Sub channels (`allchannels`) or to none.
+    choice<&S::acl_pubsub_default>("acl-pubsub-default", "resetchannels", kPubsubWords),
+    /// Makes `KEYS`, `SCAN` and `RANDOMKEY` return only keys that the user may read. Skein only.
+    boolean<&S::acl_filter_keys>("acl-filter-keys", "no"),
+    /// The number of entries that `ACL LOG` keeps.
+    integer<&S::acllog_max_len>("acllog-max-len", "128", 0, kLongMax),
+    /// Allows all clients, or only local ones, to change protected directives such as `dir`.
+    choice<&S::enable_protected_configs>("enable-protected-configs", "no", kPermitWords).at_start(),
+    /// Allows all clients, or only local ones, to run `DEBUG`.
+    choice<&S::enable_debug_command>("enable-debug-command", "no", kPermitWords).at_start(),
+    /// Allows all clients, or only local ones, to call `MODULE LOAD` and its related subcommands, although
+    /// Skein cannot load modules.
+    choice<&S::enable_module_command>("enable-module-command", "no", kPermitWords).at_start(),
+    /// In Redis, loads a module at startup.
     file_only("loadmodule", 1)
         .trait(kRepeats)
-        .refused("modules cannot be loaded", "clients would miss its commands, and an RDB file its types"),
+        .refused("modules cannot be loaded; remove this line if no client or data file needs the module"),
+    /// In Redis, enables full validation of RDB files and `RESTORE` payloads.
     choice<&S::sanitize_dump_payload>("sanitize-dump-payload", "no", kSanitizeWords)
         .holds("yes")
-        .noted("what comes from outside is always checked, as if this were yes"),
+        .no_effect("Skein always validates the data that it loads"),
 };
 
 inline constexpr std::array kStatisticsRows{
-    integer<&S::slowlog_log_slower_than>("slowlog-log-slower-than", "10000", -1, kLongMax)
-        .acts()
-        .noted("microseconds; negative: off"),
-    integer<&S::slowlog_max_len>("slowlog-max-len", "128", 0, kLongMax).acts(),
-    integer<&S::latency_monitor_threshold>("latency-monitor-threshold", "0", 0, kLongMax).acts(),
+    /// Adds commands that take at least this many microseconds to the slow log; -1 disables it.
+    integer<&S::slowlog_log_slower_than>("slowlog-log-slower-than", "10000", -1, kLongMax),
+    /// The number of entries that the slow log keeps.
+    integer<&S::slowlog_max_len>("slowlog-max-len", "128", 0, kLongMax),
+    /// Records events that take at least this many milliseconds for `LATENCY`; 0 disables it.
+    integer<&S::latency_monitor_threshold>("latency-monitor-threshold", "0", 0, kLongMax),
+    /// Keeps a latency histogram for each command.
     boolean<&S::latency_tracking>("latency-tracking", "yes").acts(SettingAction::kLatencyTracking),
-    special("latency-tracking-info-percentiles", "50 99 99.9", kPercentilesField).trait(kManyWords).acts(),
+    /// The percentiles that `INFO latencystats` reports.
+    special("latency-tracking-info-percentiles", "50 99 99.9", kPercentilesField).trait(kManyWords),
 };
 
 inline constexpr std::array kFileRows{
-    file_only("include", 1).trait(kRepeats).acts().noted("<path>, which may be a glob"),
+    /// Reads the configuration files that match a path or glob pattern.
+    file_only("include", 1).trait(kRepeats),
+    /// In old Redis versions, limited the number of elements in a compact list.
     ignored("list-max-ziplist-entries"),
+    /// In old Redis versions, limited the element size in a compact list.
     ignored("list-max-ziplist-value"),
+    /// In old Redis versions, replicated a script's writes instead of its source, which Skein always does.
     ignored("lua-replicate-commands"),
 };
 

@@ -36,7 +36,7 @@ enum class Change { kWhileRunning, kAtStartOnly };
 enum class Standing {
   kActs,
   kAccepted,  // stored, shown and rewritten; named in a warning at start
-  kRefused,   // stops the start: without it the server would be less protected than its file says
+  kRefused,   // prevents startup
   kIgnored,   // an old name that has no meaning any more; accepted in files, otherwise unknown
 };
 
@@ -106,12 +106,11 @@ struct Directive {
   std::span<const std::string_view> words = {};  // of an enumeration, in the order of its enumerators
   std::uint16_t traits = 0;                      // DirectiveTrait
   Change change = Change::kWhileRunning;
-  Standing standing = Standing::kAccepted;
+  Standing standing = Standing::kActs;
   SettingAction action = SettingAction::kNone;
   // While it does not act: the value by which the server behaves, besides the default no warning for it.
   std::optional<std::string_view> holds_anyway = {};
-  std::string_view consequence = {};  // of acting otherwise than the file says, where it is refused
-  std::string_view note = {};         // why it is refused, or what is special; printed in docs and errors
+  std::string_view note = {};  // Why the directive is refused or has no effect; shown in docs and messages.
   // The words a line needs at least after the name; an unquoted #word behind them is a comment.
   int needed_words = 1;
   // A check that a text must pass beyond that of its type; the error is the reason to refuse it.

@@ -3,9 +3,11 @@
 #include <skein/config/directives.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <sstream>
+#include <utility>
 
 #include "source_root.h"
 
@@ -26,11 +28,11 @@ std::string type_of(const Directive& row) {
   switch (row.kind) {
     case ValueKind::kBool: return "yes or no";
     case ValueKind::kInteger: return "integer";
-    case ValueKind::kMemory: return "memory";
-    case ValueKind::kMemoryOrPercent: return "memory or percent";
+    case ValueKind::kMemory: return "size";
+    case ValueKind::kMemoryOrPercent: return "size or percentage";
     case ValueKind::kOctal: return "octal";
     case ValueKind::kEnum: return "one of";
-    case ValueKind::kEnumBits: return "some of";
+    case ValueKind::kEnumBits: return "any of";
     case ValueKind::kString: return "text";
     case ValueKind::kSpecial: return row.is(kManyWords) ? "list" : "text";
     case ValueKind::kFileOnly: return "";
@@ -54,25 +56,49 @@ std::string range_of(const Directive& row) {
          (row.highest >= INT64_MAX ? bytes(row.highest) : std::to_string(row.highest));
 }
 
-std::string standing_of(const Directive& row) {
-  switch (row.standing) {
-    case Standing::kActs: return "acts";
-    case Standing::kAccepted: return "accepted";
-    case Standing::kRefused: return "refused";
-    case Standing::kIgnored: return "ignored";
-  }
-  return "";
-}
-
 std::string code(std::string_view text) { return text.empty() ? "" : "`" + std::string(text) + "`"; }
 
-std::string escaped(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += c == '<' ? "&lt;" : c == '|' ? "\\|" : std::string(1, c);
-  return out;
+// Returns the `///` comment above each row of the table, keyed by the row's first string, which is its name.
+std::map<std::string, std::string> read_descriptions() {
+  constexpr std::string_view kMark = "    /// ";
+  std::map<std::string, std::string> descriptions;
+  for (const auto& file : std::filesystem::directory_iterator(std::string(kSourceRoot) + "/src/config")) {
+    if (!file.path().filename().string().starts_with("rows_")) continue;
+    std::ifstream lines(file.path());
+    std::string comment;
+    for (std::string line; std::getline(lines, line);) {
+      if (line.starts_with(kMark)) {
+        if (!comment.empty()) comment += ' ';
+        comment += line.substr(kMark.size());
+      } else if (const std::size_t open = line.find('"'); open != std::string::npos && !comment.empty()) {
+        descriptions[line.substr(open + 1, line.find('"', open + 1) - open - 1)] = std::exchange(comment, {});
+      }
+    }
+  }
+  return descriptions;
+}
+
+std::string remarks_of(const Directive& row) {
+  const std::string reason = row.note.empty() ? "." : ": " + std::string(row.note) + ".";
+  std::string text;
+  switch (row.standing) {
+    case Standing::kActs: break;
+    case Standing::kAccepted: text = " **No effect**" + reason; break;
+    case Standing::kRefused: text = " **Prevents startup**" + reason; break;
+    case Standing::kIgnored: text = " **Ignored**" + reason; break;
+  }
+  if (!row.alias.empty()) text += " Alias: " + code(row.alias) + ".";
+  if (row.is(kHidden)) text += " Hidden.";
+  return text;
+}
+
+std::string_view settable(const Directive& row) {
+  if (row.change == Change::kAtStartOnly) return "no";
+  return row.is(kProtected) ? "protected" : "yes";
 }
 
 std::string tables() {
+  auto descriptions = read_descriptions();
   std::ostringstream out;
   out << kBegin;
   std::string_view group;
@@ -80,44 +106,29 @@ std::string tables() {
     if (row.group != group) {
       group = row.group;
       out << "\n### " << group << "\n\n"
-          << "| Directive | Type | Default | Values | Changes | Effect | Remarks "
-             "|\n|---|---|---|---|---|---|---|\n";
+          << "| Directive | Description | Default | Values | `CONFIG SET` |\n|---|---|---|---|---|\n";
     }
-    std::string remarks = escaped(row.note);
-    const auto remark = [&](const std::string& text) { remarks += (remarks.empty() ? "" : "; ") + text; };
-    if (!row.alias.empty()) remark("also " + code(row.alias));
-    if (row.is(kProtected)) remark("protected");
-    if (row.is(kHidden)) remark("hidden from patterns");
-    out << "| " << code(row.name) << " | " << type_of(row) << " | " << code(row.default_text) << " | "
-        << range_of(row) << " | " << (row.change == Change::kWhileRunning ? "running" : "at start") << " | "
-        << standing_of(row) << " | " << remarks << " |\n";
+    const std::string range = range_of(row);
+    out << "| " << code(row.name) << " | " << descriptions[std::string(row.name)] << remarks_of(row) << " | "
+        << code(row.default_text) << " | " << type_of(row) << (range.empty() ? "" : ": ") << range << " | "
+        << settable(row) << " |\n";
   }
   out << "\n## Accepted, without effect yet\n\n"
-      << "Set to other than its default, each of these is named in one warning at start:\n\n";
-  bool first = true;
+      << "Skein stores these directives and shows them in `CONFIG GET`, but they do not change its behavior. It logs a\n"
+      << "warning at startup if a non-default value asks for something that Skein does not do.\n\n";
   for (const auto& row : all_directives()) {
-    if (row.standing != Standing::kAccepted || row.group == "Sentinel" || !row.note.empty()) continue;
-    out << (first ? "" : ", ") << code(row.name);
-    first = false;
+    if (row.standing == Standing::kAccepted) out << "- " << code(row.name) << "\n";
   }
-  out << ".\n\n## Without effect, for a reason\n\n";
-  std::map<std::string_view, std::string> with_reason;
-  for (const auto& row : all_directives()) {
-    if (row.standing != Standing::kAccepted || row.group == "Sentinel" || row.note.empty()) continue;
-    std::string& names = with_reason[row.note];
-    names += (names.empty() ? "" : ", ") + code(row.name);
-  }
-  for (const auto& [reason, names] : with_reason) out << "- " << names << ": " << escaped(reason) << ".\n";
-  out << "\n## Refused until they act\n\nSet to other than its default, each of these stops the "
-         "start:\n\n";
-  first = true;
-  for (const auto& row : all_directives()) {
-    if (row.standing != Standing::kRefused) continue;
-    out << (first ? "" : ", ") << code(row.name);
-    first = false;
-  }
-  out << ".\n";
   return out.str();
+}
+
+TEST(Documentation, DescribesEveryDirective) {
+  auto descriptions = read_descriptions();
+  EXPECT_EQ(descriptions.size(), all_directives().size());
+  for (const auto& row : all_directives()) {
+    EXPECT_TRUE(descriptions[std::string(row.name)].ends_with('.'))
+        << row.name << " needs a sentence in a /// comment above its row in src/config";
+  }
 }
 
 TEST(Documentation, MatchesTheTable) {
@@ -137,7 +148,7 @@ TEST(Documentation, MatchesTheTable) {
     return;
   }
   EXPECT_TRUE(text == wanted)
-      << "docs/reference/configuration.md is not what the directive table says. Write it anew with\n"
+      << "docs/reference/configuration.md does not match the directive table. Regenerate it with\n"
       << "  SKEIN_WRITE_DOCS=1 build/release/bin/unit_config --gtest_filter='Documentation.*'";
 }
 
