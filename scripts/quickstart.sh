@@ -4,7 +4,7 @@
 #
 #   scripts/quickstart.sh              builds, starts and shows it; running it again does no harm
 #   scripts/quickstart.sh --port 7300  the same on 127.0.0.1:7300-7305
-#   scripts/quickstart.sh stop         ends the six servers and removes ./quickstart
+#   scripts/quickstart.sh stop         stops the six servers and removes ./quickstart
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 folder=$root/quickstart
@@ -16,7 +16,7 @@ nodes=6
 mapfile -t ports < <(cd "$folder" 2>/dev/null && ls -d [0-9]* 2>/dev/null | sort -n)
 
 usage() {
-  echo "usage: $0 [--port <the first of six>] [stop]" >&2
+  echo "usage: $0 [--port <first of six ports>] [stop]" >&2
   exit 2
 }
 
@@ -24,11 +24,11 @@ usage() {
 choose_ports() {
   local first=$1
   { [[ $first =~ ^[1-9][0-9]{0,4}$ ]] && ((first + nodes - 1 + 10000 <= 65535)); } || {
-    echo "--port $first: six ports from there on, each plus 10000, must be at most 65535" >&2
+    echo "--port $first: expected a number from 1 to $((65536 - 10000 - nodes)), because each of the six nodes also uses its port + 10000" >&2
     exit 2
   }
   if [ ${#ports[@]} -gt 0 ] && [ "${ports[0]}" != "$first" ]; then
-    echo "$folder has a cluster on ports ${ports[0]} to ${ports[-1]}; scripts/quickstart.sh stop ends it." >&2
+    echo "$folder has a cluster on ports ${ports[0]} to ${ports[-1]}. Run scripts/quickstart.sh stop first." >&2
     exit 1
   fi
   mapfile -t ports < <(seq "$first" $((first + nodes - 1)))
@@ -60,17 +60,17 @@ stop_all() {
   for port in "${ports[@]}"; do
     pid=$(pid_of "$port") || continue
     kill "$pid"
-    await eval "! pid_of $port >/dev/null" || { echo "$host:$port (pid $pid) does not stop" >&2; exit 1; }
+    await eval "! pid_of $port >/dev/null" || { echo "$host:$port (pid $pid) did not stop; see $folder/$port/server.log" >&2; exit 1; }
   done
   rm -rf "$folder"
-  echo "Stopped; $folder is gone."
+  echo "Stopped the cluster and removed $folder."
 }
 
 start_one() {
   local port=$1
   pid_of "$port" >/dev/null && return
   if [ -n "$(ask "$port" ping)" ]; then
-    echo "$host:$port is taken by another server; stop that first." >&2
+    echo "$host:$port is in use by another server. Stop that server first." >&2
     exit 1
   fi
   mkdir -p "$folder/$port"
@@ -82,7 +82,7 @@ start_one() {
 # Somebody may have given a node that runs a password.
 check_password() {
   pid_of "$1" >/dev/null && [[ $(ask "$1" ping) == NOAUTH* ]] || return 0
-  echo "$host:$1 runs and wants a password: REDISCLI_AUTH=<password> scripts/quickstart.sh" >&2
+  echo "$host:$1 requires a password. Run: REDISCLI_AUTH=<password> scripts/quickstart.sh" >&2
   exit 1
 }
 
@@ -110,11 +110,11 @@ show() {
   done
   cat <<EOT
 
-Six nodes are up. Talk to them with
+Six nodes are up. Connect with
 
   redis-cli -c -p ${ports[0]}
 
-and end them with  scripts/quickstart.sh stop
+and stop them with  scripts/quickstart.sh stop
 EOT
 }
 
@@ -143,7 +143,7 @@ for port in "${ports[@]}"; do
 done
 await all_ok || {
   ask "${ports[0]}" cluster doctor >&2
-  echo "The nodes do not agree; scripts/quickstart.sh stop, then start again." >&2
+  echo "The cluster did not become ready. Run scripts/quickstart.sh stop, then try again." >&2
   exit 1
 }
 show

@@ -107,6 +107,19 @@ target_include_directories(command_tests PRIVATE command)
 # Alone among its neighbours it reads specs: a change to what one holds is not to build them anew.
 set_source_files_properties(command/table/specs_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
+# Extracts the C++ blocks of the page on adding a command, so that a test can compile and run them.
+set(page ${CMAKE_SOURCE_DIR}/docs/internals/adding-a-command.md)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page})
+file(READ ${page} rest)
+set(example "")
+while(rest MATCHES "```cpp\n([^`]*)```(.*)")
+  string(APPEND example "${CMAKE_MATCH_1}")
+  set(rest "${CMAKE_MATCH_2}")
+endwhile()
+file(CONFIGURE OUTPUT documented_command.inc CONTENT "@example@" @ONLY)
+set_source_files_properties(command/table/documented_command_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+                            INCLUDE_DIRECTORIES "${CMAKE_SOURCE_DIR}/src;${CMAKE_CURRENT_BINARY_DIR}")
+
 foreach(folder sim sim/rewrite fuzz integration)
   add_subdirectory(${folder})
 endforeach()

@@ -11,7 +11,7 @@ case ${1##*/} in
     if [ "$(id -u)" = 0 ]; then
       # A folder that Docker makes for a volume belongs to root. No other working folder is touched.
       [ "$PWD" != /data ] || find . ! -user skein -exec chown --no-dereference skein:skein {} + ||
-        echo "Not all of /data could be given to the user skein" >&2
+        echo "Could not chown all of /data to the user skein, so the server may be unable to save. Check the volume's permissions" >&2
       exec setpriv --reuid skein --regid skein --clear-groups --no-new-privs "$@"
     fi
     ;;

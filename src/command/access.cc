@@ -85,9 +85,10 @@ bool Access::log_in(Session& session, std::string_view name, std::string_view pa
   }
   add_refusal(session, {RefusalLog::Reason::kAuth, refusal_context(session), "AUTH", name, {}}, now);
   // A name that is no user's may be a password in the wrong place.
-  const std::string why = user == nullptr ? "there is no such user"
-                                          : fmt::format("the user {} {}", quoted_briefly(name),
-                                                        user->is_on ? "has no such password" : "is off");
+  const std::string why = user == nullptr
+                              ? "there is no such user"
+                              : fmt::format("the user {} {}", quoted_briefly(name),
+                                            user->is_on ? "gave a wrong password" : "is disabled");
   audit_("refused logins", fmt::format("Login from {} refused: {}", session.address, why));
   return false;
 }
@@ -101,9 +102,9 @@ void Access::note(const Session& session, const RefusedCall& call, MonoTime now)
   const std::string_view object = object_of(call.verdict, call.command, call.arguments);
   const auto context = call.is_of_script ? RefusalLog::Context::kScript : refusal_context(session);
   add_refusal(session, {reason, context, object, session.user->name, {}}, now);
-  const std::string right = reason == Reason::kCommand ? "+" + call.command.name
-                                                       : fmt::format("the right to the {} {}",
-                                                                     name_of(reason), quoted_briefly(object));
+  const std::string right = reason == Reason::kCommand
+                                ? "+" + call.command.name
+                                : fmt::format("access to the {} {}", name_of(reason), quoted_briefly(object));
   audit_("refused commands",
          fmt::format("Command {} from {} refused: the user {} lacks {}", call.command.name, session.address,
                      quoted_briefly(session.user->name), right));

@@ -19,10 +19,12 @@ Result<std::vector<std::string>> parse_bus_secrets(std::string_view text) {
        at = text.find_first_not_of(kBetween, at)) {
     const std::string_view word = text.substr(at, text.find_first_of(kBetween, at) - at);
     at += word.size();
-    if (secrets.size() == 2) return Error("at most two secrets stand at once, and none has a blank in it");
+    if (secrets.size() == 2)
+      return Error("at most two secrets are allowed, and they must not contain spaces");
     const bool is_printable = std::ranges::all_of(word, [](char c) { return c > ' ' && c < 0x7f; });
     if (word.size() < kShortest || !is_printable)
-      return Error("a secret is at least 16 printable ASCII characters; 'openssl rand -hex 32' makes one");
+      return Error(
+          "a secret needs at least 16 printable ASCII characters; generate one with 'openssl rand -hex 32'");
     secrets.emplace_back(word);
   }
   return secrets;

@@ -16,9 +16,9 @@ struct FixedOptions {
     app.add_flag("-v,--version", show_version, "Print the version and exit");
     app.add_flag("--check-system", check_system, "Check the machine's settings and exit");
     app.add_flag("--check-config")
-        ->description("Name the mistakes in the file and the directives behind it, and exit");
+        ->description("Validate the configuration file and directives that follow, and exit");
     app.add_option("--check-takeover",
-                   "Ask that Redis or Valkey, and its file behind it, what would not work with Skein")
+                   "Check a Redis or Valkey server, and optionally its config file, for compatibility")
         ->type_name("<[user@]host:port>");
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
         ->type_name("<megabytes>");
@@ -119,7 +119,7 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
     words = words.subspan(1);
   } else if (first == "--check-takeover" || first.starts_with("--check-takeover=")) {
     if (words.size() < 3 || first != "--check-takeover")
-      return Error("--check-takeover needs host:port as the next word");
+      return Error("--check-takeover needs a host:port argument");
     out.task = CommandLine::Task::kCheckTakeover;
     out.checked_server = words[2];
     words = words.subspan(2);
@@ -148,10 +148,10 @@ std::string help_text(std::string_view program) {
   FixedOptions fixed(program);
   const std::string name(program);
   std::string text = "Usage: " + name + " [/path/to/skein.conf] [--directive value ...] [-]\n\n";
-  text += "  A directive given here counts as if it stood at the end of the file, and may have\n";
-  text += "  several values. \"-\" as the first or last word reads more configuration from\n";
+  text += "  A directive given here is treated as the last line of the file, and may have\n";
+  text += "  several values. \"-\" as the first or last argument reads more configuration from\n";
   text += "  standard input.\n\n";
-  text += "Options, as the first word only:\n";
+  text += "Options, as the first argument only:\n";
   for (const CLI::Option* option : fixed.app.get_options()) {
     std::string left = "  " + option->get_name(false, true);
     if (!option->get_type_name().empty()) left += " " + option->get_type_name();

@@ -205,7 +205,7 @@ std::string idle_notice(const Config& config, const Directive& row) {
   if (row.has_value() && config.is_default(row)) return "";
   if (row.holds_anyway && config.text(row) == *row.holds_anyway) return "";
   std::string text(row.name);
-  text += " is accepted but does not act yet";
+  text += " is accepted but has no effect";
   if (!row.note.empty()) text += " (" + std::string(row.note) + ")";
   return text;
 }

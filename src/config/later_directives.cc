@@ -20,7 +20,7 @@ constexpr LaterDirective feature(std::string_view name, std::string_view seen_in
 }
 
 constexpr std::string_view kOneAddress =
-    "clients are told the address that other nodes are told (cluster-announce-ip, -port and -hostname)";
+    "clients and nodes are given the same address (cluster-announce-ip, -port and -hostname)";
 
 constexpr LaterDirective kLater[] = {
     tuning("cluster-announce-human-nodename", "Redis 7.2", ""),
@@ -50,7 +50,7 @@ constexpr LaterDirective kLater[] = {
     tuning("key-memory-histograms", "Redis 8.6", "no"),
     tuning("stream-idmp-duration", "Redis 8.6", "100"),
     tuning("stream-idmp-maxsize", "Redis 8.6", "100"),
-    feature("tls-auth-clients-user", "Redis 8.6 and Valkey 9.0", "off", "a certificate logs nobody in"),
+    feature("tls-auth-clients-user", "Redis 8.6 and Valkey 9.0", "off", "certificates do not log users in"),
     tuning("array-slice-size", "Redis 8.8", "4096"),
     tuning("array-sparse-kmax", "Redis 8.8", "10"),
     tuning("array-sparse-kmin", "Redis 8.8", "5"),
@@ -85,7 +85,7 @@ constexpr LaterDirective kLater[] = {
     tuning("rdb-version-check", "Valkey 8.1", "strict"),
     tuning("rdma-bind", "Valkey 8.1", ""),
     tuning("rdma-completion-vector", "Valkey 8.1", "-1"),
-    feature("rdma-port", "Valkey 8.1", "0", "nothing listens by RDMA"),
+    feature("rdma-port", "Valkey 8.1", "0", "RDMA is not supported"),
     tuning("rdma-rx-size", "Valkey 8.1", "1048576"),
     feature("cluster-announce-client-port", "Valkey 9.0", "0", kOneAddress),
     feature("cluster-announce-client-tls-port", "Valkey 9.0", "0", kOneAddress),

@@ -102,7 +102,7 @@ class Loader {
     // Text behind a zero byte would never be read.
     if (line.find('\0') != std::string_view::npos) {
       const std::string_view name = line.substr(0, line.find_first_of(std::string_view(" \t\0", 3)));
-      return config_error(origin, to_lower(name), "a zero byte in the line");
+      return config_error(origin, to_lower(name), "the line contains a zero byte");
     }
     const auto parts = split_config_line(line);
     if (!parts)
@@ -117,7 +117,7 @@ class Loader {
     const Directive& row = *parts->row;
     if (depth_ == 0 && overruled_.contains(&row)) {
       loaded_.notices.push_back(
-          {origin, name + ": CONFIG REWRITE has written another value for it into the file since"});
+          {origin, name + ": overridden by a newer value that CONFIG REWRITE saved in the file"});
       return {};
     }
     if (!parts->comment.empty()) {
@@ -177,9 +177,8 @@ class Loader {
     const std::string& path = loaded_.config->aclfile;
     if (path.empty()) return {};
     if (!loaded_.user_lines.empty()) {
-      return config_error(
-          loaded_.user_lines.front().origin, "user",
-          "users stand in `user` lines or in an aclfile, never in both; move this line into " + path);
+      return config_error(loaded_.user_lines.front().origin, "user",
+                          "`user` lines cannot be combined with an aclfile; move this line into " + path);
     }
     auto text = files_.read(path);
     if (!text) {
@@ -247,8 +246,8 @@ class Loader {
         break;
       case LaterVerdict::kRefused:
         return config_error(origin, later.name,
-                            whose + "; here " + std::string(later.lacking) +
-                                ". Take the line out if that will do");
+                            whose + "; in Skein, " + std::string(later.lacking) +
+                                ". Remove the line if that is acceptable");
     }
     return {};
   }

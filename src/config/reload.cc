@@ -51,15 +51,15 @@ bool is_part_of_aof_path(const Directive& row) {
 Result<void> refuse_emptied_files(const ConfigAsRead& last, const LoadedConfig& now) {
   for (const FileRead& file : now.files) {
     if (file.is_blank && std::ranges::find(last.files, FileRead{file.path, false}) != last.files.end())
-      return Error("it is empty now. If that is meant, leave a comment or one line in it").within(file.path);
+      return Error("the file is empty. If that is intended, add a comment line to it").within(file.path);
   }
   return {};
 }
 
 std::string ReloadReport::text() const {
-  std::string text = applied.empty() ? "no line has changed that can be applied"
-                                     : fmt::format("applied: {}", fmt::join(applied, ", "));
-  if (!kept.empty()) text += fmt::format("; kept as set while running: {}", fmt::join(kept, ", "));
+  std::string text =
+      applied.empty() ? "no changes to apply" : fmt::format("applied: {}", fmt::join(applied, ", "));
+  if (!kept.empty()) text += fmt::format("; kept the values set at runtime: {}", fmt::join(kept, ", "));
   if (!need_restart.empty()) text += fmt::format("; needs a restart: {}", fmt::join(need_restart, ", "));
   if (!data_warning.empty()) text += ". " + data_warning;
   return text;

@@ -124,7 +124,7 @@ bool is_of_place(const Statement& statement) {
 
 Result<std::vector<Statement>> merge_sentinel_state(std::string_view kept,
                                                     const std::vector<Statement>& given) {
-  if (!kept.ends_with("\n" + std::string(kEnd) + "\n")) return Error("it was cut short");
+  if (!kept.ends_with("\n" + std::string(kEnd) + "\n")) return Error("the file is truncated");
   std::vector<Statement> given_then;
   std::vector<Statement> learnt;
   while (!kept.empty()) {
@@ -135,7 +135,7 @@ Result<std::vector<Statement>> merge_sentinel_state(std::string_view kept,
     if (was_given) line.remove_prefix(kGiven.size());
     if (line.empty() || (line[0] == '#' && !line.starts_with(kOwnStatement))) continue;
     auto statement = sentinel_statement(line);
-    if (!statement) return Error("it has a line that says nothing: " + std::string(line));
+    if (!statement) return Error("the file has an invalid line: " + std::string(line));
     (was_given ? given_then : learnt).push_back(std::move(*statement));
   }
   const Changes changes(given_then, given);

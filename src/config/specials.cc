@@ -275,7 +275,7 @@ std::string print_cluster_databases(const Settings& /*settings*/) { return "1"; 
 Result<void> read_cluster_databases(Settings& /*settings*/, std::span<const std::string> words,
                                     bool /*adding*/) {
   if (words.size() == 1 && words[0] == "1") return {};
-  return Error("a cluster has only database 0 here, so it must be 1");
+  return Error("must be 1, because cluster mode supports only database 0");
 }
 
 // Redis would refuse a file with this line.

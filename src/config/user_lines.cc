@@ -116,7 +116,7 @@ CountingUserLines counting_user_lines(std::vector<UserLine> lines, std::string_v
     if (!has_digest(rules) && !has_nopass(rules)) {
       warnings.push_back(
           {line.origin,
-           "this line names no password, so the default user has that of requirepass. redis-server lets nobody in as that user; add 'resetpass' to the line for the same"});
+           "this line sets no password, so the default user gets the one from requirepass. redis-server would reject all logins as that user; add 'resetpass' to the line for that behavior"});
     }
     return true;
   });
@@ -133,8 +133,8 @@ CountingUserLines counting_user_lines(std::vector<UserLine> lines, std::string_v
     edited.insert(line.name());
     warnings.push_back(
         {line.origin,
-         "this line has been edited and holds again; what CONFIG REWRITE has kept about the user " +
-             quote(line.name()) + " does not"});
+         "this line was edited, so it applies again; the rules that CONFIG REWRITE saved for the user " +
+             quote(line.name()) + " are ignored"});
   }
   std::erase_if(lines,
                 [&](const UserLine& line) { return !line.is_elsewhere && edited.contains(line.name()); });

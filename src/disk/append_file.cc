@@ -35,7 +35,7 @@ Result<AppendFile> AppendFile::open(const std::string& path, int flags) {
   AppendFile file(descriptor, 0);
   // Where the file system knows no locks there is none.
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-    return Error("another server writes it").within(path);
+    return Error("another server is writing to the file").within(path);
   if ((flags & O_TRUNC) != 0 && ::ftruncate(descriptor, 0) != 0) return system_error("truncate").within(path);
   struct stat facts {};
   if (::fstat(descriptor, &facts) != 0) return system_error("stat").within(path);

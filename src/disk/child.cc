@@ -180,7 +180,7 @@ class Child::State : public std::enable_shared_from_this<State> {
       ending.signal = WTERMSIG(*status);
       ending.outcome = Error(fmt::format("terminated by signal {}", ending.signal));
     } else if (!WIFEXITED(*status) || WEXITSTATUS(*status) != 0) {
-      ending.outcome = Error(error_.empty() ? fmt::format("ended with {}", WEXITSTATUS(*status)) : error_);
+      ending.outcome = Error(error_.empty() ? fmt::format("exited with {}", WEXITSTATUS(*status)) : error_);
     }
     // The owner may let go of the child from inside.
     const auto self = shared_from_this();

@@ -81,7 +81,7 @@ Result<void> copy_from(const FileReader& source, std::uint64_t from, std::uint64
     const auto got =
         source.read_at(from, {bytes.data(), std::min<std::uint64_t>(bytes.size(), until - from)});
     if (!got) return got.error();
-    if (*got == 0) return Error("the copy ends too early");
+    if (*got == 0) return Error("the copy is truncated");
     if (auto written = write_at(descriptor, {bytes.data(), *got}, from); !written) return written;
     from += *got;
   }
@@ -147,7 +147,7 @@ Result<void> DumpPlace::copy_in() const {
   const auto copy = FileReader::open(whole_copy());
   if (!copy) return copy.error();
   auto done = overwrite(file_, *copy);
-  if (!done && is_half_written()) return done.error().within("the data is whole in " + whole_copy());
+  if (!done && is_half_written()) return done.error().within("a complete copy is in " + whole_copy());
   if (done) note_as_own(file_);
   ::unlink(whole_copy().c_str());
   return done ? sync_folder_of(name_) : done;

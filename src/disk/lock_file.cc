@@ -38,7 +38,7 @@ std::string LockFile::read() const {
 Result<void> LockFile::write(std::string_view note, bool sync) const {
   const ssize_t written = ::pwrite(descriptor_, note.data(), note.size(), 0);
   if (written < 0) return system_error("write");
-  if (static_cast<std::size_t>(written) != note.size()) return Error("there is no room for a note");
+  if (static_cast<std::size_t>(written) != note.size()) return Error("short write to the lock file");
   if (sync && ::fsync(descriptor_) != 0) return system_error("fsync");
   return {};
 }

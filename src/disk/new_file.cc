@@ -36,7 +36,7 @@ Result<NewFile> NewFile::create(std::string path, bool sync_on_the_way) {
   if (descriptor < 0 && errno == EEXIST) {
     std::error_code unknown;
     if (std::filesystem::is_symlink(path, unknown))
-      return Error("a link stands where a new file is to be made").within(path);
+      return Error("cannot create the file because a link exists at its path").within(path);
     if (::unlink(path.c_str()) == 0) descriptor = open_new();
   }
   if (descriptor < 0) return system_error("open").within(path);

@@ -120,8 +120,7 @@ Result<LockedFile> LockedFile::open(std::string path) {
     if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
       if (errno == EWOULDBLOCK) {
         return Error(
-                   "already used by another process; give each node a file of its own. If a file server keeps "
-                   "the lock of a machine that is off, put a copy in the file's place")
+                   "already used by another process; give each node its own file. If a network file system holds a stale lock from a host that is down, replace the file with a copy")
             .within(path);
       }
       return system_error("cannot lock").within(path);

@@ -71,7 +71,7 @@ Result<PayloadValue> find_value(std::string_view payload) {
   if (payload.empty()) return Error("the payload holds no value");
   const auto type_byte = static_cast<std::uint8_t>(payload[0]);
   const rdb::TypeRow* type = rdb::find_type(lineage, type_byte);
-  if (type == nullptr) return Error(fmt::format("there is no type {}", type_byte));
+  if (type == nullptr) return Error(fmt::format("unknown value type {}", type_byte));
   if (!type->is_held) return Error(fmt::format("type {} ({}) is not supported", type->type, type->name));
   return PayloadValue{type, payload.substr(1), losses};
 }
@@ -174,8 +174,8 @@ Result<OwnedEntry> restore_value(std::string_view payload, std::string_view key,
   if (reader.go_on(value->bytes, true) != rdb::ValueReader::Look::kWhole)
     return Error(rdb::refuse_value(type, key, reader.problem()));
   if (reader.taken() < value->bytes.size())
-    return Error(rdb::refuse_value(type, key, "more bytes follow the value"));
-  if (reader.is_empty()) return Error(rdb::refuse_value(type, key, "it has no elements"));
+    return Error(rdb::refuse_value(type, key, "extra bytes follow the value"));
+  if (reader.is_empty()) return Error(rdb::refuse_value(type, key, "the value is empty"));
   value->losses.add(reader.losses());
   if (remark && value->losses.any()) {
     rdb::LossCounts counts;

@@ -102,11 +102,11 @@ void KeyIntake::take(KeyRecord& record) {
 
 void KeyIntake::refuse_twice(const std::optional<Batch::Duplicate>& duplicate) {
   if (duplicate && !refusal_)
-    refusal_ = {duplicate->offset, fmt::format("key {} is there already", show_key(duplicate->key))};
+    refusal_ = {duplicate->offset, fmt::format("key {} already exists", show_key(duplicate->key))};
 }
 
 void KeyIntake::refuse_twice(std::optional<std::uint64_t> offset) {
-  if (offset && !refusal_) refusal_ = {*offset, "a key is there for the second time"};
+  if (offset && !refusal_) refusal_ = {*offset, "duplicate key"};
 }
 
 }  // namespace skein::rdb

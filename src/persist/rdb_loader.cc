@@ -56,7 +56,7 @@ class RdbLoader::State {
     if (failure_) return *failure_;
     place_all();
     if (failure_ || is_complete()) return outcome();
-    return error_at(offset(), "it ends too early");
+    return error_at(offset(), "the data is truncated");
   }
 
   [[nodiscard]] bool cannot_hold() const { return failure_ && cannot_hold_; }
@@ -73,7 +73,7 @@ class RdbLoader::State {
   [[nodiscard]] std::vector<std::string> remarks() const {
     std::vector<std::string> lines = intake_.losses().lines();
     if (idle_modules_.count() > 0)
-      lines.push_back("passed over, as it holds nothing but numbers: " + idle_modules_.summary());
+      lines.push_back("skipped module data that contains only numbers: " + idle_modules_.summary());
     return lines;
   }
 
@@ -179,8 +179,8 @@ class RdbLoader::State {
     fail_at(
         taken_ - scraps_,
         options_.allows_scraps
-            ? "there are bytes behind the end, and no checksum shows that it is the end. If it is, cut a copy there"
-            : "there are bytes behind the end");
+            ? "extra bytes follow the EOF marker, and there is no checksum to confirm that the data is complete. If it is, truncate a copy at this offset"
+            : "extra bytes follow the EOF marker");
     return 0;
   }
 
@@ -210,7 +210,7 @@ class RdbLoader::State {
     // A file whose writer did not sum up says 0.
     if (wants_checksum() && stored != 0 && stored != checksum_) {
       fail_at(taken_,
-              fmt::format("the checksum is {:016x}, but the bytes sum up to {:016x}", stored, checksum_));
+              fmt::format("the checksum is {:016x}, but the computed one is {:016x}", stored, checksum_));
       return;
     }
     complete();
@@ -234,7 +234,7 @@ class RdbLoader::State {
     phase_ = Phase::kComplete;
     if (!only_counts() || failure_) return;
     could_skip_ = true;
-    refuse_at(unsupported_.first_at(), fmt::format("{}, which is not supported. All that cannot be held: {}",
+    refuse_at(unsupported_.first_at(), fmt::format("{}, which is not supported. All unsupported data: {}",
                                                    unsupported_.first(), unsupported_.summary()));
   }
   [[nodiscard]] bool only_counts() const { return unsupported_.count() > 0 && !options_.skips_unsupported; }
@@ -271,12 +271,10 @@ class RdbLoader::State {
         break;
       case opcode::kBlessed: losses_.add(rdb::Loss::kBlessing); break;
       case opcode::kReplicatedCommand:
-        refuse_at(
-            taken_,
-            "a command among the keys, of a snapshot that Valkey has made without a fork, is not supported");
+        refuse_at(taken_, "commands embedded in a forkless Valkey snapshot are not supported");
         return;
       case opcode::kFunctionPreRelease:
-        refuse_at(taken_, "a function library of a form from before Redis 7.0's release is not supported");
+        refuse_at(taken_, "a function library in a pre-release Redis 7.0 format is not supported");
         return;
       default: return;  // SLOT_INFO tells nothing that is needed
     }
@@ -312,7 +310,7 @@ class RdbLoader::State {
     switch (operands_.record()) {
       case rdb::LongRecord::kKeyMetadata: losses_.add(rdb::Loss::kKeyMetadata); break;
       case rdb::LongRecord::kSlotImport:
-        unsupported_.add_record(record_at_, "an import of slots under way");
+        unsupported_.add_record(record_at_, "an unfinished slot import");
         break;
       case rdb::LongRecord::kModuleAux: {
         const rdb::ModuleReading& data = operands_.module_aux();
@@ -337,7 +335,7 @@ class RdbLoader::State {
   void on_select(std::optional<std::uint64_t> db) {
     if (!db) return;
     if (*db >= database_limit()) {
-      refuse_at(taken_, fmt::format("database {} is selected, but there are {}", *db, database_limit()));
+      refuse_at(taken_, fmt::format("database {} is selected, but 'databases' is {}", *db, database_limit()));
       return;
     }
     db_ = static_cast<int>(*db);
@@ -367,11 +365,11 @@ class RdbLoader::State {
     const auto key = key_reader.text();
     if (!key || key->size() > UINT32_MAX) {
       fail_at(record_at_, fmt::format("a key of type {} ({}): {}", type.type, type.name,
-                                      key ? "it is too long" : key_reader.problem()));
+                                      key ? "the record is too long" : key_reader.problem()));
       return 0;
     }
     if (db_ != 0 && keyspace_ != nullptr && keyspace_->context().rules.cluster_mode) {
-      refuse_at(record_at_, fmt::format("key {} is in database {}, and a cluster's node has only database 0",
+      refuse_at(record_at_, fmt::format("key {} is in database {}, but cluster mode has only database 0",
                                         rdb::show_key(*key), db_));
       return 0;
     }

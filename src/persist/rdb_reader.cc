@@ -109,14 +109,14 @@ char* Scratch::room(std::size_t size) {
 
 std::optional<std::uint64_t> Reader::length() {
   const LengthCode code = read_length(bytes_, at_);
-  if (code.found == Found::kMore) return refuse("it ends in the middle of a length");
-  if (code.found == Found::kDamaged || code.special) return refuse("there is no length where one belongs");
+  if (code.found == Found::kMore) return refuse("a length field is truncated");
+  if (code.found == Found::kDamaged || code.special) return refuse("a length field is invalid");
   at_ += code.size;
   return code.value;
 }
 
 std::optional<std::string_view> Reader::bytes(std::size_t count) {
-  if (left() < count) return refuse("it ends too early");
+  if (left() < count) return refuse("the data is truncated");
   const auto taken = bytes_.substr(at_, count);
   at_ += count;
   return taken;
@@ -124,9 +124,9 @@ std::optional<std::string_view> Reader::bytes(std::size_t count) {
 
 std::optional<Reader::String> Reader::any_string() {
   const StringHead head = read_string_head(bytes_, at_);
-  if (head.found == Found::kMore) return refuse("it ends in the middle of a string");
-  if (head.found == Found::kDamaged) return refuse("a string has an impossible head");
-  if (bytes_.size() - head.body_at < head.size) return refuse("it ends in the middle of a string");
+  if (head.found == Found::kMore) return refuse("a string is truncated");
+  if (head.found == Found::kDamaged) return refuse("a string has an invalid header");
+  if (bytes_.size() - head.body_at < head.size) return refuse("a string is truncated");
   at_ = head.body_at + head.size;
   const char* body = bytes_.data() + head.body_at;
   switch (head.coding) {
@@ -138,7 +138,7 @@ std::optional<Reader::String> Reader::any_string() {
   const auto unpacked =
       lzf_decompress(body, static_cast<unsigned>(head.size), out, static_cast<unsigned>(head.plain));
   if (unpacked == 0 || unpacked != head.plain)
-    return refuse("a compressed string does not unpack to its length");
+    return refuse("a string does not decompress to its declared length");
   return String{{out, head.plain}, std::nullopt};
 }
 

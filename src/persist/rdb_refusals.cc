@@ -17,7 +17,7 @@ std::string refuse_unreadable(const Framer& framer, std::string_view record, std
   Reader reader(record.substr(1, framer.extent().at - 1), scratch);
   const auto key = reader.text();
   return fmt::format("RDB file, at offset {}: key {} is {}, which is not supported", offset,
-                     key ? show_key(*key) : "that cannot be read", show_type(*framer.type()));
+                     key ? show_key(*key) : "(unreadable)", show_type(*framer.type()));
 }
 
 }  // namespace
@@ -26,8 +26,7 @@ Result<int> judge_header(std::string_view header) {
   const bool valkey = header.starts_with(kValkeyMagic);
   if (header.starts_with(kEnvelopeMagic)) {
     return Error(
-        "RDB file, at offset 0: it is compressed as a whole, as Valkey 9.2 can do, which is not supported. Have "
-        "Valkey write it without that");
+        "RDB file, at offset 0: Valkey 9.2's whole-file compression is not supported. Save the file again with that compression disabled");
   }
   if (!valkey && !header.starts_with(kMagic)) {
     return Error("RDB file, at offset 0: it does not begin with REDIS or VALKEY and a version");
@@ -36,13 +35,13 @@ Result<int> judge_header(std::string_view header) {
   const std::size_t digits_at = valkey ? kValkeyMagic.size() : kMagic.size();
   for (const char digit : header.substr(digits_at)) {
     if (digit < '0' || digit > '9') {
-      return Error(fmt::format("RDB file, at offset {}: there is no version where one belongs", digits_at));
+      return Error(fmt::format("RDB file, at offset {}: the version number is invalid", digits_at));
     }
     version = version * 10 + (digit - '0');
   }
   const VersionSpan read = valkey ? kValkeyVersions : VersionSpan{kSharedVersions.first, kRedisVersions.last};
   if (!read.has(version)) {
-    return Error(fmt::format("RDB file, at offset {}: version {}{} is not supported, those from {} to {} are",
+    return Error(fmt::format("RDB file, at offset {}: version {}{} is not supported; Skein reads {} to {}",
                              digits_at, valkey ? "of Valkey " : "", version, read.first, read.last));
   }
   return version;

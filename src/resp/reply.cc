@@ -78,13 +78,13 @@ Result<void> ReplyReader::read(std::string_view bytes, const std::function<void(
     Reply reply;
     auto room = static_cast<std::int64_t>(most_parts_);
     const Outcome outcome = read_reply(behind, reply, 0, room);
-    if (outcome == Outcome::kNonsense) return Error("its answer is no RESP, or has too many parts");
+    if (outcome == Outcome::kNonsense) return Error("the reply is invalid RESP or has too many parts");
     if (outcome == Outcome::kPart) break;
     left = behind;
     on_reply(reply);
   }
   kept_.erase(0, kept_.size() - left.size());
-  if (kept_.size() > most_) return Error("its answer is too long");
+  if (kept_.size() > most_) return Error("the reply is too long");
   return {};
 }
 

@@ -98,7 +98,7 @@ void Functions::compile_codes() {
     if (const auto name = compile(code, set_, true, host); !name) {
       constexpr std::size_t kShown = 80;
       warn_(fmt::format(
-          "The function library {} is kept, but cannot be called: {}. FUNCTION FLUSH removes it with all others.",
+          "The function library {} is kept, but cannot be called: {}. FUNCTION FLUSH removes it, along with all other libraries.",
           quote(std::string_view(*code).substr(0, std::min(code->find('\n'), kShown))),
           name.error().message()));
     }

@@ -38,7 +38,7 @@ Result<std::uint64_t> parse_protocols(const std::string& text) {
     }
     forbidden &= ~found->forbidding_option;
   }
-  if (forbidden == SSL_OP_NO_SSL_MASK) return Error("tls-protocols: it names none");
+  if (forbidden == SSL_OP_NO_SSL_MASK) return Error("tls-protocols: no version given");
   return forbidden;
 }
 
@@ -122,7 +122,7 @@ Result<CertificateFacts> set_identity(SSL_CTX* context, const TlsFile& certifica
   X509& own = *chain->front();
   if (X509_check_private_key(&own, key->get()) != 1) {
     ERR_clear_error();
-    return key_file.error("it is not the key of " + certificate_file.name);
+    return key_file.error("the key does not match " + certificate_file.name);
   }
   if (SSL_CTX_use_certificate(context, &own) != 1) return certificate_file.error(pem::take_error());
   if (SSL_CTX_use_PrivateKey(context, key->get()) != 1) return key_file.error(pem::take_error());
@@ -143,7 +143,7 @@ Result<void> check_named(const TlsOptions& options) {
   if (options.server.certificate_file.empty()) return Error("No tls-cert-file configured!");
   if (options.server.key_file.empty()) return Error("No tls-key-file configured!");
   if (options.client.certificate_file.empty() != options.client.key_file.empty())
-    return Error("tls-client-cert-file and tls-client-key-file go together, and only one is configured");
+    return Error("tls-client-cert-file and tls-client-key-file must be set together");
   if (options.needs_authorities && options.authorities_file.empty() && options.authorities_folder.empty()) {
     return Error(
         "Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or "

@@ -33,7 +33,7 @@ Result<void> read_into(TlsFile& file, std::string_view directive, const std::str
   }
   const int failure = errno;
   ::close(descriptor);
-  if (got != 0) return file.error(got < 0 ? std::strerror(failure) : "it is larger than 16 MiB");
+  if (got != 0) return file.error(got < 0 ? std::strerror(failure) : "the file is larger than 16 MiB");
   return {};
 }
 

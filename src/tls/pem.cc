@@ -56,8 +56,8 @@ Result<std::vector<Certificate>> parse_certificates(const TlsFile& file) {
     certificates.emplace_back(next);
   const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   const std::string why = take_error();
-  if (!is_at_end) return file.error("a certificate in it is damaged or cut off (" + why + ")");
-  if (certificates.empty()) return file.error("there is no certificate in it, in PEM form");
+  if (!is_at_end) return file.error("a certificate is corrupt or truncated (" + why + ")");
+  if (certificates.empty()) return file.error("the file contains no PEM certificate");
   return certificates;
 }
 
@@ -66,16 +66,16 @@ Result<Key> parse_key(const TlsFile& file, const std::string& password) {
   Key key(PEM_read_bio_PrivateKey(reader_of(file).get(), nullptr, give_password, &given));
   ERR_clear_error();
   if (key != nullptr) return key;
-  if (!given.was_asked_for) return file.error("there is no whole private key in it, in PEM form");
+  if (!given.was_asked_for) return file.error("the file contains no complete PEM private key");
   return file.error(password.empty() ? "the key is encrypted, and no password is configured for it"
-                                     : "the password that is configured does not open the key");
+                                     : "the configured password does not decrypt the key");
 }
 
 Result<Key> parse_dh_parameters(const TlsFile& file) {
   Key parameters(PEM_read_bio_Parameters(reader_of(file).get(), nullptr));
   ERR_clear_error();
   if (parameters == nullptr || EVP_PKEY_is_a(parameters.get(), "DH") != 1)
-    return file.error("there are no DH parameters in it, in PEM form");
+    return file.error("the file contains no PEM DH parameters");
   return parameters;
 }
 

@@ -146,6 +146,7 @@ void BedClient::close(bool after_replies) {
 
 CommandBed::CommandBed(BedOptions options)
     : keyspace(options.databases, options.cluster_mode, options.seed),
+      commands(options.specs),
       dispatcher({.commands = commands,
                   .keyspace = keyspace,
                   .stats = stats,

@@ -180,6 +180,7 @@ struct BedOptions {
   bool cluster_mode = false;
   int databases = 16;
   std::uint64_t seed = 42;
+  std::span<const CommandSpec* const> specs = all_command_specs();
 };
 
 class CommandBed {
@@ -209,7 +210,7 @@ class CommandBed {
   Keyspace keyspace;
   Scripts scripts{config.settings(), keyspace, 1,
                   [this](std::string_view line) { actions.log_warning(line); }};
-  CommandTable commands{all_command_specs()};
+  CommandTable commands;
   CommandStats stats{commands.all().size()};
   Slowlog slowlog;
   SessionRegistry sessions;

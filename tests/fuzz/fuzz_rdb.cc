@@ -120,7 +120,7 @@ void fuzz_rdb(Input input) {
       bytes, nullptr, false, [] { return SIZE_MAX; }, false);
   expect(strict.error.empty()
              ? strict == dry
-             : !dry.error.empty() || strict.error.find("cannot be held") != std::string::npos,
+             : !dry.error.empty() || strict.error.find("All unsupported data") != std::string::npos,
          "only what cannot be held is skipped");
   if (unverified.error.empty()) check_written_again(bytes, unverified);
 }

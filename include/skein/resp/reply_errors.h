@@ -110,7 +110,7 @@ inline std::string file_fails(std::string_view trouble) {
 }
 
 inline std::string file_lacks_change(std::string_view trouble) {
-  return file_fails(trouble) + ". It lacks a change that this would show.";
+  return file_fails(trouble) + ". This command would read a change that is not in the AOF yet.";
 }
 
 inline std::string wrong_arity(std::string_view full_name) {
@@ -134,7 +134,7 @@ inline std::string unknown_subcommand(std::string_view subcommand, std::string_v
 // `what` is data that servers of this version cannot hold.
 inline std::string too_new_for_peer(std::string_view what, std::string_view version) {
   return fmt::format(
-      "ERR oldest-peer is {0}, and Redis {0} cannot hold {1}. Once no replica is that old: CONFIG SET oldest-peer none",
+      "ERR oldest-peer is {0}, and Redis {0} cannot hold {1}. After upgrading all replicas, run CONFIG SET oldest-peer none",
       version, what);
 }
 

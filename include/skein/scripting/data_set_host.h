@@ -12,7 +12,9 @@ namespace skein {
 // as many steps is taken for endless; no clock decides, so that all nodes agree.
 class DataSetHost final : public ScriptHost {
  public:
-  std::string_view interruption() override { return ++looks_ > kMostLooks ? "it does not end" : ""; }
+  std::string_view interruption() override {
+    return ++looks_ > kMostLooks ? "the library exceeded the instruction limit while loading" : "";
+  }
   void log(int, std::string_view) override {}
 
  private:

@@ -20,7 +20,7 @@ class EnginePlace {
                                  .memory_limit = settings_.lua_memory_limit,
                                  .chance = chance_});
     }
-    if (engine_ == nullptr) return Error("There is no memory for scripts: see 'lua-memory-limit'");
+    if (engine_ == nullptr) return Error("Not enough memory for scripts: check 'lua-memory-limit'");
     return engine_.get();
   }
   // For code that it has compiled.

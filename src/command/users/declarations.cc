@@ -170,18 +170,16 @@ std::string requirepass_notice(const DeclaredUsers& declared, const Settings& se
   if (!declared.names_default) {
     if (settings.aclfile.empty()) return {};
     return fmt::format(
-        "{} has no line for the default user, so that user asks for the password of requirepass. redis-server lets "
-        "everybody in with these files.",
+        "{} does not define the default user, so that user requires the password from requirepass. redis-server would require no password with these files. Add a 'user default' line to make this explicit.",
         settings.aclfile);
   }
   const User& user = *std::ranges::find(declared.users, kDefaultUserName, &User::name);
   if (!overrules_requirepass(user, settings)) return {};
-  return fmt::format(
-      "requirepass lets nobody in and keeps nobody out: the line 'user default' in {} holds, and {}.",
-      settings.aclfile.empty() ? "the configuration" : settings.aclfile,
-      !user.is_on               ? "switches that user off"
-      : user.takes_any_password ? "asks for no password"
-                                : "does not have this password");
+  return fmt::format("requirepass has no effect: the 'user default' line in {} overrides it and {}.",
+                     settings.aclfile.empty() ? "the configuration" : settings.aclfile,
+                     !user.is_on               ? "disables that user"
+                     : user.takes_any_password ? "requires no password"
+                                               : "does not have this password");
 }
 
 }  // namespace skein

@@ -11,10 +11,9 @@ namespace {
 
 void close_on_http(Call& call) {
   services_of(call).process.log_outsider(
-      "connections that speak HTTP",
+      "connections that sent HTTP",
       fmt::format(
-          "Closed the connection from {}: its words are those of HTTP. A web page that makes its visitors' "
-          "browsers talk to this server may be behind it (cross protocol scripting).",
+          "Closed the connection from {} because it sent an HTTP request. A web page may be attacking this server through a browser (cross protocol scripting); check who can reach this port.",
           call.session.address));
   services_of(call).clients.close_session(call.session, false);
 }

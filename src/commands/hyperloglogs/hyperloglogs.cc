@@ -249,7 +249,7 @@ void pfselftest(Call& call) {
   constexpr double kMostWrong = 0.04;  // five times what is usual
   std::string sparse = hll::make();
   std::string dense = hll::make();
-  if (!hll::make_dense(dense)) return call.reply.error("TESTFAILED an empty one cannot be converted");
+  if (!hll::make_dense(dense)) return call.reply.error("TESTFAILED cannot convert an empty HyperLogLog");
   for (std::size_t i = 1; i <= kElements; ++i) {
     const hll::Mark mark = hll::mark_of(fmt::format("element:{}", i));
     const bool differs =

@@ -41,7 +41,7 @@ Option read_address(Call& call, std::size_t at) {
     return Option::kRefused;
   }
   if (!address.empty() && !is_host_text(address)) {
-    call.reply.error("ERR REPLCONF ip-address provided by replica instance is no address");
+    call.reply.error("ERR REPLCONF ip-address provided by replica instance is invalid");
     return Option::kRefused;
   }
   introduced(call).announced_ip = address;

@@ -124,26 +124,23 @@ void latency_doctor(Call& call) {
   std::string report;
   if (events.threshold().count() == 0)
     report +=
-        "Nothing is being watched: latency-monitor-threshold is 0. CONFIG SET it to the milliseconds that are "
-        "too long for you.\n";
+        "Latency monitoring is disabled because latency-monitor-threshold is 0. To enable it, set a threshold in milliseconds with CONFIG SET.\n";
   if (events.all().empty())
-    report += "No event took too long. LATENCY HISTOGRAM tells of the calls of each command.\n";
+    report += "No latency spikes were recorded. LATENCY HISTOGRAM shows per-command latency.\n";
   for (const auto& [name, event] : events.all()) {
     std::int64_t sum = 0;
     for (const auto& sample : event.samples) sum += sample.millis;
     report +=
-        fmt::format("{}: {} times too long, {} ms on average, {} ms at worst.\n", name, event.samples.size(),
+        fmt::format("{}: {} latency spikes, {} ms on average, {} ms at worst.\n", name, event.samples.size(),
                     sum / static_cast<std::int64_t>(event.samples.size()), event.worst);
   }
   const auto has = [&](std::string_view name) { return events.all().contains(name); };
   if (has("command") || has("fast-command"))
     report +=
-        "- SLOWLOG GET names the calls that took long; a command on very many elements is better done in steps.\n";
+        "- SLOWLOG GET lists the slow commands. Split commands that process many elements into smaller ones.\n";
   if (has("fork"))
-    report +=
-        "- Forking takes longer the more memory there is: snapshots on a replica, or smaller nodes, help.\n";
-  if (has("expire-cycle"))
-    report += "- Many keys expire at once: some chance in their times to live spreads them.\n";
+    report += "- Fork time grows with memory use. Take snapshots on a replica, or use smaller nodes.\n";
+  if (has("expire-cycle")) report += "- Many keys expire at once. Add random jitter to their TTLs.\n";
   call.reply.verbatim("txt", report);
 }
 

@@ -68,17 +68,16 @@ void memory_doctor(Call& call) {
   std::string report;
   const auto used = static_cast<double>(facts.used_memory);
   if (facts.used_memory < kTooLittle) {
-    report = "So little memory is in use that its figures say nothing.\n";
+    report = "Too little memory is in use for a meaningful diagnosis.\n";
   } else {
     if (static_cast<double>(facts.peak_memory) > used * 1.5) {
       report +=
-          "More than one and a half times as much was in use at the peak: the process may keep what it got "
-          "then.\n";
+          "Peak memory use was more than 1.5 times the current use, so the process may still hold memory from the peak.\n";
     }
     if (static_cast<double>(facts.resident) > used * 1.4) {
-      report += "The process takes much more than is in use: memory is fragmented, or was freed lately.\n";
+      report += "RSS is much larger than used memory: memory is fragmented, or was freed recently.\n";
     }
-    if (report.empty()) report = "Nothing unusual is seen in the figures of memory.\n";
+    if (report.empty()) report = "No memory problems were found.\n";
   }
   call.reply.verbatim("txt", report);
 }

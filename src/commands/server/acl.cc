@@ -206,7 +206,7 @@ void acl_genpass(Call& call) {
         "ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096");
   }
   const auto password = secret_hex(static_cast<std::size_t>(*bits + 3) / 4);
-  if (!password) return call.reply.error("ERR The system has no source of chance for a password");
+  if (!password) return call.reply.error("ERR Cannot get random bytes from the system for a password");
   call.reply.bulk(*password);
 }
 

@@ -34,8 +34,7 @@ bool may_load(Call& call) {
 
 void module_load(Call& call) {
   if (may_load(call))
-    call.reply.error(
-        "ERR Error loading the extension: modules are programs for redis-server's own memory, and Skein's is another");
+    call.reply.error("ERR Error loading the extension: Skein does not support Redis modules");
 }
 
 constexpr ArgSpec kModuleLoadArgs[] = {text_arg("path"), optional(multiple(text_arg("arg")))};

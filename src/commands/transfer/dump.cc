@@ -229,14 +229,14 @@ void restore(Call& call) {
   if (unpacked > call.arg(3).size() && !has_room(call, unpacked, 2 * unpacked)) return;
   const auto expiry = expiry_of(call, *ttl, options->absolute);
   const auto log_remark = [&](std::string_view remark) {
-    services_of(call).process.log_outsider("payloads that were taken in part",
+    services_of(call).process.log_outsider("partially restored payloads",
                                            fmt::format("RESTORE of {}", remark));
   };
   bool has_ambiguous_backlen = false;
   auto entry = restore_value(call.arg(3), key.bytes, expiry, call.db().value_rules(), log_remark,
                              &has_ambiguous_backlen);
   if (!entry) {
-    services_of(call).process.log_outsider("payloads that were refused",
+    services_of(call).process.log_outsider("rejected payloads",
                                            fmt::format("RESTORE: the payload's integrity check failed: {}",
                                                        entry.error().message()));
     call.reply.error(errors::kBadValue);

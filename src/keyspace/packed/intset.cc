@@ -85,10 +85,9 @@ bool erase(std::string& intset, std::int64_t number) {
 const char* check_intset(std::string_view bytes) {
   if (bytes.size() < kIntsetHeader) return "an intset that is too short for its header";
   const std::uint32_t width = load<std::uint32_t>(bytes.data());
-  if (width != 2 && width != 4 && width != 8) return "an intset of numbers of no width";
+  if (width != 2 && width != 4 && width != 8) return "an intset has an invalid integer width";
   const std::uint64_t count = load<std::uint32_t>(bytes.data() + 4);
-  if (bytes.size() != kIntsetHeader + count * width)
-    return "an intset with another number of elements than it says";
+  if (bytes.size() != kIntsetHeader + count * width) return "an intset has a wrong element count";
   if (count == 0) return "an intset without elements";
   const Intset set(bytes);
   for (std::size_t i = 1; i < count; ++i) {

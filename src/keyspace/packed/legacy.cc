@@ -29,7 +29,7 @@ class Rest {
   std::string_view bytes_;
 };
 
-constexpr const char* kCut = "a ziplist with an element that is cut";
+constexpr const char* kCut = "a ziplist has a truncated element";
 
 std::optional<Element> number_of(Rest& rest, std::size_t width) {
   const auto bytes = rest.take(width);
@@ -80,8 +80,8 @@ const char* read_ziplist(std::string_view bytes, const TakeElement& take) {
   // Size, place of the last element, count; then elements, each behind the size of the one before it.
   constexpr std::size_t kHeader = 10;
   if (bytes.size() < kHeader + 1) return "a ziplist that is too short for its header";
-  if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a ziplist whose size is not what it says";
-  if (static_cast<std::uint8_t>(bytes.back()) != 0xff) return "a ziplist without its end";
+  if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a ziplist has a wrong size in its header";
+  if (static_cast<std::uint8_t>(bytes.back()) != 0xff) return "a ziplist has no end marker";
   const auto said = load<std::uint16_t>(bytes.data() + 8);
   Rest rest(bytes.substr(kHeader, bytes.size() - kHeader - 1));
   std::size_t count = 0;
@@ -97,21 +97,21 @@ const char* read_ziplist(std::string_view bytes, const TakeElement& take) {
       if (!wide) return kCut;
       told = load<std::uint32_t>(wide->data());
     }
-    if (*back == 0xff || told != before) return "a ziplist whose elements do not lead back";
+    if (*back == 0xff || told != before) return "a ziplist has a wrong previous-entry length";
     const auto element = read_value(rest);
     if (!element) return kCut;
     if (const char* problem = take(*element)) return problem;
     before = from - rest.left();
   }
-  if (said != 0xffff && said != count) return "a ziplist with another number of elements than it says";
-  if (load<std::uint32_t>(bytes.data() + 4) != last_at) return "a ziplist whose last element is elsewhere";
+  if (said != 0xffff && said != count) return "a ziplist has a wrong element count";
+  if (load<std::uint32_t>(bytes.data() + 4) != last_at) return "a ziplist has a wrong tail offset";
   return nullptr;
 }
 
 const char* read_zipmap(std::string_view bytes, const TakeElement& take) {
-  constexpr const char* kCutMap = "a zipmap with an element that is cut";
+  constexpr const char* kCutMap = "a zipmap has a truncated element";
   if (bytes.size() < 2) return "a zipmap that is too short";
-  if (static_cast<std::uint8_t>(bytes.back()) != 0xff) return "a zipmap without its end";
+  if (static_cast<std::uint8_t>(bytes.back()) != 0xff) return "a zipmap has no end marker";
   const auto said = static_cast<std::uint8_t>(bytes[0]);
   Rest rest(bytes.substr(1, bytes.size() - 2));
   const auto length = [&rest]() -> std::optional<std::size_t> {
@@ -137,7 +137,7 @@ const char* read_zipmap(std::string_view bytes, const TakeElement& take) {
     if (const char* problem = take({.text = *field})) return problem;
     if (const char* problem = take({.text = *value})) return problem;
   }
-  if (said < 0xfe && said != pairs) return "a zipmap with another number of pairs than it says";
+  if (said < 0xfe && said != pairs) return "a zipmap has a wrong pair count";
   return nullptr;
 }
 

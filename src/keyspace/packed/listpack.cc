@@ -313,30 +313,30 @@ std::string make_listpack(std::string_view elements, std::size_t count) {
 
 const char* check_listpack(std::string_view bytes) {
   if (bytes.size() < kEmptyListpack) return "a listpack that is too short for its header";
-  if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a listpack whose size is not what it says";
-  if (static_cast<std::uint8_t>(bytes.back()) != kEnd) return "a listpack without its end";
+  if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a listpack has a wrong size in its header";
+  if (static_cast<std::uint8_t>(bytes.back()) != kEnd) return "a listpack has no end marker";
   const std::size_t end = bytes.size() - 1;
   std::size_t count = 0;
   for (std::size_t at = kListpackHeader; at != end; ++count) {
     const std::size_t left = end - at;
     const auto first = static_cast<std::uint8_t>(bytes[at]);
-    if (first > 0xf4) return "a listpack with an element of no kind";
+    if (first > 0xf4) return "a listpack has an unknown element encoding";
     const std::size_t needed = first == 0xf0 ? 5 : first >= 0xe0 && first < 0xf0 ? 2 : 1;
-    if (needed > left) return "a listpack with an element that is cut";
+    if (needed > left) return "a listpack has a truncated element";
     const std::size_t size = read_head(bytes.data() + at).size();
-    if (size > left || size + back_size(size) > left) return "a listpack with an element that is cut";
+    if (size > left || size + back_size(size) > left) return "a listpack has a truncated element";
     // A walk from the end has to meet the same elements.
     if (size_before(bytes.data() + at + size + back_size(size)) != size + back_size(size)) {
-      return "a listpack whose elements do not lead back";
+      return "a listpack has a wrong back-length";
     }
     // Whoever looks for it looks for a number.
     if (const Element element = read_element(bytes.data() + at);
         !element.is_number && parse_int64(element.text))
-      return "a listpack with a number that is kept as text";
+      return "a listpack has an integer encoded as a string";
     at += size + back_size(size);
   }
   const auto said = load<std::uint16_t>(bytes.data() + 4);
-  if (said != kUncounted && said != count) return "a listpack with another number of elements than it says";
+  if (said != kUncounted && said != count) return "a listpack has a wrong element count";
   return nullptr;
 }
 

@@ -294,7 +294,7 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
   if (const char* problem = packed::check_listpack(bytes)) return problem;
   if (!nodes_.empty() && first <= nodes_.back().first) return "a stream whose listpacks are not in order";
   // Every element that a walk will count on has to be there, and what should be a number has to be one.
-  constexpr const char* kUnsound = "a stream with a listpack that is no part of one";
+  constexpr const char* kUnsound = "a stream has a malformed listpack";
   const Listpack list(bytes);
   std::size_t at = list.begin();
   const auto number = [&]() -> std::optional<std::int64_t> {

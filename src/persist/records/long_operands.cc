@@ -44,7 +44,7 @@ const char* LongOperands::NamesReading::take(const ValueTarget&, std::size_t ind
 const char* LongOperands::ImportReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
   if (index == 2) first = part.number;
   if (index != 3) return nullptr;
-  if (first > part.number || part.number >= slots.size()) return "a range is none of slots";
+  if (first > part.number || part.number >= slots.size()) return "a slot range is invalid";
   // By whole words: a range of three bytes must not cost 16,384 steps.
   slots |= ~decltype(slots){} >> (slots.size() - 1 - (part.number - first)) << first;
   has_any = true;

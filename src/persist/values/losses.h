@@ -13,8 +13,8 @@ enum class Loss : std::uint8_t { kIdempotentIds, kNacks, kKeyMetadata, kBlessing
 // In the order of Loss.
 inline constexpr std::array<std::string_view, 4> kLossWords{
     "the idempotent ids of a stream (XADD IDMP) are dropped",
-    "entries that were given back (XNACK) are pending with the consumer \"\", from whom any may claim them",
-    "what modules have attached to a key is dropped",
+    "entries released with XNACK are now pending for the consumer \"\", and any consumer can claim them",
+    "key metadata from modules is dropped",
     "the protection from eviction (BLESS) is dropped",
 };
 

@@ -13,9 +13,9 @@ class ArrayReading final : public PassingBuilder {
  public:
   const char* take(const ValueTarget&, std::size_t index, const PartValue& part) override {
     if (index == kCount) left_ = part.number;
-    if (index == kInsertMark && part.number > 1) return "it does not say where the next element goes";
+    if (index == kInsertMark && part.number > 1) return "the array's insert position is invalid";
     if (index != kTag) return nullptr;
-    if (part.number > 3) return "an element is of no known kind";
+    if (part.number > 3) return "an element has an unknown type";
     awaited_ = part.number == 1 || part.number == 2 ? kNumber : kText;
     --left_;
     return nullptr;
@@ -50,7 +50,7 @@ const char* ModuleReading::take(const ValueTarget&, std::size_t index, const Par
     id_ = part.number;
     has_ended_ = false;
   } else if (index == items_at_ + 1) {
-    if (part.number >= kOperandOfKind.size()) return "an item of a module is of no known kind";
+    if (part.number >= kOperandOfKind.size()) return "module data has an unknown opcode";
     awaited_ = kOperandOfKind[part.number];
     has_ended_ = part.number == 0;
     has_strings_ = has_strings_ || awaited_ == kOperandOfKind.back();

@@ -8,7 +8,7 @@ namespace skein::rdb {
 
 namespace {
 
-constexpr const char* kNoTime = "the expiry of a field is no time";
+constexpr const char* kNoTime = "a field has an invalid expiry";
 
 class ExpiringHashBuilder : public ValueBuilder {
  public:

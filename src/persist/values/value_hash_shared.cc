@@ -8,7 +8,7 @@ namespace skein::rdb {
 
 namespace {
 
-constexpr const char* kValuesMismatch = "it has not as many values as names";
+constexpr const char* kValuesMismatch = "the field and value counts differ";
 
 class NamedHashBuilder final : public ValueBuilder {
  public:
@@ -32,7 +32,7 @@ class NamedHashBuilder final : public ValueBuilder {
     if (index == last_) return is_packed_ ? take_packed(target, part.bytes) : put(target, part.text(scratch));
     if (!has_own_names_) return choose_names(target, part.number);
     if (index == kForm) {
-      if (part.number > 1) return "its names are in no known form";
+      if (part.number > 1) return "the field names have an unknown encoding";
       form_ = part.number == 0 ? kNamesPacked : kNamesSingle;
     }
     if (index == kNamesPacked + 1) return take_names(target, part.bytes);
@@ -56,7 +56,7 @@ class NamedHashBuilder final : public ValueBuilder {
 
   const char* choose_names(const ValueTarget& target, std::uint64_t number) {
     if (target.shared_names == nullptr || !target.shared_names->contains(number))
-      return "the names of its fields have not come before it";
+      return "the hash refers to an undefined template";
     names_ = &target.shared_names->at(number);
     return nullptr;
   }

@@ -49,7 +49,7 @@ class ListBuilder final : public ValueBuilder {
     if (index == 0) return nullptr;
     // Before the string stands what it is, where there are two kinds.
     if (pieces_are_ == Piece::kListpack && index == 1) {
-      if (part.number != 1 && part.number != 2) return "a piece of no kind";
+      if (part.number != 1 && part.number != 2) return "unknown list node type";
       piece_ = static_cast<Piece>(part.number);
       return nullptr;
     }
@@ -57,8 +57,7 @@ class ListBuilder final : public ValueBuilder {
     if (piece == Piece::kListpack) return push_listpack(target, list_, part.bytes);
     if (piece == Piece::kZiplist) return push_ziplist(target, list_, part.bytes);
     // A plain node holds one large element.
-    if (pieces_are_ == Piece::kListpack && part.bytes.empty() && !part.integer)
-      return "a piece that is empty";
+    if (pieces_are_ == Piece::kListpack && part.bytes.empty() && !part.integer) return "empty list node";
     push(target, list_,
          {.text = part.bytes, .number = part.integer.value_or(0), .is_number = part.integer.has_value()});
     return nullptr;

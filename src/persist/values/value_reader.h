@@ -59,8 +59,8 @@ struct PartValue {
   }
 };
 
-inline constexpr const char* kFieldTwice = "a field is there twice";
-inline constexpr const char* kMemberTwice = "a member is there twice";
+inline constexpr const char* kFieldTwice = "duplicate field";
+inline constexpr const char* kMemberTwice = "duplicate member";
 
 // Names of the fields of a hash, apart from their values.
 class FieldNames {

@@ -47,8 +47,7 @@ class StreamBuilder final : public ValueBuilder {
     switch (fields_[index].field) {
       case StreamField::kCount: return nullptr;
       case StreamField::kNodeId:
-        if (part.integer || part.bytes.size() != kIdBytes)
-          return "a listpack of a stream without its first id";
+        if (part.integer || part.bytes.size() != kIdBytes) return "a stream node has an invalid first ID";
         first_ = read_id(part.bytes);
         return nullptr;
       case StreamField::kNode: return take_node(target, part.bytes);
@@ -57,7 +56,7 @@ class StreamBuilder final : public ValueBuilder {
       case StreamField::kLastMs: last_.ms = part.number; return nullptr;
       case StreamField::kLastSeq:
         last_.seq = part.number;
-        if (stream_->newest_id() > last_) return "a stream with entries behind its last id";
+        if (stream_->newest_id() > last_) return "a stream has entries after its last ID";
         stream_->set_last_id(last_);
         stream_->set_entries_added(stream_->size());
         return nullptr;
@@ -82,7 +81,7 @@ class StreamBuilder final : public ValueBuilder {
       case StreamField::kPendingTime: pending_.delivered = read_time(part.bytes); return nullptr;
       case StreamField::kPendingCount:
         pending_.deliveries = part.number;
-        if (unowned_.find(pending_.id) != nullptr) return "an entry waits twice in a group of a stream";
+        if (unowned_.find(pending_.id) != nullptr) return "duplicate pending entry in a consumer group";
         unowned_.insert(pending_);
         return nullptr;
       case StreamField::kConsumer: return begin_consumer(part.text(scratch));
@@ -100,7 +99,7 @@ class StreamBuilder final : public ValueBuilder {
   // A stream without entries is a value as well.
   [[nodiscard]] bool is_empty() const override { return false; }
   [[nodiscard]] const char* end() override {
-    return unowned_.empty() ? nullptr : "entries wait in a group of a stream for no consumer";
+    return unowned_.empty() ? nullptr : "a stream has pending entries without a consumer";
   }
   OwnedEntry finish(const ValueTarget& target) override {
     return OwnedEntry(Entry::create_object(target.key, Encoding::kStream, std::move(stream_), target.expiry));
@@ -120,15 +119,15 @@ class StreamBuilder final : public ValueBuilder {
     if (const char* problem = end()) return problem;
     const auto [at, is_new] = stream_->groups().try_emplace(std::string(name));
     group_ = &at->second;
-    return is_new ? nullptr : "a group of a stream is there twice";
+    return is_new ? nullptr : "duplicate consumer group";
   }
   const char* begin_consumer(std::string_view name) {
     consumer_ = group_->add_consumer(name, {});
-    return consumer_ != nullptr ? nullptr : "a consumer of a stream is there twice";
+    return consumer_ != nullptr ? nullptr : "duplicate consumer in a stream";
   }
   const char* take_own(StreamId id) {
     PendingEntry* entry = unowned_.find(id);
-    if (entry == nullptr) return "a consumer of a stream has an entry that its group has not";
+    if (entry == nullptr) return "a consumer's pending entry is not in its group's PEL";
     entry->consumer = consumer_;
     group_->add_pending(*entry);
     unowned_.erase(id);

@@ -29,7 +29,7 @@ class ZsetBuilder final : public ValueBuilder {
     }
     const auto score =
         has_text_scores_ ? parse_double(part.bytes) : std::optional(load_le<double>(part.bytes.data()));
-    if (!score || std::isnan(*score)) return "a score is no number";
+    if (!score || std::isnan(*score)) return "a score is invalid";
     if (!target.keep) return nullptr;
     ZsetEditor set(target.key, set_.release(), *target.rules);
     if (set.entry() == nullptr) set.unpack();
@@ -62,9 +62,9 @@ const char* check_order(const packed::Listpack& list) {
     const bool is_first = at == list.begin();
     const std::string_view member = list.at(at).bytes(scratches[is_odd ? 1 : 0]);
     const packed::Element element = list.at(list.next(at));
-    if (!element.is_number && !parse_double(element.text)) return "a score is no number";
+    if (!element.is_number && !parse_double(element.text)) return "a score is invalid";
     const double score = read_score(element);
-    if (std::isnan(score)) return "a score is no number";
+    if (std::isnan(score)) return "a score is invalid";
     if (!is_first && (score < before || (score == before && member <= member_before)))
       return "its members are not in order";
     before = score;

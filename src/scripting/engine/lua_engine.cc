@@ -57,7 +57,7 @@ std::string bare_error(lua_State* state) {
   if (lua_type(state, -1) != LUA_TSTRING) return "execution failure";
   const std::string_view text = to_text(state, -1);
   if (text != kNoMemory) return std::string(text.substr(0, Sandbox::kSourcePiece));
-  return fmt::format("{}: the system has no more, or 'lua-memory-limit' is reached", text);
+  return fmt::format("{}: system memory or 'lua-memory-limit' is exhausted", text);
 }
 
 ScriptError bare_failure(lua_State* state, std::string_view name) {

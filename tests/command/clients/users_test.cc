@@ -118,7 +118,7 @@ TEST_F(UsersTest, RefusalsAreToldWithoutPasswords) {
        {"AUTH u SecretToo", "HELLO 2 AUTH nobody Secret", "CONFIG SET requirepass Secret", "GET k"})
     user.line(call);
   line("ACL DRYRUN u AUTH u Secret");
-  EXPECT_THAT(audit_lines, testing::ElementsAre(testing::HasSubstr("\"u\" has no such password"),
+  EXPECT_THAT(audit_lines, testing::ElementsAre(testing::HasSubstr("\"u\" gave a wrong password"),
                                                 testing::HasSubstr("no such user"),
                                                 testing::HasSubstr("lacks +config|set"),
                                                 testing::HasSubstr("the key \"k\"")));

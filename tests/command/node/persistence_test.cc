@@ -111,7 +111,7 @@ TEST_F(Persistence, WhatThatFileLacksIsNotShownWhereItMustNotBe) {
     return std::find(arguments.begin(), arguments.end(), "changed") != arguments.end();
   };
   const auto refused = HasSubstr(
-      "MISCONF Errors writing to the AOF file: No space left on device. It lacks a change that this would show.");
+      "MISCONF Errors writing to the AOF file: No space left on device. This command would read a change that is not in the AOF yet.");
   EXPECT_THAT(run("MGET", "other", "changed"), refused);
   EXPECT_EQ(run("GET", "other"), bulk("2"));
   EXPECT_EQ(run("PING"), status("PONG"));

@@ -212,18 +212,18 @@ class Files(TlsCase):
         cut.write_text(usual().certificate.read_text()[:300])
         for given, reason in (
                 ({"tls-cert-file": "/nosuch.crt"}, "tls-cert-file /nosuch.crt: No such file or directory"),
-                ({"tls-cert-file": usual().key}, f"tls-cert-file {usual().key}: there is no certificate in it"),
-                ({"tls-cert-file": cut}, f"tls-cert-file {cut}: a certificate in it is damaged or cut off"),
+                ({"tls-cert-file": usual().key}, f"tls-cert-file {usual().key}: the file contains no PEM certificate"),
+                ({"tls-cert-file": cut}, f"tls-cert-file {cut}: a certificate is corrupt or truncated"),
                 ({"tls-cert-file": "/dev/zero"}, "larger than 16 MiB"),
                 ({"tls-cert-file": ""}, "No tls-cert-file configured"),
-                ({"tls-key-file": other.key}, f"tls-key-file {other.key}: it is not the key of tls-cert-file"),
+                ({"tls-key-file": other.key}, f"tls-key-file {other.key}: the key does not match tls-cert-file"),
                 ({"tls-key-file": running.folder}, "Is a directory"),
                 (locked.directives, "the key is encrypted"),
-                (locked.directives | {"tls-key-file-pass": "wrong"}, "does not open the key"),
+                (locked.directives | {"tls-key-file-pass": "wrong"}, "does not decrypt the key"),
                 ({"tls-ca-cert-file": ""}, "Either tls-ca-cert-file or tls-ca-cert-dir"),
                 ({"tls-ca-cert-dir": "/nosuch"}, "tls-ca-cert-dir /nosuch: No such file or directory"),
-                ({"tls-client-cert-file": other.certificate}, "only one is configured"),
-                ({"tls-dh-params-file": other.certificate}, "no DH parameters"),
+                ({"tls-client-cert-file": other.certificate}, "must be set together"),
+                ({"tls-dh-params-file": other.certificate}, "no PEM DH parameters"),
                 ({"tls-protocols": "SSLv3"}, "'SSLv3' is none of"),
                 ({"tls-ciphers": "NOSUCH"}, "tls-ciphers NOSUCH")):
             with self.subTest(reason):

@@ -74,7 +74,7 @@ class UnderSystemd(unittest.TestCase):
         self.assertEqual("1", self.sh("redis-cli eval 'return 1' 0"))
 
         self.sh("echo 'maxmemory 1gb' >>/etc/skein/skein.conf; systemctl reload skein-server")
-        wait_until(lambda: "Reloaded: applied: maxmemory; kept as set while running: timeout" in self.state_of("skein-server"))
+        wait_until(lambda: "Reloaded: applied: maxmemory; kept the values set at runtime: timeout" in self.state_of("skein-server"))
         self.sh("echo nonsense 1 >>/etc/skein/skein.conf; if systemctl reload skein-server; then exit 1; fi; sed -i '$d' /etc/skein/skein.conf")
         self.sh("logrotate --force /etc/logrotate.d/skein-server; test -s /var/log/skein/skein.log.1")
         wait_until(lambda: self.sh("redis-cli bgrewriteaof >/dev/null; cat /var/log/skein/skein.log"), 15, "a line in the new log")
@@ -91,7 +91,7 @@ class UnderSystemd(unittest.TestCase):
         before = self.state_of("skein-server", "MainPID")
         self.sh("redis-cli config set appendonly no; redis-cli config rewrite; chmod 500 /var/lib/skein; redis-cli set k later")
         told = self.sh("if skein-restart; then exit 1; fi 2>&1")
-        self.assertIn("Mend that, then: systemctl kill skein-server.service", told)
+        self.assertIn("Fix the error in its log, then run: systemctl kill skein-server.service", told)
         self.assertIn("Permission denied", told)
         self.sh("chmod 750 /var/lib/skein; systemctl kill skein-server.service")
         wait_until(lambda: self.state_of("skein-server", "MainPID") != before and self.state_of("skein-server") == "Ready: a primary")

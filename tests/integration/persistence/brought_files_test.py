@@ -78,7 +78,7 @@ class BehindTheEnd(FilesTest):
         server.start().ask("SAVE")
         self.assertIn("bytes behind its end", server.log())
         self.assertEqual([before], [copy.read_bytes() for copy in server.folder.glob("dump.rdb.kept-*")])
-        self.assertIn("no checksum shows that it is the end", self.refusal(unchecked))
+        self.assertIn("no checksum to confirm that the data is complete", self.refusal(unchecked))
 
     @beyond_redis
     def test_such_a_dump_begins_an_append_only_file(self):
@@ -153,7 +153,7 @@ class OfOtherServers(FilesTest):
         holder = f"process {server.pid} on host {socket.gethostname()}"
         cure = re.search(f"{holder}.*Only if that server's machine is off.*remove the lock: (cp .*lock')", self.refusal(server))
         subprocess.run(cure[1], shell=True, check=True)
-        self.assertIn("another server writes it", self.refusal(server), "what holds a lock on this machine is alive")
+        self.assertIn("another server is writing to the file", self.refusal(server), "what holds a lock on this machine is alive")
         # The manifest names the machine.
         manifest = folder / "appendonly.aof.manifest"
         manifest.write_text("".join(line for line in manifest.read_text().splitlines(True) if not line.startswith("#")))

@@ -126,7 +126,7 @@ class FullDiskTest(unittest.TestCase):
         server, writer = self.full("always")
         with server.connect() as other:
             self.assertEqual(other.ask("GET", "before"), b"1")
-            self.assertIn(b"It lacks a change that this would show", other.request("GET", "changed"))
+            self.assertIn(b"This command would read a change that is not in the AOF yet", other.request("GET", "changed"))
             self.assertTrue(other.request("SET", "new", "1").startswith(b"-MISCONF"))
 
             def transaction(*words):

@@ -190,7 +190,7 @@ class Started(ProcessTest):
         with Connection(self.port) as client:
             self.assertEqual(b"-ERR\r\n", client.request("SAVE").replace(b" ", b""))
             client.ask("CONFIG", "SET", "active-defrag-ignore-bytes", "77")
-        wait_until(lambda: "CONFIG SET: active-defrag-ignore-bytes is accepted but does not act yet" in self.output(), 5, "the warning")
+        wait_until(lambda: "CONFIG SET: active-defrag-ignore-bytes is accepted but has no effect" in self.output(), 5, "the warning")
 
     @beyond_redis
     def test_nowhere_to_listen(self):

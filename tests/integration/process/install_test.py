@@ -38,7 +38,7 @@ class Quickstart(unittest.TestCase):
         server.ask("CONFIG", "SET", "requirepass", "secret")
         done = subprocess.run([script], capture_output=True, text=True, check=False)
         self.assertEqual(1, done.returncode)
-        self.assertIn(f"{server.port} runs and wants a password: REDISCLI_AUTH=", done.stderr)
+        self.assertIn(f"{server.port} requires a password. Run: REDISCLI_AUTH=", done.stderr)
 
 
 class Installed(unittest.TestCase):

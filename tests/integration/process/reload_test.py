@@ -180,14 +180,14 @@ class Reload(unittest.TestCase):
     def test_a_password_that_would_not_hold_is_refused(self):
         self.start(users="user default on nopass +@all ~*\n")
         self.write("requirepass new")
-        self.assertIn(b"asks for no password. Change that line", self.client.request("CONFIG", "RELOAD"))
+        self.assertIn(b"requires no password. Change that line", self.client.request("CONFIG", "RELOAD"))
         self.assertEqual("", self.get("requirepass"))
 
     def test_a_file_that_was_emptied_is_refused(self):
         self.start("hz 20", users="user ann on\n")
         for file in (self.file, self.users):
             file.write_text("")
-            self.assertIn(f"{file.name}: it is empty now", self.client.request("CONFIG", "RELOAD").decode())
+            self.assertIn(f"{file.name}: the file is empty", self.client.request("CONFIG", "RELOAD").decode())
             file.write_text("# nothing\n" if file == self.file else "user bob on\n")
         self.assertEqual(["hz", "user ann", "user bob"], sorted(self.reload()[0]))
 
@@ -213,7 +213,7 @@ class Reload(unittest.TestCase):
         wait_until(lambda: "Received SIGHUP" in self.server.log())
         self.assertEqual("20", self.get("hz"))
         self.server.signal(signal.SIGUSR2)
-        wait_until(lambda: "CONFIG RELOAD: applied: hz; kept as set while running: timeout" in self.server.log())
+        wait_until(lambda: "CONFIG RELOAD: applied: hz; kept the values set at runtime: timeout" in self.server.log())
         self.assertEqual("30", self.get("hz"))
 
     def test_defaults_of_the_environment_give_way_to_the_file(self):

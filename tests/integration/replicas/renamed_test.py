@@ -126,7 +126,7 @@ class InVain(unittest.TestCase):
             replica.ask("REPLICAOF", primary.host, primary.port)
             wait_until(lambda: "master_sync_failures" in replica.info("replication"), 20, "the refusal")
             facts = replica.info("replication")
-            self.assertIn("database 5 is selected, but there are 2", facts["master_sync_last_failure"])
+            self.assertIn("database 5 is selected, but 'databases' is 2", facts["master_sync_last_failure"])
             self.assertIn("cannot be held here", facts["master_sync_last_failure"])
             self.assertNotIn("damaged", facts["master_sync_last_failure"])
             self.assertGreater(int(facts["master_sync_retry_in_seconds"]), 60)

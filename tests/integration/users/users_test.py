@@ -47,7 +47,7 @@ class AtStart(WithFiles):
                            ("user a >Secret +nosuch\n", "'+nosuch'"), ("user a\nuser a\n", "Duplicate user"),
                            ("user >Secret bad\n", "Syntax error"),
                            ("user a (+get\n", "Unmatched parenthesis"), ("aclfile users.acl\n", "users.acl:2: Syntax error"),
-                           ("aclfile nosuch.acl\n", "No such file"), ("aclfile users.acl\nuser a on\n", "never in both")]:
+                           ("aclfile nosuch.acl\n", "No such file"), ("aclfile users.acl\nuser a on\n", "cannot be combined")]:
             server = self.server(text).launch()
             self.assertEqual(1, server.wait(), text)
             self.assertIn(told, server.log())
@@ -58,13 +58,13 @@ class AtStart(WithFiles):
         server = self.server("aclfile users.acl\nrequirepass secret\n").start()
         self.client(server, "secret").ask("ACL", "LOAD")
         self.assertEqual(NOAUTH, self.client(server).request("PING"))
-        self.assertIn("has no line for the default user", server.log())
+        self.assertIn("does not define the default user", server.log())
 
     def test_a_line_that_says_more_than_requirepass_holds_and_is_told_of(self):
         server = self.server(f"requirepass new\nuser default on #{hashlib.sha256(b'old').hexdigest()} ~* &* +@all\n").start()
         self.assertIn(b"WRONGPASS", self.client(server).request("AUTH", "new"))
         self.assertIn(b"requirepass is set but has no effect", self.client(server, "old").request("CLUSTER", "DOCTOR"))
-        self.assertIn("requirepass lets nobody in", server.log())
+        self.assertIn("requirepass has no effect", server.log())
 
     def test_a_locked_default_user_loses_nothing_of_the_append_only_file(self):
         server = self.server(ADMIN + "user default off -@all\nappendonly yes\nappendfsync always\n").start()

@@ -115,7 +115,8 @@ TEST(Parse, LaterDirectivesThatTuneArePassedOver) {
 
 TEST(Parse, LaterDirectivesThatSomebodyDependsOnStopTheStart) {
   EXPECT_TRUE(parsed("import-mode no\ncluster-databases 1\n").warnings.empty());
-  EXPECT_THAT(refusal("import-mode yes\n"), HasSubstr("a directive of Valkey 8.1; here a primary always"));
+  EXPECT_THAT(refusal("import-mode yes\n"),
+              HasSubstr("a directive of Valkey 8.1; in Skein, a primary always"));
   EXPECT_THAT(refusal("cluster-announce-client-ipv4 10.0.0.1\n"), HasSubstr("cluster-announce-ip"));
   EXPECT_THAT(refusal("cluster-databases 16\n"), HasSubstr("only database 0"));
 }
@@ -149,8 +150,8 @@ TEST(Parse, WrongValuesAreShown) {
 
 TEST(Parse, NoLineIsCutAtAZeroByte) {
   EXPECT_EQ(refusal(std::string("maxmemory 1\0 000000\n", 20)),
-            "a.conf:1: maxmemory: a zero byte in the line");
-  EXPECT_EQ(refusal(std::string("port 1\0\n", 8)), "a.conf:1: port: a zero byte in the line");
+            "a.conf:1: maxmemory: the line contains a zero byte");
+  EXPECT_EQ(refusal(std::string("port 1\0\n", 8)), "a.conf:1: port: the line contains a zero byte");
   EXPECT_EQ(refusal("port \"1\\x00\"\n"),
             "a.conf:1: port: argument couldn't be parsed into an integer: \"1\\x00\"");
 }
@@ -223,7 +224,7 @@ TEST(Parse, DoesNotWarnOfWhatIsTheCaseAnyway) {
 TEST(Parse, WarnsOnceOfWhatDoesNotActYet) {
   const auto loaded = parsed("io-threads 3\nio-threads 2\nappendonly no\ntimeout 4\n");
   ASSERT_EQ(loaded.warnings.size(), 1U);
-  EXPECT_EQ(loaded.warnings[0].text, "io-threads is accepted but does not act yet");
+  EXPECT_EQ(loaded.warnings[0].text, "io-threads is accepted but has no effect");
   EXPECT_EQ(loaded.warnings[0].origin.str(), "a.conf:2");
 }
 

@@ -78,12 +78,12 @@ TEST(DumpPayload, ASumSaysNothingOfTheValueWhichIsCheckedByItself) {
   };
   EXPECT_EQ(refused(""), "the payload holds no value");
   EXPECT_EQ(refused("\x07\1x"), "type 7 (module value) is not supported");
-  EXPECT_EQ(refused("\xfc\1x"), "there is no type 252");
-  EXPECT_EQ(refused("\0"s), "key \"k\" of type 0 (string): it ends in the middle of a string");
-  EXPECT_EQ(refused("\0\2v"s), "key \"k\" of type 0 (string): it ends in the middle of a string");
-  EXPECT_EQ(refused("\0\1vv"s), "key \"k\" of type 0 (string): more bytes follow the value");
+  EXPECT_EQ(refused("\xfc\1x"), "unknown value type 252");
+  EXPECT_EQ(refused("\0"s), "key \"k\" of type 0 (string): a string is truncated");
+  EXPECT_EQ(refused("\0\2v"s), "key \"k\" of type 0 (string): a string is truncated");
+  EXPECT_EQ(refused("\0\1vv"s), "key \"k\" of type 0 (string): extra bytes follow the value");
   EXPECT_EQ(refused("\0\xc3\x05\x0b\x00z\xe0\x00\x00"s),
-            "key \"k\" of type 0 (string): a compressed string does not unpack to its length");
+            "key \"k\" of type 0 (string): a string does not decompress to its declared length");
 }
 
 }  // namespace

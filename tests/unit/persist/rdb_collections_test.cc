@@ -143,11 +143,11 @@ TEST(RdbCollections, WhatMakesNoSenseIsRefused) {
   const auto refused = [](std::string_view body, std::string_view why) {
     EXPECT_TRUE(restored(body).ends_with(why)) << restored(body);
   };
-  refused("\2" + strings({"a", "a"}), "a member is there twice");
-  refused("\4\2" + plain("f") + plain("v") + plain("f") + plain("w"), "a field is there twice");
-  refused("\2\0"s, "it has no elements");
-  refused("\3\1" + plain("a") + "\xfd", "a score is no number");
-  refused("\x12\1\3" + plain("x"), "a piece of no kind");
+  refused("\2" + strings({"a", "a"}), "duplicate member");
+  refused("\4\2" + plain("f") + plain("v") + plain("f") + plain("w"), "duplicate field");
+  refused("\2\0"s, "the value is empty");
+  refused("\3\1" + plain("a") + "\xfd", "a score is invalid");
+  refused("\x12\1\3" + plain("x"), "unknown list node type");
   const auto listpack = [](std::initializer_list<std::string_view> elements) {
     std::string packed_elements;
     for (const auto element : elements) packed::append_element(packed_elements, element);
@@ -156,14 +156,14 @@ TEST(RdbCollections, WhatMakesNoSenseIsRefused) {
   EXPECT_EQ(restored("\x11" + listpack({"a", "1", "b", "2"})), "a=1.000000 b=2.000000 ");
   refused("\x11" + listpack({"a", "2", "b", "1"}), "its members are not in order");
   refused("\x11" + listpack({"a", "1", "a", "1"}), "its members are not in order");
-  refused("\x11" + listpack({"a", "x"}), "a score is no number");
+  refused("\x11" + listpack({"a", "x"}), "a score is invalid");
   refused("\x11" + listpack({"a"}), "a member has no score");
   refused("\x10" + listpack({"f"}), "a field has no value");
-  refused("\x10" + listpack({"f", "1", "g", "1", "f", "2"}), "a field is there twice");
-  refused("\x11" + listpack({"a", "1", "b", "1", "a", "2"}), "a member is there twice");
-  refused("\x12\1\1"s + plain(""), "a piece that is empty");
-  refused("\x0a" + plain("\x10\0\0\0\x0a\0\0\0\2\0\0\1a\3\xf3\xff"s), "whose last element is elsewhere");
-  refused("\x09" + plain("\1\xfe\1\0\0\0f\1\0v\xff"s), "an element that is cut");
+  refused("\x10" + listpack({"f", "1", "g", "1", "f", "2"}), "duplicate field");
+  refused("\x11" + listpack({"a", "1", "b", "1", "a", "2"}), "duplicate member");
+  refused("\x12\1\1"s + plain(""), "empty list node");
+  refused("\x0a" + plain("\x10\0\0\0\x0a\0\0\0\2\0\0\1a\3\xf3\xff"s), "has a wrong tail offset");
+  refused("\x09" + plain("\1\xfe\1\0\0\0f\1\0v\xff"s), "a truncated element");
 }
 
 // A few bytes may unpack to many: who restores them is asked for the room first.

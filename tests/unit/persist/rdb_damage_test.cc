@@ -47,12 +47,12 @@ TEST(RdbDamage, ACutFileIsNeverComplete) {
   for (std::size_t size = 0; size < file.size(); ++size) {
     for (const std::size_t piece : {std::size_t{1}, std::size_t{10}, SIZE_MAX}) {
       ASSERT_EQ(load_rdb(file.substr(0, size), {.piece = piece}).error,
-                "RDB file, at offset " + std::to_string(size) + ": it ends too early");
+                "RDB file, at offset " + std::to_string(size) + ": the data is truncated");
     }
   }
   EXPECT_EQ(load_rdb(file).error, "");
   EXPECT_EQ(load_rdb(file + "x").error,
-            "RDB file, at offset " + std::to_string(file.size()) + ": there are bytes behind the end");
+            "RDB file, at offset " + std::to_string(file.size()) + ": extra bytes follow the EOF marker");
 }
 
 TEST(RdbDamage, NoChangeOfABitIsAccepted) {
@@ -94,10 +94,10 @@ TEST(RdbDamage, ASumOfZeroStandsForNone) {
 TEST(RdbDamage, AKeyThatIsThereTwiceIsDamage) {
   const std::string twice = rdb_file(key_record("a", "1") + key_record("b", "2") + key_record("a", "3"));
   const Loaded loaded = load_rdb(twice);
-  EXPECT_EQ(loaded.error, "RDB file, at offset 19: key \"a\" is there already");
+  EXPECT_EQ(loaded.error, "RDB file, at offset 19: key \"a\" already exists");
   EXPECT_EQ(loaded.content, (Content{{"0 a", "1 -1"}, {"0 b", "2 -1"}}));
   const Loaded dry = load_rdb(twice, {.dry = true});
-  EXPECT_EQ(dry.error, "RDB file, at offset 19: a key is there for the second time");
+  EXPECT_EQ(dry.error, "RDB file, at offset 19: duplicate key");
   // The same name in another database is another key.
   EXPECT_EQ(load_rdb(rdb_file(key_record("a", "1") + "\xfe\x01" + key_record("a", "3")), {.dry = true}).error,
             "");
@@ -107,9 +107,9 @@ TEST(RdbDamage, AKeyThatIsThereTwiceIsDamage) {
   for (int i = 0; i < 1000; ++i) many += key_record("k" + std::to_string(i), "v");
   const std::string offset = std::to_string(9 + many.size());
   EXPECT_EQ(load_rdb(rdb_file(many + key_record("k500", "v"))).error,
-            "RDB file, at offset " + offset + ": key \"k500\" is there already");
+            "RDB file, at offset " + offset + ": key \"k500\" already exists");
   EXPECT_EQ(load_rdb(rdb_file(many + key_record("k500", "v")), {.dry = true}).error,
-            "RDB file, at offset " + offset + ": a key is there for the second time");
+            "RDB file, at offset " + offset + ": duplicate key");
   EXPECT_EQ(load_rdb(rdb_file(many), {.dry = true}).loaded, 1000U);
 
   Keyspace keyspace{1, false, 3};

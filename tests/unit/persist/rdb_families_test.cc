@@ -118,7 +118,7 @@ TEST(RdbUnsupported, TheFirstIsNamedAndAllAreCounted) {
   EXPECT_EQ(
       refused.error,
       "RDB file, at offset 14: key \"j1\" is of type 7 (module value \"ReJSON-RL\"), which is not supported. "
-      "All that cannot be held: " +
+      "All unsupported data: " +
           all);
   EXPECT_TRUE(refused.cannot_hold && refused.could_skip);
   EXPECT_EQ(refused.keys, kOnlyA);
@@ -200,7 +200,7 @@ TEST(RdbLineages, MetadataAndBlessingAreDroppedWithAWord) {
   const std::string records = "\xfc" + little_endian(kNow.value + 5, 8) + kTwoClassesOfMetadata +
                               key_record("a", "x") + "\xf1" + key_record("b", "x");
   EXPECT_THAT(read_records("REDIS0017", records).remarks,
-              ElementsAre("1 key (\"a\"): what modules have attached to a key is dropped",
+              ElementsAre("1 key (\"a\"): key metadata from modules is dropped",
                           "1 key (\"b\"): the protection from eviction (BLESS) is dropped"));
   EXPECT_EQ(load_rdb(rdb_file(records, "REDIS0017")).content,
             (Content{{"0 a", "x 1700000000005"}, {"0 b", "x -1"}}));
@@ -214,11 +214,11 @@ TEST(RdbLineages, KeysOfSlotsThatValkeyStillImportsAreNotServed) {
     return "\xf3" + plain("job") + "\1" + std::string(range) + key_record("a", "x") + key_record("b", "x");
   };
   EXPECT_THAT(read_records("VALKEY080", importing("\x4c\xe4\x4c\xe4")).error,
-              HasSubstr("an import of slots under way"));
+              HasSubstr("an unfinished slot import"));
   EXPECT_EQ(read_records("VALKEY080", importing("\x4c\xe4\x4c\xe4"), true).keys, kOnlyA);
   EXPECT_EQ(read_records("VALKEY080", importing("\x4c\xe5\x7c\x86"), true).keys, kAAndB);
   EXPECT_EQ(read_records("VALKEY080", importing("\0\x7f\xff"s), true).keys, Content{});
-  EXPECT_THAT(read_records("VALKEY080", importing("\2\1"), true).error, EndsWith("a range is none of slots"));
+  EXPECT_THAT(read_records("VALKEY080", importing("\2\1"), true).error, EndsWith("a slot range is invalid"));
 }
 
 std::string raw_id(int ms) { return std::string(7, '\0') + static_cast<char>(ms) + std::string(8, '\0'); }
@@ -266,11 +266,11 @@ TEST(RdbSharedNames, AllFormsBecomeHashes) {
 TEST(RdbSharedNames, NamesComeFirstAndMatchTheValues) {
   const std::string list = "\xf2\0\1\1o"s;
   EXPECT_THAT(read_records("REDIS0015", "\x1e\1c" + listpack_string({"0", "v"}) + list).error,
-              EndsWith("have not come before it"));
-  EXPECT_THAT(read_records("REDIS0015", list + "\x20\1c\1\1v").error, EndsWith("have not come before it"));
+              EndsWith("an undefined template"));
+  EXPECT_THAT(read_records("REDIS0015", list + "\x20\1c\1\1v").error, EndsWith("an undefined template"));
   EXPECT_THAT(read_records("REDIS0015", list + "\x1e\1c" + listpack_string({"0", "v", "w"})).error,
-              EndsWith("as many values as names"));
-  EXPECT_THAT(read_records("REDIS0015", "\x1f\1c\2").error, EndsWith("in no known form"));
+              EndsWith("field and value counts differ"));
+  EXPECT_THAT(read_records("REDIS0015", "\x1f\1c\2").error, EndsWith("have an unknown encoding"));
 }
 
 TEST(RdbSharedNames, TemplateIdsMayHaveGapsAndAnyOrderButMustNotRepeat) {
@@ -278,8 +278,7 @@ TEST(RdbSharedNames, TemplateIdsMayHaveGapsAndAnyOrderButMustNotRepeat) {
   const std::string templates = "\xf2" + huge_id + "\1\1x\xf2\3\1\1y";
   const std::string keys = "\x20\1a" + huge_id + "\1v\x1e\1b" + listpack_string({"3", "w"});
   EXPECT_EQ(read_records("REDIS0015", templates + keys).keys, (Content{{"a", "x=v "}, {"b", "y=w "}}));
-  EXPECT_THAT(read_records("REDIS0015", templates + "\x20\1a\1\1v").error,
-              EndsWith("have not come before it"));
+  EXPECT_THAT(read_records("REDIS0015", templates + "\x20\1a\1\1v").error, EndsWith("an undefined template"));
   EXPECT_THAT(read_records("REDIS0015", templates + "\xf2\3\1\1z").error, HasSubstr("the same ID"));
 }
 
@@ -291,11 +290,11 @@ std::string restored(const std::string& body, int version) {
 TEST(NewerPayloads, TheNumberTellsTheLineage) {
   const std::string stream = "\x1b" + stream_with("c", "\1" + raw_id(2), byte_of(0));
   EXPECT_EQ(restored(stream, 14), "g/1=c g/2= ");
-  EXPECT_EQ(restored(stream, 11), "there is no type 27");
-  EXPECT_EQ(restored(stream, 80), "there is no type 27");
+  EXPECT_EQ(restored(stream, 11), "unknown value type 27");
+  EXPECT_EQ(restored(stream, 80), "unknown value type 27");
   EXPECT_EQ(restored("\x17\0"s, 81), "type 23 (path hash) is not supported");
-  EXPECT_THAT(restored("\x20\0\1v"s, 15), EndsWith("have not come before it"));
-  EXPECT_THAT(restored("\x1f\1\2\1x\1x\1v\1w", 15), EndsWith("a field is there twice"));
+  EXPECT_THAT(restored("\x20\0\1v"s, 15), EndsWith("an undefined template"));
+  EXPECT_THAT(restored("\x1f\1\2\1x\1x\1v\1w", 15), EndsWith("duplicate field"));
 }
 
 TEST(NewerPayloads, ANewerTypeBehindAnOldNumberIsNotForAllReplicas) {
@@ -338,11 +337,12 @@ TEST(RdbExpiringHashes, WhatIsNoTimeIsDamage) {
       {12, "\x18" + time_of(5) + "\1" + largest + "\1x\1v"},
       {80, "\x16\1\1x\1v" + time_of(-2)},
   };
-  for (const auto& [version, body] : bodies) EXPECT_THAT(restored(body, version), EndsWith("is no time"));
+  for (const auto& [version, body] : bodies)
+    EXPECT_THAT(restored(body, version), EndsWith("has an invalid expiry"));
   EXPECT_THAT(restored("\x17" + listpack_string({"x", "v"}), 12), EndsWith("no value or no expiry"));
   EXPECT_THAT(restored("\x17" + listpack_string({"x", "v", "5", "x", "w", "0"}), 12),
-              EndsWith("there twice"));
-  EXPECT_THAT(restored("\x16\0"s, 80), EndsWith("it has no elements"));
+              EndsWith("duplicate field"));
+  EXPECT_THAT(restored("\x16\0"s, 80), EndsWith("the value is empty"));
 }
 
 TEST(RdbExpiringHashes, ValkeysTimesBeyondThoseOfRedisBecomeTheLatest) {
@@ -352,7 +352,7 @@ TEST(RdbExpiringHashes, ValkeysTimesBeyondThoseOfRedisBecomeTheLatest) {
 
 TEST(NewerPayloads, MetadataMayStandInFront) {
   EXPECT_EQ(restored(kTwoClassesOfMetadata + "\0\1v"s, 13), "string");
-  EXPECT_EQ(restored(kTwoClassesOfMetadata + "\0\1v"s, 80), "there is no type 243");
+  EXPECT_EQ(restored(kTwoClassesOfMetadata + "\0\1v"s, 80), "unknown value type 243");
   EXPECT_EQ(restored(kTwoClassesOfMetadata, 13), "the payload holds no value");
   for (std::size_t size = 1; size < kTwoClassesOfMetadata.size(); ++size)
     EXPECT_THAT(restored(kTwoClassesOfMetadata.substr(0, size), 13), HasSubstr("the key's metadata"));

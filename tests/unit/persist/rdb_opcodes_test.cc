@@ -25,18 +25,16 @@ TEST(RdbHeader, OthersAreRefusedByVersion) {
   const auto refused = [](std::string_view header) { return load_rdb(rdb_file("", header)).error; };
   EXPECT_EQ(refused("VALKEY080"), "");
   EXPECT_EQ(refused("VALKEY081"), "");
-  EXPECT_EQ(refused("REDIS0018"),
-            "RDB file, at offset 5: version 18 is not supported, those from 1 to 17 are");
-  EXPECT_EQ(refused("REDIS0080"),
-            "RDB file, at offset 5: version 80 is not supported, those from 1 to 17 are");
-  EXPECT_EQ(refused("REDIS0000"),
-            "RDB file, at offset 5: version 0 is not supported, those from 1 to 17 are");
+  EXPECT_EQ(refused("REDIS0018"), "RDB file, at offset 5: version 18 is not supported; Skein reads 1 to 17");
+  EXPECT_EQ(refused("REDIS0080"), "RDB file, at offset 5: version 80 is not supported; Skein reads 1 to 17");
+  EXPECT_EQ(refused("REDIS0000"), "RDB file, at offset 5: version 0 is not supported; Skein reads 1 to 17");
   EXPECT_EQ(refused("VALKEY082"),
-            "RDB file, at offset 6: version of Valkey 82 is not supported, those from 80 to 81 are");
+            "RDB file, at offset 6: version of Valkey 82 is not supported; Skein reads 80 to 81");
   EXPECT_EQ(refused("VALKEY011"),
-            "RDB file, at offset 6: version of Valkey 11 is not supported, those from 80 to 81 are");
-  EXPECT_TRUE(refused("VCS\1\2\3\4\5\6").starts_with("RDB file, at offset 0: it is compressed as a whole"));
-  EXPECT_EQ(refused("REDIS001x"), "RDB file, at offset 5: there is no version where one belongs");
+            "RDB file, at offset 6: version of Valkey 11 is not supported; Skein reads 80 to 81");
+  EXPECT_TRUE(
+      refused("VCS\1\2\3\4\5\6").starts_with("RDB file, at offset 0: Valkey 9.2's whole-file compression"));
+  EXPECT_EQ(refused("REDIS001x"), "RDB file, at offset 5: the version number is invalid");
   EXPECT_EQ(refused("RODIS0010"),
             "RDB file, at offset 0: it does not begin with REDIS or VALKEY and a version");
 }
@@ -72,9 +70,9 @@ TEST(RdbOpcodes, DatabasesAreSelected) {
                                     "\xfe\x0f\xfb\x02\x01" + key_record("a", "15"));
   EXPECT_EQ(load_rdb(file).content, (Content{{"0 a", "0 -1"}, {"3 a", "3 -1"}, {"15 a", "15 -1"}}));
   EXPECT_EQ(load_rdb(file, {.databases = 4}).error,
-            "RDB file, at offset 21: database 15 is selected, but there are 4");
+            "RDB file, at offset 21: database 15 is selected, but 'databases' is 4");
   EXPECT_EQ(load_rdb(file, {.cluster = true}).error,
-            "RDB file, at offset 16: key \"a\" is in database 3, and a cluster's node has only database 0");
+            "RDB file, at offset 16: key \"a\" is in database 3, but cluster mode has only database 0");
   EXPECT_EQ(load_rdb(rdb_file("\xfe\x03\xfe"s + '\0' + key_record("a", "0")), {.cluster = true}).error, "");
 }
 
@@ -133,9 +131,8 @@ TEST(RdbOpcodes, AuxFieldsTellOfReplicationWhenTheyAreSound) {
 TEST(RdbOpcodes, FunctionsAreKeptAndThoseFromBeforeTheReleaseRefused) {
   const Loaded loaded = load_rdb(rdb_file("\xf5" + plain("#!lua name=a\ncode")));
   EXPECT_EQ(loaded.facts.functions, (std::vector<std::string>{"#!lua name=a\ncode"}));
-  EXPECT_EQ(
-      error_of("\xf6" + plain("name")),
-      "RDB file, at offset 9: a function library of a form from before Redis 7.0's release is not supported");
+  EXPECT_EQ(error_of("\xf6" + plain("name")),
+            "RDB file, at offset 9: a function library in a pre-release Redis 7.0 format is not supported");
 }
 
 TEST(RdbOpcodes, SlotInfoIsPassedOver) {

@@ -77,10 +77,10 @@ TEST(RdbSamples, OurFilesAreAsSmall) {
 // are cut.
 TEST(RdbSamples, OtherServersFilesAreReadAsFarAsTheyGo) {
   const std::array<std::pair<const char*, const char*>, 4> ends{{
-      {"keydb-2024-head.rdb", "it ends too early"},
-      {"redis-7.0.15-head.rdb", "it ends too early"},
-      {"valkey-2024-head.rdb", "it ends too early"},
-      {"redis-2024-head.rdb", "it ends too early"},
+      {"keydb-2024-head.rdb", "the data is truncated"},
+      {"redis-7.0.15-head.rdb", "the data is truncated"},
+      {"valkey-2024-head.rdb", "the data is truncated"},
+      {"redis-2024-head.rdb", "the data is truncated"},
   }};
   for (const auto& [name, end] : ends) {
     const std::string file = read_sample(name);

@@ -24,7 +24,7 @@ constexpr std::size_t kMostSaid = 16 * kLongestShown;
 
 constexpr std::string_view kHelp[] = {
     "Redis Lua debugger help:",
-    "[h]elp               These lines.",
+    "[h]elp               Shows this help.",
     "[s]tep, [n]ext       Runs one line.",
     "[c]ontinue           Runs on to a breakpoint, or to the end.",
     "[l]ist [line] [ctx]  Shows ctx lines (5) on both sides of a line (0: the current one).",
@@ -32,11 +32,11 @@ constexpr std::string_view kHelp[] = {
     "[p]rint [var]        Shows the local variables, or one of them, or KEYS or ARGV.",
     "[b]reak              Shows the breakpoints.",
     "[b]reak <line> ...   Sets a breakpoint; -<line> removes one, 0 all.",
-    "[t]race              Shows the calls that have led here.",
+    "[t]race              Shows the call stack.",
     "[e]val <code>        Runs Lua code, which does not see local variables.",
     "[r]edis <cmd> ...    Runs a command.",
-    "[m]axlen [len]       Cuts values and replies at so many bytes; 0: not at all.",
-    "[a]bort              Ends the script. In sync mode what it has written stays.",
+    "[m]axlen [len]       Truncates values and replies to len bytes; 0 means no limit.",
+    "[a]bort              Stops the script. In sync mode, its writes are kept.",
     "",
     "In a script:",
     "redis.debug(...)     Shows its arguments.",

@@ -125,7 +125,7 @@ TEST_F(ASandbox, CollectsBeforeGarbageReachesTheLimit) {
       eval(
           "local held = ('x'):rep(2^20) collectgarbage('stop') for i = 1, 1e6 do local t = {i} end return 1"),
       ":1\r\n");
-  EXPECT_THAT(eval("local t = {} while true do t = {t} end"), HasSubstr("'lua-memory-limit' is reached"));
+  EXPECT_THAT(eval("local t = {} while true do t = {t} end"), HasSubstr("'lua-memory-limit' is exhausted"));
   EXPECT_LT(engine->memory(), 1024U * 1024);
 }
 

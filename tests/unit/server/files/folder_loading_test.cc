@@ -260,7 +260,7 @@ TEST_F(LoadingAFolder, ALockOnTheLastFileStopsTheStartUnlessAnotherMachineHasLef
   put_increments({first_}, boot_id());
   const auto held = AppendFile::open(kFirstIncrement);
   ASSERT_TRUE(held);
-  EXPECT_TRUE(holds(refusal(), "another server writes it"));
+  EXPECT_TRUE(holds(refusal(), "another server is writing to the file"));
   put_increments({first_}, "another-machine");
   ASSERT_EQ(refusal(), "");
   ASSERT_EQ(say("SET b 2"), kOk);

@@ -68,7 +68,7 @@ TEST_F(StartingAsMember, AnImportThatWasUnderWayGoesOnWithoutAWarning) {
 
 TEST_F(StartingAsMember, KeysOutsideDatabaseZeroEndTheStart) {
   put("dump.rdb", dump_of("SELECT 1\nSET foo 1"));
-  EXPECT_TRUE(holds(failure_of(start_member()), "a cluster's node has only database 0"));
+  EXPECT_TRUE(holds(failure_of(start_member()), "cluster mode has only database 0"));
 }
 
 TEST_F(StartingAsMember, AReplicaClaimsNoSlotAndDialsThePrimaryThatTheTableNames) {

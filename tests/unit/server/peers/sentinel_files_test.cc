@@ -78,7 +78,7 @@ TEST_F(StateOfSentinel, TheOtherFileGoesOnceTheConfigurationCanBeWritten) {
 TEST_F(StateOfSentinel, AFileThatWasCutShortEndsTheStartAndAnEmptyOneDoesNot) {
   keep_a_failover_beside();
   std::filesystem::resize_file("sentinel.state", std::filesystem::file_size("sentinel.state") - 2);
-  EXPECT_EQ(start_with(configured_), Statements{{"sentinel.state: it was cut short"}});
+  EXPECT_EQ(start_with(configured_), Statements{{"sentinel.state: the file is truncated"}});
   std::filesystem::resize_file("sentinel.state", 0);
   EXPECT_EQ(start_with(configured_), configured_);
 }
