@@ -43,7 +43,7 @@ class Clients(TlsCase):
     def test_stock_clients(self):
         server = self.start()
         self.assertEqual("OK\n", redis_cli(*usual().cli_words, "-p", server.port, "set", "k", "v"))
-        client = redis.Redis(port=server.port, ssl=True, ssl_certfile=usual().certificate, ssl_keyfile=usual().key,
+        client = redis.Redis(host="127.0.0.1", port=server.port, ssl=True, ssl_certfile=usual().certificate, ssl_keyfile=usual().key,
                              ssl_ca_certs=usual().trusted)
         self.addCleanup(client.close)
         self.assertEqual(b"v", client.get("k"))

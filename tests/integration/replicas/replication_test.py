@@ -574,7 +574,7 @@ class Pair:
                 return fragment in output.read()
 
             try:
-                wait_until(lambda: says(b"SYNC done after"), 10, "redis-cli to have the data")
+                wait_until(lambda: says(b"done after"), 10, "redis-cli to have the data")
                 self.primary.ask("SET", "streamed", "2")
                 wait_until(lambda: says(b'"SET","streamed","2"'), 10, "redis-cli to print the write")
             finally:

@@ -7,10 +7,12 @@ import shutil
 import ssl
 import subprocess
 import tempfile
+import time
 
 from .clusters import Cluster
 from .ports import free_port
 from .servers import Server
+from .waiting import wait_until
 
 KEYS = {"p256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"], "rsa": ["rsa:2048"]}
 
@@ -59,7 +61,7 @@ class Authority:
         self.certificate, self.key = self.folder / "ca.crt", self.folder / "ca.key"
         self.issued = 0
         openssl("req", "-x509", "-newkey", *KEYS[kind], "-nodes", "-keyout", self.key, "-out", self.certificate,
-                "-subj", f"/CN={name}", "-days", 3650)
+                "-subj", f"/CN={name}", "-days", 3650, "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     def issue(self, name="node", days=365, usage="serverAuth,clientAuth", hosts="IP:127.0.0.1", password=None):
         """`days` below zero: it has expired."""
@@ -68,8 +70,11 @@ class Authority:
         openssl("req", "-newkey", *KEYS[self.kind], *(["-passout", f"pass:{password}"] if password else ["-nodes"]),
                 "-keyout", key, "-out", request, "-subj", f"/CN={name}")
         extensions.write_text(f"extendedKeyUsage={usage}\nsubjectAltName={hosts}\n")
-        openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-days", days,
+        openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-days", max(days, 0),
                 "-extfile", extensions, "-out", certificate)
+        if days < 0:  # OpenSSL 3.5 refuses a negative lifetime.
+            expiry = int(time.time()) + 2
+            wait_until(lambda: time.time() > expiry, 10, "the certificate to expire")
         return Identity(certificate, key, self.certificate)
 
 

@@ -91,7 +91,10 @@ class Written(WithFiles):
         server.kill()
         for binary in (None, reference_binary()):
             with self.server(binary=binary) as again:
-                self.assertEqual(users, self.client(again, "admin", "root").ask("ACL", "LIST"))
+                loaded = self.client(again, "admin", "root").ask("ACL", "LIST")
+                if binary:  # Since 7.2, Redis lists the default sanitize-payload flag for every user.
+                    users, loaded = (str(lines).replace(" sanitize-payload", "") for lines in (users, loaded))
+                self.assertEqual(users, loaded)
 
     def test_users_of_included_files_and_of_options_are_not_declared_twice(self):
         self.acl.write_text("user kept on nopass +ping\nuser changed on nopass\nuser removed on\n")
