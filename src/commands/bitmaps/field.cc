@@ -198,7 +198,7 @@ std::uint32_t bitfield_use(std::span<const std::string_view> arguments) {
 
 constexpr CommandSpec kBitfield{
     .name = "BITFIELD",
-    .summary = "Reads, sets and counts up whole numbers of any width inside a string.",
+    .summary = "Reads, sets and increments integer bit fields in a string.",
     .complexity = "O(1) for each operation",
     .since = "3.2.0",
     .group = Group::kBitmap,
@@ -224,7 +224,7 @@ constexpr ArgSpec kBitfieldRoArgs[] = {
                                                     .arguments = kBitfieldOperationEncodingOffset}))};
 constexpr CommandSpec kBitfieldRo{
     .name = "BITFIELD_RO",
-    .summary = "Reads whole numbers of any width inside a string.",
+    .summary = "Reads integer bit fields in a string.",
     .complexity = "O(1) for each operation",
     .since = "6.0.0",
     .group = Group::kBitmap,

@@ -72,7 +72,7 @@ constexpr ArgSpec kBootstrapArgs[] = {
 
 constexpr CommandSpec kClusterBootstrap{
     .name = "BOOTSTRAP",
-    .summary = "Shows a plan for a cluster of the seeds; with COMMIT they agree on it and carry it out.",
+    .summary = "Plans a cluster of the seed nodes; with COMMIT, creates it.",
     .complexity = "O(N^2) where N is the number of seeds",
     .since = "7.0.0",
     .group = Group::kCluster,

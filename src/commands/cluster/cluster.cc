@@ -65,7 +65,7 @@ constexpr const CommandSpec* kSubcommands[] = {
 };
 constexpr CommandSpec kCluster{
     .name = "CLUSTER",
-    .summary = "Holds the commands about the cluster.",
+    .summary = "Inspects and manages the cluster.",
     .complexity = "Depends on subcommand.",
     .since = "3.0.0",
     .group = Group::kCluster,
@@ -86,7 +86,7 @@ void readwrite(Call& call) { set_readonly(call, false); }
 
 constexpr CommandSpec kReadonly{
     .name = "READONLY",
-    .summary = "Lets a connection to a replica read what its primary owns.",
+    .summary = "Lets this connection read from a cluster replica.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kCluster,
@@ -119,7 +119,7 @@ void asking(Call& call) {
 
 constexpr CommandSpec kAsking{
     .name = "ASKING",
-    .summary = "Lets the next command use a slot that is only just arriving here, after an ASK redirection.",
+    .summary = "Lets the next command access a slot being imported, after an ASK redirection.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kCluster,

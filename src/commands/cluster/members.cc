@@ -103,7 +103,7 @@ constexpr CommandSpec kClusterBumpepoch{
 
 constexpr CommandSpec kClusterCountFailureReports{
     .name = "COUNT-FAILURE-REPORTS",
-    .summary = "Tells how many primaries say that a node is down.",
+    .summary = "Counts the primaries that report a node as failing.",
     .complexity = "O(N) where N is the number of failure reports",
     .since = "3.0.0",
     .group = Group::kCluster,

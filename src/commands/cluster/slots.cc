@@ -121,7 +121,7 @@ constexpr ArgSpec kSetslotArgs[] = {{.name = "slot", .type = ArgType::kInteger},
 
 constexpr CommandSpec kClusterAddslots{
     .name = "ADDSLOTS",
-    .summary = "Makes this node the owner of slots that nobody owns.",
+    .summary = "Makes this node the owner of unassigned slots.",
     .complexity = "O(N) where N is the total number of hash slot arguments",
     .since = "3.0.0",
     .group = Group::kCluster,
@@ -133,7 +133,7 @@ constexpr CommandSpec kClusterAddslots{
 
 constexpr CommandSpec kClusterAddslotsrange{
     .name = "ADDSLOTSRANGE",
-    .summary = "Makes this node the owner of whole ranges of slots that nobody owns.",
+    .summary = "Makes this node the owner of unassigned slot ranges.",
     .complexity =
         "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
     .since = "7.0.0",
@@ -146,7 +146,7 @@ constexpr CommandSpec kClusterAddslotsrange{
 
 constexpr CommandSpec kClusterCountkeysinslot{
     .name = "COUNTKEYSINSLOT",
-    .summary = "Tells how many keys of a slot this node holds.",
+    .summary = "Reports how many keys of a slot this node holds.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kCluster,
@@ -158,7 +158,7 @@ constexpr CommandSpec kClusterCountkeysinslot{
 
 constexpr CommandSpec kClusterDelslots{
     .name = "DELSLOTS",
-    .summary = "Makes this node forget who owns some slots.",
+    .summary = "Marks slots as unassigned on this node.",
     .complexity = "O(N) where N is the total number of hash slot arguments",
     .since = "3.0.0",
     .group = Group::kCluster,
@@ -170,7 +170,7 @@ constexpr CommandSpec kClusterDelslots{
 
 constexpr CommandSpec kClusterDelslotsrange{
     .name = "DELSLOTSRANGE",
-    .summary = "Makes this node forget who owns whole ranges of slots.",
+    .summary = "Marks slot ranges as unassigned on this node.",
     .complexity =
         "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
     .since = "7.0.0",
@@ -207,7 +207,7 @@ constexpr CommandSpec kClusterGetkeysinslot{
 
 constexpr CommandSpec kClusterKeyslot{
     .name = "KEYSLOT",
-    .summary = "Tells which slot a key is in.",
+    .summary = "Reports which slot a key is in.",
     .complexity = "O(N) where N is the number of bytes in the key",
     .since = "3.0.0",
     .group = Group::kCluster,

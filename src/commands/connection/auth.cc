@@ -168,7 +168,7 @@ constexpr HistoryEntry kHelloHistory[] = {
 };
 constexpr CommandSpec kHello{
     .name = "HELLO",
-    .summary = "Chooses the protocol, may log in and set a name, and tells about the server.",
+    .summary = "Selects the protocol, optionally logs in and sets a name, and returns server details.",
     .complexity = "O(1)",
     .since = "6.0.0",
     .group = Group::kConnection,

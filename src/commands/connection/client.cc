@@ -23,7 +23,7 @@ void client_id(Call& call) { call.reply.integer(static_cast<std::int64_t>(call.s
 
 constexpr CommandSpec kClientId{
     .name = "ID",
-    .summary = "Returns the number of this connection.",
+    .summary = "Returns this connection's ID.",
     .complexity = "O(1)",
     .since = "5.0.0",
     .group = Group::kConnection,
@@ -103,7 +103,7 @@ constexpr ArgSpec kClientSetinfoArgs[] = {
     {.name = "attr", .type = ArgType::kOneOf, .arguments = kClientSetinfoAttributes}};
 constexpr CommandSpec kClientSetinfo{
     .name = "SETINFO",
-    .summary = "Says which library this connection uses, or which version of it.",
+    .summary = "Records this connection's client library name or version.",
     .complexity = "O(1)",
     .since = "7.2.0",
     .group = Group::kConnection,
@@ -205,7 +205,7 @@ constexpr HistoryEntry kClientListHistory[] = {
 };
 constexpr CommandSpec kClientList{
     .name = "LIST",
-    .summary = "Describes connections, one a line.",
+    .summary = "Describes connections, one per line.",
     .complexity = "O(N), N being the connections",
     .since = "2.4.0",
     .group = Group::kConnection,
@@ -240,7 +240,7 @@ constexpr ArgSpec kClientSwitchArgs[] = {
 };
 constexpr CommandSpec kClientNoEvict{
     .name = "NO-EVICT",
-    .summary = "Keeps this connection when memory for clients runs out.",
+    .summary = "Sets whether this connection is exempt from client eviction.",
     .complexity = "O(1)",
     .since = "7.0.0",
     .group = Group::kConnection,
@@ -253,7 +253,7 @@ constexpr CommandSpec kClientNoEvict{
 
 constexpr CommandSpec kClientNoTouch{
     .name = "NO-TOUCH",
-    .summary = "Lets the calls of this connection not count as uses of their keys.",
+    .summary = "Sets whether this connection leaves the LRU/LFU data of keys unchanged.",
     .complexity = "O(1)",
     .since = "7.2.0",
     .group = Group::kConnection,
@@ -306,7 +306,7 @@ constexpr HistoryEntry kClientPauseHistory[] = {
 };
 constexpr CommandSpec kClientPause{
     .name = "PAUSE",
-    .summary = "Lets all clients, or those that write, wait for a time.",
+    .summary = "Pauses all client commands, or only writes, until a timeout.",
     .complexity = "O(1)",
     .since = "2.9.50",
     .group = Group::kConnection,
@@ -412,7 +412,7 @@ constexpr ArgSpec kClientUnblockArgs[] = {
 };
 constexpr CommandSpec kClientUnblock{
     .name = "UNBLOCK",
-    .summary = "Ends the waiting of another connection.",
+    .summary = "Wakes a client that is waiting in a blocking command.",
     .complexity = "O(log N), N being the connections",
     .since = "5.0.0",
     .group = Group::kConnection,
@@ -446,7 +446,7 @@ constexpr const CommandSpec* kSubcommands[] = {
 
 constexpr CommandSpec kClient{
     .name = "CLIENT",
-    .summary = "Looks at connections and steers them.",
+    .summary = "Inspects and manages client connections.",
     .complexity = "Depends on the subcommand.",
     .since = "2.4.0",
     .group = Group::kConnection,

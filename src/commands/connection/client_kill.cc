@@ -155,7 +155,7 @@ constexpr HistoryEntry kClientKillHistory[] = {
 };
 constexpr CommandSpec kClientKill{
     .name = "KILL",
-    .summary = "Closes connections by address or by other marks.",
+    .summary = "Closes connections that match an address or other filters.",
     .complexity = "O(N), N being the connections",
     .since = "2.4.0",
     .group = Group::kConnection,

@@ -207,7 +207,7 @@ constexpr ArgSpec kCachingArgs[] = {one_of("mode", kYesNo)};
 
 constexpr CommandSpec kClientTracking{
     .name = "TRACKING",
-    .summary = "Tells this connection, or another, when keys that it has read change.",
+    .summary = "Turns invalidation messages for client-side caching on or off.",
     .complexity = "O(1), and O(N) for N prefixes",
     .since = "6.0.0",
     .group = Group::kConnection,
@@ -219,7 +219,7 @@ constexpr CommandSpec kClientTracking{
 };
 constexpr CommandSpec kClientCaching{
     .name = "CACHING",
-    .summary = "Chooses whether what the next call reads is tracked.",
+    .summary = "Chooses whether what the next command reads is tracked.",
     .complexity = "O(1)",
     .since = "6.0.0",
     .group = Group::kConnection,
@@ -231,7 +231,7 @@ constexpr CommandSpec kClientCaching{
 };
 constexpr CommandSpec kClientGetredir{
     .name = "GETREDIR",
-    .summary = "Returns the connection that is told instead of this one.",
+    .summary = "Returns the ID of the client that receives this connection's invalidations.",
     .complexity = "O(1)",
     .since = "6.0.0",
     .group = Group::kConnection,
@@ -242,7 +242,7 @@ constexpr CommandSpec kClientGetredir{
 };
 constexpr CommandSpec kClientTrackinginfo{
     .name = "TRACKINGINFO",
-    .summary = "Tells how keys are tracked for this connection.",
+    .summary = "Reports how keys are tracked for this connection.",
     .complexity = "O(1)",
     .since = "6.2.0",
     .group = Group::kConnection,

@@ -35,7 +35,7 @@ void ping(Call& call) {
 constexpr ArgSpec kPingArgs[] = {{.name = "message", .flags = arg_flag::kOptional}};
 constexpr CommandSpec kPing{
     .name = "PING",
-    .summary = "Answers, to show that the server lives.",
+    .summary = "Checks that the server responds.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kConnection,
@@ -142,7 +142,7 @@ void reset(Call& call) {
 
 constexpr CommandSpec kReset{
     .name = "RESET",
-    .summary = "Makes the connection as if it had just been opened.",
+    .summary = "Restores the connection's initial state.",
     .complexity = "O(1)",
     .since = "6.2.0",
     .group = Group::kConnection,

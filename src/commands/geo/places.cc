@@ -114,7 +114,7 @@ constexpr ArgSpec kGeoaddArgs[] = {key_arg(), optional(since("6.2.0", one_of("co
 constexpr HistoryEntry kGeoaddHistory[] = {{"6.2.0", "The options `CH`, `NX` and `XX`."}};
 constexpr CommandSpec kGeoadd{
     .name = "GEOADD",
-    .summary = "Adds places, or moves them.",
+    .summary = "Adds or updates locations in a geospatial index.",
     .complexity = "O(log(N)) for each place, N being the number of places that are there",
     .since = "3.2.0",
     .group = Group::kGeo,
@@ -148,7 +148,7 @@ void geopos(Call& call) {
 constexpr ArgSpec kGeoposArgs[] = {key_arg(), multiple(text_arg("member"))};
 constexpr CommandSpec kGeopos{
     .name = "GEOPOS",
-    .summary = "Returns the coordinates of places.",
+    .summary = "Returns the coordinates of locations.",
     .complexity = "O(1) for each place",
     .since = "3.2.0",
     .group = Group::kGeo,
@@ -168,7 +168,7 @@ void geohash(Call& call) {
 
 constexpr CommandSpec kGeohash{
     .name = "GEOHASH",
-    .summary = "Returns the geohashes of places.",
+    .summary = "Returns the geohashes of locations.",
     .complexity = "O(1) for each place",
     .since = "3.2.0",
     .group = Group::kGeo,
@@ -196,7 +196,7 @@ constexpr ArgSpec kGeodistArgs[] = {key_arg(), text_arg("member1"), text_arg("me
                                     optional(one_of("unit", kUnits))};
 constexpr CommandSpec kGeodist{
     .name = "GEODIST",
-    .summary = "Returns the distance between two places.",
+    .summary = "Returns the distance between two locations.",
     .complexity = "O(1)",
     .since = "3.2.0",
     .group = Group::kGeo,

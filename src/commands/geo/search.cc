@@ -121,7 +121,7 @@ constexpr ArgSpec kGeosearchArgs[] = {key_arg(),
 constexpr HistoryEntry kGeosearchHistory[] = {{"7.0.0", "Names of units may be in upper case."}};
 constexpr CommandSpec kGeosearch{
     .name = "GEOSEARCH",
-    .summary = "Returns the places within a circle or a box.",
+    .summary = "Returns the locations within a circle or a box.",
     .complexity = "O(N+log(M)), N being the places around the area and M those within it",
     .since = "6.2.0",
     .group = Group::kGeo,
@@ -146,7 +146,7 @@ constexpr ArgSpec kGeosearchstoreArgs[] = {key_arg("destination"),
 constexpr HistoryEntry kGeosearchstoreHistory[] = {{"7.0.0", "Names of units may be in upper case."}};
 constexpr CommandSpec kGeosearchstore{
     .name = "GEOSEARCHSTORE",
-    .summary = "Stores the places within a circle or a box.",
+    .summary = "Stores the locations within a circle or a box.",
     .complexity = "O(N+log(M)), N being the places around the area and M those within it",
     .since = "6.2.0",
     .group = Group::kGeo,
@@ -195,7 +195,7 @@ bool find_radius_keys(std::span<const std::string_view> arguments, std::vector<F
 
 constexpr CommandSpec kGeoradius{
     .name = "GEORADIUS",
-    .summary = "Returns or stores the places within a circle around a point.",
+    .summary = "Returns or stores the locations within a circle around a point.",
     .complexity = "O(N+log(M)), N being the places around the area and M those within it",
     .since = "3.2.0",
     .group = Group::kGeo,
@@ -229,7 +229,7 @@ constexpr ArgSpec kGeoradiusRoArgs[] = {key_arg(),
 constexpr HistoryEntry kGeoradiusRoHistory[] = {{"6.2.0", "The option `ANY` of `COUNT`."}};
 constexpr CommandSpec kGeoradiusRo{
     .name = "GEORADIUS_RO",
-    .summary = "Returns the places within a circle around a point.",
+    .summary = "Returns the locations within a circle around a point.",
     .complexity = "O(N+log(M)), N being the places around the area and M those within it",
     .since = "3.2.10",
     .group = Group::kGeo,
@@ -262,7 +262,7 @@ constexpr ArgSpec kGeoradiusbymemberArgs[] = {
 constexpr HistoryEntry kGeoradiusbymemberHistory[] = {{"7.0.0", "Names of units may be in upper case."}};
 constexpr CommandSpec kGeoradiusbymember{
     .name = "GEORADIUSBYMEMBER",
-    .summary = "Returns or stores the places within a circle around a place.",
+    .summary = "Returns or stores the locations within a circle around a member.",
     .complexity = "O(N+log(M)), N being the places around the area and M those within it",
     .since = "3.2.0",
     .group = Group::kGeo,
@@ -294,7 +294,7 @@ constexpr ArgSpec kGeoradiusbymemberRoArgs[] = {key_arg(),
                                                 optional(one_of("order", kGeosearchOrder))};
 constexpr CommandSpec kGeoradiusbymemberRo{
     .name = "GEORADIUSBYMEMBER_RO",
-    .summary = "Returns the places within a circle around a place.",
+    .summary = "Returns the locations within a circle around a member.",
     .complexity = "O(N+log(M)), N being the places around the area and M those within it",
     .since = "3.2.10",
     .group = Group::kGeo,

@@ -95,8 +95,7 @@ constexpr ArgSpec kHscanArgs[] = {key_arg(), int_arg("cursor"), optional(pattern
                                   optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kHscan{
     .name = "HSCAN",
-    .summary =
-        "Walks over the fields of a hash step by step; what is there all the time is returned at least once.",
+    .summary = "Scans the fields of a hash with a cursor.",
     .complexity = "O(1) a step, O(N) for the whole walk, N being the size of the hash",
     .since = "2.8.0",
     .group = Group::kHash,
@@ -118,7 +117,7 @@ constexpr ArgSpec kHrandfieldOptions[] = {int_arg("count"), optional(word_arg("w
 constexpr ArgSpec kHrandfieldArgs[] = {key_arg(), optional(block_arg("options", kHrandfieldOptions))};
 constexpr CommandSpec kHrandfield{
     .name = "HRANDFIELD",
-    .summary = "Returns fields of a hash, chosen by chance.",
+    .summary = "Returns randomly chosen fields of a hash.",
     .complexity = "O(N), N being the number of fields returned",
     .since = "6.2.0",
     .group = Group::kHash,

@@ -114,15 +114,14 @@ constexpr CommandSpec expire_spec(std::string_view name, std::string_view summar
   };
 }
 constexpr CommandSpec kHexpire =
-    expire_spec<kSecondsLeft>("HEXPIRE", "Has fields of a hash expire after some seconds.", kHexpireArgs);
+    expire_spec<kSecondsLeft>("HEXPIRE", "Sets the TTL of hash fields in seconds.", kHexpireArgs);
 constexpr CommandSpec kHpexpire =
-    expire_spec<kMillisLeft>("HPEXPIRE", "Has fields of a hash expire after some milliseconds.",
-                             kHpexpireArgs);
+    expire_spec<kMillisLeft>("HPEXPIRE", "Sets the TTL of hash fields in milliseconds.", kHpexpireArgs);
 constexpr CommandSpec kHexpireat =
-    expire_spec<kUnixSeconds>("HEXPIREAT", "Has fields of a hash expire at a Unix time in seconds.",
+    expire_spec<kUnixSeconds>("HEXPIREAT", "Sets hash fields to expire at a Unix time in seconds.",
                               kHexpireatArgs);
 constexpr CommandSpec kHpexpireat =
-    expire_spec<kUnixMillis>("HPEXPIREAT", "Has fields of a hash expire at a Unix time in milliseconds.",
+    expire_spec<kUnixMillis>("HPEXPIREAT", "Sets hash fields to expire at a Unix time in milliseconds.",
                              kHpexpireatArgs);
 
 void hpersist(Call& call) {
@@ -136,7 +135,7 @@ void hpersist(Call& call) {
 
 constexpr CommandSpec kHpersist{
     .name = "HPERSIST",
-    .summary = "Takes the expiry away from fields of a hash.",
+    .summary = "Removes the expiry of hash fields.",
     .complexity = kByFieldsGiven,
     .since = "7.4.0",
     .group = Group::kHash,

@@ -83,7 +83,7 @@ void hexists(Call& call) {
 
 constexpr CommandSpec kHexists{
     .name = "HEXISTS",
-    .summary = "Tells whether a hash has a field.",
+    .summary = "Checks whether a hash has a field.",
     .complexity = "O(1)",
     .since = "2.0.0",
     .group = Group::kHash,

@@ -39,7 +39,7 @@ void hincrby(Call& call) {
 constexpr ArgSpec kHincrbyArgs[] = {key_arg(), text_arg("field"), int_arg("increment")};
 constexpr CommandSpec kHincrby{
     .name = "HINCRBY",
-    .summary = "Adds a whole number to the number that a hash's field holds.",
+    .summary = "Adds an integer to the number that a hash's field holds.",
     .complexity = "O(1)",
     .since = "2.0.0",
     .group = Group::kHash,
@@ -84,7 +84,7 @@ constexpr ArgSpec kHincrbyfloatArgs[] = {key_arg(), text_arg("field"),
                                          ArgSpec{.name = "increment", .type = ArgType::kDouble}};
 constexpr CommandSpec kHincrbyfloat{
     .name = "HINCRBYFLOAT",
-    .summary = "Adds a number with a fraction to the number that a hash's field holds.",
+    .summary = "Adds a floating-point number to the number that a hash's field holds.",
     .complexity = "O(1)",
     .since = "2.6.0",
     .group = Group::kHash,

@@ -79,7 +79,7 @@ void hsetnx(Call& call) {
 constexpr ArgSpec kHsetnxArgs[] = {key_arg(), text_arg("field"), text_arg("value")};
 constexpr CommandSpec kHsetnx{
     .name = "HSETNX",
-    .summary = "Sets a field of a hash unless it is there already.",
+    .summary = "Sets a field of a hash unless it already exists.",
     .complexity = "O(1)",
     .since = "2.0.0",
     .group = Group::kHash,
@@ -104,7 +104,7 @@ constexpr ArgSpec kHdelArgs[] = {key_arg(), multiple(text_arg("field"))};
 constexpr HistoryEntry kHdelHistory[] = {{"2.4.0", "Takes several fields."}};
 constexpr CommandSpec kHdel{
     .name = "HDEL",
-    .summary = "Removes fields from a hash; with its last field the key goes.",
+    .summary = "Removes fields from a hash, deleting the key if it becomes empty.",
     .complexity = "O(N), N being the number of fields given",
     .since = "2.0.0",
     .group = Group::kHash,

@@ -124,7 +124,7 @@ constexpr ArgSpec kHgetexLives[] = {int_arg("seconds", "EX"), int_arg("milliseco
 constexpr ArgSpec kHgetexArgs[] = {key_arg(), optional(one_of("expiration", kHgetexLives)), kFieldsArg};
 constexpr CommandSpec kHgetex{
     .name = "HGETEX",
-    .summary = "Returns the values of fields of a hash, and sets or takes away their expiry.",
+    .summary = "Returns the values of fields of a hash, and sets or removes their expiry.",
     .complexity = kByFieldsGiven,
     .since = "8.0.0",
     .group = Group::kHash,

@@ -131,7 +131,7 @@ void pfcount(Call& call) {
 constexpr ArgSpec kPfcountArgs[] = {multiple(key_arg())};
 constexpr CommandSpec kPfcount{
     .name = "PFCOUNT",
-    .summary = "Returns about how many different elements HyperLogLogs have seen, together.",
+    .summary = "Estimates the number of distinct elements across HyperLogLogs.",
     .complexity = "O(1) for one key, O(N) for N keys",
     .since = "2.8.9",
     .group = Group::kHyperLogLog,
@@ -230,7 +230,7 @@ void pfdebug(Call& call) {
 constexpr ArgSpec kPfdebugArgs[] = {text_arg("subcommand"), key_arg()};
 constexpr CommandSpec kPfdebug{
     .name = "PFDEBUG",
-    .summary = "Shows what a HyperLogLog consists of, for tests.",
+    .summary = "Inspects the internals of a HyperLogLog, for tests.",
     .complexity = "Depends on the subcommand.",
     .since = "2.8.9",
     .group = Group::kHyperLogLog,

@@ -247,7 +247,7 @@ void command_getkeys(Call& call) {
 
 constexpr CommandSpec kCommandGetkeys{
     .name = "GETKEYS",
-    .summary = "Finds the keys of a call.",
+    .summary = "Finds the keys of a command.",
     .complexity = "O(N), N being the call's arguments",
     .since = "2.8.13",
     .group = Group::kServer,
@@ -271,7 +271,7 @@ void command_getkeysandflags(Call& call) {
 
 constexpr CommandSpec kCommandGetkeysandflags{
     .name = "GETKEYSANDFLAGS",
-    .summary = "Finds the keys of a call and what is done with each.",
+    .summary = "Returns a command's keys and how it accesses each.",
     .complexity = "O(N), N being the call's arguments",
     .since = "7.0.0",
     .group = Group::kServer,

@@ -79,7 +79,7 @@ constexpr HistoryEntry kConditionsCame[] = {{"7.0.0", "`NX`, `XX`, `GT` and `LT`
 
 constexpr CommandSpec kExpire{
     .name = "EXPIRE",
-    .summary = "Lets a key expire after some seconds.",
+    .summary = "Sets a key to expire after a number of seconds.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kGeneric,
@@ -94,7 +94,7 @@ constexpr CommandSpec kExpire{
 
 constexpr CommandSpec kPexpire{
     .name = "PEXPIRE",
-    .summary = "Lets a key expire after some milliseconds.",
+    .summary = "Sets a key to expire after a number of milliseconds.",
     .complexity = "O(1)",
     .since = "2.6.0",
     .group = Group::kGeneric,
@@ -109,7 +109,7 @@ constexpr CommandSpec kPexpire{
 
 constexpr CommandSpec kExpireat{
     .name = "EXPIREAT",
-    .summary = "Lets a key expire at a Unix time in seconds.",
+    .summary = "Sets a key to expire at a Unix time in seconds.",
     .complexity = "O(1)",
     .since = "1.2.0",
     .group = Group::kGeneric,
@@ -124,7 +124,7 @@ constexpr CommandSpec kExpireat{
 
 constexpr CommandSpec kPexpireat{
     .name = "PEXPIREAT",
-    .summary = "Lets a key expire at a Unix time in milliseconds.",
+    .summary = "Sets a key to expire at a Unix time in milliseconds.",
     .complexity = "O(1)",
     .since = "2.6.0",
     .group = Group::kGeneric,
@@ -147,7 +147,7 @@ void persist(Call& call) {
 
 constexpr CommandSpec kPersist{
     .name = "PERSIST",
-    .summary = "Takes a key's expiry away.",
+    .summary = "Removes a key's expiry.",
     .complexity = "O(1)",
     .since = "2.2.0",
     .group = Group::kGeneric,

@@ -45,7 +45,7 @@ constexpr CommandSpec kDel{
 // A string is freed in one step, so there is nothing to leave to another thread.
 constexpr CommandSpec kUnlink{
     .name = "UNLINK",
-    .summary = "Deletes keys without waiting until the memory of large values is free.",
+    .summary = "Deletes keys, freeing large values in the background.",
     .complexity = "O(N), N being the number of keys; elements of collections are freed in the background",
     .since = "4.0.0",
     .group = Group::kGeneric,
@@ -106,7 +106,7 @@ void type(Call& call) {
 
 constexpr CommandSpec kType{
     .name = "TYPE",
-    .summary = "Tells what kind of value a key holds.",
+    .summary = "Returns a key's data type.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kGeneric,

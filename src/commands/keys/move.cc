@@ -60,7 +60,7 @@ void renamenx(Call& call) { rename_unless(call, true); }
 constexpr ArgSpec kRenameArgs[] = {key_arg(), key_arg("newkey", 1)};
 constexpr CommandSpec kRename{
     .name = "RENAME",
-    .summary = "Gives a key another name, whatever had that name before.",
+    .summary = "Renames a key, replacing any key with the new name.",
     .complexity = "O(1), unless a large value is replaced",
     .since = "1.0.0",
     .group = Group::kGeneric,
@@ -76,7 +76,7 @@ constexpr CommandSpec kRename{
 constexpr HistoryEntry kRenamenxHistory[] = {{"3.2.0", "The same name twice is no error any more."}};
 constexpr CommandSpec kRenamenx{
     .name = "RENAMENX",
-    .summary = "Gives a key another name that no key has yet.",
+    .summary = "Renames a key unless the new name is in use.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kGeneric,
@@ -176,7 +176,7 @@ void move(Call& call) {
 constexpr ArgSpec kMoveArgs[] = {key_arg(), int_arg("db")};
 constexpr CommandSpec kMove{
     .name = "MOVE",
-    .summary = "Moves a key to another database where no key has its name.",
+    .summary = "Moves a key to another database unless it already exists there.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kGeneric,

@@ -49,7 +49,7 @@ void object_freq(Call& call) {
 
 constexpr CommandSpec kEncoding{
     .name = "ENCODING",
-    .summary = "Tells how a key's value is kept in memory.",
+    .summary = "Returns the encoding of a key's value.",
     .complexity = "O(1)",
     .since = "2.2.3",
     .group = Group::kGeneric,
@@ -64,7 +64,7 @@ constexpr CommandSpec kEncoding{
 
 constexpr CommandSpec kFreq{
     .name = "FREQ",
-    .summary = "Tells how often a key is used, on a logarithmic scale.",
+    .summary = "Reports how often a key is used, on a logarithmic scale.",
     .complexity = "O(1)",
     .since = "4.0.0",
     .group = Group::kGeneric,
@@ -91,7 +91,7 @@ constexpr CommandSpec kHelp{
 
 constexpr CommandSpec kIdletime{
     .name = "IDLETIME",
-    .summary = "Tells for how many seconds a key has not been used.",
+    .summary = "Returns the seconds since a key was last accessed.",
     .complexity = "O(1)",
     .since = "2.2.3",
     .group = Group::kGeneric,
@@ -106,7 +106,7 @@ constexpr CommandSpec kIdletime{
 
 constexpr CommandSpec kRefcount{
     .name = "REFCOUNT",
-    .summary = "Tells how many references there are to a key's value.",
+    .summary = "Reports how many references there are to a key's value.",
     .complexity = "O(1)",
     .since = "2.2.3",
     .group = Group::kGeneric,
@@ -122,7 +122,7 @@ constexpr CommandSpec kRefcount{
 constexpr const CommandSpec* kSubcommands[] = {&kEncoding, &kFreq, &kHelp, &kIdletime, &kRefcount};
 constexpr CommandSpec kObject{
     .name = "OBJECT",
-    .summary = "How a value is kept and how often it is used.",
+    .summary = "Inspects a key's encoding and access statistics.",
     .complexity = "Depends on the subcommand.",
     .since = "2.2.3",
     .group = Group::kGeneric,

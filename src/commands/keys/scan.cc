@@ -82,9 +82,7 @@ constexpr ArgSpec kScanArgs[] = {int_arg("cursor"), optional(pattern_arg("patter
 constexpr HistoryEntry kScanHistory[] = {{"6.0.0", "`TYPE`."}};
 constexpr CommandSpec kScan{
     .name = "SCAN",
-    .summary =
-        "Walks over the keys of a database step by step; what is there all the time is returned at least "
-        "once.",
+    .summary = "Scans the keys of the database with a cursor.",
     .complexity = "O(1) a step, O(N) for the whole walk, N being the number of keys",
     .since = "2.8.0",
     .group = Group::kGeneric,
@@ -129,7 +127,7 @@ void randomkey(Call& call) {
 
 constexpr CommandSpec kRandomkey{
     .name = "RANDOMKEY",
-    .summary = "Returns one of the keys, chosen by chance.",
+    .summary = "Returns a randomly chosen key.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kGeneric,

@@ -130,7 +130,7 @@ constexpr ArgSpec kBlmoveArgs[] = {key_arg("source"), key_arg("destination", 1),
                                    ArgSpec{.name = "timeout", .type = ArgType::kDouble}};
 constexpr CommandSpec kBlmove{
     .name = "BLMOVE",
-    .summary = "Moves an element from an end of a list to an end of another; waits for one if there is none.",
+    .summary = "Moves an element from an end of a list to an end of another; blocks if there is none.",
     .complexity = "O(1)",
     .since = "6.2.0",
     .group = Group::kList,
@@ -155,7 +155,7 @@ constexpr ArgSpec kBrpoplpushArgs[] = {key_arg("source"), key_arg("destination",
 constexpr HistoryEntry kBrpoplpushHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBrpoplpush{
     .name = "BRPOPLPUSH",
-    .summary = "Moves the last element of a list to the front of another; waits for one if there is none.",
+    .summary = "Moves the last element of a list to the front of another; blocks if there is none.",
     .complexity = "O(1)",
     .since = "2.2.0",
     .group = Group::kList,

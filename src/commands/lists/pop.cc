@@ -107,8 +107,7 @@ constexpr ArgSpec kBlpopArgs[] = {multiple(key_arg()), ArgSpec{.name = "timeout"
 constexpr HistoryEntry kBlpopHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBlpop{
     .name = "BLPOP",
-    .summary =
-        "Removes the first element of the first of several lists that has any; waits for one if none has.",
+    .summary = "Removes the first element of the first non-empty list; blocks if all are empty.",
     .complexity = "O(N), N being the number of keys",
     .since = "2.0.0",
     .group = Group::kList,
@@ -126,8 +125,7 @@ void brpop(Call& call) { blocking_pop(call, ListEnd::kTail); }
 constexpr HistoryEntry kBrpopHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBrpop{
     .name = "BRPOP",
-    .summary =
-        "Removes the last element of the first of several lists that has any; waits for one if none has.",
+    .summary = "Removes the last element of the first non-empty list; blocks if all are empty.",
     .complexity = "O(N), N being the number of keys",
     .since = "2.0.0",
     .group = Group::kList,
@@ -167,7 +165,7 @@ constexpr ArgSpec kLmpopArgs[] = {int_arg("numkeys"), multiple(key_arg()), one_o
                                   optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kLmpop{
     .name = "LMPOP",
-    .summary = "Removes elements from the first of several lists that has any, and returns them.",
+    .summary = "Removes elements from the first non-empty list, and returns them.",
     .complexity = "O(N+M), N being the number of keys and M the number of elements removed",
     .since = "7.0.0",
     .group = Group::kList,
@@ -192,7 +190,7 @@ constexpr ArgSpec kBlmpopArgs[] = {ArgSpec{.name = "timeout", .type = ArgType::k
                                    optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kBlmpop{
     .name = "BLMPOP",
-    .summary = "Removes elements from the first of several lists that has any; waits for one if none has.",
+    .summary = "Removes elements from the first non-empty list; blocks if all are empty.",
     .complexity = "O(N+M), N being the number of keys and M the number of elements removed",
     .since = "7.0.0",
     .group = Group::kList,

@@ -26,7 +26,7 @@ constexpr ArgSpec kLpushArgs[] = {key_arg(), multiple(text_arg("element"))};
 constexpr HistoryEntry kLpushHistory[] = {{"2.4.0", "Takes several elements."}};
 constexpr CommandSpec kLpush{
     .name = "LPUSH",
-    .summary = "Puts elements in front of a list.",
+    .summary = "Inserts elements at the head of a list.",
     .complexity = "O(N), N being the number of elements given",
     .since = "1.0.0",
     .group = Group::kList,
@@ -44,7 +44,7 @@ void rpush(Call& call) { push(call, ListEnd::kTail, true); }
 constexpr HistoryEntry kRpushHistory[] = {{"2.4.0", "Takes several elements."}};
 constexpr CommandSpec kRpush{
     .name = "RPUSH",
-    .summary = "Puts elements at the end of a list.",
+    .summary = "Inserts elements at the tail of a list.",
     .complexity = "O(N), N being the number of elements given",
     .since = "1.0.0",
     .group = Group::kList,
@@ -62,7 +62,7 @@ void lpushx(Call& call) { push(call, ListEnd::kHead, false); }
 constexpr HistoryEntry kLpushxHistory[] = {{"4.0.0", "Takes several elements."}};
 constexpr CommandSpec kLpushx{
     .name = "LPUSHX",
-    .summary = "Puts elements in front of a list that is there.",
+    .summary = "Inserts elements at the head of an existing list.",
     .complexity = "O(N), N being the number of elements given",
     .since = "2.2.0",
     .group = Group::kList,
@@ -80,7 +80,7 @@ void rpushx(Call& call) { push(call, ListEnd::kTail, false); }
 constexpr HistoryEntry kRpushxHistory[] = {{"4.0.0", "Takes several elements."}};
 constexpr CommandSpec kRpushx{
     .name = "RPUSHX",
-    .summary = "Puts elements at the end of a list that is there.",
+    .summary = "Inserts elements at the tail of an existing list.",
     .complexity = "O(N), N being the number of elements given",
     .since = "2.2.0",
     .group = Group::kList,
@@ -126,7 +126,7 @@ constexpr ArgSpec kLinsertArgs[] = {key_arg(), one_of("where", kLinsertWhere), t
                                     text_arg("element")};
 constexpr CommandSpec kLinsert{
     .name = "LINSERT",
-    .summary = "Puts an element before or behind another one of a list.",
+    .summary = "Adds a list element before or after a pivot element.",
     .complexity = "O(N), N being the elements up to that one",
     .since = "2.2.0",
     .group = Group::kList,
@@ -157,7 +157,7 @@ void lset(Call& call) {
 constexpr ArgSpec kLsetArgs[] = {key_arg(), int_arg("index"), text_arg("element")};
 constexpr CommandSpec kLset{
     .name = "LSET",
-    .summary = "Replaces the element at a place of a list.",
+    .summary = "Replaces the list element at an index.",
     .complexity = "O(N), N being the distance from the nearer end",
     .since = "1.0.0",
     .group = Group::kList,

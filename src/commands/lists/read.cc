@@ -48,7 +48,7 @@ void lrange(Call& call) {
 
 constexpr CommandSpec kLrange{
     .name = "LRANGE",
-    .summary = "Returns the elements between two places of a list.",
+    .summary = "Returns the list elements in an index range.",
     .complexity = "O(S+N), S being the distance from the nearer end and N the number of elements returned",
     .since = "1.0.0",
     .group = Group::kList,
@@ -75,7 +75,7 @@ void lindex(Call& call) {
 constexpr ArgSpec kLindexArgs[] = {key_arg(), int_arg("index")};
 constexpr CommandSpec kLindex{
     .name = "LINDEX",
-    .summary = "Returns the element at a place of a list.",
+    .summary = "Returns the list element at an index.",
     .complexity = "O(N), N being the distance from the nearer end",
     .since = "1.0.0",
     .group = Group::kList,
@@ -171,7 +171,7 @@ void lpos(Call& call) {
 
 constexpr CommandSpec kLpos{
     .name = "LPOS",
-    .summary = "Returns the places at which a list has an element.",
+    .summary = "Finds the indexes of an element in a list.",
     .complexity = "O(N), N being the size of the list",
     .since = "6.0.6",
     .group = Group::kList,

@@ -81,7 +81,7 @@ void ltrim(Call& call) {
 
 constexpr CommandSpec kLtrim{
     .name = "LTRIM",
-    .summary = "Removes what is not between two places of a list.",
+    .summary = "Removes the list elements outside an index range.",
     .complexity = "O(N), N being the number of elements removed",
     .since = "1.0.0",
     .group = Group::kList,

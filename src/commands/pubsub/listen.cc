@@ -120,7 +120,7 @@ constexpr ArgSpec kSomeShardChannels[] = {optional(kShardChannels[0])};
 
 constexpr CommandSpec kSubscribe{
     .name = "SUBSCRIBE",
-    .summary = "Listens to channels.",
+    .summary = "Subscribes to channels.",
     .complexity = "O(N), N being the channels named",
     .since = "2.0.0",
     .group = Group::kPubsub,
@@ -132,7 +132,7 @@ constexpr CommandSpec kSubscribe{
 };
 constexpr CommandSpec kPsubscribe{
     .name = "PSUBSCRIBE",
-    .summary = "Listens to all channels that match patterns.",
+    .summary = "Subscribes to all channels that match patterns.",
     .complexity = "O(N), N being the patterns named",
     .since = "2.0.0",
     .group = Group::kPubsub,
@@ -144,7 +144,7 @@ constexpr CommandSpec kPsubscribe{
 };
 constexpr CommandSpec kSsubscribe{
     .name = "SSUBSCRIBE",
-    .summary = "Listens to shard channels.",
+    .summary = "Subscribes to shard channels.",
     .complexity = "O(N), N being the channels named",
     .since = "7.0.0",
     .group = Group::kPubsub,
@@ -157,7 +157,7 @@ constexpr CommandSpec kSsubscribe{
 };
 constexpr CommandSpec kUnsubscribe{
     .name = "UNSUBSCRIBE",
-    .summary = "Leaves channels, or all.",
+    .summary = "Unsubscribes from the given channels, or from all.",
     .complexity = "O(N), N being the channels left",
     .since = "2.0.0",
     .group = Group::kPubsub,
@@ -169,7 +169,7 @@ constexpr CommandSpec kUnsubscribe{
 };
 constexpr CommandSpec kPunsubscribe{
     .name = "PUNSUBSCRIBE",
-    .summary = "Leaves patterns, or all.",
+    .summary = "Unsubscribes from the given patterns, or from all.",
     .complexity = "O(N), N being the patterns left",
     .since = "2.0.0",
     .group = Group::kPubsub,
@@ -181,7 +181,7 @@ constexpr CommandSpec kPunsubscribe{
 };
 constexpr CommandSpec kSunsubscribe{
     .name = "SUNSUBSCRIBE",
-    .summary = "Leaves shard channels, or all.",
+    .summary = "Unsubscribes from the given shard channels, or from all.",
     .complexity = "O(N), N being the channels left",
     .since = "7.0.0",
     .group = Group::kPubsub,
@@ -199,7 +199,7 @@ constexpr std::uint32_t kPublishFlags =
 constexpr ArgSpec kPublishArgs[] = {text_arg("channel"), text_arg("message")};
 constexpr CommandSpec kPublish{
     .name = "PUBLISH",
-    .summary = "Sends a message to all who listen to a channel.",
+    .summary = "Sends a message to the subscribers of a channel.",
     .complexity = "O(N+M), N being the listeners, M the patterns of all clients",
     .since = "2.0.0",
     .group = Group::kPubsub,
@@ -212,7 +212,7 @@ constexpr CommandSpec kPublish{
 constexpr ArgSpec kSpublishArgs[] = {text_arg("shardchannel"), text_arg("message")};
 constexpr CommandSpec kSpublish{
     .name = "SPUBLISH",
-    .summary = "Sends a message to all who listen to a shard channel.",
+    .summary = "Sends a message to the subscribers of a shard channel.",
     .complexity = "O(N), N being the listeners",
     .since = "7.0.0",
     .group = Group::kPubsub,

@@ -50,7 +50,7 @@ constexpr ArgSpec kShardChannelArgs[] = {optional(multiple(text_arg("shardchanne
 
 constexpr CommandSpec kChannelsSpec{
     .name = "CHANNELS",
-    .summary = "Lists the channels that somebody listens to.",
+    .summary = "Lists the channels that have subscribers.",
     .complexity = "O(N), N being the channels",
     .since = "2.8.0",
     .group = Group::kPubsub,
@@ -61,7 +61,7 @@ constexpr CommandSpec kChannelsSpec{
 };
 constexpr CommandSpec kShardChannelsSpec{
     .name = "SHARDCHANNELS",
-    .summary = "Lists the shard channels that somebody listens to.",
+    .summary = "Lists the shard channels that have subscribers.",
     .complexity = "O(N), N being the shard channels",
     .since = "7.0.0",
     .group = Group::kPubsub,
@@ -72,7 +72,7 @@ constexpr CommandSpec kShardChannelsSpec{
 };
 constexpr CommandSpec kNumsub{
     .name = "NUMSUB",
-    .summary = "Counts who listens to channels, without those who do by patterns.",
+    .summary = "Counts each channel's subscribers, excluding pattern subscriptions.",
     .complexity = "O(N), N being the channels named",
     .since = "2.8.0",
     .group = Group::kPubsub,
@@ -83,7 +83,7 @@ constexpr CommandSpec kNumsub{
 };
 constexpr CommandSpec kShardnumsub{
     .name = "SHARDNUMSUB",
-    .summary = "Counts who listens to shard channels.",
+    .summary = "Counts each shard channel's subscribers.",
     .complexity = "O(N), N being the channels named",
     .since = "7.0.0",
     .group = Group::kPubsub,
@@ -94,7 +94,7 @@ constexpr CommandSpec kShardnumsub{
 };
 constexpr CommandSpec kNumpat{
     .name = "NUMPAT",
-    .summary = "Counts the patterns that somebody listens by.",
+    .summary = "Counts the patterns that have subscribers.",
     .complexity = "O(1)",
     .since = "2.8.0",
     .group = Group::kPubsub,
@@ -120,7 +120,7 @@ constexpr const CommandSpec* kSubcommands[] = {&kChannelsSpec,      &kHelp,     
 
 constexpr CommandSpec kPubsub{
     .name = "PUBSUB",
-    .summary = "Tells which channels there are and who listens.",
+    .summary = "Inspects Pub/Sub channels and subscriptions.",
     .complexity = "Depends on the subcommand.",
     .since = "2.8.0",
     .group = Group::kPubsub,

@@ -93,7 +93,7 @@ constexpr CommandSpec kReplicaof{
 
 constexpr CommandSpec kSlaveof{
     .name = "SLAVEOF",
-    .summary = "REPLICAOF by its old name.",
+    .summary = "Older alias of REPLICAOF.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kServer,

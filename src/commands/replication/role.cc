@@ -120,7 +120,7 @@ constexpr ArgSpec kFailoverArgs[] = {optional(target_arg()), optional(word_arg("
 
 constexpr CommandSpec kRole{
     .name = "ROLE",
-    .summary = "Tells whether the server is a primary or a replica, and of whom.",
+    .summary = "Returns the server's role and replication state.",
     .complexity = "O(1)",
     .since = "2.8.12",
     .group = Group::kServer,

@@ -180,7 +180,7 @@ void replconf(Call& call) {
 
 constexpr CommandSpec kReplconf{
     .name = "REPLCONF",
-    .summary = "Between servers: a replica introduces itself and says how far it is.",
+    .summary = "Internal: exchanges replica settings and replication offsets.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kServer,
@@ -204,7 +204,7 @@ void psync(Call& call) {
 constexpr ArgSpec kPsyncArgs[] = {{.name = "replicationid"}, {.name = "offset", .type = ArgType::kInteger}};
 constexpr CommandSpec kPsync{
     .name = "PSYNC",
-    .summary = "Between servers: makes the connection a replica that goes on from an offset.",
+    .summary = "Internal: starts replication, resuming from an offset if possible.",
     .since = "2.8.0",
     .group = Group::kServer,
     .arity = at_least(3),
@@ -221,7 +221,7 @@ void sync(Call& call) {
 
 constexpr CommandSpec kSync{
     .name = "SYNC",
-    .summary = "Between servers: makes the connection a replica, from the beginning.",
+    .summary = "Internal: starts replication with a full sync.",
     .since = "1.0.0",
     .group = Group::kServer,
     .arity = exactly(1),
@@ -275,7 +275,7 @@ constexpr ArgSpec kWaitArgs[] = {
 };
 constexpr CommandSpec kWait{
     .name = "WAIT",
-    .summary = "Waits until so many replicas have acknowledged what this connection wrote.",
+    .summary = "Waits until the given number of replicas acknowledge this connection's writes.",
     .complexity = "O(1)",
     .since = "3.0.0",
     .group = Group::kGeneric,
@@ -337,8 +337,7 @@ constexpr ArgSpec kWaitaofArgs[] = {
 };
 constexpr CommandSpec kWaitaof{
     .name = "WAITAOF",
-    .summary =
-        "Waits until what this connection wrote is on this node's disk, on those of so many replicas, or both.",
+    .summary = "Waits until this connection's writes are fsynced to the AOF locally, on replicas, or both.",
     .complexity = "O(1)",
     .since = "7.2.0",
     .group = Group::kGeneric,

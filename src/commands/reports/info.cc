@@ -134,7 +134,7 @@ constexpr HistoryEntry kInfoHistory[] = {
 };
 constexpr CommandSpec kInfo{
     .name = "INFO",
-    .summary = "Tells about the server and how it does.",
+    .summary = "Reports the server's status and statistics.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kServer,

@@ -58,7 +58,7 @@ void latency_history(Call& call) {
 constexpr ArgSpec kLatencyHistoryArgs[] = {{.name = "event"}};
 constexpr CommandSpec kLatencyHistory{
     .name = "HISTORY",
-    .summary = "Returns the samples of an event.",
+    .summary = "Returns the latency samples of an event.",
     .complexity = "O(1)",
     .since = "2.8.13",
     .group = Group::kServer,
@@ -108,7 +108,7 @@ void latency_graph(Call& call) {
 constexpr ArgSpec kLatencyGraphArgs[] = {{.name = "event"}};
 constexpr CommandSpec kLatencyGraph{
     .name = "GRAPH",
-    .summary = "Draws the samples of an event.",
+    .summary = "Draws the latency samples of an event.",
     .complexity = "O(1)",
     .since = "2.8.13",
     .group = Group::kServer,
@@ -146,7 +146,7 @@ void latency_doctor(Call& call) {
 
 constexpr CommandSpec kLatencyDoctor{
     .name = "DOCTOR",
-    .summary = "Reports what the samples say.",
+    .summary = "Analyzes the recorded latency samples.",
     .complexity = "O(1)",
     .since = "2.8.13",
     .group = Group::kServer,
@@ -172,7 +172,7 @@ constexpr ArgSpec kLatencyResetArgs[] = {
     {.name = "event", .flags = arg_flag::kOptional | arg_flag::kMultiple}};
 constexpr CommandSpec kLatencyReset{
     .name = "RESET",
-    .summary = "Forgets the samples of events.",
+    .summary = "Clears the latency samples of events.",
     .complexity = "O(1)",
     .since = "2.8.13",
     .group = Group::kServer,
@@ -244,7 +244,7 @@ constexpr ArgSpec kLatencyHistogramArgs[] = {
     {.name = "command", .flags = arg_flag::kOptional | arg_flag::kMultiple}};
 constexpr CommandSpec kLatencyHistogram{
     .name = "HISTOGRAM",
-    .summary = "Returns how long the calls of commands took, as a distribution.",
+    .summary = "Returns a latency histogram for each command.",
     .complexity = "O(N), N being the commands asked for",
     .since = "7.0.0",
     .group = Group::kServer,
@@ -274,7 +274,7 @@ constexpr const CommandSpec* kLatencySubcommands[] = {&kLatencyDoctor,    &kLate
 
 constexpr CommandSpec kLatency{
     .name = "LATENCY",
-    .summary = "Tells where time went.",
+    .summary = "Inspects latency events and statistics.",
     .complexity = "Depends on the subcommand.",
     .since = "2.8.13",
     .group = Group::kServer,

@@ -84,7 +84,7 @@ void memory_doctor(Call& call) {
 
 constexpr CommandSpec kMemoryDoctor{
     .name = "DOCTOR",
-    .summary = "Reports what the figures say.",
+    .summary = "Diagnoses memory usage problems.",
     .complexity = "O(1)",
     .since = "4.0.0",
     .group = Group::kServer,
@@ -168,7 +168,7 @@ void memory_stats(Call& call) {
 
 constexpr CommandSpec kMemoryStats{
     .name = "STATS",
-    .summary = "Returns where memory goes.",
+    .summary = "Returns a breakdown of memory usage.",
     .complexity = "O(1)",
     .since = "4.0.0",
     .group = Group::kServer,
@@ -184,7 +184,7 @@ void memory_purge(Call& call) {
 
 constexpr CommandSpec kMemoryPurge{
     .name = "PURGE",
-    .summary = "Has the allocator give back memory that it keeps for later.",
+    .summary = "Returns unused allocator memory to the operating system.",
     .complexity = "Depends on how much that is",
     .since = "4.0.0",
     .group = Group::kServer,
@@ -224,7 +224,7 @@ constexpr const CommandSpec* kMemorySubcommands[] = {&kMemoryDoctor, &kMemoryHel
 
 constexpr CommandSpec kMemoryCommand{
     .name = "MEMORY",
-    .summary = "Tells where memory went.",
+    .summary = "Inspects memory usage.",
     .complexity = "Depends on the subcommand.",
     .since = "4.0.0",
     .group = Group::kServer,

@@ -50,7 +50,7 @@ constexpr HistoryEntry kSlowlogGetHistory[] = {
 };
 constexpr CommandSpec kSlowlogGet{
     .name = "GET",
-    .summary = "Returns slow calls, the latest first.",
+    .summary = "Returns slow log entries, newest first.",
     .complexity = "O(N), N being the calls returned",
     .since = "2.2.12",
     .group = Group::kServer,
@@ -68,7 +68,7 @@ void slowlog_len(Call& call) {
 
 constexpr CommandSpec kSlowlogLen{
     .name = "LEN",
-    .summary = "Counts the slow calls kept.",
+    .summary = "Counts the slow log entries.",
     .complexity = "O(1)",
     .since = "2.2.12",
     .group = Group::kServer,
@@ -85,7 +85,7 @@ void slowlog_reset(Call& call) {
 
 constexpr CommandSpec kSlowlogReset{
     .name = "RESET",
-    .summary = "Forgets all slow calls.",
+    .summary = "Empties the slow log.",
     .complexity = "O(N), N being the calls kept",
     .since = "2.2.12",
     .group = Group::kServer,
@@ -113,7 +113,7 @@ constexpr const CommandSpec* kSlowlogSubcommands[] = {&kSlowlogGet, &kSlowlogHel
 
 constexpr CommandSpec kSlowlog{
     .name = "SLOWLOG",
-    .summary = "Looks at the calls that took longest.",
+    .summary = "Reads or clears the slow log.",
     .complexity = "Depends on the subcommand.",
     .since = "2.2.12",
     .group = Group::kServer,

@@ -136,14 +136,13 @@ constexpr CommandSpec kEvalRo = running_script({.name = "EVAL_RO",
                                                 .handler = eval,
                                                 .declared_flags = declared_by_source},
                                                true, kMayReadKeys);
-constexpr CommandSpec kEvalsha =
-    running_script({.name = "EVALSHA",
-                    .summary = "Runs a Lua script that the server knows, by its SHA-1.",
-                    .since = "2.6.0",
-                    .args = kScriptCallArgs<kNameArg>,
-                    .handler = evalsha,
-                    .declared_flags = declared_by_name},
-                   false);
+constexpr CommandSpec kEvalsha = running_script({.name = "EVALSHA",
+                                                 .summary = "Runs a cached Lua script by its SHA-1.",
+                                                 .since = "2.6.0",
+                                                 .args = kScriptCallArgs<kNameArg>,
+                                                 .handler = evalsha,
+                                                 .declared_flags = declared_by_name},
+                                                false);
 constexpr CommandSpec kEvalshaRo =
     running_script({.name = "EVALSHA_RO",
                     .summary = "Runs a Lua script that only reads, by its SHA-1.",

@@ -143,7 +143,7 @@ constexpr CommandSpec kFunctionHelp = of_function({
 
 constexpr CommandSpec kFunctionKill = of_function({
     .name = "KILL",
-    .summary = "Ends the function that is running, unless it has written.",
+    .summary = "Stops the function that is running, unless it has written.",
     .complexity = "O(1)",
     .arity = exactly(2),
     .flags = flag::kNoScript | flag::kAllowBusy,
@@ -275,8 +275,7 @@ constexpr ArgSpec kFunctionRestoreArgs[] = {text_arg("serialized-value"),
                                             optional(one_of("policy", kRestorePolicies))};
 constexpr CommandSpec kFunctionRestore = of_function({
     .name = "RESTORE",
-    .summary =
-        "Loads the libraries of a payload, beside those that are there, in place of those of their names, or of all.",
+    .summary = "Loads libraries from a FUNCTION DUMP payload.",
     .complexity = "That of loading each.",
     .arity = at_least(3),
     .flags = flag::kNoScript | flag::kWrite | flag::kDenyOom,
@@ -319,7 +318,7 @@ void function_stats(Call& call) {
 
 constexpr CommandSpec kFunctionStats = of_function({
     .name = "STATS",
-    .summary = "Tells which function is running, and how many there are.",
+    .summary = "Reports which function is running, and how many there are.",
     .complexity = "O(1)",
     .arity = exactly(2),
     .flags = flag::kNoScript | flag::kAllowBusy,
@@ -333,7 +332,7 @@ constexpr const CommandSpec* kFunctionSubcommands[] = {&kFunctionDelete, &kFunct
 
 constexpr CommandSpec kFunctionCommand{
     .name = "FUNCTION",
-    .summary = "Commands about function libraries.",
+    .summary = "Manages function libraries.",
     .complexity = "Depends on the subcommand.",
     .since = "7.0.0",
     .group = Group::kScripting,

@@ -28,8 +28,7 @@ constexpr ArgSpec kDebugModes[] = {word_arg("yes", "YES"), word_arg("sync", "SYN
 constexpr ArgSpec kScriptDebugArgs[] = {one_of("mode", kDebugModes)};
 constexpr CommandSpec kScriptDebug{
     .name = "DEBUG",
-    .summary =
-        "Has the next EVAL run under the debugger: YES in a copy of the server, SYNC in the server itself.",
+    .summary = "Sets Lua debugging for the next EVAL: YES in a forked process, SYNC in the server.",
     .complexity = "O(1)",
     .since = "3.2.0",
     .group = Group::kScripting,
@@ -51,7 +50,7 @@ void script_exists(Call& call) {
 constexpr ArgSpec kScriptExistsArgs[] = {multiple(text_arg("sha1"))};
 constexpr CommandSpec kScriptExists{
     .name = "EXISTS",
-    .summary = "Tells of each SHA-1 whether its script is known.",
+    .summary = "Checks the script cache for each SHA-1.",
     .complexity = "O(1) per script",
     .since = "2.6.0",
     .group = Group::kScripting,
@@ -73,7 +72,7 @@ constexpr ArgSpec kScriptFlushArgs[] = {since("6.2.0", optional(one_of("async", 
 constexpr HistoryEntry kScriptFlushHistory[] = {{"6.2.0", "The modes ASYNC and SYNC."}};
 constexpr CommandSpec kScriptFlush{
     .name = "FLUSH",
-    .summary = "Forgets all scripts.",
+    .summary = "Empties the script cache.",
     .complexity = "O(N), N being the scripts",
     .since = "2.6.0",
     .group = Group::kScripting,
@@ -100,7 +99,7 @@ constexpr CommandSpec kScriptHelp{
 
 constexpr CommandSpec kScriptKill{
     .name = "KILL",
-    .summary = "Ends the script that is running, unless it has written.",
+    .summary = "Stops the script that is running, unless it has written.",
     .complexity = "O(1)",
     .since = "2.6.0",
     .group = Group::kScripting,
@@ -146,7 +145,7 @@ constexpr const CommandSpec* kScriptSubcommands[] = {&kScriptDebug, &kScriptExis
 
 constexpr CommandSpec kScriptCommand{
     .name = "SCRIPT",
-    .summary = "Commands about scripts.",
+    .summary = "Manages Lua scripts.",
     .complexity = "Depends on the subcommand.",
     .since = "2.6.0",
     .group = Group::kScripting,

@@ -84,7 +84,7 @@ void acl_list(Call& call) {
 
 constexpr CommandSpec kAclList{
     .name = "LIST",
-    .summary = "Describes all users, one a line.",
+    .summary = "Describes all users, one per line.",
     .complexity = "O(N), N being the users",
     .since = "6.0.0",
     .group = Group::kServer,
@@ -185,7 +185,7 @@ constexpr ArgSpec kAclDryrunArgs[] = {text_arg("username"), text_arg("command"),
                                       optional(multiple(text_arg("arg")))};
 constexpr CommandSpec kAclDryrun{
     .name = "DRYRUN",
-    .summary = "Tells whether a user may make a call, without making it.",
+    .summary = "Checks whether a user may run a command, without running it.",
     .complexity = "O(1)",
     .since = "7.0.0",
     .group = Group::kServer,
@@ -213,7 +213,7 @@ void acl_genpass(Call& call) {
 constexpr ArgSpec kAclGenpassArgs[] = {optional(int_arg("bits"))};
 constexpr CommandSpec kAclGenpass{
     .name = "GENPASS",
-    .summary = "Makes up a password that cannot be guessed.",
+    .summary = "Generates a secure random password.",
     .complexity = "O(1)",
     .since = "6.0.0",
     .group = Group::kServer,
@@ -259,7 +259,7 @@ constexpr ArgSpec kAclLogOperation[] = {int_arg("count"), word_arg("reset", "RES
 constexpr ArgSpec kAclLogArgs[] = {optional(one_of("operation", kAclLogOperation))};
 constexpr CommandSpec kAclLog{
     .name = "LOG",
-    .summary = "Lists the last logins and calls that were refused, or forgets them.",
+    .summary = "Lists or clears recent authentication failures and ACL denials.",
     .complexity = "O(N), N being the entries shown",
     .since = "6.0.0",
     .group = Group::kServer,

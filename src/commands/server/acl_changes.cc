@@ -117,7 +117,7 @@ constexpr HistoryEntry kAclSetuserHistory[] = {
 };
 constexpr CommandSpec kAclSetuser{
     .name = "SETUSER",
-    .summary = "Makes a user, or applies further rules to one.",
+    .summary = "Creates a user or changes its ACL rules.",
     .complexity = "O(N), N being the rules",
     .since = "6.0.0",
     .group = Group::kServer,
@@ -143,7 +143,7 @@ constexpr CommandSpec kAclDeluser{
 
 constexpr CommandSpec kAclLoad{
     .name = "LOAD",
-    .summary = "Replaces all users by those of the ACL file.",
+    .summary = "Relocations all users by those of the ACL file.",
     .complexity = "O(N), N being the users",
     .since = "6.0.0",
     .group = Group::kServer,

@@ -178,7 +178,7 @@ void config_resetstat(Call& call) {
 
 constexpr CommandSpec kConfigResetstat{
     .name = "RESETSTAT",
-    .summary = "Begins to count anew what INFO tells.",
+    .summary = "Resets the counters that INFO reports.",
     .complexity = "O(1)",
     .since = "2.0.0",
     .group = Group::kServer,

@@ -166,7 +166,7 @@ constexpr ArgSpec kLolwutArgs[] = {
 
 constexpr CommandSpec kLolwut{
     .name = "LOLWUT",
-    .summary = "Tells the version, or draws a picture.",
+    .summary = "Reports the version, or draws a picture.",
     .complexity = "O(N) by the size of the picture.",
     .since = "5.0.0",
     .group = Group::kServer,

@@ -105,7 +105,7 @@ constexpr const CommandSpec* kModuleSubcommands[] = {&kModuleHelp, &kModuleList,
 
 constexpr CommandSpec kModuleCommand{
     .name = "MODULE",
-    .summary = "Modules, of which there are none.",
+    .summary = "Exists for compatibility; modules are not supported.",
     .complexity = "Depends on the subcommand.",
     .since = "4.0.0",
     .group = Group::kServer,

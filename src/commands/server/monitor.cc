@@ -23,7 +23,7 @@ void monitor(Call& call) {
 
 constexpr CommandSpec kMonitor{
     .name = "MONITOR",
-    .summary = "Shows every call as it runs.",
+    .summary = "Shows every command as it runs.",
     .since = "1.0.0",
     .group = Group::kServer,
     .arity = exactly(1),

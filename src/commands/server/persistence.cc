@@ -33,7 +33,7 @@ void save(Call& call) {
 
 constexpr CommandSpec kSave{
     .name = "SAVE",
-    .summary = "Writes the data to disk while everybody waits.",
+    .summary = "Writes an RDB snapshot, blocking all clients.",
     .complexity = "O(N), N being the keys of all databases",
     .since = "1.0.0",
     .group = Group::kServer,
@@ -77,7 +77,7 @@ constexpr HistoryEntry kBgsaveHistory[] = {
 };
 constexpr CommandSpec kBgsave{
     .name = "BGSAVE",
-    .summary = "Writes the data to disk in a child process.",
+    .summary = "Writes an RDB snapshot in a child process.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kServer,
@@ -103,7 +103,7 @@ void bgrewriteaof(Call& call) {
 
 constexpr CommandSpec kBgrewriteaof{
     .name = "BGREWRITEAOF",
-    .summary = "Writes the append-only file anew, as short as the data allow, in a child process.",
+    .summary = "Rewrites the AOF in a child process to compact it.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kServer,
@@ -118,7 +118,7 @@ void lastsave(Call& call) {
 
 constexpr CommandSpec kLastsave{
     .name = "LASTSAVE",
-    .summary = "Tells when the data was last written to disk.",
+    .summary = "Returns the Unix time of the latest RDB save.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kServer,

@@ -114,7 +114,7 @@ void time(Call& call) {
 
 constexpr CommandSpec kTime{
     .name = "TIME",
-    .summary = "Tells the time.",
+    .summary = "Returns the current Unix time in seconds and microseconds.",
     .complexity = "O(1)",
     .since = "2.6.0",
     .group = Group::kServer,

@@ -98,7 +98,7 @@ constexpr HistoryEntry kShutdownHistory[] = {
 };
 constexpr CommandSpec kShutdown{
     .name = "SHUTDOWN",
-    .summary = "Saves the data, if it is to be saved, and ends the server.",
+    .summary = "Stops the server, saving first if configured or requested.",
     .complexity = "O(N), N being the keys to save; O(1) without",
     .since = "1.0.0",
     .group = Group::kServer,

@@ -48,7 +48,7 @@ void srem(Call& call) {
 constexpr HistoryEntry kSremHistory[] = {{"2.4.0", "Takes several members."}};
 constexpr CommandSpec kSrem{
     .name = "SREM",
-    .summary = "Removes members from a set; with its last member the key goes.",
+    .summary = "Removes members from a set, deleting the key if it becomes empty.",
     .complexity = "O(N), N being the number of members given",
     .since = "1.0.0",
     .group = Group::kSet,
@@ -144,7 +144,7 @@ constexpr ArgSpec kSpopArgs[] = {key_arg(), optional(since("3.2.0", int_arg("cou
 constexpr HistoryEntry kSpopHistory[] = {{"3.2.0", "The `count` argument."}};
 constexpr CommandSpec kSpop{
     .name = "SPOP",
-    .summary = "Removes members of a set, chosen by chance, and returns them.",
+    .summary = "Removes and returns random members of a set.",
     .complexity = "O(N), N being the number of members removed",
     .since = "1.0.0",
     .group = Group::kSet,

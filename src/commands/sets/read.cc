@@ -19,7 +19,7 @@ void sismember(Call& call) {
 constexpr ArgSpec kSismemberArgs[] = {key_arg(), text_arg("member")};
 constexpr CommandSpec kSismember{
     .name = "SISMEMBER",
-    .summary = "Tells whether a set has a member.",
+    .summary = "Checks whether a set has a member.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kSet,
@@ -45,7 +45,7 @@ void smismember(Call& call) {
 
 constexpr CommandSpec kSmismember{
     .name = "SMISMEMBER",
-    .summary = "Tells for each of several members whether a set has it.",
+    .summary = "Checks for each of several members whether a set has it.",
     .complexity = "O(N), N being the number of members given",
     .since = "6.2.0",
     .group = Group::kSet,
@@ -106,7 +106,7 @@ constexpr ArgSpec kSrandmemberArgs[] = {key_arg(), optional(since("2.6.0", int_a
 constexpr HistoryEntry kSrandmemberHistory[] = {{"2.6.0", "The `count` argument."}};
 constexpr CommandSpec kSrandmember{
     .name = "SRANDMEMBER",
-    .summary = "Returns members of a set, chosen by chance.",
+    .summary = "Returns randomly chosen members of a set.",
     .complexity = "O(N), N being the number of members returned",
     .since = "1.0.0",
     .group = Group::kSet,
@@ -126,8 +126,7 @@ constexpr ArgSpec kSscanArgs[] = {key_arg(), int_arg("cursor"), optional(pattern
                                   optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kSscan{
     .name = "SSCAN",
-    .summary =
-        "Walks over the members of a set step by step; what is there all the time is returned at least once.",
+    .summary = "Scans the members of a set with a cursor.",
     .complexity = "O(1) a step, O(N) for the whole walk, N being the size of the set",
     .since = "2.8.0",
     .group = Group::kSet,

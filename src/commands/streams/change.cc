@@ -371,7 +371,7 @@ void xsetid(Call& call) {
 constexpr HistoryEntry kXsetidHistory[] = {{"7.0.0", "The options `ENTRIESADDED` and `MAXDELETEDID`."}};
 constexpr CommandSpec kXsetid{
     .name = "XSETID",
-    .summary = "Sets the last id of a stream; replicas are told by it.",
+    .summary = "Sets a stream's last ID; used in replication.",
     .complexity = "O(1)",
     .since = "5.0.0",
     .group = Group::kStream,

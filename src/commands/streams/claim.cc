@@ -61,7 +61,7 @@ void xack(Call& call) {
 constexpr ArgSpec kXackArgs[] = {key_arg(), text_arg("group"), multiple(text_arg("id"))};
 constexpr CommandSpec kXack{
     .name = "XACK",
-    .summary = "Acknowledges entries that a consumer of a group has got.",
+    .summary = "Acknowledges entries delivered to a consumer group.",
     .complexity = "O(N), N being the number of ids given",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -171,7 +171,7 @@ constexpr ArgSpec kXpendingArgs[] = {key_arg(), text_arg("group"),
 constexpr HistoryEntry kXpendingHistory[] = {{"6.2.0", "The option `IDLE` and open ranges."}};
 constexpr CommandSpec kXpending{
     .name = "XPENDING",
-    .summary = "Tells which entries of a group have not been acknowledged.",
+    .summary = "Reports a consumer group's unacknowledged entries.",
     .complexity = "O(N), N being the number of entries returned, or of consumers",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -348,7 +348,7 @@ void xclaim(Call& call) {
 
 constexpr CommandSpec kXclaim{
     .name = "XCLAIM",
-    .summary = "Hands entries that have not been acknowledged to another consumer.",
+    .summary = "Transfers pending entries to another consumer.",
     .complexity = "O(log N) for each id, N being the entries that the group has not acknowledged",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -424,7 +424,7 @@ constexpr HistoryEntry kXautoclaimHistory[] = {
     {"7.0.0", "What is no longer in the stream goes, and is listed in the reply."}};
 constexpr CommandSpec kXautoclaim{
     .name = "XAUTOCLAIM",
-    .summary = "Hands entries that have not been acknowledged for some time to another consumer.",
+    .summary = "Scans for idle pending entries and transfers them to another consumer.",
     .complexity = "O(1) for a bounded COUNT",
     .since = "6.2.0",
     .group = Group::kStream,

@@ -118,7 +118,7 @@ constexpr ArgSpec kXgroupCreateArgs[] = {key_arg(), text_arg("groupname"), one_o
 constexpr HistoryEntry kXgroupCreateHistory[] = {{"7.0.0", "The option `ENTRIESREAD`."}};
 constexpr CommandSpec kXgroupCreate{
     .name = "CREATE",
-    .summary = "Makes a group of consumers.",
+    .summary = "Adds a consumer group to a stream.",
     .complexity = "O(1)",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -151,7 +151,7 @@ constexpr ArgSpec kXgroupSetidArgs[] = {key_arg(), text_arg("groupname"), one_of
 constexpr HistoryEntry kXgroupSetidHistory[] = {{"7.0.0", "The option `ENTRIESREAD`."}};
 constexpr CommandSpec kXgroupSetid{
     .name = "SETID",
-    .summary = "Sets the last id that a group has got.",
+    .summary = "Changes a consumer group's last delivered ID.",
     .complexity = "O(1)",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -177,7 +177,7 @@ void xgroup_destroy(Call& call) {
 
 constexpr CommandSpec kXgroupDestroy{
     .name = "DESTROY",
-    .summary = "Removes a group of consumers.",
+    .summary = "Removes a consumer group.",
     .complexity = "O(N), N being the entries that it has not acknowledged",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -201,7 +201,7 @@ void xgroup_createconsumer(Call& call) {
 constexpr ArgSpec kXgroupCreateconsumerArgs[] = {key_arg(), text_arg("groupname"), text_arg("consumername")};
 constexpr CommandSpec kXgroupCreateconsumer{
     .name = "CREATECONSUMER",
-    .summary = "Makes a consumer in a group.",
+    .summary = "Adds a consumer to a group.",
     .complexity = "O(1)",
     .since = "6.2.0",
     .group = Group::kStream,
@@ -256,7 +256,7 @@ constexpr const CommandSpec* kXgroupSubcommands[] = {&kXgroupCreate,      &kXgro
                                                      &kXgroupHelp,        &kXgroupSetid};
 constexpr CommandSpec kXgroup{
     .name = "XGROUP",
-    .summary = "Groups of consumers that share a stream.",
+    .summary = "Manages a stream's consumer groups.",
     .complexity = "Depends on the subcommand.",
     .since = "5.0.0",
     .group = Group::kStream,

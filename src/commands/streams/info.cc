@@ -204,7 +204,7 @@ constexpr HistoryEntry kXinfoStreamHistory[] = {
      "The fields `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag`."}};
 constexpr CommandSpec kXinfoStream{
     .name = "STREAM",
-    .summary = "Tells about a stream.",
+    .summary = "Describes a stream.",
     .complexity = "O(1); with FULL O(N), N being the number of entries returned",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -233,7 +233,7 @@ constexpr const CommandSpec* kXinfoSubcommands[] = {&kXinfoConsumers, &kXinfoGro
                                                     &kXinfoStream};
 constexpr CommandSpec kXinfo{
     .name = "XINFO",
-    .summary = "Tells about streams, their groups and consumers.",
+    .summary = "Describes streams, their groups and consumers.",
     .complexity = "Depends on the subcommand.",
     .since = "5.0.0",
     .group = Group::kStream,

@@ -349,7 +349,7 @@ constexpr ArgSpec kXreadArgs[] = {
 constexpr CommandSpec kXread{
     .name = "XREAD",
     .summary =
-        "Returns the entries of several streams that are newer than given ids; waits for some if there are none.",
+        "Returns the entries of several streams that are newer than given ids; blocks if there are none.",
     .complexity = "O(N), N being the number of entries returned",
     .since = "5.0.0",
     .group = Group::kStream,
@@ -382,8 +382,7 @@ constexpr ArgSpec kXreadgroupArgs[] = {
     ArgSpec{.name = "streams", .type = ArgType::kBlock, .token = "STREAMS", .arguments = kXreadStreams}};
 constexpr CommandSpec kXreadgroup{
     .name = "XREADGROUP",
-    .summary =
-        "Returns entries of several streams that no other consumer of the group has got, or those a consumer has not acknowledged.",
+    .summary = "Reads new or pending stream entries as a member of a consumer group.",
     .complexity = "O(N), N being the number of entries returned",
     .since = "5.0.0",
     .group = Group::kStream,

@@ -192,8 +192,7 @@ void lcs(Call& call) {
 
 constexpr CommandSpec kLcs{
     .name = "LCS",
-    .summary =
-        "Returns the longest sequence of bytes that two strings have in common, in order but with gaps.",
+    .summary = "Computes the longest common subsequence of two strings.",
     .complexity = "O(N*M), N and M being the lengths of the strings",
     .since = "7.0.0",
     .group = Group::kString,

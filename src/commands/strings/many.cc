@@ -65,7 +65,7 @@ constexpr ArgSpec kKeyAndValue[] = {key_arg(), text_arg("value")};
 constexpr ArgSpec kMsetArgs[] = {multiple(block_arg("key_value", kKeyAndValue))};
 constexpr CommandSpec kMset{
     .name = "MSET",
-    .summary = "Stores strings at several keys, in one step.",
+    .summary = "Stores strings at several keys atomically.",
     .complexity = "O(N), N being the number of keys",
     .since = "1.0.1",
     .group = Group::kString,

@@ -77,7 +77,7 @@ constexpr CommandSpec kIncr{
 
 constexpr CommandSpec kDecr{
     .name = "DECR",
-    .summary = "Takes one from the number stored at a key.",
+    .summary = "Subtracts one from the number stored at a key.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kString,
@@ -92,7 +92,7 @@ constexpr CommandSpec kDecr{
 constexpr ArgSpec kIncrbyArgs[] = {key_arg(), int_arg("increment")};
 constexpr CommandSpec kIncrby{
     .name = "INCRBY",
-    .summary = "Adds a whole number to the number stored at a key.",
+    .summary = "Adds an integer to the number stored at a key.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kString,
@@ -107,7 +107,7 @@ constexpr CommandSpec kIncrby{
 constexpr ArgSpec kDecrbyArgs[] = {key_arg(), int_arg("decrement")};
 constexpr CommandSpec kDecrby{
     .name = "DECRBY",
-    .summary = "Takes a whole number from the number stored at a key.",
+    .summary = "Subtracts an integer from the number stored at a key.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kString,
@@ -148,7 +148,7 @@ void incrbyfloat(Call& call) {
 constexpr ArgSpec kIncrbyfloatArgs[] = {key_arg(), {.name = "increment", .type = ArgType::kDouble}};
 constexpr CommandSpec kIncrbyfloat{
     .name = "INCRBYFLOAT",
-    .summary = "Adds a number with a fraction to the number stored at a key.",
+    .summary = "Adds a floating-point number to the number stored at a key.",
     .complexity = "O(1)",
     .since = "2.6.0",
     .group = Group::kString,

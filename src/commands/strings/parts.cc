@@ -163,7 +163,7 @@ void setrange(Call& call) {
 constexpr ArgSpec kSetrangeArgs[] = {key_arg(), int_arg("offset"), text_arg("value")};
 constexpr CommandSpec kSetrange{
     .name = "SETRANGE",
-    .summary = "Overwrites a string from an offset on; what is missing before it becomes zero bytes.",
+    .summary = "Overwrites a string starting at an offset, padding with zero bytes if needed.",
     .complexity = "O(N), N being the length of the new piece and of the gap before it",
     .since = "2.2.0",
     .group = Group::kString,

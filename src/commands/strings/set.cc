@@ -141,7 +141,7 @@ std::uint32_t set_use(std::span<const std::string_view> arguments) {
 
 constexpr CommandSpec kSet{
     .name = "SET",
-    .summary = "Stores a string at a key, whatever was there before.",
+    .summary = "Stores a string at a key, replacing any existing value.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kString,
@@ -194,7 +194,7 @@ void psetex(Call& call) { set_for(call, false); }
 constexpr ArgSpec kSetexArgs[] = {key_arg(), int_arg("seconds"), text_arg("value")};
 constexpr CommandSpec kSetex{
     .name = "SETEX",
-    .summary = "Stores a string at a key that expires after some seconds.",
+    .summary = "Stores a string at a key that expires after a number of seconds.",
     .complexity = "O(1)",
     .since = "2.0.0",
     .group = Group::kString,
@@ -209,7 +209,7 @@ constexpr CommandSpec kSetex{
 constexpr ArgSpec kPsetexArgs[] = {key_arg(), int_arg("milliseconds"), text_arg("value")};
 constexpr CommandSpec kPsetex{
     .name = "PSETEX",
-    .summary = "Stores a string at a key that expires after some milliseconds.",
+    .summary = "Stores a string at a key that expires after a number of milliseconds.",
     .complexity = "O(1)",
     .since = "2.6.0",
     .group = Group::kString,

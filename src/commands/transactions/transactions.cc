@@ -60,7 +60,7 @@ void exec(Call& call) {
 
 constexpr CommandSpec kExec{
     .name = "EXEC",
-    .summary = "Runs the calls of a transaction.",
+    .summary = "Runs a transaction's queued commands.",
     .complexity = "That of the calls it runs.",
     .since = "1.2.0",
     .group = Group::kTransactions,
@@ -83,7 +83,7 @@ void discard(Call& call) {
 
 constexpr CommandSpec kDiscard{
     .name = "DISCARD",
-    .summary = "Forgets a transaction.",
+    .summary = "Cancels a transaction and drops its queued commands.",
     .complexity = "O(N), N being its calls",
     .since = "2.0.0",
     .group = Group::kTransactions,
@@ -112,7 +112,7 @@ constexpr ArgSpec kWatchArgs[] = {
     {.name = "key", .type = ArgType::kKey, .flags = arg_flag::kMultiple, .key_spec = 0}};
 constexpr CommandSpec kWatch{
     .name = "WATCH",
-    .summary = "Lets the next transaction fail when one of these keys changes before it.",
+    .summary = "Aborts the next transaction if any of these keys changes before EXEC.",
     .complexity = "O(1) per key",
     .since = "2.2.0",
     .group = Group::kTransactions,
@@ -132,7 +132,7 @@ void unwatch(Call& call) {
 
 constexpr CommandSpec kUnwatch{
     .name = "UNWATCH",
-    .summary = "Forgets all watched keys.",
+    .summary = "Stops watching all keys.",
     .complexity = "O(1)",
     .since = "2.2.0",
     .group = Group::kTransactions,

@@ -269,7 +269,7 @@ void restore_asking(Call& call) {
 constexpr ArgSpec kDumpArgs[] = {key_arg()};
 constexpr CommandSpec kDump{
     .name = "DUMP",
-    .summary = "Returns what a key holds as bytes that RESTORE understands.",
+    .summary = "Serializes a key's value for RESTORE.",
     .complexity = "O(N), N being the size of the value",
     .since = "2.6.0",
     .group = Group::kGeneric,
@@ -294,7 +294,7 @@ constexpr HistoryEntry kRestoreHistory[] = {{"3.0.0", "REPLACE overwrites a key 
                                             {"5.0.0", "IDLETIME and FREQ say how the key has been used."}};
 constexpr CommandSpec kRestore{
     .name = "RESTORE",
-    .summary = "Makes a key of bytes that DUMP has returned.",
+    .summary = "Creates a key from a DUMP payload.",
     .complexity = "O(N), N being the size of the value",
     .since = "2.6.0",
     .group = Group::kGeneric,

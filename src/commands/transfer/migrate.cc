@@ -284,7 +284,7 @@ constexpr HistoryEntry kMigrateHistory[] = {
     {"6.0.0", "AUTH2 gives a user of the target, and its password."}};
 constexpr CommandSpec kMigrate{
     .name = "MIGRATE",
-    .summary = "Brings keys to another node, and removes them here once they are there.",
+    .summary = "Moves or copies keys to another node.",
     .complexity = "O(N), N being the size of the values: that of DUMP and DEL here and of RESTORE there",
     .since = "2.6.0",
     .group = Group::kGeneric,

@@ -293,7 +293,7 @@ constexpr ArgSpec kZunionArgs[] = {int_arg("numkeys"), multiple(key_arg()),
                                    optional(word_arg("withscores", "WITHSCORES"))};
 constexpr CommandSpec kZunion{
     .name = "ZUNION",
-    .summary = "Returns the members of several sorted sets, their scores put together.",
+    .summary = "Returns the members of several sorted sets, with aggregated scores.",
     .complexity = "O(N+M*log(M)), N being the sum of the sizes and M the number of members returned",
     .since = "6.2.0",
     .group = Group::kSortedSet,
@@ -317,7 +317,7 @@ constexpr ArgSpec kZunionstoreArgs[] = {key_arg("destination"), int_arg("numkeys
                                                          .arguments = kZunionAggregate})};
 constexpr CommandSpec kZunionstore{
     .name = "ZUNIONSTORE",
-    .summary = "Stores the members of several sorted sets, their scores put together, as one sorted set.",
+    .summary = "Stores the members of several sorted sets, with aggregated scores, as one sorted set.",
     .complexity = "O(N+M*log(M)), N being the sum of the sizes and M the number of members stored",
     .since = "2.0.0",
     .group = Group::kSortedSet,
@@ -335,7 +335,7 @@ void zinter(Call& call) { reply_result(call, Operation::kInter); }
 
 constexpr CommandSpec kZinter{
     .name = "ZINTER",
-    .summary = "Returns the members that several sorted sets have in common, their scores put together.",
+    .summary = "Returns the members that several sorted sets have in common, with aggregated scores.",
     .complexity =
         "O(N*K+M*log(M)), N being the size of the smallest of K sorted sets and M the number of members returned",
     .since = "6.2.0",
@@ -353,8 +353,7 @@ void zinterstore(Call& call) { store_result(call, Operation::kInter, KeyEvent::k
 
 constexpr CommandSpec kZinterstore{
     .name = "ZINTERSTORE",
-    .summary =
-        "Stores the members that several sorted sets have in common, their scores put together, as one sorted set.",
+    .summary = "Stores the intersection of sorted sets, with aggregated scores, as one sorted set.",
     .complexity =
         "O(N*K+M*log(M)), N being the size of the smallest of K sorted sets and M the number of members stored",
     .since = "2.0.0",

@@ -170,7 +170,7 @@ void zrem(Call& call) {
 constexpr HistoryEntry kZremHistory[] = {{"2.4.0", "Takes several members."}};
 constexpr CommandSpec kZrem{
     .name = "ZREM",
-    .summary = "Removes members from a sorted set; with its last member the key goes.",
+    .summary = "Removes members from a sorted set, deleting the key if it becomes empty.",
     .complexity = "O(N*log(M)), N being the number of members given and M the size of the sorted set",
     .since = "1.2.0",
     .group = Group::kSortedSet,

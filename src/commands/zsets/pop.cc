@@ -102,8 +102,7 @@ constexpr ArgSpec kBzpopminArgs[] = {multiple(key_arg()),
 constexpr HistoryEntry kBzpopminHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBzpopmin{
     .name = "BZPOPMIN",
-    .summary =
-        "Removes the member with the lowest score of the first of several sorted sets that has any; waits for one if none has.",
+    .summary = "Removes the lowest-scored member of the first non-empty sorted set; blocks if all are empty.",
     .complexity = "O(N+log(M)), N being the number of keys and M the size of the sorted set",
     .since = "5.0.0",
     .group = Group::kSortedSet,
@@ -122,7 +121,7 @@ constexpr HistoryEntry kBzpopmaxHistory[] = {{"6.0.0", "`timeout` may have a fra
 constexpr CommandSpec kBzpopmax{
     .name = "BZPOPMAX",
     .summary =
-        "Removes the member with the highest score of the first of several sorted sets that has any; waits for one if none has.",
+        "Removes the highest-scored member of the first non-empty sorted set; blocks if all are empty.",
     .complexity = "O(N+log(M)), N being the number of keys and M the size of the sorted set",
     .since = "5.0.0",
     .group = Group::kSortedSet,
@@ -167,7 +166,7 @@ constexpr ArgSpec kZmpopArgs[] = {int_arg("numkeys"), multiple(key_arg()), one_o
                                   optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kZmpop{
     .name = "ZMPOP",
-    .summary = "Removes members from the first of several sorted sets that has any, and returns them.",
+    .summary = "Removes members from the first non-empty sorted set, and returns them.",
     .complexity =
         "O(N+M*log(S)), N being the number of keys, M the number of members removed and S the size of the sorted set",
     .since = "7.0.0",
@@ -194,7 +193,7 @@ constexpr ArgSpec kBzmpopArgs[] = {ArgSpec{.name = "timeout", .type = ArgType::k
 constexpr CommandSpec kBzmpop{
     .name = "BZMPOP",
     .summary =
-        "Removes members from the first of several sorted sets that has any, and returns them; waits for some if none has.",
+        "Removes members from the first non-empty sorted set, and returns them; blocks if all are empty.",
     .complexity =
         "O(N+M*log(S)), N being the number of keys, M the number of members removed and S the size of the sorted set",
     .since = "7.0.0",

@@ -141,7 +141,7 @@ constexpr ArgSpec kZrangeArgs[] = {key_arg(),
 constexpr HistoryEntry kZrangeHistory[] = {{"6.2.0", "The options `REV`, `BYSCORE`, `BYLEX` and `LIMIT`."}};
 constexpr CommandSpec kZrange{
     .name = "ZRANGE",
-    .summary = "Returns the members of a sorted set within a range of ranks, scores or names.",
+    .summary = "Returns the members of a sorted set in a rank, score or lexicographic range.",
     .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "1.2.0",
     .group = Group::kSortedSet,
@@ -160,7 +160,7 @@ constexpr ArgSpec kZrevrangeArgs[] = {key_arg(), int_arg("start"), int_arg("stop
                                       optional(word_arg("withscores", "WITHSCORES"))};
 constexpr CommandSpec kZrevrange{
     .name = "ZREVRANGE",
-    .summary = "Returns the members of a sorted set between two ranks, the last one first.",
+    .summary = "Returns the members of a sorted set between two ranks, in reverse order.",
     .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "1.2.0",
     .group = Group::kSortedSet,
@@ -215,7 +215,7 @@ constexpr ArgSpec kZrevrangebyscoreArgs[] = {key_arg(), ArgSpec{.name = "max", .
 constexpr HistoryEntry kZrevrangebyscoreHistory[] = {{"2.1.6", "The lower score may be excluded."}};
 constexpr CommandSpec kZrevrangebyscore{
     .name = "ZREVRANGEBYSCORE",
-    .summary = "Returns the members of a sorted set between two scores, the last one first.",
+    .summary = "Returns the members of a sorted set between two scores, in reverse order.",
     .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "2.2.0",
     .group = Group::kSortedSet,
@@ -240,7 +240,7 @@ constexpr ArgSpec kZrangebylexArgs[] = {key_arg(), text_arg("min"), text_arg("ma
                                                          .arguments = kZrangeOffsetCount})};
 constexpr CommandSpec kZrangebylex{
     .name = "ZRANGEBYLEX",
-    .summary = "Returns the members between two names from a sorted set whose scores are all equal.",
+    .summary = "Returns the members in a lexicographic range from a sorted set whose scores are all equal.",
     .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "2.8.9",
     .group = Group::kSortedSet,
@@ -265,7 +265,7 @@ constexpr ArgSpec kZrevrangebylexArgs[] = {key_arg(), text_arg("max"), text_arg(
 constexpr CommandSpec kZrevrangebylex{
     .name = "ZREVRANGEBYLEX",
     .summary =
-        "Returns the members between two names from a sorted set whose scores are all equal, the last one first.",
+        "Returns the members in a lexicographic range from a sorted set with equal scores, in reverse order.",
     .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "2.8.9",
     .group = Group::kSortedSet,
@@ -294,7 +294,7 @@ constexpr ArgSpec kZrangestoreArgs[] = {key_arg("dst"),
                                                          .arguments = kZrangeOffsetCount})};
 constexpr CommandSpec kZrangestore{
     .name = "ZRANGESTORE",
-    .summary = "Stores the members of a sorted set within a range as another one.",
+    .summary = "Stores a range of a sorted set as a new sorted set.",
     .complexity = "O(log(N)+M*log(M)), N being the size of the sorted set and M the number of members stored",
     .since = "6.2.0",
     .group = Group::kSortedSet,

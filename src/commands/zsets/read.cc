@@ -95,7 +95,7 @@ void zrank(Call& call) { reply_rank(call, false); }
 
 constexpr CommandSpec kZrank{
     .name = "ZRANK",
-    .summary = "Returns how many members of a sorted set come before one.",
+    .summary = "Returns a sorted set member's rank, lowest score first.",
     .complexity = "O(log(N)), N being the size of the sorted set",
     .since = "2.0.0",
     .group = Group::kSortedSet,
@@ -111,7 +111,7 @@ void zrevrank(Call& call) { reply_rank(call, true); }
 
 constexpr CommandSpec kZrevrank{
     .name = "ZREVRANK",
-    .summary = "Returns how many members of a sorted set come behind one.",
+    .summary = "Returns a sorted set member's rank, highest score first.",
     .complexity = "O(log(N)), N being the size of the sorted set",
     .since = "2.0.0",
     .group = Group::kSortedSet,
@@ -150,7 +150,7 @@ void zlexcount(Call& call) { count_between(call, RangeBy::kName); }
 
 constexpr CommandSpec kZlexcount{
     .name = "ZLEXCOUNT",
-    .summary = "Counts the members between two names in a sorted set whose scores are all equal.",
+    .summary = "Counts the members in a lexicographic range in a sorted set whose scores are all equal.",
     .complexity = "O(log(N)), N being the size of the sorted set",
     .since = "2.8.9",
     .group = Group::kSortedSet,
@@ -181,8 +181,7 @@ constexpr ArgSpec kZscanArgs[] = {key_arg(), int_arg("cursor"), optional(pattern
                                   optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kZscan{
     .name = "ZSCAN",
-    .summary =
-        "Walks over the members of a sorted set step by step; what is there all the time is returned at least once.",
+    .summary = "Scans the members of a sorted set with a cursor.",
     .complexity = "O(1) a step, O(N) for the whole walk, N being the size of the sorted set",
     .since = "2.8.0",
     .group = Group::kSortedSet,
@@ -204,7 +203,7 @@ constexpr ArgSpec kZrandmemberOptions[] = {int_arg("count"), optional(word_arg("
 constexpr ArgSpec kZrandmemberArgs[] = {key_arg(), optional(block_arg("options", kZrandmemberOptions))};
 constexpr CommandSpec kZrandmember{
     .name = "ZRANDMEMBER",
-    .summary = "Returns members of a sorted set, chosen by chance.",
+    .summary = "Returns randomly chosen members of a sorted set.",
     .complexity = "O(N), N being the number of members returned",
     .since = "6.2.0",
     .group = Group::kSortedSet,

@@ -60,7 +60,7 @@ void zremrangebylex(Call& call) { remove_range(call, RangeBy::kName, KeyEvent::k
 
 constexpr CommandSpec kZremrangebylex{
     .name = "ZREMRANGEBYLEX",
-    .summary = "Removes the members between two names from a sorted set whose scores are all equal.",
+    .summary = "Removes the members in a lexicographic range from a sorted set whose scores are all equal.",
     .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members removed",
     .since = "2.8.9",
     .group = Group::kSortedSet,
