@@ -21,7 +21,7 @@ namespace skein::member {
 namespace {
 
 // The interval between the pings that ask replicas what data they have.
-constexpr milliseconds kAskEvery{500};
+constexpr milliseconds kReportInterval{500};
 // A replica that has not described its data within this time is assumed not to support the extension. It is
 // sent CLUSTER FAILOVER over a client connection instead.
 constexpr milliseconds kTellLimit{2000};
@@ -57,7 +57,7 @@ Caution::Told& Caution::told_by(const NodeId& replica) {
 }
 
 void Caution::ask_replicas(Now now) {
-  if (now.mono - asked_at_ < kAskEvery) return;
+  if (now.mono - asked_at_ < kReportInterval) return;
   asked_at_ = now.mono;
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
     if (links(index).can_send()) uses_.heartbeats.ping(index, now);
