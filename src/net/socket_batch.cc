@@ -8,7 +8,7 @@ namespace skein {
 
 namespace {
 
-// Since Linux 5.6, which is later than io_uring itself.
+// Returns whether io_uring supports recv and send. They were added in Linux 5.6, later than io_uring itself.
 bool knows_sockets(io_uring& ring) {
   io_uring_probe* const known = ::io_uring_get_probe_ring(&ring);
   const bool knows = known != nullptr && ::io_uring_opcode_supported(known, IORING_OP_RECV) != 0 &&
@@ -21,14 +21,14 @@ bool knows_sockets(io_uring& ring) {
 
 std::unique_ptr<SocketBatch> SocketBatch::make() {
   if (!may_call(RiskyCall::kIoRing)) return nullptr;
-  // Known since Linux 6.1; before that it costs a little more.
+  // These flags need Linux 6.1. Older kernels get a ring without them, which is slightly slower.
   constexpr unsigned kForOneThread = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN;
   std::unique_ptr<SocketBatch> batch(new SocketBatch);
   for (const unsigned flags : {kForOneThread, 0U}) {
     if (::io_uring_queue_init(kMost, &batch->ring_, flags) != 0) continue;
     batch->is_up_ = true;
     if (!knows_sockets(batch->ring_)) return nullptr;
-    // Saves each call the look-up of its descriptor, where that is known.
+    // Registering the ring saves a descriptor lookup per system call, on kernels that support it.
     ::io_uring_register_ring_fd(&batch->ring_);
     return batch;
   }
@@ -57,8 +57,8 @@ bool SocketBatch::send(std::span<Part> parts) {
   return run(parts);
 }
 
-// All that was taken has ended when the call returns, as nothing waits. It may take only some of them, then
-// the others are handed in again.
+// The operations are non-blocking, so all that the kernel accepts have completed when io_uring_submit()
+// returns. It may accept only some, in which case the loop submits the rest.
 bool SocketBatch::run(std::span<Part> parts) {
   for (std::size_t left = parts.size(); left > 0;) {
     const int taken = ::io_uring_submit(&ring_);

@@ -1,7 +1,7 @@
-// Receives and sends of many sockets with one system call for all of them, by io_uring.
+// Uses io_uring to read from or write to many sockets with a single system call.
 //
-// Only what ends at once is asked for: a socket that has nothing, or takes nothing, says so as it would say
-// it to a call of its own. Many systems forbid io_uring, containers mostly; then everybody calls for himself.
+// All operations are non-blocking: a socket that is not ready reports EAGAIN, as with a plain recv or send.
+// Many systems forbid io_uring, especially containers; each connection then makes its own system calls.
 #pragma once
 
 #include <array>
@@ -20,15 +20,16 @@ namespace skein {
 class SocketBatch {
  public:
   static constexpr std::size_t kMost = 32;
-  // The bytes that one socket may deliver in a batch. A client that sends more is better read alone, into the
-  // place where its bytes stay.
+  // The most bytes that a batch reads from one socket. A client that sends more is better read separately,
+  // straight into its query buffer.
   static constexpr std::size_t kRoom = 4096;
 
   struct Part {
     int descriptor;
     char* data;
     std::size_t size;
-    // Bytes; or, where there are none, why, as a negative errno. EAGAIN as well if nobody has asked.
+    // The number of bytes transferred, or a negative errno. It stays -EAGAIN if the operation was never
+    // submitted.
     std::int32_t done = -EAGAIN;
   };
 
@@ -36,20 +37,22 @@ class SocketBatch {
     return {stream.descriptor_, data, size};
   }
 
-  // Nothing where the system does not let us. The batch belongs to the calling thread.
+  // Returns null if io_uring is unavailable. Only the calling thread may use the batch.
   [[nodiscard]] static std::unique_ptr<SocketBatch> make();
   SocketBatch(const SocketBatch&) = delete;
   SocketBatch& operator=(const SocketBatch&) = delete;
   ~SocketBatch();
 
-  // Where the socket of that number, below kMost, may be received to.
+  // Returns the receive buffer for the socket at index `number`, which must be below kMost.
   [[nodiscard]] char* room(std::size_t number) { return &rooms_[number * kStride]; }
-  // At most kMost at a time. False when it cannot be used any more; what was done before that is told.
+  // These run up to kMost operations. They return false if the ring has become unusable; operations that
+  // completed before that still have their results.
   [[nodiscard]] bool receive(std::span<Part> parts);
   [[nodiscard]] bool send(std::span<Part> parts);
 
  private:
-  // Not a whole page apart, as the caches would then find one place for the beginning of all of them.
+  // The buffers are not exactly a page apart, because their first bytes would then all map to the same CPU
+  // cache set.
   static constexpr std::size_t kStride = kRoom + 64;
 
   SocketBatch() = default;

@@ -24,7 +24,7 @@ Tls& Tls::of(const asio::any_io_executor& executor) {
 Tls::Tls(asio::execution_context& loop) : service(loop) {}
 Tls::~Tls() = default;
 
-// Callbacks that are let go may cancel: the lanes are out of reach by then.
+// Destroying a pending callback may call cancel(), so `lanes_` is emptied before the threads are destroyed.
 void Tls::shutdown() { const auto ending = std::exchange(lanes_, {}); }
 
 std::uint64_t Tls::shake_hands(Lane lane, ByteStream stream, HandshakeTerms terms, Done done) {

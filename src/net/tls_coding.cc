@@ -13,18 +13,20 @@ namespace skein {
 namespace {
 
 constexpr std::size_t kReceivedAtOnce = 64 * 1024;
-// A record costs half a microsecond however short it is, and 64 KiB may be 2,800 of them.
+// Limits the work of one read: even a tiny TLS record costs half a microsecond, and 64 KiB can hold 2,800 of
+// them.
 constexpr int kRecordsPerRead = 32;
-// Each send costs the kernel a round through its stack; what is sealed in vain waits with the connection.
+// This many bytes are encrypted per send. A larger value saves system calls, but the connection has to buffer
+// whatever the socket does not accept.
 constexpr std::size_t kSealedAtOnce = 4 * kRecordContent;
 constexpr std::size_t kWrittenAtOnce = 1024 * 1024;
-// Records without data are key updates mostly, each worth twenty of the others. Honest peers send one after
-// gigabytes, and a server a few tickets at first. One a second is borne, so many at once, and one behind so
-// many bytes.
+// TLS records without data are rate limited. Most are key updates, which cost as much as twenty normal
+// records. Normal peers send one every few gigabytes, plus a few session tickets at the start. A peer may
+// send one per second, with bursts of eight, and one more after each kBytesForEmptyRecord of data.
 constexpr seconds kEmptyRecordsAtOnce{8};
 constexpr std::size_t kBytesForEmptyRecord = 1024 * 1024;
 
-// Shared by the connections of a thread, and used within one call only.
+// All connections of a thread share these buffers, so their contents are valid only within one call.
 struct Scratch {
   std::array<char, kLongestRecord + kReceivedAtOnce> received;
   std::array<char, kRecordContent> gathered;
@@ -38,14 +40,15 @@ Scratch& scratch() {
 
 void free_text(std::string& text) { std::string().swap(text); }
 
-// A writer's pieces, cut into the contents of records.
+// Splits and joins the caller's output buffers into the payloads of TLS records.
 class Contents {
  public:
   Contents(std::span<const std::string_view> pieces, std::size_t skipped) : pieces_(pieces) {
     while (skipped > 0) skipped -= take(skipped).size();
   }
 
-  // Empty behind the last. A piece that fills a record, or is the last, is not copied.
+  // Returns the next payload, or an empty view at the end. Small pieces are gathered in `buffer`; a piece
+  // that fills a record, or is the last one, is not copied.
   std::string_view next(std::span<char, kRecordContent> room) {
     std::string_view piece = take(room.size());
     if (piece.size() == room.size() || pieces_.empty()) return piece;
@@ -67,7 +70,7 @@ class Contents {
   }
 
   std::string_view current_;
-  std::span<const std::string_view> pieces_;  // behind the current one
+  std::span<const std::string_view> pieces_;  // The pieces that follow `current_`.
 };
 
 }  // namespace
@@ -140,7 +143,8 @@ std::size_t TlsCoding::open_records(std::string_view& sealed, std::span<char> in
   return got;
 }
 
-// This also bounds the alerts that OpenSSL answers with by itself.
+// Fails the connection if the peer sends too many records without data. This also limits the alerts that
+// OpenSSL queues in response.
 void TlsCoding::note_empty_record() {
   if (std::exchange(opened_lately_, 0) >= kBytesForEmptyRecord) return;
   const MonoTime now = read_boot_clock();
@@ -157,7 +161,8 @@ std::size_t TlsCoding::send_unsent(ByteStream& stream, asio::error_code& error) 
   return sent;
 }
 
-// The writer keeps its last byte until the socket has everything: it would close the stream otherwise.
+// The last byte is not reported as written until the socket has accepted all ciphertext. Otherwise the caller
+// might close the stream too early.
 std::size_t TlsCoding::count_written(std::size_t most) {
   const std::size_t held_back = unsent_.empty() || sealed_ahead_ == 0 ? 0 : 1;
   const std::size_t written = std::min(most, sealed_ahead_ - held_back);
@@ -193,7 +198,7 @@ std::size_t TlsCoding::write(ByteStream& stream, std::span<const std::string_vie
   return written;
 }
 
-// Without this record clients take the end for an attack. It is not waited for.
+// Sends close_notify without blocking. Without it, clients treat the disconnect as a truncation attack.
 void TlsCoding::end(ByteStream& stream) {
   if (sealed_ahead_ != 0) return;
   session_->say_end(unsent_);

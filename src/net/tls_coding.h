@@ -1,7 +1,7 @@
-// TLS between a stream's users and its socket, once the handshake is done.
+// Encrypts and decrypts a stream's bytes after the TLS handshake.
 //
-// A read is one receive, whose whole records are opened into the reader's memory. A write gathers its pieces
-// into records, which leave with one send. A connection keeps only the bytes that were left over of either.
+// A read makes one recv call and decrypts the complete records into the caller's buffer. A write packs the
+// caller's buffers into records and sends them together. A connection buffers only the leftover bytes.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace skein {
 
 class TlsCoding final : public ByteStream::Coding {
  public:
-  // `received`: what came behind the handshake.
+  // `received` holds any bytes that arrived after the last handshake message.
   TlsCoding(std::unique_ptr<TlsSession> session, std::string_view received)
       : session_(std::move(session)), kept_(received) {}
 
@@ -36,23 +36,25 @@ class TlsCoding final : public ByteStream::Coding {
 
  private:
   [[nodiscard]] std::string_view kept() const { return std::string_view(kept_).substr(kept_from_); }
-  // `sealed` becomes what is left of it.
+  // Decrypts complete records into `into` and removes them from `ciphertext`. Returns the plaintext size.
   std::size_t open_records(std::string_view& sealed, std::span<char> into);
   void note_empty_record();
-  // How many bytes of `unsent_` have left.
+  // Writes `unsent_` to the socket and returns how many bytes the socket accepted.
   std::size_t send_unsent(ByteStream& stream, asio::error_code& error);
-  // Of the plain bytes that are sealed already, so many count as written now.
+  // Returns how many already encrypted plaintext bytes, up to `most`, to report as written now.
   std::size_t count_written(std::size_t most);
 
   std::unique_ptr<TlsSession> session_;
-  std::string kept_;  // received and not opened, from `kept_from_` on
+  std::string kept_;  // Received ciphertext. The part from `kept_from_` on is not decrypted yet.
   std::size_t kept_from_ = 0;
-  std::string unsent_;  // sealed, and not taken by the socket
-  // Plain bytes in `unsent_`, or behind it already, that the writer was not told of. It offers them again, so
-  // it waits for the socket and counts them against its limits as it does without TLS.
+  std::string unsent_;  // Ciphertext that the socket has not accepted yet.
+  // The number of plaintext bytes that are encrypted but not yet reported as written. The caller passes them
+  // again, so it waits for the socket and counts them against its output limits just as without TLS.
   std::size_t sealed_ahead_ = 0;
-  MonoTime empty_records_until_{};  // each one moves it on, and it may be only so far ahead
-  std::size_t opened_lately_ = 0;   // bytes since the last empty record
+  // Each empty record advances this time by a second. The connection fails if it gets too far ahead of the
+  // clock.
+  MonoTime empty_records_until_{};
+  std::size_t opened_lately_ = 0;  // The number of bytes decrypted since the last empty record.
   asio::error_code failure_;
   bool has_ended_ = false;
 };

@@ -8,7 +8,7 @@ namespace skein {
 
 namespace {
 
-// A chain of certificates is some 5 KiB.
+// Limits the bytes that a peer may send during a handshake. A typical certificate chain has about 5 KiB.
 constexpr std::size_t kLongestHandshake = 64 * 1024;
 
 }  // namespace
@@ -28,14 +28,16 @@ bool Handshake::is_greeted() {
     terms_.may_be_plain ? succeed() : refuse_plain();
     return false;
   }
-  // In a crowd many have given up before it is their turn, and computing for these keeps the crowd alive.
+  // Under overload many clients disconnect while they are queued. Computing their handshakes would prolong
+  // the overload.
   if (glance.has_ended) fail({});
   return glance.first && !has_ended_;
 }
 
 void Handshake::refuse_plain() {
   constexpr std::array<char, 7> kWrongProtocol{kAlertByte, 3, 3, 0, 2, 2, 70};
-  // Closing with unread bytes would reset the connection, which may overtake the alert.
+  // Read the input first: closing with unread bytes sends a TCP reset, and the peer might never see the
+  // alert.
   if (terms_.alerts_plain && receive()) unsent_.assign(kWrongProtocol.begin(), kWrongProtocol.end());
   fail("this port takes only TLS, and what came is plain");
 }

@@ -1,4 +1,4 @@
-// The handshake of one connection on its socket, a step at a time and without waiting.
+// Runs the TLS handshake of one connection in non-blocking steps.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +16,21 @@ class Handshake {
   Handshake(ByteStream stream, std::shared_ptr<const TlsContext> context, HandshakeTerms terms)
       : stream_(std::move(stream)), context_(std::move(context)), terms_(std::move(terms)) {}
 
-  // As far as the socket lets it. After kNothing there is the outcome.
+  // Advances the handshake until the socket would block. Once it returns kNothing, take_outcome() has the
+  // result.
   [[nodiscard]] Needs step();
-  // Ends it unfinished. A peer that may be plain and has said nothing is plain: it is waiting in a pool.
+  // Stops an unfinished handshake. If plaintext is allowed and the peer has sent nothing, the connection is
+  // accepted as plaintext, because it is probably idle in a connection pool.
   void break_off(std::string_view why);
   [[nodiscard]] Shaken take_outcome() { return std::move(outcome_); }
 
-  // From then on it holds OpenSSL's memory, and the costly part is done.
+  // Returns true once the OpenSSL session is allocated and the expensive first step has run.
   [[nodiscard]] bool has_begun() const { return session_ != nullptr; }
   [[nodiscard]] bool is_caller() const { return !terms_.host.empty(); }
   [[nodiscard]] const ByteStream& stream() const { return stream_; }
 
  private:
-  // Each returns false where the handshake has ended, or has to wait.
+  // These three return false if the handshake has ended or must wait for the socket.
   [[nodiscard]] bool is_greeted();
   [[nodiscard]] bool receive();
   [[nodiscard]] bool send();
@@ -45,7 +47,7 @@ class Handshake {
   std::string received_;
   std::string unsent_;
   std::size_t received_in_all_ = 0;
-  bool is_computed_ = false;  // only `unsent_` is left to do
+  bool is_computed_ = false;  // True once OpenSSL has finished and only `unsent_` remains to be sent.
   bool has_ended_ = false;
   Shaken outcome_;
 };

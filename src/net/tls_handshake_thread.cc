@@ -17,9 +17,9 @@ namespace skein {
 namespace {
 
 constexpr HandshakeQueue::Number kBell = 0;
-// So many new connections are taken in at once; then the loop looks for other work.
+// The event loop takes at most this many finished handshakes before it turns to other work.
 constexpr std::size_t kToldAtOnce = 32;
-// OpenSSL's buffers and state between two steps.
+// The approximate memory that OpenSSL holds for a handshake in progress.
 constexpr std::size_t kMemoryOfBegun = 56 * 1024;
 
 }  // namespace
@@ -79,7 +79,8 @@ void HandshakeThread::add_figures(Tls::Figures& sum) const {
   sum.memory += begun_.load(std::memory_order_relaxed) * kMemoryOfBegun;
 }
 
-// The loop lets go of what is posted, without running it, before this object ends.
+// Capturing `this` is safe, because a loop that shuts down discards posted handlers before it destroys this
+// object.
 void HandshakeThread::tell_later() {
   asio::post(executor_, [this] { tell(); });
 }
@@ -154,7 +155,8 @@ void HandshakeThread::step(Number number) {
   watch(number, EPOLL_CTL_MOD, needs == Handshake::Needs::kInput ? EPOLLIN : EPOLLOUT);
 }
 
-// Each event is told once: a hello that waits for its turn stays in its socket.
+// EPOLLONESHOT is needed because a queued ClientHello stays unread in its socket and would be reported
+// repeatedly.
 void HandshakeThread::watch(Number number, int operation, std::uint32_t events) {
   epoll_event event{.events = events | EPOLLONESHOT, .data = {.u64 = number}};
   if (!handshakes_.at(number).stream().watch_in(set_, operation, &event))

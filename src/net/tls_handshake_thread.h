@@ -1,7 +1,7 @@
-// A thread that takes handshakes to their end, and hands the outcomes to the event loop.
+// A background thread that runs TLS handshakes and hands the results to the event loop.
 //
-// The thread gets sockets and never a callback, so nothing of the node is touched or freed there. Which
-// handshake comes next, and which has to go, is handshake_queue.h's to say.
+// The thread receives only sockets, never callbacks, so it cannot touch or free server state. HandshakeQueue
+// decides which handshake runs next and which is dropped.
 #pragma once
 
 #include <atomic>
@@ -22,11 +22,11 @@ namespace skein {
 
 class HandshakeThread {
  public:
-  // Null where the system has no descriptors for it.
+  // Starts the thread. Returns null if the process is out of file descriptors.
   [[nodiscard]] static std::unique_ptr<HandshakeThread> start(const asio::any_io_executor& executor);
   HandshakeThread(const HandshakeThread&) = delete;
   HandshakeThread& operator=(const HandshakeThread&) = delete;
-  // Handshakes that are unfinished are closed, and no Tls::Done is called.
+  // Closes the connections of unfinished handshakes without calling their callbacks.
   ~HandshakeThread();
 
   std::uint64_t add(Handshake handshake, std::size_t most_waiting, Tls::Done done);
@@ -44,14 +44,15 @@ class HandshakeThread {
 
   explicit HandshakeThread(asio::any_io_executor executor);
 
-  // On the loop's thread.
+  // The event loop wakes the handshake thread with wake(). deliver_later() schedules deliver(), which runs
+  // the callbacks of finished handshakes on the event loop.
   void wake() const;
   void tell_later();
   void tell();
 
-  // On its own.
+  // The functions from here on run on the handshake thread.
   void run();
-  // False when the thread is to end.
+  // Picks up new and cancelled handshakes from the event loop. Returns false if the thread should exit.
   [[nodiscard]] bool take_given();
   void step(Number number);
   void watch(Number number, int operation, std::uint32_t events);
@@ -59,17 +60,17 @@ class HandshakeThread {
   void finish(Number number);
 
   asio::any_io_executor executor_;
-  int set_;   // epoll
-  int bell_;  // eventfd
+  int set_;   // The epoll set that watches the sockets of pending handshakes.
+  int bell_;  // The eventfd that wakes the handshake thread.
   std::thread thread_;
 
-  // The loop's.
+  // Only the event loop's thread uses these members.
   std::unordered_map<Number, Tls::Done> told_;
   Number last_number_ = 0;
   std::uint64_t made_ = 0;
   std::uint64_t failed_ = 0;
 
-  // Both threads'.
+  // Both threads use these members. `mutex_` guards all but the atomic.
   std::mutex mutex_;
   std::vector<Given> given_;
   std::vector<Number> cancelled_;
@@ -77,7 +78,7 @@ class HandshakeThread {
   bool is_ending_ = false;
   std::atomic<std::size_t> begun_ = 0;
 
-  // The thread's own.
+  // Only the handshake thread uses these members.
   std::unordered_map<Number, Handshake> handshakes_;
   HandshakeQueue queue_;
 };

@@ -14,9 +14,9 @@ namespace {
 
 using namespace request_text;
 
-// A word this long is copied into the log at once, not by way of the scratch.
+// An argument of at least this size is copied straight into the replication log, bypassing `scratch_`.
 constexpr std::size_t kLongWord = 4096;
-// A scratch that grew for a large unit is not kept.
+// If a large transaction grew `scratch_` beyond this size, its memory is released afterwards.
 constexpr std::size_t kKept = 1024UL * 1024;
 
 std::string alone(std::string_view name) {
@@ -42,7 +42,7 @@ void EffectEncoder::set_names(EffectNames names) {
   select_ = names_.of("SELECT");
 }
 
-// Most effects fit into the block that is being filled, and are written once.
+// The fast path encodes the command directly into the log's current block. Returns false if it does not fit.
 bool EffectEncoder::write_straight(std::string_view name, std::span<const std::string_view> arguments) {
   std::size_t most = kHeadRoom + (kHeadRoom + kTailRoom) * arguments.size() + name.size();
   for (const std::string_view word : arguments.subspan(1)) most += word.size();
@@ -101,7 +101,7 @@ void EffectEncoder::put(int db, std::string_view name, std::span<const std::stri
   }
   if (db != selected_) [[unlikely]]
     put_select(db);
-  // A unit's first database is selected before its MULTI, as redis does.
+  // The first SELECT of a transaction goes before its MULTI, as in Redis.
   if (units_ > 0 && in_unit_count_ == 1) unit_begins_at_ = scratch_.size();
   if (units_ == 0 && scratch_.empty() && write_straight(name, arguments)) return;
   effect_begins_at_ = scratch_.size();
@@ -119,7 +119,7 @@ void EffectEncoder::add_call(int db, std::span<const std::string_view> arguments
 
 void EffectEncoder::add_for_replicas(int db, std::span<const std::string_view> arguments) {
   if (log_.asides() == nullptr) return add(db, arguments);
-  // In the scratch, where its place is known.
+  // Opening a unit forces the command into `scratch_`, where its byte range can be recorded.
   begin_unit();
   add(db, arguments);
   asides_.push_back({effect_begins_at_, scratch_.size(), {}});

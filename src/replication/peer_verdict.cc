@@ -13,10 +13,13 @@ namespace {
 
 struct PeerSign {
   std::string_view command;
-  std::optional<RdbAudience> audience;  // of a server that knows it, and none of those before it
+  // The version of a server that knows this command but none of those listed before it.
+  std::optional<RdbAudience> audience;
 };
 constexpr std::array kPeerSigns{
-    PeerSign{"DELIFEQ", std::nullopt},  // Valkey and Skein, which would have told what they are
+    // Only Valkey and Skein know DELIFEQ. As replicas they identify themselves, so another server has
+    // answered.
+    PeerSign{"DELIFEQ", std::nullopt},
     PeerSign{"XNACK", audience_of(RdbFormat::kRedis88)},
     PeerSign{"HSETEX", RdbAudience{PeerAge::kCurrent}},
     PeerSign{"HPEXPIREAT", RdbAudience{PeerAge::kRedis74}},

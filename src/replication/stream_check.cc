@@ -12,7 +12,8 @@
 namespace skein {
 
 struct StreamCheck::Row {
-  // The readers that lack something: those of this age and older, and Valkey if it is Redis's alone.
+  // Describes which servers lack a feature: Redis version `from` and older, and also Valkey if `in_valkey` is
+  // set.
   struct Lack {
     PeerAge from = PeerAge::kRedis74;
     bool in_valkey = false;
@@ -27,7 +28,8 @@ struct StreamCheck::Row {
   };
 
   std::string_view command;
-  Lack lack = {};  // of the command, if it has neither options nor a payload here
+  // The servers that lack the whole command. It applies only to rows without `options` or `payload_at`.
+  Lack lack = {};
   std::span<const Option> options = {};
   std::size_t options_from = 0;
   bool options_end_at_id = false;
@@ -61,7 +63,7 @@ constexpr CheckRow::Option kStreamCounters[] = {{"ENTRIESREAD", kSince70},
                                                 {"MAXDELETEDID", kSince70}};
 constexpr CheckRow::Option kNewLibraries[] = {{"LOAD", kSince70}, {"RESTORE", kSince70}};
 
-// Where the options of XGROUP CREATE and SETID begin, and those of XSETID.
+// The argument indexes at which options start in XGROUP CREATE or SETID, and in XSETID.
 constexpr std::size_t kGroupOptionsFrom = 5;
 constexpr std::size_t kSetIdOptionsFrom = 3;
 
@@ -87,10 +89,11 @@ constexpr std::array kCheckRows{
     CheckRow{"TRIMSLOTS", kOfRedis8},
 };
 
-// More than any name has, so that the end of a longer word is none of them; a line end is included.
+// Only this many trailing bytes of an argument are kept, CRLF included. That is more than any command or
+// option name has, so a truncated argument cannot match one.
 constexpr std::size_t kKeptOfWord = 24;
 constexpr std::size_t kLineEnd = 2;
-// A payload ends with its version, low byte first, and a checksum.
+// A DUMP payload ends with a two-byte little-endian RDB version and an eight-byte checksum.
 constexpr std::size_t kPayloadFooter = 10;
 constexpr std::uint64_t kLongestNumber = std::uint64_t{1} << 48;
 
@@ -98,7 +101,7 @@ bool is_entry_id(std::string_view word) {
   return !word.empty() && word.find_first_not_of("0123456789-*") == std::string_view::npos;
 }
 
-// Redis 6.2 takes the unit of a distance in lower case only.
+// Lowercases the distance unit of a GEO command, because Redis 6.2 accepts only lowercase units.
 void lower_unit(std::vector<std::string_view>& words) {
   std::size_t at = equals_ignore_case(words[0], "GEORADIUS")           ? 5
                    : equals_ignore_case(words[0], "GEORADIUSBYMEMBER") ? 4
@@ -193,7 +196,8 @@ void StreamCheck::on_argument(std::string_view end) {
       unknown_ = fmt::format("{} with {}", row_->command, option.name);
   }
   if (!row_->options_end_at_id) return;
-  // Behind the id come fields, whose names are anybody's. A number behind one of these words is no id.
+  // Stop at XADD's entry ID, because the field names after it could look like options. A number that follows
+  // one of these arguments is not the ID.
   constexpr std::string_view kBeforeNumber[] = {"MAXLEN", "MINID", "LIMIT", "=", "~"};
   const bool was_before_number =
       std::exchange(is_before_number_,
@@ -212,7 +216,7 @@ std::vector<std::string_view> for_redis_62(std::span<const std::string_view> eff
       return equals_ignore_case(option.name, effect[i]);
     };
     if (i >= options_from && std::any_of(std::begin(kStreamCounters), std::end(kStreamCounters), is_this)) {
-      ++i;  // with its value
+      ++i;  // Skip the option's value too.
     } else {
       words.push_back(effect[i]);
     }

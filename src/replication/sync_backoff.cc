@@ -7,7 +7,7 @@ namespace skein {
 namespace {
 constexpr seconds kFirst{5};
 constexpr seconds kLongest{60};
-// Who has not come for so long after its time is another one at the same address, or nobody.
+// A record is dropped this long after its delay ended, because the replica is probably gone or replaced.
 constexpr seconds kForgottenAfter{600};
 constexpr std::size_t kMostRecords = 1024;
 }  // namespace
@@ -15,7 +15,7 @@ constexpr std::size_t kMostRecords = 1024;
 void SyncBackoff::on_given_up(std::string_view who, MonoTime now) {
   std::erase_if(records_,
                 [now](const auto& record) { return now - record.second.not_before > kForgottenAfter; });
-  // Who comes under ever new names waits for none of them; those who are known already still do.
+  // When the table is full, new addresses get no delay. Known addresses keep theirs.
   if (records_.size() >= kMostRecords && records_.find(who) == records_.end()) return;
   Record& record = records_[std::string(who)];
   const int doublings = std::min(record.times++, 4);

@@ -4,9 +4,9 @@ namespace skein {
 
 namespace {
 
-// Of what is shown to people.
+// The failure reason shown to operators is truncated to this length.
 constexpr std::size_t kLongestReason = 512;
-// A stream that has been followed for so long was not broken by what broke the last one.
+// After this long without a failure, the cause of the previous one counts as fixed.
 constexpr seconds kProven{600};
 
 constexpr int kMostDoublings = 10;

@@ -1,5 +1,5 @@
-// --check-config and --check-takeover with this machine's disk and network. Each prints what it finds, and
-// gives the exit code.
+// Runs --check-config and --check-takeover against the real disk and network. Each function prints its
+// findings and returns the process exit code.
 #pragma once
 
 #include <optional>

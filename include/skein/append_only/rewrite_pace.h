@@ -1,5 +1,5 @@
-// When the append-only file is rewritten by itself: once it has grown by so much since the last time, and
-// after failures ever less often.
+// Decides when the AOF is rewritten automatically: once it has grown enough since the last rewrite, with
+// exponential backoff after repeated failures.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace skein::append_only {
 class RewritePace {
  public:
   struct Rule {
-    int percentage = 0;  // auto-aof-rewrite-percentage; 0: never
+    int percentage = 0;  // The value of auto-aof-rewrite-percentage. Zero disables automatic rewrites.
     std::uint64_t least = 0;
   };
 
@@ -33,7 +33,7 @@ class RewritePace {
     const auto before = static_cast<double>(std::max<std::uint64_t>(base, 1));
     return (static_cast<double>(size) / before - 1) * 100 >= rule.percentage;
   }
-  // How long the next one has to wait for those that failed.
+  // Returns how much longer the next rewrite must wait because of earlier failures.
   [[nodiscard]] milliseconds delay(MonoTime now) const {
     return std::chrono::duration_cast<milliseconds>(std::max(not_before_ - now, MonoTime::duration{}));
   }

@@ -1,6 +1,7 @@
-// Bus ports that end this node's calls for a reason of TLS or of the secret, for CLUSTER DOCTOR.
+// Records which cluster bus addresses reject this node's connections because of TLS or cluster-secret, so
+// that CLUSTER DOCTOR can name the cause.
 //
-// To the member such a port is a closed one, and the operator would search the network.
+// To the cluster logic such a port looks closed, which would send the operator looking for a network fault.
 #pragma once
 
 #include <cstddef>
@@ -15,12 +16,13 @@ namespace skein {
 
 class BusRefusals {
  public:
-  // Members say where others are, and may name any number of places.
+  // The table is bounded because gossip from other nodes can name any number of addresses.
   static constexpr std::size_t kMostPlaces = 1024;
-  // Calls to a node that was met end with its handshake, and the operator asks later.
+  // A refusal is remembered for this long, because connection attempts stop when a CLUSTER MEET times out and
+  // the operator runs CLUSTER DOCTOR later.
   static constexpr seconds kRemembered{60};
 
-  // `place` is host and port.
+  // Records that the node at `address` ("host:port") rejected a connection.
   void on_refused(const std::string& place, std::string_view why, MonoTime now);
   void on_answered(const std::string& place) { places_.erase(place); }
 
@@ -28,7 +30,8 @@ class BusRefusals {
     std::string place;
     std::string why;
   };
-  // Those that have refused more than once: a process that ends closes a link, too.
+  // Returns the addresses that have recently rejected more than one connection. A single closed connection
+  // proves nothing, because a process that exits also closes its connections.
   [[nodiscard]] std::vector<Told> standing(MonoTime now) const;
 
  private:

@@ -1,7 +1,7 @@
-// Which TLS handshake is computed next, and which has to go: a decision, fed with events and time.
+// Decides which pending TLS handshake to process next and which to drop. It does no I/O.
 //
-// When more clients come than can be served before they give up, serving them in order serves nobody: each
-// is reached just as it leaves, and comes again. So in a crowd the newest goes first.
+// Handshakes normally run oldest first. Under overload that order would reach each client just as it times
+// out and reconnects, so none would succeed. The queue then switches to newest first.
 #pragma once
 
 #include <cstddef>
@@ -17,12 +17,13 @@ namespace skein {
 
 class HandshakeQueue {
  public:
-  using Number = std::uint64_t;  // a newer connection has a greater one
+  using Number = std::uint64_t;  // Identifies a handshake. Newer connections have higher numbers.
 
   static constexpr seconds kPatience{10};
-  // A hello that has waited so long shows a crowd.
+  // The queue counts as overloaded once a ClientHello has waited this long.
   static constexpr milliseconds kCrowdedAfter{200};
-  // Each that has begun holds some 56 KiB. With so many, one that has not ended within a second makes room.
+  // Each started handshake holds about 56 KiB. At this limit, one that has been running for kOverloadTimeout
+  // is dropped so that a waiting one can start.
   static constexpr std::size_t kMostBegun = 512;
   static constexpr seconds kPatienceInCrowd{1};
 
@@ -31,12 +32,13 @@ class HandshakeQueue {
   void on_begun(Number number, MonoTime now);
   void remove(Number number);
 
-  // Takes it out of those that wait for their turn.
+  // Returns the handshake whose ClientHello should be processed next, and takes it off the waiting list.
   [[nodiscard]] std::optional<Number> choose_hello(MonoTime now);
-  // These two are named until they are removed.
+  // These return a handshake to drop: one that has timed out, or the oldest if `most` are pending. They keep
+  // returning the same one until the caller removes it.
   [[nodiscard]] std::optional<Number> choose_late(MonoTime now) const;
   [[nodiscard]] std::optional<Number> choose_crowded_out(std::size_t most) const;
-  // For so long nothing will be chosen unless something happens. Nothing: for ever.
+  // Returns how long the caller may sleep if no event arrives. Nullopt means indefinitely.
   [[nodiscard]] std::optional<milliseconds> rest(MonoTime now) const;
   [[nodiscard]] std::size_t begun() const { return begun_.size(); }
 

@@ -1,7 +1,7 @@
-// The TLS of one event loop: the certificates that new connections get, and their handshakes.
+// The TLS state of one event loop: the certificates for new connections, and their handshakes.
 //
-// A handshake costs as much as a thousand requests, and anybody may ask for one. So handshakes run on threads
-// of their own, which begin when they are first needed; the loop gets a stream back that is ready for use.
+// A handshake costs as much CPU as a thousand requests, and unauthenticated peers can trigger one. Handshakes
+// therefore run on background threads, which start on first use and hand a ready stream back to the loop.
 #pragma once
 
 #include <array>
@@ -22,53 +22,58 @@
 namespace skein {
 
 struct HandshakeTerms {
-  std::string host;  // that this node has called; empty where the peer has called
-  // Of a peer that has called.
+  std::string host;  // The server name of an outgoing connection. It is empty for an incoming one.
+  // Whether the peer of an incoming connection must present a client certificate.
   ClientProof proof = ClientProof::kRequired;
-  bool may_be_plain = false;  // its first byte tells
-  bool alerts_plain = false;  // where it may not be, it is told so by an alert
-  // So many handshakes of its lane may be unfinished; of more the oldest is ended.
+  // Also accepts plaintext connections, which are detected by their first byte.
+  bool may_be_plain = false;
+  bool alerts_plain = false;  // Sends a TLS alert to a plaintext peer before rejecting it.
+  // The limit on unfinished handshakes in this lane. Beyond it, the oldest one is dropped.
   std::size_t most_waiting = 1024;
 };
 
 struct Shaken {
-  ByteStream stream;  // closed where it has failed
-  std::string why;    // it has failed; empty where the peer has left without a hello, as a health check does
+  ByteStream stream;  // The stream is closed if the handshake failed.
+  // The reason for a failure. It is empty if the peer disconnected without sending a ClientHello, as TCP
+  // health checks do.
+  std::string why;
 };
 
 class HandshakeThread;
 
 class Tls final : public asio::execution_context::service {
  public:
-  // Each has its thread, so that a crowd at one port keeps nobody else waiting.
+  // Each kind of connection has its own handshake thread, so that a flood on one port does not delay the
+  // others.
   enum class Lane : std::uint8_t { kClients, kBus, kCalls };
   using Done = std::function<void(Shaken)>;
 
-  // One for each loop, which makes it when it is first asked for and ends it with itself.
+  // Returns the loop's instance, which is created on first use and destroyed with the loop.
   [[nodiscard]] static Tls& of(const asio::any_io_executor& executor);
   static asio::execution_context::id id;
   explicit Tls(asio::execution_context& loop);
   ~Tls() override;
 
-  // Null: there is no TLS. Connections that stand, or are being made, keep what they began with.
+  // Sets the certificates for new connections; null disables TLS. Established connections and running
+  // handshakes keep their old certificates.
   void use(std::shared_ptr<const TlsContext> context) { context_ = std::move(context); }
   [[nodiscard]] const std::shared_ptr<const TlsContext>& context() const { return context_; }
 
-  // `done` is told from the loop within ten seconds, unless the loop ends.
-  // Returns a number for `cancel`, which ends the handshake soon, as one whose peer has left.
+  // Starts a handshake and calls `done` from the event loop within ten seconds, unless the loop stops.
+  // Returns an ID for cancel(), which makes the handshake fail soon, as if the peer had disconnected.
   std::uint64_t shake_hands(Lane lane, ByteStream stream, HandshakeTerms terms, Done done);
   void cancel(Lane lane, std::uint64_t number);
-  // With a server that was called, on this thread: blocks until the deadline at most.
+  // Runs the handshake of an outgoing connection on the calling thread, blocking until `deadline` at most.
   [[nodiscard]] Shaken shake_hands_now(ByteStream stream, const std::string& host, MonoTime deadline) const;
 
-  // Is told why a call to another server, or a link with one, has failed for a reason of TLS.
+  // This callback receives the reason when a connection to another server fails with a TLS error.
   std::function<void(std::string_view peer, std::string_view why)> on_link_failed = [](auto, auto) {};
 
   struct Figures {
     std::uint64_t waiting = 0;
     std::uint64_t made = 0;
     std::uint64_t failed = 0;
-    std::uint64_t memory = 0;  // of those that wait, estimated
+    std::uint64_t memory = 0;  // The estimated number of bytes held by unfinished handshakes.
   };
   [[nodiscard]] Figures figures() const;
   void reset_statistics();

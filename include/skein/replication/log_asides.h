@@ -1,6 +1,6 @@
-// Stretches of the replication stream that are for replicas alone: pings, questions how far they are,
-// published messages. A reader that writes the stream to a file leaves them out, or writes what they stand
-// for: an effect that a script keeps from replicas.
+// Tracks the ranges of the replication stream that go to replicas but not to the AOF: PING, REPLCONF GETACK
+// and Pub/Sub messages. The AOF writer skips each range, or writes its replacement text if it has one. A
+// replacement carries a write that a script propagates only to the AOF.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace skein {
 
 class LogAsides {
  public:
-  // Behind those that were added before.
+  // Adds a range, which must come after all earlier ones. The AOF gets `instead` in its place.
   void add(ReplOffset begin, ReplOffset end, std::string instead = {}) {
     if (!ranges_.empty() && ranges_.back().end == begin && instead.empty()) {
       ranges_.back().end = end;
@@ -24,13 +24,14 @@ class LogAsides {
       ranges_.push_back({begin, end, std::move(instead)});
     }
   }
-  // The stream begins anew elsewhere.
+  // Forgets all ranges. It is called when the stream restarts at another offset.
   void clear() { ranges_.clear(); }
   void forget_before(ReplOffset at) {
     while (!ranges_.empty() && ranges_.front().end <= at) ranges_.pop_front();
   }
 
-  // Hands out what of `piece`, which stands at `at`, is none of them.
+  // Calls `take` with the parts of `piece` that belong in the AOF, and with any replacement texts. `at` is
+  // the replication offset at which `piece` starts.
   template <typename Take>
   void strip(ReplOffset at, std::string_view piece, Take&& take) const {
     auto aside = ranges_.begin();

@@ -1,7 +1,7 @@
-// What a replica can hold: how that is found out, and the verdict on a data set.
+// Detects a replica's server version and decides whether that version can load this node's dataset.
 //
-// Valkey and Skein tell what they are by REPLCONF. All versions of Redis introduce themselves alike, so their
-// port is asked which commands it knows.
+// Valkey and Skein identify themselves with REPLCONF. All Redis versions send the same handshake, so the
+// primary connects to the replica's port and probes which commands it knows.
 #pragma once
 
 #include <cstdint>
@@ -13,26 +13,29 @@
 
 namespace skein {
 
-// Commands without their arguments, and QUIT. None of them is carried out, and a server says whether it knows
-// a command before it asks for a password.
+// Returns the probe: several commands without their arguments, then QUIT. The commands are never executed,
+// and no password is needed, because Redis reports an unknown command or wrong arity before it checks
+// authentication.
 [[nodiscard]] std::string peer_question();
-// `answer` is all that came until the server closed. Nothing where that is not a Redis from 6.2 on: then it
-// is not the replica that has answered, or not one that we know.
+// Derives the version from `answer`, which is everything the probed server sent. Returns nullopt unless it
+// looks like Redis 6.2 or later; in that case another server answered, or the version is unsupported.
 [[nodiscard]] std::optional<RdbAudience> judge_peer_answer(std::string_view answer);
 
 [[nodiscard]] RdbAudience audience_of_valkey(int major, int minor);
-// The age of a replica that neither tells nor answers, by the two parts of oldest-peer.
+// Returns the version to assume for a replica that could not be identified. `given` is the configured
+// oldest-peer, and `found` is the value that replicas have lowered it to.
 [[nodiscard]] PeerAge presume_peer(PeerAge given, PeerAge found);
 
-// What a data set holds that not every replica can.
+// Counts the items in a dataset that older Redis versions cannot store.
 struct NewerData {
   std::uint64_t expiring_hashes = 0;
   std::uint64_t libraries = 0;
 };
-// As "2 hashes with fields that expire"; empty where a server of this age holds all of it.
+// Describes the data that a server of version `age` cannot store, such as "2 function libraries". Returns an
+// empty string if it can store everything.
 [[nodiscard]] std::string data_beyond(PeerAge age, const NewerData& data);
 
-// Whether the reader is sure to take a file or a payload of this RDB version.
+// Returns whether `reader` is certain to accept an RDB file or DUMP payload of this RDB version.
 [[nodiscard]] bool reads_version(RdbAudience reader, int version);
 
 }  // namespace skein

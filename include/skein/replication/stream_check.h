@@ -1,7 +1,8 @@
-// Looks through the replication stream for commands that a replica of another kind would not carry out.
+// Scans the replication stream for commands that a Redis or Valkey replica does not support.
 //
-// Such a replica logs an error and goes on with other data than its primary's. A primary's own effects suit
-// its replicas (oldest-peer); the backlog from before one came, and a stream that is only handed on, may not.
+// Such a replica would log an error, continue, and diverge from its primary. A primary adapts new writes to
+// its replicas (see oldest-peer), but unsupported commands can still be in the backlog from before the
+// replica connected, or in a stream that this node only relays.
 #pragma once
 
 #include <cstddef>
@@ -19,10 +20,10 @@ class StreamCheck {
  public:
   explicit StreamCheck(RdbAudience reader) : reader_(reader) {}
 
-  // The stream from a command's beginning on, in pieces of any size. Bytes that are no commands end the
-  // check.
+  // Scans the next bytes, in chunks of any size. The first chunk must start at a command boundary. Scanning
+  // stops for good at input that is not a RESP command.
   void take(std::string_view bytes);
-  // The first thing that the reader does not know, as "SET with IFEQ"; empty: there was none.
+  // Returns the first unsupported command found, such as "SET with IFEQ", or an empty string.
   [[nodiscard]] const std::string& unknown() const { return unknown_; }
 
   struct Row;
@@ -37,17 +38,19 @@ class StreamCheck {
 
   RdbAudience reader_;
   Expects expects_ = Expects::kHead;
-  bool is_count_ = false;     // the number is that of a command's words, else a word's length
-  std::uint64_t number_ = 0;  // as far as it has been read; then the bytes left of the word and its line end
-  std::size_t position_ = 0;  // of the word in its command
-  std::string word_end_;      // its last bytes, where they matter
-  const Row* row_ = nullptr;  // of the command, while its arguments matter
-  bool is_before_number_ = false;  // the last argument was an option that takes one
+  bool is_count_ = false;  // True if `number_` is an argument count, false if it is a bulk length.
+  // The number parsed so far. Inside an argument, it counts the bytes left, including the CRLF.
+  std::uint64_t number_ = 0;
+  std::size_t position_ = 0;  // The index of the current argument. The command name has index 0.
+  std::string word_end_;      // The last bytes of the current argument, if it needs checking.
+  // The rule for the current command, or null if its remaining arguments need no check.
+  const Row* row_ = nullptr;
+  bool is_before_number_ = false;  // True if the previous argument was an option that takes a number.
   std::string unknown_;
 };
 
-// An effect in Redis 7.0's words, spelt as 6.2 wants it, and without the options that 6.2 does not know. They
-// set counters of streams that 6.2 does not have.
+// Rewrites a propagated Redis 7.0 command for Redis 6.2. It lowercases GEO units and drops the options that
+// set stream counters, which 6.2 does not have.
 [[nodiscard]] std::vector<std::string_view> for_redis_62(std::span<const std::string_view> effect);
 
 }  // namespace skein

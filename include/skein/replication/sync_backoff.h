@@ -1,9 +1,8 @@
-// Holds back the next full sync of a replica that could not finish the last one: it took it slower
-// than the node writes, and would only do so again and again.
+// Delays the next full sync of a replica whose last one was aborted because it could not keep up with the
+// primary's writes. An immediate retry would fail in the same way.
 //
-// Replicas are known by where they come from, as each attempt is a connection of its own, and only so many of
-// them. What is done while one is held back (it has to be kept waiting, or it would ask elsewhere or give up)
-// is server's.
+// Replicas are identified by address, because each attempt uses a new connection. The table is bounded. The
+// caller must keep a delayed replica's connection alive, so that the replica does not time out.
 #pragma once
 
 #include <map>
@@ -16,11 +15,11 @@ namespace skein {
 
 class SyncBackoff {
  public:
-  // Its full sync was given up. Each time in a row the next one waits twice as long, a minute at most.
+  // Records an aborted full sync. Each consecutive one doubles the delay, up to a minute.
   void on_given_up(std::string_view who, MonoTime now);
-  // It has caught up: what was before counts no more.
+  // Resets the delay of a replica that has caught up.
   void on_caught_up(std::string_view who);
-  // When it may have a full sync; MonoTime{}: at once.
+  // Returns when the replica's next full sync may start. MonoTime{} means immediately.
   [[nodiscard]] MonoTime may_begin_at(std::string_view who) const;
 
  private:

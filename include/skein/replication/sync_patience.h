@@ -1,8 +1,8 @@
-// How long a replica waits for its next full sync after others were in vain.
+// Decides how long a replica waits before it requests another full sync after failed ones.
 //
-// Each costs the primary a snapshot. What failed by chance heals by another try; what lies in the data, or in
-// what the two servers call their commands, fails alike until somebody changes it. Nothing here knows a link:
-// it is told what failed.
+// Each attempt costs the primary a snapshot. A transient failure is retried soon. A failure caused by the
+// data or by renamed commands repeats until an operator fixes it, so it gets longer delays. This class does
+// no I/O.
 #pragma once
 
 #include <algorithm>
@@ -16,29 +16,32 @@
 namespace skein {
 
 enum class SyncTrouble : std::uint8_t {
-  kInterrupted,   // the connection or our disk: another try may go well
-  kDamaged,       // the bytes are not what a primary meant to send
-  kCannotHold,    // they are sound, and of a kind this node has no place for
-  kStreamBroken,  // the data set was taken, but what followed it is no command here
+  kInterrupted,   // The connection or the local disk failed, so a retry may succeed.
+  kDamaged,       // The RDB data is corrupt.
+  kCannotHold,    // The RDB data is valid but contains something that Skein does not support.
+  kStreamBroken,  // The RDB was loaded, but a command after it could not be executed.
 };
 
 class SyncPatience {
  public:
-  // As often as redis's cron tries. Far from the 20 a second that nobody may exceed.
+  // The minimum interval between connection attempts. It matches Redis's replication cron, and is far below
+  // the limit of 20 attempts per second.
   static constexpr seconds kShortest{1};
 
   void on_failed(SyncTrouble trouble, std::string_view why, MonoTime now);
-  // A data set is in place. Failures of the stream behind it are forgotten only once it has been followed for
-  // long.
+  // Records that a dataset was loaded. This resets the backoff, except after kStreamBroken, which is
+  // forgotten only after ten minutes without a failure.
   void on_installed(MonoTime now);
 
-  [[nodiscard]] int failures() const { return failures_; }  // in a row; 0: nothing is wrong
+  // Returns the number of consecutive failures.
+  [[nodiscard]] int failures() const { return failures_; }
   [[nodiscard]] SyncTrouble trouble() const { return trouble_; }
   [[nodiscard]] const std::string& why() const { return why_; }
-  // When the next one may be asked for, if that is later than links are made again anyway.
+  // Returns when the next full sync may be requested, or MonoTime{} if the normal reconnect interval is
+  // enough.
   [[nodiscard]] MonoTime not_before() const { return not_before_; }
   [[nodiscard]] nanoseconds gap(MonoTime now) const { return std::max(not_before_ - now, nanoseconds{0}); }
-  // Whether what failed is past as far as anybody can tell.
+  // Returns true if there was no failure, or if replication has worked for long enough since the last one.
   [[nodiscard]] bool is_over(MonoTime now) const;
 
  private:
@@ -47,7 +50,8 @@ class SyncPatience {
   SyncTrouble trouble_ = SyncTrouble::kInterrupted;
   std::string why_;
   MonoTime not_before_{};
-  MonoTime installed_at_{};  // MonoTime{}: not since the last failure
+  // When a dataset was last loaded, or MonoTime{} if none was since the last failure.
+  MonoTime installed_at_{};
 };
 
 }  // namespace skein

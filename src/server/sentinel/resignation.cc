@@ -14,12 +14,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// By then clients have asked the Sentinels anew, as after any failover.
+// An older marker file is ignored, because by then clients have asked the Sentinels for the new primary.
 constexpr seconds kCountsFor{60};
 
 }  // namespace
 
-// Servers may share a `dir`.
+// The file name includes the port, because several servers may share one `dir`.
 std::string Resignation::place() const {
   return (fs::path(settings_.dir) / fmt::format(".resigned-{}", settings_.main_port())).string();
 }

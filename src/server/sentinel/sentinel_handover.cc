@@ -8,10 +8,11 @@ namespace skein {
 
 namespace {
 
-// Writers wait meanwhile, and other Sentinels may answer.
+// The reply timeout is short, because writes are paused meanwhile and another Sentinel may respond.
 constexpr milliseconds kToAnswer{700};
 constexpr milliseconds kAskAgain{20};
-constexpr std::size_t kMostParts = 16384;  // SENTINEL SLAVES tells some 25 facts of each
+// Limits the elements in a reply. SENTINEL SLAVES returns about 25 fields per replica.
+constexpr std::size_t kMostParts = 16384;
 
 }  // namespace
 

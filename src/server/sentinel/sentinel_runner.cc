@@ -88,7 +88,7 @@ bool SentinelRunner::carry_out(Effects effects) {
     } else if (const auto* say = std::get_if<sentinel::Say>(&effect)) {
       tell(say->level, say->text);
     } else if (std::holds_alternative<sentinel::Save>(effect)) {
-      // Several changes at once are one for the disk.
+      // Skip the write if the state on disk is current, so that several changes in one batch cost one write.
       if (sentinel_.write_statements() != saved_) is_saved = save_state().has_value();
     } else if (const auto* asked = std::get_if<sentinel::Resolve>(&effect)) {
       resolve(asked->host);
@@ -104,7 +104,8 @@ bool SentinelRunner::carry_out(Effects effects) {
   return is_saved;
 }
 
-// Strangers may bring them about, who can publish on a server that is watched.
+// Event logging is rate limited, because any client that can PUBLISH on a monitored server can trigger
+// events.
 void SentinelRunner::tell(const sentinel::Event& event) {
   constexpr int kBurst = 1000;
   const LogLevel level = event.level == Level::kDebug     ? LogLevel::kDebug
@@ -174,7 +175,7 @@ void SentinelRunner::resolve(const std::string& host) {
   auto& lookup = lookups_[host];
   lookup = std::make_unique<NameLookup>(loop_.get_executor());
   lookup->start(host, 0, [this, host](const NameLookup::Places& places, const std::string&) {
-    // The lookup may not be destroyed by what follows from it.
+    // The result is handled later, because the lookup must not be destroyed inside its own callback.
     asio::post(loop_, [this, host, places] {
       lookups_.erase(host);
       carry_out(sentinel_.on_resolved(host, places.empty() ? "" : places.front().address().to_string(),
@@ -190,7 +191,7 @@ void SentinelRunner::start_script(const sentinel::StartScript& start) {
   words.push_back(nullptr);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
-  // Signals that are blocked or ignored in this process are not so in the script.
+  // The script must not inherit this process's blocked or ignored signals.
   sigset_t none;
   sigset_t all;
   ::sigemptyset(&none);
@@ -198,7 +199,7 @@ void SentinelRunner::start_script(const sentinel::StartScript& start) {
   ::posix_spawnattr_setsigmask(&attributes, &none);
   ::posix_spawnattr_setsigdefault(&attributes, &all);
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  // Nor is what is open here any business of theirs.
+  // The script inherits no file descriptors other than stdin, stdout and stderr.
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);
   ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);

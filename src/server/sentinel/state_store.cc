@@ -16,7 +16,8 @@ namespace {
 
 enum class Owner : std::uint8_t { kNobody, kWe, kOthers };
 
-// The folder may be everybody's, as /tmp, and the file names programs that we run.
+// The state file is trusted only if this user owns it and no other user can write it, because it names
+// scripts to run and its directory may be world-writable, like /tmp.
 Owner owner_of(const std::string& path) {
   struct stat facts {};
   if (::lstat(path.c_str(), &facts) != 0) return Owner::kNobody;
@@ -39,7 +40,7 @@ Result<std::vector<ForeignLine>> SentinelStateStore::read(std::vector<ForeignLin
   if (!file) return file.error();
   const auto text = file->read();
   if (!text) return text.error();
-  if (text->empty()) return lines;  // one that was only begun
+  if (text->empty()) return lines;  // The file was created but never written.
   const auto merged = merge_sentinel_state(*text, given_);
   if (!merged) return Error(fmt::format("{}: {}", state_file_, merged.error().message()));
   notice = fmt::format("What was learnt while the configuration could not be written is read from {}",
@@ -50,7 +51,7 @@ Result<std::vector<ForeignLine>> SentinelStateStore::read(std::vector<ForeignLin
 }
 
 Result<void> SentinelStateStore::write_config(const Statements& statements) const {
-  // A file that is not there any more is no reason to make one without its settings.
+  // A deleted configuration file is not recreated, because the new one would lack all other settings.
   if (::access(config_file_.c_str(), W_OK) != 0) return Error(std::strerror(errno));
   auto file = LockedFile::open(config_file_);
   if (!file) return file.error();
@@ -71,7 +72,8 @@ Result<void> SentinelStateStore::save(const Statements& statements) {
   return write_beside(statements);
 }
 
-// The configuration is newer now, and the next start would put this file's words over it.
+// Deletes the state file once the configuration file is newer. Otherwise its stale contents would override
+// the configuration at the next start.
 Result<void> SentinelStateStore::remove_state_file() const {
   if (owner_of(state_file_) != Owner::kWe) return {};
   auto file = LockedFile::open(state_file_);

@@ -1,5 +1,5 @@
-// Where a Sentinel keeps what it must know after a restart: in its configuration file, as redis-sentinel
-// does, or where that cannot be written, in `sentinel-<port>.state` in its folder.
+// Persists a Sentinel's state in its configuration file, as redis-sentinel does. If that file is not
+// writable, the state goes to `sentinel-<port>.state` in `dir`.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@ class SentinelStateStore {
  public:
   using Statements = std::vector<std::vector<std::string>>;
 
-  // The text of the configuration file passes through it before it is written.
+  // A function that makes final changes to the configuration file's text before it is written.
   using LastEdit = std::function<std::string(std::string)>;
 
   SentinelStateStore(std::string config_file, std::string state_file, LastEdit last_edit = std::identity())
@@ -24,13 +24,13 @@ class SentinelStateStore {
         state_file_(std::move(state_file)),
         last_edit_(std::move(last_edit)) {}
 
-  // What counts at a start: the lines of the configuration, and what was kept beside it. `notice` says
-  // whether the other file was read, or why not; empty: there is none.
+  // Returns the lines to apply at startup: the configuration's `lines`, merged with the state file. If a
+  // state file exists, `notice` gets a log message that says whether it was used.
   [[nodiscard]] Result<std::vector<ForeignLine>> read(std::vector<ForeignLine> lines, std::string& notice);
 
-  // On the disk when it returns without an error: the other file has it where `trouble` says something.
+  // Saves the state durably. If it succeeds and trouble() is not empty, the state went to the state file.
   [[nodiscard]] Result<void> save(const Statements& statements);
-  // Why the configuration file was not written the last time; empty: it was.
+  // Returns why the last write of the configuration file failed, or an empty string if it succeeded.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
   [[nodiscard]] const std::string& state_file() const { return state_file_; }
 
@@ -42,7 +42,7 @@ class SentinelStateStore {
   std::string config_file_;
   std::string state_file_;
   LastEdit last_edit_;
-  Statements given_;  // by the configuration file, as long as it is not written
+  Statements given_;  // The `sentinel` lines that the configuration file currently contains.
   std::string trouble_;
 };
 

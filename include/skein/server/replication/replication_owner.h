@@ -1,4 +1,4 @@
-// The node around Replication, as that asks and tells it.
+// The interface through which Replication queries and notifies the rest of the server.
 #pragma once
 
 #include <vector>
@@ -12,41 +12,45 @@ namespace skein {
 struct PrimaryAddress;
 struct RdbFacts;
 
-// How a primary's data set takes the place of a node's.
+// Describes a full sync that is about to replace this node's dataset.
 struct DataReplacement {
-  bool is_in_dump = false;  // `dbfilename` has it
-  bool is_emptier = false;  // and it does not go on with the history of what it replaces
+  bool is_in_dump = false;  // True if the new dataset is already stored in `dbfilename`.
+  // True if the new dataset has fewer keys and does not continue this node's replication history.
+  bool is_emptier = false;
 };
 
 class ReplicationOwner {
  public:
   virtual ~ReplicationOwner() = default;
 
-  // Role, link or number of replicas.
+  // Called when the role, the state of the link to the primary, or the number of replicas changes.
   virtual void on_replication_changed() = 0;
-  // The primary that this node follows from now on, or none: for the configuration.
+  // Records in the configuration which primary this node now replicates, if any.
   virtual void on_following(const PrimaryAddress& primary) = 0;
-  // What replicas have lowered oldest-peer to: for the configuration.
+  // Records in the configuration the version to which replicas have lowered oldest-peer.
   virtual void on_oldest_peer_found(PeerAge age) = 0;
-  // A replica has told how far it is.
+  // Called when a replica acknowledges a replication offset.
   virtual void on_acknowledged() = 0;
 
-  // A primary's data set takes the place of all there is, in these three steps. At the second the stream is
-  // about to go on from another place, and nobody may read it; at the third `facts` are this node's.
+  // A full sync calls these three in order as it replaces the dataset. At on_stream_restarts() the
+  // replication stream is about to jump to another offset, so all its readers must detach. At on_new_data()
+  // the RDB metadata in `facts` describes this node's data.
   virtual void before_new_data(const DataReplacement& by) = 0;
   virtual void on_stream_restarts() = 0;
   virtual void on_new_data(const RdbFacts& facts) = 0;
   virtual void free_later(std::vector<DetachedTables> tables) = 0;
 
-  // Writers wait while FAILOVER hands the node over.
+  // Pauses or resumes client writes for the FAILOVER command.
   virtual void pause_writers(bool on) = 0;
-  // A replica takes over or the node ends: nothing of ours may enter the stream.
+  // Returns true during a manual failover or shutdown, when this node must add nothing to the replication
+  // stream.
   [[nodiscard]] virtual bool writers_wait() const = 0;
-  // This node's data are not to be copied: a replica that asks is told to come later.
+  // Returns true if this node's data must not be replicated now. Replicas are then told to retry later.
   [[nodiscard]] virtual bool refuses_replicas() const = 0;
-  // This replica's data may be copied although it has no link to its primary.
+  // Returns true if this replica may serve a sync even though its link to its primary is down.
   [[nodiscard]] virtual bool gives_data_alone() const = 0;
-  // This node's id, and that of the member which it is to copy; none outside a cluster.
+  // These return the cluster node IDs of this node and of the node that it should replicate. Both are empty
+  // outside cluster mode.
   [[nodiscard]] virtual NodeId own_id() const = 0;
   [[nodiscard]] virtual NodeId source_id() const = 0;
 };

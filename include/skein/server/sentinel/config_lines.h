@@ -1,4 +1,4 @@
-// Applies the `sentinel` lines of a configuration, for a start and for --check-config.
+// Applies the `sentinel` lines of a configuration, at startup and for --check-config.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace skein {
 // Returns the name of the file in `dir` that holds the state while the configuration file is not writable.
 [[nodiscard]] std::string sentinel_state_file(const Settings& settings);
 
-// The lines may be in any order. The error names the line.
+// Applies `lines`, which may be in any order, to `target`. An error names the offending line.
 [[nodiscard]] Result<void> apply_sentinel_lines(sentinel::Sentinel& target, std::vector<ForeignLine> lines);
 
 // Checks the lines, and that the state could be saved. Requires the working directory to be `dir`.

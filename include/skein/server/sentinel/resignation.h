@@ -1,10 +1,11 @@
-// A primary that has asked a Sentinel for a failover may have been replaced, and nothing in its configuration
-// says so. Where it goes on, or is started again at once, clients that remember its address would write to it
-// until the Sentinels make it a replica, and lose that. So it refuses writes for a while; a file in `dir`
-// tells the next start.
+// Makes a primary refuse writes for a while after it has asked a Sentinel for a failover.
 //
-// It does not follow the heir by itself: where everything is started anew with its first settings, each would
-// follow the other.
+// The primary may have been replaced, but its configuration does not say so. If it keeps running or restarts
+// at once, clients could write to it until the Sentinels demote it, and those writes would be lost. A marker
+// file in `dir` carries the state across a restart.
+//
+// The node does not make itself a replica of the new primary, because if both were restarted with their
+// original configurations, each would replicate the other.
 #pragma once
 
 #include <optional>
@@ -19,35 +20,37 @@ namespace skein {
 
 class Resignation {
  public:
-  // Sentinels need 8 s and an INFO or two to make a replica of it.
+  // Writes are refused for this long. Sentinels need 8 s plus one or two INFO periods to demote an old
+  // primary.
   static constexpr seconds kRefusesFor{30};
 
   explicit Resignation(const Settings& settings) : settings_(settings) {}
 
-  // A failover may be under way from now on; later again, with the heir. Without room for the file the next
-  // start is as one after a crash.
+  // Writes the marker file, because a failover may now be in progress. It is called again once the new
+  // primary is known. If the file cannot be written, the next start behaves as after a crash.
   void sign(const sentinel::Address& heir = {});
-  // The last save has taken its time.
+  // Refreshes the marker file's timestamp, because the final save at shutdown may have taken long.
   void renew() {
     if (is_signed()) sign(heir_);
   }
-  // No failover has come of it, or this node's role is settled.
+  // Removes the marker file and allows writes. It is called when no failover happened or this node's role has
+  // been decided.
   void withdraw();
-  // At the start: one that was signed a moment ago counts as signed.
+  // Reads the marker file at startup. A file older than a minute is deleted and has no effect.
   void load();
   [[nodiscard]] bool is_signed() const { return !path_.empty(); }
 
-  // The node serves, as a primary.
+  // Starts the period of refusing writes. It is called when the node starts or resumes serving as a primary.
   void take_effect(MonoTime now) { until_ = now + kRefusesFor; }
   [[nodiscard]] const std::optional<MonoTime>& refuses_until() const { return until_; }
-  // Its time is over, or the heir is one of `replicas` again.
+  // Returns true if the period has expired, or if the promoted node is one of this node's `replicas` again.
   [[nodiscard]] bool is_over(std::span<const sentinel::Address> replicas, MonoTime now) const;
 
  private:
   [[nodiscard]] std::string place() const;
 
   const Settings& settings_;
-  std::string path_;  // of its file, while it is signed
+  std::string path_;  // The path of the marker file. It is empty unless the fence is armed.
   sentinel::Address heir_;
   std::optional<MonoTime> until_;
 };

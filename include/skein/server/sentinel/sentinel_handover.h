@@ -1,7 +1,7 @@
-// A primary that ends asks its Sentinels for a failover, one after the other until one takes it on.
+// Lets a primary that is shutting down ask its Sentinels for a failover, one at a time until one accepts.
 //
-// Has the connection and the time; what is said is skein/sentinel/failover_wish.h's. This node promotes
-// nobody itself.
+// This class owns the connection and the timeouts; skein/sentinel/failover_wish.h decides which commands to
+// send. The node never promotes a replica itself.
 #pragma once
 
 #include <functional>
@@ -24,7 +24,8 @@ namespace skein {
 
 class SentinelHandover {
  public:
-  // Whom a Sentinel names as the primary now, or why nobody does. Once, and not from inside `begin`.
+  // Receives the new primary's address, or the reason for the failure. It is called once, and never from
+  // inside begin().
   using Done = std::function<void(const Result<sentinel::Address>&)>;
 
   SentinelHandover(asio::io_context& loop, const Settings& settings, Log& logger)
@@ -35,7 +36,7 @@ class SentinelHandover {
   [[nodiscard]] Resignation& resignation() { return resignation_; }
   [[nodiscard]] const Resignation& resignation() const { return resignation_; }
   void begin(sentinel::FailoverWish::Primary primary, MonoTime now, Done done);
-  // Nothing is asked or told any more.
+  // Cancels the handover without calling the completion callback.
   void drop();
   [[nodiscard]] bool is_under_way() const { return static_cast<bool>(done_); }
 
@@ -52,9 +53,10 @@ class SentinelHandover {
   const Settings& settings_;
   Log& log_;
   asio::steady_timer timer_;
-  std::uint64_t timer_round_ = 0;  // a wait that has ended cannot be cancelled any more
+  // Identifies the current wait, so that a handler that asio queued before it was cancelled is ignored.
+  std::uint64_t timer_round_ = 0;
   sentinel::Watchers watchers_;
-  std::vector<sentinel::Hello> left_;  // to be asked, the present one first
+  std::vector<sentinel::Hello> left_;  // The Sentinels still to ask. The first is the current one.
   sentinel::FailoverWish::Primary primary_;
   Resignation resignation_;
   std::optional<sentinel::FailoverWish> wish_;

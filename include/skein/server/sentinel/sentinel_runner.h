@@ -1,4 +1,5 @@
-// Carries out what a Sentinel decides: connections, scripts, events, the state on the disk.
+// Performs the I/O for the Sentinel state machine: it manages connections, runs scripts, publishes events and
+// saves the state to disk.
 #pragma once
 
 #include <functional>
@@ -27,16 +28,17 @@ class SentinelRunner final : public SentinelActions {
   struct Hooks {
     std::function<void(std::string_view channel, std::string_view text)> publish;
     std::function<void()> crash;
-    // The text of the configuration file, with what ACL has changed.
+    // Returns the given configuration file text, updated with the current ACL users.
     std::function<std::string(std::string)> with_users;
   };
   SentinelRunner(asio::io_context& loop, const Settings& settings, Log& logger, std::string config_file,
                  Hooks hooks);
   ~SentinelRunner() override;
 
-  // The statements of the file, in any order. The error names the line.
+  // Applies the configuration's `sentinel` lines, in any order. An error names the offending line.
   [[nodiscard]] Result<void> read(std::vector<ForeignLine> lines);
-  // Watches from now on. The error is ready to be logged: nobody may rely on one who cannot remember.
+  // Starts monitoring. Returns an error for the log if the state cannot be saved, because a Sentinel that
+  // forgets its votes on restart is unsafe.
   [[nodiscard]] Result<void> start();
 
   [[nodiscard]] sentinel::Sentinel& sentinel() override { return sentinel_; }
@@ -64,11 +66,11 @@ class SentinelRunner final : public SentinelActions {
   Hooks hooks_;
   std::unique_ptr<SentinelStateStore> store_;
   sentinel::Sentinel sentinel_;
-  std::vector<std::vector<std::string>> saved_;  // what is on the disk
+  std::vector<std::vector<std::string>> saved_;  // The `sentinel` lines that were last saved to disk.
   asio::steady_timer timer_;
   std::map<Key, std::shared_ptr<SentinelConnection>> connections_;
   std::map<std::string, std::unique_ptr<class NameLookup>> lookups_;
-  std::map<sentinel::ScriptId, int> scripts_;  // and their processes
+  std::map<sentinel::ScriptId, int> scripts_;  // The process ID of each running script.
 };
 
 }  // namespace skein

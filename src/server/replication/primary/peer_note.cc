@@ -13,7 +13,7 @@
 
 namespace skein {
 
-// Servers may share a `dir`.
+// The file name includes the port, because several servers may share one `dir`.
 std::string PeerNote::place() const {
   return (std::filesystem::path(settings_.dir) / fmt::format(".oldest-peer-{}", settings_.main_port()))
       .string();

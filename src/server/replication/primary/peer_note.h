@@ -1,6 +1,7 @@
-// The file that says how far replicas have lowered oldest-peer, and which one did.
+// Persists the version to which replicas have lowered oldest-peer, and which replica did so.
 //
-// The note lies in `dir` and not in the configuration: other servers must be able to start with that.
+// It is a separate file in `dir`, because Redis and Valkey must still be able to start with the configuration
+// file.
 #pragma once
 
 #include <string>
@@ -15,11 +16,11 @@ class PeerNote {
  public:
   explicit PeerNote(const Settings& settings) : settings_(settings) {}
 
-  // A file that cannot be understood counts as 7.0.
+  // Reads the file if it exists. Unrecognized contents are treated as version 7.0.
   void load();
-  // The note counts from now on, also where the file could not be written.
+  // Stores the version and the replica's name. They take effect in memory even if the write fails.
   Result<void> write(PeerAge age, std::string by);
-  // The file goes where `dir` and `port` lead now.
+  // Moves the file if `dir` or `port` has changed.
   Result<void> follow_settings();
   Result<void> remove();
 
@@ -32,7 +33,7 @@ class PeerNote {
   const Settings& settings_;
   PeerAge age_ = PeerAge::kCurrent;
   std::string by_;
-  std::string path_;  // empty: there is no note
+  std::string path_;  // The file's current path, or empty if there is no file.
 };
 
 }  // namespace skein

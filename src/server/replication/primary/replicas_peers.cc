@@ -1,4 +1,5 @@
-// Replicas of other kinds: what each can hold, who is refused for it, and oldest-peer.
+// Handles Redis and Valkey replicas: detects their versions, refuses those that cannot load the dataset, and
+// maintains oldest-peer.
 #include "replicas_state.h"
 
 #include <algorithm>
@@ -15,15 +16,16 @@ namespace skein {
 
 namespace {
 
-// Each question takes a descriptor beside those of `maxclients`.
+// Concurrent version probes are limited, because each uses a file descriptor that `maxclients` does not
+// count.
 constexpr std::ptrdiff_t kQuestionsAtOnce = 16;
-// A refused replica asks again each second.
+// A refusal is reported for this long. A refused replica that is still running retries every second.
 constexpr seconds kRefusalLasts{10};
 constexpr seconds kRefusalLoggedEvery{60};
 constexpr std::size_t kCheckedPieces = 64;
 
-// Only the address that the connection comes from is called, never one that a replica names. Where it names
-// another one its port belongs to that.
+// Returns the address for the version probe. Only the connection's source IP is probed, never one that the
+// replica announces. If it announces a different IP, its port belongs to that IP and there is no probe.
 std::optional<asio::ip::tcp::endpoint> place_to_ask(const Session& session) {
   asio::error_code error;
   const auto address = asio::ip::make_address(real_ip_of(session), error);
@@ -56,13 +58,13 @@ PeerAge Replicas::State::presumed_age() const {
   return presume_peer(parts_.config->oldest_peer_given, parts_.config->oldest_peer_found);
 }
 
-// Ends in `admit`, now or when the replica's port has answered.
+// Determines the replica's version and then calls admit(), either at once or when the version probe finishes.
 void Replicas::State::identify(Follower& follower) {
   const ReplicaSession& replica = follower.facts();
   if (follower.is_tool()) {
     follower.audience = parts_.config->rdb_audience();
   } else if (replica.is_skein) {
-    // Every version of Skein reads padded backlens.
+    // Every version of Skein can read listpacks whose backlen fields are padded.
     follower.audience = {.family = parts_.config->rdb_audience().family};
   } else if (replica.valkey_major) {
     follower.audience = audience_of_valkey(*replica.valkey_major, replica.valkey_minor);
@@ -70,7 +72,8 @@ void Replicas::State::identify(Follower& follower) {
     follower.is_presumed = true;
     follower.audience = {.age = presumed_age()};
     if (parts_.config->rdb_format == RdbFormat::kRedis88) follower.audience.backlen = BacklenForm::kMinimal;
-    // The primary that hands over has given us all that we hold.
+    // During FAILOVER this replica is our former primary. All our data came from it, so it supports that
+    // data.
     if (follower.hands_over && newer_data().expiring_hashes != 0) follower.audience.age = PeerAge::kRedis74;
     if (ask_port(follower)) return;
   }
@@ -97,7 +100,8 @@ bool Replicas::State::ask_port(Follower& follower) {
   return true;
 }
 
-// Not with -ERR: a replica would try SYNC for that, and not log the reason.
+// Refuses a replica that cannot load the dataset. The error code is not ERR, because Redis would then fall
+// back to SYNC without logging the reason.
 bool Replicas::State::refuse_if_too_old(Follower& follower) {
   const NewerData data = newer_data();
   const std::string beyond = data_beyond(follower.audience.age, data);
@@ -119,7 +123,8 @@ bool Replicas::State::refuse_if_too_old(Follower& follower) {
   return true;
 }
 
-// The data may have changed while replicas waited: a primary's stream is never refused.
+// Rechecks the replicas that wait for a snapshot. The dataset may have gained unsupported data meanwhile,
+// because writes from this node's own primary are never refused.
 void Replicas::State::refuse_waiting_if_too_old() {
   for (const auto& follower : followers_) {
     if (!follower->doomed && follower->is_admitted && follower->snapshot == nullptr &&
@@ -149,7 +154,8 @@ std::string_view Replicas::State::unknown_in_stream(Follower& follower) {
   return follower.check->unknown();
 }
 
-// Of the replica itself and of those that follow it. A Skein cuts the ones that cannot hold what it is sent.
+// Returns the oldest version among this replica and its sub-replicas. Sub-replicas that cannot store the
+// current data are ignored, because the Skein replica disconnects them.
 PeerAge Replicas::State::oldest_at(const Follower& follower) const {
   if (follower.doomed || follower.is_tool() || !(follower.is_admitted || follower.hands_over))
     return PeerAge::kCurrent;
@@ -170,7 +176,8 @@ void Replicas::State::refresh_oldest() {
   parts_.feed.suit(std::max(oldest, parts_.config->oldest_peer()));
 }
 
-// Redis 7.4 holds all that this node does, so it lowers nothing.
+// Lowers oldest-peer to `age` on behalf of the server `by`. Redis 7.4 can store all of Skein's data, so it
+// never lowers the setting.
 void Replicas::State::lower(PeerAge age, const std::string& by) {
   if (holds_field_expiries(age) || age <= note_.age()) return;
   const auto written = note_.write(age, by);
@@ -214,7 +221,8 @@ Result<void> Replicas::State::judge_oldest_peer() const {
   return {};
 }
 
-// CONFIG SET oldest-peer has taken back what replicas had found, whatever its value.
+// Applies a configuration change. CONFIG SET oldest-peer always clears the value detected from replicas, so
+// it is restored here unless the setting was raised.
 void Replicas::State::apply_settings() {
   const Settings& settings = parts_.config.settings();
   const bool is_raised = settings.oldest_peer() < note_.age();
@@ -226,13 +234,14 @@ void Replicas::State::apply_settings() {
   for (const auto& follower : followers_) {
     if (!follower->is_presumed || follower->audience.age <= presumed_age()) continue;
     follower->audience.age = presumed_age();
-    // It has been given whole commands.
+    // The check can restart here, because it has only been fed complete commands.
     if (follower->check && follower->check->unknown().empty()) follower->check.emplace(follower->audience);
   }
   refresh_oldest();
 }
 
-// A Skein that is promoted has to know it before its older siblings come to follow it.
+// Propagates oldest-peer to Skein replicas. If one is promoted, it needs the value before the older replicas
+// reconnect to it.
 void Replicas::State::tell_oldest_peer() {
   const PeerAge age = parts_.config->oldest_peer();
   if (told_oldest_ == age || (!has_told_oldest_ && holds_field_expiries(age))) return;

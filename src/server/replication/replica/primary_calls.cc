@@ -17,15 +17,16 @@ namespace {
 
 constexpr std::size_t kRead = 64 * 1024;
 constexpr std::size_t kBuffer = 2 * kRead;
-// A buffer that grew for something large is not kept.
+// An input buffer that grew beyond this size is freed once it is empty.
 constexpr std::size_t kKept = 1024 * 1024;
-// A handler that refuses everything must not fill the disk with what it says.
+// Errors are rate limited so that a replicated command that always fails cannot fill the disk with log lines.
 constexpr int kErrorsPerSecond = 10;
 constexpr seconds kTellUnkeptEvery{10};
-// A write that fails so soon after another shows that the full sync in between was no cure.
+// If a second replicated write fails within this time, the full sync after the first did not fix the cause.
 constexpr seconds kFailsAgainWithin{3600};
 
-// A replica that takes writes of its own, or evicts, differs from its primary because it was told to.
+// Returns true if the configuration lets this replica diverge from its primary, by accepting writes or
+// evicting keys.
 bool is_told_to_differ(const Settings& settings) {
   return !settings.replica_read_only || (settings.maxmemory != 0 && !settings.replica_ignore_maxmemory);
 }
@@ -51,7 +52,7 @@ void PrimaryCalls::begin_session(std::uint64_t id) {
 
 std::span<char> PrimaryCalls::room() {
   std::size_t wanted = kRead;
-  // Up to as much again as there is: a length alone takes no memory.
+  // Grow by at most the amount already received, so that a huge declared bulk length alone allocates nothing.
   if (parser_.in_request() && parser_.wanted() > end_ - parsed_) {
     wanted = std::max(wanted, std::min(parser_.wanted() - (end_ - parsed_), end_ - parsed_));
   }
@@ -91,13 +92,14 @@ void PrimaryCalls::make_room(std::size_t bytes) {
 }
 
 bool PrimaryCalls::gather() {
-  // Memory is taken as bytes come.
+  // A high bulk limit is safe, because memory is allocated only as the bytes arrive.
   const RequestLimits limits{.max_bulk = longest_string(parts_.settings, CallOrigin::kPrimary)};
   batch_begins_at_ = parsed_;
   while (!batch_.is_full()) {
     const std::string_view input{bytes_.get() + parsed_, end_ - parsed_};
     if (input.empty()) break;
-    // Anything else would be taken for a line, and one with a zero byte in it never ends.
+    // Any other first byte would start an inline command, and the parser never finds the end of one that
+    // contains a NUL.
     if (!parser_.in_request() && std::string_view{"*\r\n"}.find(input[0]) == std::string_view::npos) {
       damage_ = "bytes that begin no command";
       return false;
@@ -122,13 +124,15 @@ bool PrimaryCalls::gather() {
         batch_.drop_last();
         if (!is_harmless) return false;
         damage_.clear();
-        // Asides are noted in their order, so the batch runs first and this request is parsed again.
+        // Replica-only ranges must be recorded in stream order, so run the pending batch first and parse this
+        // request again afterwards.
         if (!batch_.empty()) return has_work_ = true;
         batch_begins_at_ = parsed_ + parser_.consumed();
         note_aside(parsed_, batch_begins_at_);
       }
     } else if (input.substr(0, parser_.consumed()).find_first_not_of("\r\n") != std::string_view::npos) {
-      // An empty array: passed over it would count in the offset.
+      // An empty array is treated as corruption, because skipping it would still advance the replication
+      // offset.
       damage_ = "a request without words, which no primary sends";
       return false;
     }
@@ -173,21 +177,24 @@ PrimaryCalls::Outcome PrimaryCalls::run(microseconds budget) {
   session_->last_active = parts_.facts.now.mono;
   Outcome outcome = Outcome::kHungry;
   for (;;) {
-    // Closed by somebody's CLIENT KILL, and the link has not been told yet: what is left comes again.
+    // After CLIENT KILL has closed this session, nothing more is parsed. The primary resends the rest after
+    // the reconnect.
     const bool sound = session_->closing || gather();
     if (!batch_.empty() && !run_batch() && !abandoned_) {
-      // The call that has failed stays out of the log: our replicas and our file would fail at it, too.
+      // The failed command is not added to the replication log, because it would also fail on sub-replicas
+      // and when the AOF is loaded.
       note_executed();
       outcome = Outcome::kFailed;
       break;
     }
     if (abandoned_ || session_->closing) {
-      // Commands that have been executed must not come again.
+      // Advance the offset past the executed commands, so that the primary does not resend them.
       if (!abandoned_) note_executed();
       outcome = Outcome::kAbandoned;
       break;
     }
-    if (session_->transaction == nullptr) executed_ = parsed_;  // empty lines count as well
+    // Empty lines also count towards the replication offset.
+    if (session_->transaction == nullptr) executed_ = parsed_;
     note_executed();
     if (!sound) {
       outcome = Outcome::kDamaged;
@@ -204,7 +211,8 @@ PrimaryCalls::Outcome PrimaryCalls::run(microseconds budget) {
   return outcome;
 }
 
-// Told with the bytes: what is dropped before that comes again.
+// Marks a range of the input as not for the AOF. The range reaches the replication log only together with its
+// bytes, because input that is dropped before then is resent by the primary.
 void PrimaryCalls::note_aside(std::size_t from, std::size_t to) {
   const auto place = [&](std::size_t at) {
     return parts_.log.end() + (static_cast<std::int64_t>(at) - static_cast<std::int64_t>(logged_));
@@ -305,7 +313,7 @@ void PrimaryCalls::forget() {
   session_->closing = false;
 }
 
-// The database stays selected: a primary that goes on where we were does not repeat it.
+// The selected database is kept, because the primary does not repeat SELECT after a partial resync.
 void PrimaryCalls::reset() {
   if (running_) {
     abandoned_ = true;
