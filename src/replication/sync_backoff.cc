@@ -1,7 +1,5 @@
 #include <skein/replication/sync_backoff.h>
 
-#include <algorithm>
-
 namespace skein {
 
 namespace {
@@ -14,12 +12,10 @@ constexpr std::size_t kMostRecords = 1024;
 
 void SyncBackoff::on_given_up(std::string_view who, MonoTime now) {
   std::erase_if(records_,
-                [now](const auto& record) { return now - record.second.not_before > kForgottenAfter; });
+                [now](const auto& record) { return now - record.second.retry_at() > kForgottenAfter; });
   // When the table is full, new addresses get no delay. Known addresses keep theirs.
   if (records_.size() >= kMostRecords && records_.find(who) == records_.end()) return;
-  Record& record = records_[std::string(who)];
-  const int doublings = std::min(record.times++, 4);
-  record.not_before = now + std::min(kFirst * (1 << doublings), kLongest);
+  records_.try_emplace(std::string(who), kFirst, kLongest).first->second.on_failure(now);
 }
 
 void SyncBackoff::on_caught_up(std::string_view who) {
@@ -29,7 +25,7 @@ void SyncBackoff::on_caught_up(std::string_view who) {
 
 MonoTime SyncBackoff::may_begin_at(std::string_view who) const {
   const auto at = records_.find(who);
-  return at == records_.end() ? MonoTime{} : at->second.not_before;
+  return at == records_.end() ? MonoTime{} : at->second.retry_at();
 }
 
 }  // namespace skein

@@ -9,7 +9,7 @@
 #include <skein/base/clock.h>
 #include <skein/base/server_address.h>
 #include <skein/base/text.h>
-#include <skein/net/dialer.h>
+#include <skein/net/resp_client.h>
 #include <skein/net/tls.h>
 #include <skein/resp/request_text.h>
 #include <skein/server/checking/config_check.h>
@@ -23,11 +23,11 @@ namespace skein {
 namespace {
 
 constexpr seconds kPatience{10};
-// A page of SCAN with long keys.
+// The reply limits are high enough for a SCAN reply with very long keys.
 constexpr std::size_t kLargestReply = std::size_t{256} << 20;
 constexpr std::size_t kMostReplyParts = std::size_t{1} << 20;
 
-// `here` is the directory in which the program was started; the checks leave it.
+// `here` is the directory in which the program was started; the checks change the working directory.
 CheckedConfig check_on_disk(const CommandLine& command_line, const std::optional<std::string>& standard_input,
                             const std::string& here) {
   // Without a file, --check-takeover does not know how or where Skein will be started.
@@ -48,10 +48,10 @@ std::vector<std::string> warnings_of(const CheckedConfig& checked) {
   return lines;
 }
 
-// One connection that blocks.
+// A blocking connection to the server that --check-takeover inspects.
 class AskedServer {
  public:
-  // The server is dialled as a replica with these settings would dial it.
+  // Connects and authenticates. TLS is used if a replica with these settings would use it.
   Result<void> connect(const ServerAddress& address, std::string_view user, const Settings& settings) {
     const bool uses_tls =
         address.port == settings.tls_port || (settings.tls_replication && address.port != settings.port);
@@ -62,13 +62,12 @@ class AskedServer {
       if (!certificates) return certificates.error();
       Tls::of(loop_.get_executor()).use(std::move(*certificates));
     }
-    DialledNow dialled = dial_now(loop_.get_executor(), address.host, address.port, {.uses_tls = uses_tls},
-                                  read_boot_clock() + kPatience);
-    if (dialled.end == DialEnd::kNameUnknown) return Error("the name is not found");
-    if (dialled.end == DialEnd::kNoHandshake) return Error("the TLS handshake fails");
-    if (dialled.end != DialEnd::kConnected) return Error("nobody takes a connection there");
-    stream_ = std::move(dialled.stream);
-    return log_in(user, settings);
+    const MonoTime deadline = read_boot_clock() + kPatience;
+    if (client_.connect_blocking(address.host, address.port, {.uses_tls = uses_tls}, deadline))
+      return log_in(user, settings);
+    if (client_.failure() == RespClient::Failure::kResolve) return Error("the name is not found");
+    if (client_.failure() == RespClient::Failure::kHandshake) return Error("the TLS handshake fails");
+    return Error("nobody takes a connection there");
   }
 
   Result<std::vector<Reply>> ask(const std::vector<AskedWords>& requests) {
@@ -79,15 +78,13 @@ class AskedServer {
       request_text::append_head(bytes, '*', words.size());
       for (const std::string_view word : words) request_text::append_word(bytes, word);
     }
-    if (!stream_.write_all(bytes, deadline)) return silent;
+    if (!client_.send_blocking(bytes, {}, deadline)) return silent;
     std::vector<Reply> replies;
     std::array<char, 65536> buffer;
     while (replies.size() < requests.size()) {
-      asio::error_code error;
-      const std::size_t got = stream_.read(buffer, error);
-      if (got == 0 && (!would_block(error) || !stream_.wait_readable(deadline))) return silent;
-      const auto read =
-          reader_.read({buffer.data(), got}, [&](const Reply& reply) { replies.push_back(reply); });
+      const std::string_view input = client_.read_blocking(buffer, deadline);
+      if (input.empty()) return silent;
+      const auto read = reader_.read(input, [&](const Reply& reply) { replies.push_back(reply); });
       if (!read) return read.error().within("it does not speak as redis-server does");
     }
     return replies;
@@ -96,7 +93,7 @@ class AskedServer {
  private:
   Result<void> log_in(std::string_view user, const Settings& settings) {
     const char* const given = std::getenv("REDISCLI_AUTH");
-    // The user that replicas log in as seldom has the rights for this.
+    // masteruser is the last choice, because it rarely has the ACL permissions that the check needs.
     AskedWords words{"AUTH", given != nullptr ? std::string_view(given) : settings.requirepass};
     if (!user.empty()) {
       words.insert(words.begin() + 1, user);
@@ -107,19 +104,19 @@ class AskedServer {
     if (words.back().empty()) return {};
     const auto replies = ask({words});
     if (!replies) return replies.error();
-    // A server without a password says so, and serves.
+    // A server without a password rejects AUTH but still executes commands.
     const Reply& reply = replies->front();
     if (reply.kind != Reply::Kind::kError || reply.text.starts_with("ERR AUTH")) return {};
     return Error("it answers AUTH with " + quote(reply.text));
   }
 
   asio::io_context loop_;
-  ByteStream stream_;
+  RespClient client_{loop_.get_executor()};
   ReplyReader reader_{kLargestReply, kMostReplyParts};
 };
 
 Result<TakeoverFindings> ask_server(const std::string& named, const Settings& settings) {
-  // An @ behind the port begins a bus port.
+  // Only an @ before the first colon ends a user name. A later one introduces the cluster bus port.
   const std::size_t at = std::string_view(named).substr(0, named.find(':')).find('@');
   const std::string user = at != std::string::npos ? named.substr(0, at) : "";
   const auto address = parse_server_address(at != std::string::npos ? named.substr(at + 1) : named);

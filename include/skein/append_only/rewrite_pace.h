@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include <skein/base/time.h>
+#include <skein/base/backoff.h>
 
 namespace skein::append_only {
 
@@ -18,13 +18,9 @@ class RewritePace {
 
   void on_ended(bool well, MonoTime now) {
     failures_ = well ? 0 : failures_ + 1;
-    // What made it fail will mostly last a while: from the third time on it is waited for.
-    constexpr std::uint64_t kPatience = 3;
-    constexpr std::uint64_t kMostDoublings = 6;
-    const std::uint64_t doublings =
-        failures_ < kPatience ? 0 : std::min(failures_ - kPatience, kMostDoublings);
-    not_before_ =
-        failures_ < kPatience ? MonoTime{} : now + std::min(minutes{1} * (1 << doublings), minutes{60});
+    if (well) backoff_.reset();
+    // The backoff starts with the third consecutive failure, which suggests that the cause will last.
+    if (failures_ >= 3) backoff_.on_failure(now);
   }
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
 
@@ -35,13 +31,13 @@ class RewritePace {
   }
   // Returns how much longer the next rewrite must wait because of earlier failures.
   [[nodiscard]] milliseconds delay(MonoTime now) const {
-    return std::chrono::duration_cast<milliseconds>(std::max(not_before_ - now, MonoTime::duration{}));
+    return std::chrono::duration_cast<milliseconds>(
+        std::max(backoff_.retry_at() - now, MonoTime::duration{}));
   }
 
  private:
-  using minutes = std::chrono::minutes;
   std::uint64_t failures_ = 0;
-  MonoTime not_before_{};
+  Backoff backoff_{std::chrono::minutes{1}, std::chrono::hours{1}};
 };
 
 }  // namespace skein::append_only

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include <skein/base/time.h>
+#include <skein/base/backoff.h>
 
 namespace skein {
 
@@ -23,11 +23,7 @@ class SyncBackoff {
   [[nodiscard]] MonoTime may_begin_at(std::string_view who) const;
 
  private:
-  struct Record {
-    int times = 0;
-    MonoTime not_before{};
-  };
-  std::map<std::string, Record, std::less<>> records_;
+  std::map<std::string, Backoff, std::less<>> records_;
 };
 
 }  // namespace skein

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include <skein/base/time.h>
+#include <skein/base/backoff.h>
 
 namespace skein {
 
@@ -46,7 +46,10 @@ class SyncPatience {
 
  private:
   int failures_ = 0;
-  std::array<int, 4> repeats_{};  // of each trouble
+  // Each kind of failure has its own backoff, so that a dropped connection does not change the delay for a
+  // more persistent cause. The order is that of SyncTrouble.
+  std::array<Backoff, 4> backoffs_{Backoff{seconds{1}, seconds{8}}, Backoff{seconds{1}, seconds{300}},
+                                   Backoff{seconds{120}, seconds{600}}, Backoff{seconds{1}, seconds{300}}};
   SyncTrouble trouble_ = SyncTrouble::kInterrupted;
   std::string why_;
   MonoTime not_before_{};

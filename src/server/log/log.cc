@@ -159,7 +159,12 @@ void Log::write(spdlog::level::level_enum level, std::string_view text) {
 
 void Log::outsider(std::string_view cause, LogLevel level, std::string_view text, int burst) {
   if (!logger_->should_log(level_of(level))) return;
-  const auto left_out = limiter_.allow(cause, read_boot_clock(), burst);
+  // Causes are string constants, so there should be few. Any beyond this number share one limit.
+  constexpr std::size_t kMaxCauses = 64;
+  auto at = limiters_.find(cause);
+  if (at == limiters_.end())
+    at = limiters_.try_emplace(std::string(limiters_.size() < kMaxCauses ? cause : "other events")).first;
+  const auto left_out = at->second.next(read_boot_clock(), burst);
   if (!left_out) return;
   write(level_of(level), text);
   if (*left_out != 0)
@@ -167,8 +172,10 @@ void Log::outsider(std::string_view cause, LogLevel level, std::string_view text
 }
 
 void Log::tell_left_out() {
-  for (const auto& [cause, lines] : limiter_.take_left_out(read_boot_clock())) {
-    notice(fmt::format("{} lines about {} were left out", lines, cause));
+  const MonoTime now = read_boot_clock();
+  for (auto& [cause, limiter] : limiters_) {
+    if (const std::uint64_t lines = limiter.take_suppressed(now); lines != 0)
+      notice(fmt::format("{} lines about {} were left out", lines, cause));
   }
 }
 

@@ -1,6 +1,7 @@
 #include <skein/server/migrations/migrations.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,6 +10,7 @@
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
 #include <skein/config/config.h>
+#include <skein/net/resp_client.h>
 #include <skein/server/clients/gate_mask.h>
 
 #include "migration_exchange.h"
@@ -17,7 +19,16 @@ namespace skein {
 
 namespace {
 
-using Step = MigrationLink::Step;
+// The step that MIGRATE names in an IOERR reply.
+enum class Step : std::uint8_t { kFinding, kWriting, kReading };
+
+// Redis notices a refused connection only when it writes, so that is reported as a write error.
+Step failed_step(const RespClient& client) {
+  using Failure = RespClient::Failure;
+  const Failure failure = client.failure().value_or(Failure::kRead);
+  if (failure == Failure::kResolve || failure == Failure::kConnectTimeout) return Step::kFinding;
+  return failure == Failure::kRead ? Step::kReading : Step::kWriting;
+}
 
 // As in redis: a connection that was not used for so long is closed, and there are never more.
 constexpr seconds kKeptFor{10};
@@ -44,14 +55,30 @@ std::string outcome_of(const MigrationExchange& exchange) {
 
 }  // namespace
 
-struct Migrations::Flight final : MigrationLink::User {
+// A connection to a MIGRATE target. It is cached between commands.
+struct MigrationLink : RespClient {
+  MigrationLink(asio::io_context& loop, const Migration& migration)
+      : RespClient(loop.get_executor()), host(migration.host), port(migration.port) {}
+
+  [[nodiscard]] bool is_up() const { return stream().is_open(); }
+  [[nodiscard]] auto port_number() const {
+    return static_cast<std::uint16_t>(parse_uint64(port).value_or(0));
+  }
+
+  std::string host;
+  std::string port;
+  std::optional<std::int64_t> selected_db;
+  MonoTime last_used{};
+};
+
+struct Migrations::Flight final : RespClient::Owner {
   Flight(Migrations& its_owner, FlyingKeys::FlightId its_id, Migration its_what)
       : owner(its_owner), id(its_id), what(std::move(its_what)) {}
 
-  void on_link_up() override { owner.send(*this); }
-  void on_link_written() override { heard = read_boot_clock(); }
-  void on_link_read(std::string_view bytes) override { owner.on_answer(*this, bytes); }
-  void on_link_failed(Step step) override { owner.on_failure(*this, step); }
+  void on_socket_up() override { owner.send(*this); }
+  void on_socket_written() override { heard = read_boot_clock(); }
+  void on_socket_read(std::string_view bytes) override { owner.on_answer(*this, bytes); }
+  void on_socket_down(const std::string& /*why*/) override { owner.on_failure(*this); }
 
   Migrations& owner;
   FlyingKeys::FlightId id;
@@ -95,11 +122,14 @@ void Migrations::launch(Session& session, Migration migration) {
 void Migrations::begin(Flight& flight) {
   flight.heard = read_boot_clock();
   flight.link = link_to(flight.what);
+  flight.link->set_owner(&flight);
   if (flight.link->is_up()) {
-    flight.link->use(flight);
     send(flight);
+  } else if (flight.what.host.empty()) {
+    // The resolver would treat an empty name as localhost.
+    flight.link->fail_later(RespClient::Failure::kResolve, "empty host name");
   } else {
-    flight.link->connect(flight, way_to(flight.what));
+    flight.link->connect(flight.link->host, flight.link->port_number(), way_to(flight.what));
   }
   arm_timer(give_up_at(flight));
 }
@@ -115,7 +145,7 @@ DialWay Migrations::way_to(const Migration& migration) const {
 
 void Migrations::send(Flight& flight) {
   flight.exchange.emplace(flight.what, flight.link->selected_db);
-  flight.link->send(flight.exchange->head(), flight.what.requests);
+  flight.link->exchange(flight.exchange->head(), flight.what.requests);
 }
 
 void Migrations::on_answer(Flight& flight, std::string_view bytes) {
@@ -124,7 +154,7 @@ void Migrations::on_answer(Flight& flight, std::string_view bytes) {
   State state = flight.exchange->read(bytes);
   // A target that answers before all requests have left answers something else: no key has arrived, and all
   // stay here.
-  if (state == State::kComplete && flight.link->has_unsent()) {
+  if (state == State::kComplete && flight.link->unsent() != 0) {
     flight.exchange.reset();
     state = State::kNotUnderstood;
   }
@@ -137,14 +167,15 @@ void Migrations::on_answer(Flight& flight, std::string_view bytes) {
     case State::kComplete: break;
   }
   flight.link->selected_db = flight.exchange->selected();
-  flight.link->release();
+  flight.link->set_owner(nullptr);
   flight.link->last_used = flight.heard;
   keep(std::move(flight.link));
   touch_down(flight, outcome_of(*flight.exchange));
 }
 
 // A kept connection may have ended long ago: as long as no key has been answered, another one is tried.
-void Migrations::on_failure(Flight& flight, Step step) {
+void Migrations::on_failure(Flight& flight) {
+  const Step step = failed_step(*flight.link);
   const bool lost_nothing = !flight.exchange || flight.exchange->answered() == 0;
   if (step != Step::kFinding && lost_nothing && std::exchange(flight.may_retry, false)) {
     flight.exchange.reset();
@@ -271,9 +302,10 @@ std::size_t Migrations::cached_connections() const {
 
 std::shared_ptr<MigrationLink> Migrations::link_to(const Migration& migration) {
   const auto at = std::find_if(idle_.rbegin(), idle_.rend(), [&](const auto& link) {
-    return link->leads_to(migration.host, migration.port) && link->uses_tls() == way_to(migration).uses_tls;
+    return link->host == migration.host && link->port == migration.port &&
+           link->stream().is_plain() != way_to(migration).uses_tls;
   });
-  if (at == idle_.rend()) return std::make_shared<MigrationLink>(parts_.loop, migration.host, migration.port);
+  if (at == idle_.rend()) return std::make_shared<MigrationLink>(parts_.loop, migration);
   auto link = std::move(*at);
   idle_.erase(std::next(at).base());
   return link;
@@ -327,9 +359,9 @@ void Migrations::on_timer() {
     } else if (now < give_up_at(flight)) {
       arm_timer(give_up_at(flight));
     } else {
-      const Step step = !flight.link->is_up()       ? Step::kFinding
-                        : flight.link->has_unsent() ? Step::kWriting
-                                                    : Step::kReading;
+      const Step step = !flight.link->is_up()        ? Step::kFinding
+                        : flight.link->unsent() != 0 ? Step::kWriting
+                                                     : Step::kReading;
       const bool refused = flight.exchange && !flight.exchange->refusal().empty();
       flight.link->close();
       touch_down(flight, refused ? outcome_of(*flight.exchange) : io_error(step));
@@ -345,20 +377,19 @@ Migrated Migrations::bring_over(const Migration& migration) {
                                  ? std::min(migration.timeout, settings.cluster_node_timeout / 2)
                                  : migration.timeout;
   const MonoTime deadline = read_boot_clock() + limit;
+  if (migration.host.empty()) return {{}, io_error(Step::kFinding)};
+  std::array<char, RespClient::kReadSize> buffer;
   for (bool may_retry = true;; may_retry = false) {
     const auto link = link_to(migration);
-    std::optional<Step> failed;
-    if (!link->is_up()) failed = link->connect_now(way_to(migration), deadline);
+    bool ok =
+        link->is_up() || link->connect_blocking(link->host, link->port_number(), way_to(migration), deadline);
     MigrationExchange exchange(migration, link->selected_db);
-    if (!failed) failed = link->send_now(exchange.head(), migration.requests, deadline);
+    ok = ok && link->send_blocking(exchange.head(), migration.requests, deadline);
     auto state = MigrationExchange::State::kGoesOn;
-    while (!failed && state == MigrationExchange::State::kGoesOn) {
-      const std::string_view bytes = link->read_now(deadline);
-      if (bytes.empty()) {
-        failed = Step::kReading;
-      } else {
-        state = exchange.read(bytes);
-      }
+    while (ok && state == MigrationExchange::State::kGoesOn) {
+      const std::string_view bytes = link->read_blocking(buffer, deadline);
+      ok = !bytes.empty();
+      if (ok) state = exchange.read(bytes);
     }
     if (state == MigrationExchange::State::kComplete) {
       link->selected_db = exchange.selected();
@@ -368,9 +399,10 @@ Migrated Migrations::bring_over(const Migration& migration) {
     }
     link->close();
     const bool in_time = read_boot_clock() < deadline;
-    if (failed && failed != Step::kFinding && in_time && may_retry && exchange.answered() == 0) continue;
+    if (!ok && failed_step(*link) != Step::kFinding && in_time && may_retry && exchange.answered() == 0)
+      continue;
     const std::string refusal = outcome_of(exchange);
-    return {exchange.take_arrived(), refusal.empty() ? io_error(failed.value_or(Step::kReading)) : refusal};
+    return {exchange.take_arrived(), refusal.empty() ? io_error(failed_step(*link)) : refusal};
   }
 }
 

@@ -39,11 +39,10 @@ void SentinelHandover::ask_next() {
   wish_.emplace(hello.shard, primary_);
   connection_ = std::make_shared<SentinelConnection>(
       loop_.get_executor(),
-      DialWay{.source = settings_.bind_source_addr, .uses_tls = settings_.tls_replication},
       SentinelConnection::Hooks{.on_reply = [this](const Reply& reply) { take(wish_->on_reply(reply)); },
                                 .on_closed = [this] { pass_over("the connection has failed"); }},
       kMostParts);
-  connection_->open(hello.host, static_cast<std::uint16_t>(hello.port));
+  connection_->open(hello.host, static_cast<std::uint16_t>(hello.port), settings_);
   start_reply_timeout();
   take(wish_->begin());
 }

@@ -36,9 +36,7 @@ SentinelRunner::SentinelRunner(asio::io_context& loop, const Settings& settings,
       sentinel_(Random::from_system(), read_clocks()),
       timer_(loop) {}
 
-SentinelRunner::~SentinelRunner() {
-  for (const auto& [key, connection] : connections_) connection->close();
-}
+SentinelRunner::~SentinelRunner() = default;
 
 Result<void> SentinelRunner::read(std::vector<ForeignLine> lines) {
   sentinel_.settings().requirepass = settings_.requirepass;
@@ -146,21 +144,18 @@ Result<void> SentinelRunner::save_state() {
 
 void SentinelRunner::open(const sentinel::Open& open) {
   const Key key{open.link, open.channel};
-  const auto connection = std::make_shared<SentinelConnection>(
-      loop_.get_executor(),
-      DialWay{.source = settings_.bind_source_addr, .uses_tls = settings_.tls_replication},
-      SentinelConnection::Hooks{.on_reply =
-                                    [this, key](const Reply& reply) {
-                                      carry_out(
-                                          sentinel_.on_reply(key.first, key.second, reply, read_clocks()));
-                                    },
-                                .on_closed =
-                                    [this, key] {
-                                      connections_.erase(key);
-                                      carry_out(sentinel_.on_closed(key.first, key.second, read_clocks()));
-                                    }});
+  SentinelConnection::Hooks hooks;
+  hooks.on_reply = [this, key](const Reply& reply) {
+    carry_out(sentinel_.on_reply(key.first, key.second, reply, read_clocks()));
+  };
+  hooks.on_closed = [this, key] {
+    connections_.erase(key);
+    carry_out(sentinel_.on_closed(key.first, key.second, read_clocks()));
+  };
+  const auto connection = std::make_shared<SentinelConnection>(loop_.get_executor(), std::move(hooks));
   connections_[key] = connection;
-  connection->open(open.to.ip.empty() ? open.to.host : open.to.ip, static_cast<std::uint16_t>(open.to.port));
+  connection->open(open.to.ip.empty() ? open.to.host : open.to.ip, static_cast<std::uint16_t>(open.to.port),
+                   settings_);
 }
 
 void SentinelRunner::close(const Key& key) {

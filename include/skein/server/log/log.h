@@ -3,16 +3,17 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include <spdlog/logger.h>
 
+#include <skein/base/log_pace.h>
 #include <skein/base/result.h>
 #include <skein/config/settings.h>
 #include <skein/server/log/log_file.h>
-#include <skein/server/log/log_limiter.h>
 
 namespace skein {
 
@@ -37,10 +38,10 @@ class Log {
   void notice(std::string_view text) { write(spdlog::level::warn, text); }
   void warning(std::string_view text) { write(spdlog::level::err, text); }
 
-  // What outsiders can bring about: one line a second for each cause, and how many were left out. `cause` is
-  // a few words of ours in the plural.
+  // Logs a message that clients or peers can trigger at will, at most once per second for each `cause`. The
+  // cause is a fixed plural phrase, which appears in the line that counts the suppressed messages.
   void outsider(std::string_view cause, LogLevel level, std::string_view text, int burst = 1);
-  // Tells what was left out of causes that are quiet now. From time to time.
+  // Logs how many lines were suppressed for causes that have gone quiet. It must be called periodically.
   void tell_left_out();
 
   // The descriptor lines go to, for a crash report that may not allocate.
@@ -58,7 +59,7 @@ class Log {
   std::string syslog_ident_;
   int syslog_facility_ = 0;
   bool syslog_ = false;
-  LogLimiter limiter_;
+  std::map<std::string, LogPace, std::less<>> limiters_;  // Each cause has its own limit.
 };
 
 }  // namespace skein

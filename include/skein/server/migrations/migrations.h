@@ -2,7 +2,7 @@
 //
 // A flight belongs to one MIGRATE. It begins with its keys in the list of those that fly (Keyspace), and
 // whatever ends it takes them out again; the calls that waited for them run then. The requests and the
-// meaning of answers are in migration_exchange.h, the sockets in migration_link.h.
+// meaning of answers are in migration_exchange.h, the sockets in net/resp_client.h.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,6 @@
 #include <asio/steady_timer.hpp>
 
 #include <skein/server/clients/client_turns.h>
-#include <skein/server/migrations/migration_link.h>
 #include <skein/services/migration_actions.h>
 
 namespace skein {
@@ -23,6 +22,8 @@ class Config;
 class Dispatcher;
 class GateMask;
 class Keyspace;
+struct DialWay;
+struct MigrationLink;
 
 class Migrations final : public MigrationActions, private ClosingListener {
  public:
@@ -56,7 +57,7 @@ class Migrations final : public MigrationActions, private ClosingListener {
   void begin(Flight& flight);
   void send(Flight& flight);
   void on_answer(Flight& flight, std::string_view bytes);
-  void on_failure(Flight& flight, MigrationLink::Step step);
+  void on_failure(Flight& flight);
   // The target has said all it will. While writers have to wait so does this.
   void touch_down(Flight& flight, std::string error);
   void land(Flight& flight);

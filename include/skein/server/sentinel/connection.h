@@ -1,52 +1,48 @@
-// One connection of a Sentinel to a server or another Sentinel: requests go out as soon as there is one,
-// answers come back in order.
+// A Sentinel's connection to a server or to another Sentinel. It encodes commands, and replaces the
+// sentinel::kOwnIp placeholder in them with the connection's local address.
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include <asio/any_io_executor.hpp>
-
-#include <skein/net/dialer.h>
-#include <skein/net/loop_stream.h>
-#include <skein/resp/reply.h>
+#include <skein/net/resp_client.h>
 
 namespace skein {
 
-class SentinelConnection : public std::enable_shared_from_this<SentinelConnection> {
+struct Settings;
+
+class SentinelConnection final : public std::enable_shared_from_this<SentinelConnection>,
+                                 public RespClient::Owner {
  public:
   struct Hooks {
     std::function<void(const Reply&)> on_reply;
-    std::function<void()> on_closed;  // once, unless it is closed from here
+    std::function<void()> on_closed;  // It is called once if the connection fails, but not after close().
   };
-  // `most_parts` of a reply: SENTINEL MASTER tells some 25 facts, by name.
-  SentinelConnection(const asio::any_io_executor& executor, DialWay way, Hooks hooks,
-                     std::size_t most_parts = 128);
+  // `max_elements` limits the size of a reply. The default fits SENTINEL MASTER, which has about 25 fields.
+  SentinelConnection(const asio::any_io_executor& executor, Hooks hooks, std::size_t max_elements = 128)
+      : hooks_(std::move(hooks)),
+        client_(std::make_shared<RespClient>(executor, this)),
+        max_elements_(max_elements) {}
+  ~SentinelConnection() override { close(); }
 
-  void open(const std::string& host, std::uint16_t port);
-  void send(std::vector<std::string> words);
-  void close();
+  void open(const std::string& host, std::uint16_t port, const Settings& settings);
+  // Sends a command, or queues it until the connection is established and the local address is known.
+  void send(std::vector<std::string> command);
+  void close() { client_->close(); }
 
  private:
-  void on_connected(LoopStream stream);
-  // Requests as text: our own address is known now.
-  void write(const std::vector<std::string>& words);
   void flush();
-  void read_later();
-  void read();
-  void fail();
+  void on_socket_up() override;
+  // shared_from_this() keeps the hook alive while it runs, because it may release this connection.
+  void on_socket_reply(const Reply& reply) override { shared_from_this()->hooks_.on_reply(reply); }
+  void on_socket_down(const std::string& /*why*/) override { shared_from_this()->hooks_.on_closed(); }
 
   Hooks hooks_;
-  std::shared_ptr<Dialer> dialer_;
-  LoopStream stream_;
-  bool is_closed_ = false;
-  std::vector<std::vector<std::string>> waiting_;  // for the connection
-  std::string unsent_;
-  std::string sending_;
-  ReplyReader reader_;
+  std::shared_ptr<RespClient> client_;
+  std::size_t max_elements_;
+  std::vector<std::vector<std::string>> queued_;
 };
 
 }  // namespace skein

@@ -1,6 +1,5 @@
 #include "peer_question.h"
 
-#include <array>
 #include <utility>
 
 #include <skein/replication/peer_verdict.h>
@@ -9,30 +8,19 @@ namespace skein {
 
 namespace {
 
-// The replica has just spoken, so it is a firewall that makes this time pass; the replica waits meanwhile.
-// Counted in ticks: a slow command here must not make the replica count as an old one.
+// The timeout is short because the replica is waiting for its sync. It is known to be up, so a timeout
+// usually means a firewall. Time is counted in ticks, so that one slow command on this node cannot use it all
+// up and make the replica look like an old version.
 constexpr milliseconds kPeerTick{100};
 constexpr int kPeerTicks = 10;
-constexpr std::size_t kLongestPeerAnswer = 1024;
 
 }  // namespace
 
-PeerQuestion::PeerQuestion(const asio::any_io_executor& executor, const DialWay& way)
-    : dialer_(std::make_shared<Dialer>(executor, way)),
-      stream_(executor),
-      timer_(executor),
-      question_(peer_question()) {}
-
-void PeerQuestion::ask(const asio::ip::tcp::endpoint& place, Done done) {
+void PeerQuestion::ask(const asio::ip::tcp::endpoint& address, const DialWay& way, Done done) {
   done_ = std::move(done);
   count_down(kPeerTicks);
-  dialer_->start({place}, [self = shared_from_this()](DialEnd end, LoopStream stream, const std::string&) {
-    if (end != DialEnd::kConnected) return self->end();
-    self->stream_ = std::move(stream);
-    self->stream_.send({self->question_}, [self](const asio::error_code& error) {
-      error || !self->done_ ? self->end() : self->read();
-    });
-  });
+  client_->send(peer_question());
+  client_->connect(address.address().to_string(), address.port(), way);
 }
 
 void PeerQuestion::count_down(int ticks) {
@@ -45,20 +33,13 @@ void PeerQuestion::count_down(int ticks) {
 
 void PeerQuestion::cancel() {
   done_ = nullptr;
-  dialer_->cancel();
   timer_.cancel();
-  stream_.close();
+  client_->close();
 }
 
-void PeerQuestion::read() {
-  std::array<char, kLongestPeerAnswer> bytes;
-  asio::error_code error;
-  while (!error && answer_.size() < kLongestPeerAnswer)
-    answer_.append(bytes.data(), stream_.read(bytes, error));
-  if (error != asio::error::would_block) return end();
-  stream_.when_readable([self = shared_from_this()](const asio::error_code& failed) {
-    failed || !self->done_ ? self->end() : self->read();
-  });
+void PeerQuestion::on_socket_read(std::string_view bytes) {
+  answer_ += bytes;
+  answer_.size() < buffer_.size() ? client_->read(buffer_) : end();
 }
 
 void PeerQuestion::end() {

@@ -90,7 +90,7 @@ void Replicas::State::admit(Follower& follower) {
   follower.is_admitted = true;
   if (refusal_ && refusal_->replica == name_of_replica(follower.session)) {
     refusal_.reset();
-    refusal_logged_at_ = {};
+    refusal_log_.reset();
   }
   if (!follower.old_protocol && may_go_on(follower))
     return go_on(follower, ReplOffset{follower.asked_byte - 1});

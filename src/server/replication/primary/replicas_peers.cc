@@ -21,7 +21,6 @@ namespace {
 constexpr std::ptrdiff_t kQuestionsAtOnce = 16;
 // A refusal is reported for this long. A refused replica that is still running retries every second.
 constexpr seconds kRefusalLasts{10};
-constexpr seconds kRefusalLoggedEvery{60};
 constexpr std::size_t kCheckedPieces = 64;
 
 // Returns the address for the version probe. Only the connection's source IP is probed, never one that the
@@ -85,10 +84,9 @@ bool Replicas::State::ask_port(Follower& follower) {
   const auto is_asked = [](const auto& other) { return other->question != nullptr; };
   if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kQuestionsAtOnce)
     return false;
-  follower.question = std::make_shared<PeerQuestion>(parts_.loop.get_executor(),
-                                                     DialWay{.source = parts_.config->bind_source_addr,
-                                                             .uses_tls = follower.session.uses_tls});
-  follower.question->ask(*place, [this, &follower](std::optional<RdbAudience> audience) {
+  const DialWay way{.source = parts_.config->bind_source_addr, .uses_tls = follower.session.uses_tls};
+  follower.question = std::make_shared<PeerQuestion>(parts_.loop.get_executor());
+  follower.question->ask(*place, way, [this, &follower](std::optional<RdbAudience> audience) {
     follower.question.reset();
     if (audience) {
       follower.is_presumed = false;
@@ -114,8 +112,7 @@ bool Replicas::State::refuse_if_too_old(Follower& follower) {
                                                          : "holds as much as",
                                     name_of(follower.audience.age), beyond),
               .cure = cure_for_refusal(follower, data)};
-  if (refusal_logged_at_ == MonoTime{} || now - refusal_logged_at_ >= kRefusalLoggedEvery) {
-    refusal_logged_at_ = now;
+  if (refusal_log_.next(now)) {
     parts_.logger.warning(fmt::format("Replica {} is refused: {}. Cure: {}", refusal_->replica,
                                       refusal_->reason, refusal_->cure));
   }

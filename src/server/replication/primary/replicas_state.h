@@ -263,7 +263,7 @@ class Replicas::State {
   PeerNote note_{parts_.config.settings()};
   std::optional<ReplicationFacts::Refusal> refusal_;  // the last one
   MonoTime refused_at_{};
-  MonoTime refusal_logged_at_{};
+  LogPace refusal_log_{seconds{60}};
   std::optional<PeerAge> told_oldest_;                // by the stream, since the last Skein has come
   bool has_told_oldest_ = false;                      // ever
   std::shared_ptr<SyncSnapshot> current_;             // whose child runs

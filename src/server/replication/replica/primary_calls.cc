@@ -21,7 +21,6 @@ constexpr std::size_t kBuffer = 2 * kRead;
 constexpr std::size_t kKept = 1024 * 1024;
 // Errors are rate limited so that a replicated command that always fails cannot fill the disk with log lines.
 constexpr int kErrorsPerSecond = 10;
-constexpr seconds kTellUnkeptEvery{10};
 // If a second replicated write fails within this time, the full sync after the first did not fix the cause.
 constexpr seconds kFailsAgainWithin{3600};
 
@@ -268,11 +267,7 @@ void PrimaryCalls::tell_of_producers() {
 }
 
 void PrimaryCalls::log_error(const FailedCall& failed) {
-  const MonoTime now = parts_.facts.now.mono;
-  if (now - errors_since_ > seconds{1}) {
-    errors_since_ = now;
-    errors_logged_ = 0;
-  }
+  if (error_window_.next(parts_.facts.now.mono)) errors_logged_ = 0;
   if (++errors_logged_ > kErrorsPerSecond) return;
   parts_.logger.warning(fmt::format(
       "== CRITICAL == This replica is sending an error to its master: '{}' after processing the command '{}'",
@@ -297,9 +292,7 @@ void PrimaryCalls::judge_unkept() {
                     why));
     std::_Exit(1);
   }
-  const MonoTime now = parts_.facts.now.mono;
-  if (told_unkept_ != MonoTime{} && now - told_unkept_ < kTellUnkeptEvery) return;
-  told_unkept_ = now;
+  if (!disk_error_log_.next(parts_.facts.now.mono)) return;
   parts_.logger.warning(
       fmt::format("This replica goes on though it cannot write to its disk what its master sends: {}", why));
 }

@@ -118,9 +118,9 @@ class PrimaryCalls final : public Peer {
   bool has_work_ = false;
   bool running_ = false;
   bool abandoned_ = false;  // reset while running
-  MonoTime errors_since_{};
+  LogPace error_window_;    // It restarts `errors_logged_` once per second.
   int errors_logged_ = 0;
-  MonoTime told_unkept_{};
+  LogPace disk_error_log_{seconds{10}};
   std::optional<MonoTime> differed_at_;  // when a write last failed for what its keys hold
   std::uint64_t lacking_writes_ = 0;
   bool told_of_producers_ = false;

@@ -115,7 +115,7 @@ void PrimaryLink::State::end() {
 void PrimaryLink::State::shut() {
   shut_ = true;
   end_session();
-  if (socket_ != nullptr) socket_->drop();
+  if (socket_ != nullptr) socket_->close();
   socket_.reset();
   sync_.reset();
   jobs_.reset();
@@ -173,13 +173,14 @@ void PrimaryLink::State::keep_alive(MonoTime now) {
 }
 
 void PrimaryLink::State::on_socket_up() {
+  socket_->stream().options().set_keep_alive(parts_.config->tcp_keepalive);
   connected_ = true;
   if (buffer_.empty()) buffer_.resize(kReadAtOnce);
   link_.mean(parts_.node.source_id());  // each time: the source may change while its address stays
   handle(link_.on_connected(read_boot_clock()));
 }
 
-void PrimaryLink::State::on_socket_read(std::size_t bytes) {
+void PrimaryLink::State::on_socket_read(std::string_view bytes) {
   // A read that was under way may bring a whole data set.
   if (parts_.turn.is_held() && !link_.is_streaming()) [[unlikely]] {
     return parts_.turn.postpone([weak = weak_from_this(), socket = std::weak_ptr(socket_), bytes] {
@@ -189,15 +190,15 @@ void PrimaryLink::State::on_socket_read(std::size_t bytes) {
     });
   }
   reading_ = false;
-  bytes_in_ += bytes;
+  bytes_in_ += bytes.size();
   const MonoTime now = read_boot_clock();
   if (link_.is_streaming()) {
-    stream_.commit(bytes);
+    stream_.commit(bytes.size());
     link_.note_heard(now);
     go_on();
     return;
   }
-  handle(link_.on_bytes({buffer_.data(), bytes}, place(), now));
+  handle(link_.on_bytes({buffer_.data(), bytes.size()}, place(), now));
 }
 
 void PrimaryLink::State::on_socket_down(const std::string& why) {
@@ -221,14 +222,13 @@ void PrimaryLink::State::carry_out(const PrimaryLinkMachine::Effects& effects) {
 }
 
 void PrimaryLink::State::carry_out(const link_effect::Connect&) {
-  socket_ = std::make_shared<PrimarySocket>(parts_.loop, *this);
+  socket_ = std::make_shared<RespClient>(parts_.loop.get_executor(), this);
   const Settings& settings = parts_.config.settings();
-  socket_->connect(host_, port_, {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication},
-                   settings.tcp_keepalive);
+  socket_->connect(host_, port_, {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});
 }
 
 void PrimaryLink::State::carry_out(const link_effect::Close&) {
-  if (socket_ != nullptr) socket_->drop();
+  if (socket_ != nullptr) socket_->close();
   socket_.reset();
   connected_ = reading_ = false;
   end_session();

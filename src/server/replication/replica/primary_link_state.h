@@ -6,17 +6,17 @@
 #include <string>
 #include <vector>
 
+#include <skein/net/resp_client.h>
 #include <skein/replication/primary_link_machine.h>
 #include <skein/server/process/job_thread.h>
 #include <skein/server/replication/primary_link.h>
-#include <skein/server/replication/primary_link_socket.h>
 
 #include "full_sync.h"
 #include "primary_calls.h"
 
 namespace skein {
 
-class PrimaryLink::State : public std::enable_shared_from_this<State>, public PrimarySocket::Owner {
+class PrimaryLink::State : public std::enable_shared_from_this<State>, public RespClient::Owner {
  public:
   State(Parts parts, PrimaryLink::Owner& owner);
   ~State() override;
@@ -56,7 +56,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   enum class Leaving : std::uint8_t { kNot, kForNobody, kForAnother };
 
   void on_socket_up() override;
-  void on_socket_read(std::size_t bytes) override;
+  void on_socket_read(std::string_view bytes) override;
   void on_socket_down(const std::string& why) override;
 
   // Carries out effects in order, reads on or executes, tells what has changed.
@@ -99,7 +99,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Pr
   PrimaryCalls stream_;
   std::string host_;
   std::uint16_t port_ = 0;
-  std::shared_ptr<PrimarySocket> socket_;
+  std::shared_ptr<RespClient> socket_;
   std::optional<ReplOffset> file_kept_;
   // The primary was last told less than it had sent: it hears of it once the disk has that.
   std::optional<ReplOffset> owes_kept_;
