@@ -45,8 +45,8 @@ Result<ServerAddress> parse_server_address(std::string_view text) {
 Result<ServerAddress> parse_seed(std::string_view text) {
   auto seed = parse_server_address(text);
   if (!seed || seed->bus_port != 0) return seed;
-  return Error(
-      fmt::format("{} has no bus port {} above it: name one as host:port@bus-port", text, kBusPortAbove));
+  return Error(fmt::format("{} has no bus port, and port + {} is out of range: use host:port@bus-port", text,
+                           kBusPortAbove));
 }
 
 }  // namespace skein

@@ -22,20 +22,20 @@ constexpr std::size_t kMaxUnknownNames = 256;
 
 std::string_view describe(BusTrouble trouble) {
   switch (trouble) {
-    case BusTrouble::kNoPackets: return "what came is no packet";
-    case BusTrouble::kTooLarge: return "it sends more than it may";
-    case BusTrouble::kOverLimit:
-      return "the other end does not read, and more waits for it than it may be owed";
-    case BusTrouble::kCrowdedOut: return "no member has spoken by it, and there are many newer ones";
-    case BusTrouble::kNoMember: return "no member has spoken by it within the node timeout";
+    case BusTrouble::kNoPackets: return "the peer sent data that is not a cluster bus packet";
+    case BusTrouble::kTooLarge: return "the peer exceeded the input limit";
+    case BusTrouble::kOverLimit: return "the peer is not reading and its output buffer limit was reached";
+    case BusTrouble::kCrowdedOut:
+      return "no known node has used this connection, and too many newer connections are open";
+    case BusTrouble::kNoMember: return "no known node has used this connection within the node timeout";
     case BusTrouble::kUnsigned: return "a packet is not signed with cluster-secret";
     case BusTrouble::kWrongSecret: return "a packet is signed with another cluster-secret, or is forged";
     case BusTrouble::kSecretAsked: return "the other end asks for a cluster-secret, and this node has none";
-    case BusTrouble::kSecretRefused: return "the other end does not take this node's cluster-secret";
+    case BusTrouble::kSecretRefused: return "the other end rejects this node's cluster-secret";
     case BusTrouble::kChallengeRefused:
-      return "the other end leaves when it is asked for the cluster-secret, as one does that has none";
-    case BusTrouble::kTlsAsked: return "the other end takes only TLS, and this node has tls-cluster no";
-    case BusTrouble::kOldWay: return "the settings of TLS or of the secret have changed";
+      return "the other end disconnects when asked for the cluster-secret, so it probably has none";
+    case BusTrouble::kTlsAsked: return "the other end accepts only TLS, and this node has tls-cluster no";
+    case BusTrouble::kOldWay: return "the TLS or cluster-secret settings have changed";
   }
   return "";
 }

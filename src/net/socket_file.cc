@@ -33,7 +33,7 @@ bool is_abandoned(const std::string& path) {
 Result<void> SocketFile::check_type(const std::string& path) {
   struct stat there {};
   if (::lstat(path.c_str(), &there) != 0 || S_ISSOCK(there.st_mode)) return {};
-  return Error("there is something else of this name, which is no socket");
+  return Error("the path already exists and is not a socket");
 }
 
 Result<void> SocketFile::make_room(const std::string& path) {

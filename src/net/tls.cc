@@ -31,7 +31,7 @@ std::uint64_t Tls::shake_hands(Lane lane, ByteStream stream, HandshakeTerms term
   std::unique_ptr<HandshakeThread>& thread = lanes_.at(static_cast<std::size_t>(lane));
   if (thread == nullptr && context_ != nullptr) thread = HandshakeThread::start(executor_);
   if (thread == nullptr || context_ == nullptr) {
-    const char* const why = context_ == nullptr ? kNoCertificates : "there are no descriptors left";
+    const char* const why = context_ == nullptr ? kNoCertificates : "the process is out of file descriptors";
     asio::post(executor_, [done = std::move(done), why] { done({.why = why}); });
     return 0;
   }
@@ -50,7 +50,7 @@ Shaken Tls::shake_hands_now(ByteStream stream, const std::string& host, MonoTime
     const ByteStream& socket = handshake.stream();
     if (needs == Handshake::Needs::kInput ? socket.wait_readable(deadline) : socket.wait_writable(deadline))
       continue;
-    handshake.break_off("the time is over");
+    handshake.break_off("timed out");
     break;
   }
   return handshake.take_outcome();

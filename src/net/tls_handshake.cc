@@ -39,7 +39,7 @@ void Handshake::refuse_plain() {
   // Read the input first: closing with unread bytes sends a TCP reset, and the peer might never see the
   // alert.
   if (terms_.alerts_plain && receive()) unsent_.assign(kWrongProtocol.begin(), kWrongProtocol.end());
-  fail("this port takes only TLS, and what came is plain");
+  fail("received plaintext on a port that accepts only TLS");
 }
 
 bool Handshake::receive() {
@@ -57,7 +57,7 @@ void Handshake::compute() {
   if (!has_begun())
     session_ =
         is_caller() ? TlsSession::call(*context_, terms_.host) : TlsSession::accept(*context_, terms_.proof);
-  if (!has_begun()) return fail("OpenSSL cannot begin a session");
+  if (!has_begun()) return fail("OpenSSL could not create a session");
   std::string_view rest = received_;
   const Result<bool> done = session_->shake_hands(rest, unsent_);
   if (!done) return fail(done.error().message());
@@ -81,7 +81,7 @@ bool Handshake::send() {
 std::string Handshake::explained(std::string_view why) const {
   const bool is_unanswered = !why.empty() && is_caller() && has_begun() && received_in_all_ == 0;
   return std::string(why) +
-         (is_unanswered ? "; nothing has answered the hello, as at a port without TLS" : "");
+         (is_unanswered ? "; the peer did not answer the ClientHello, so check that its port uses TLS" : "");
 }
 
 void Handshake::break_off(std::string_view why) {

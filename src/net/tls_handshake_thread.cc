@@ -116,7 +116,7 @@ void HandshakeThread::run() {
       is_hello ? queue_.on_hello(number, read_boot_clock()) : step(number);
     }
     const MonoTime now = read_boot_clock();
-    while (const auto late = queue_.choose_late(now)) break_off(*late, "it has taken too long");
+    while (const auto late = queue_.choose_late(now)) break_off(*late, "the handshake timed out");
     if (const auto next = queue_.choose_hello(now)) step(*next);
     begun_.store(queue_.begun(), std::memory_order_relaxed);
   }
@@ -160,7 +160,7 @@ void HandshakeThread::step(Number number) {
 void HandshakeThread::watch(Number number, int operation, std::uint32_t events) {
   epoll_event event{.events = events | EPOLLONESHOT, .data = {.u64 = number}};
   if (!handshakes_.at(number).stream().watch_in(set_, operation, &event))
-    break_off(number, "the system watches no more sockets");
+    break_off(number, "the socket could not be added to epoll");
 }
 
 void HandshakeThread::break_off(Number number, std::string_view why) {

@@ -133,7 +133,9 @@ void PrimaryLinkMachine::on_auth_answer(const std::string& line, MonoTime now, E
   if (!line.starts_with('-')) return;
   if (says_no_password_needed(line)) {
     say(effects, Say::Level::kWarning,
-        fmt::format("masterauth is set, but the primary needs no password; going on without ({}).", line));
+        fmt::format(
+            "masterauth is set, but the primary needs no password; continuing without authentication ({}).",
+            line));
     return;
   }
   fail(fmt::format("Unable to AUTH to MASTER: {}", line), now, effects);
@@ -169,7 +171,7 @@ void PrimaryLinkMachine::on_psync_answer(const std::string& line, const std::opt
     const bool taken = text.starts_with(kFullResync) || text.starts_with(kContinue);
     effects.emplace_back(TakeOverAnswered{taken});
     if (!taken) {
-      fail(fmt::format("The replica that was to take over refused: {}", line), now, effects);
+      fail(fmt::format("The failover target refused to become the primary: {}", line), now, effects);
       return;
     }
   }
@@ -203,7 +205,7 @@ void PrimaryLinkMachine::on_full_resync(std::string_view rest, MonoTime now, Eff
 void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<Place>& place, MonoTime now,
                                      Effects& effects) {
   if (!std::get<Introducing>(phase_).asked_for_more) {
-    fail("The primary wants to continue where nothing was begun.", now, effects);
+    fail("The primary replied +CONTINUE, but this replica did not request a partial resync.", now, effects);
     return;
   }
   std::optional<ReplicationId> id;
@@ -233,7 +235,7 @@ void PrimaryLinkMachine::on_psync_refused(const std::string& line, MonoTime now,
   if (const std::string right = missing_right(line); !right.empty()) {
     fail(
         fmt::format(
-            "The primary does not let us replicate: {} (masteruser lacks {} there, and needs +psync +replconf +ping)",
+            "The primary denied replication: {} (masteruser lacks {} there, and needs +psync +replconf +ping)",
             line, right),
         now, effects);
     return;
@@ -242,8 +244,7 @@ void PrimaryLinkMachine::on_psync_refused(const std::string& line, MonoTime now,
   if (starts_with_any(line, {"-NOAUTH", "-NOPERM", "-DENIED"})) {
     fail(
         fmt::format(
-            "The primary does not let us replicate: {} (see masteruser and masterauth here, and what that user "
-            "may do there)",
+            "The primary denied replication: {} (check masteruser and masterauth here, and that user's ACL on the primary)",
             line),
         now, effects);
     return;

@@ -32,8 +32,8 @@ bool says_unavailable(std::string_view reply) {
 std::string_view advice(SyncTrouble trouble) {
   switch (trouble) {
     case SyncTrouble::kInterrupted: break;
-    case SyncTrouble::kDamaged: return "The log tells where the data set is damaged.";
-    case SyncTrouble::kCannotHold: return "What this node cannot hold has to go from the primary.";
+    case SyncTrouble::kDamaged: return "See the earlier log lines for where the RDB data is corrupt.";
+    case SyncTrouble::kCannotHold: return "Remove the data that this node does not support from the primary.";
     case SyncTrouble::kStreamBroken:
       return "Primary and replica need the same commands, under the same names (rename-command).";
   }
@@ -84,10 +84,10 @@ void PrimaryLinkMachine::lose_sync(SyncTrouble trouble, std::string_view why, Mo
   const nanoseconds gap = patience_.gap(now);
   if (gap < kLongWait) return;
   const int failures = patience_.failures();
-  const std::string what = failures == 1 ? "The full sync was in vain"
-                                         : fmt::format("{} full syncs in a row were in vain", failures);
+  const std::string what =
+      failures == 1 ? "The full sync failed" : fmt::format("{} full syncs in a row failed", failures);
   say(effects, Say::Level::kWarning,
-      fmt::format("{}, and each costs the primary a snapshot: the next one is asked for in {} seconds. {}",
+      fmt::format("{}. Each attempt costs the primary a snapshot, so the next one starts in {} seconds. {}",
                   what, std::chrono::ceil<seconds>(gap).count(), advice(trouble)));
 }
 

@@ -65,13 +65,13 @@ class AskedServer {
     const MonoTime deadline = read_boot_clock() + kPatience;
     if (client_.connect_blocking(address.host, address.port, {.uses_tls = uses_tls}, deadline))
       return log_in(user, settings);
-    if (client_.failure() == RespClient::Failure::kResolve) return Error("the name is not found");
-    if (client_.failure() == RespClient::Failure::kHandshake) return Error("the TLS handshake fails");
-    return Error("nobody takes a connection there");
+    if (client_.failure() == RespClient::Failure::kResolve) return Error("cannot resolve the host name");
+    if (client_.failure() == RespClient::Failure::kHandshake) return Error("the TLS handshake failed");
+    return Error("the connection was refused or timed out");
   }
 
   Result<std::vector<Reply>> ask(const std::vector<AskedWords>& requests) {
-    const Error silent("the connection is lost, or no answer comes; does that port want TLS?");
+    const Error silent("the connection was lost or timed out; check whether that port requires TLS");
     const MonoTime deadline = read_boot_clock() + kPatience;
     std::string bytes;
     for (const AskedWords& words : requests) {
@@ -85,7 +85,7 @@ class AskedServer {
       const std::string_view input = client_.read_blocking(buffer, deadline);
       if (input.empty()) return silent;
       const auto read = reader_.read(input, [&](const Reply& reply) { replies.push_back(reply); });
-      if (!read) return read.error().within("it does not speak as redis-server does");
+      if (!read) return read.error().within("the server sent an invalid reply");
     }
     return replies;
   }
@@ -107,7 +107,7 @@ class AskedServer {
     // A server without a password rejects AUTH but still executes commands.
     const Reply& reply = replies->front();
     if (reply.kind != Reply::Kind::kError || reply.text.starts_with("ERR AUTH")) return {};
-    return Error("it answers AUTH with " + quote(reply.text));
+    return Error("AUTH failed with " + quote(reply.text));
   }
 
   asio::io_context loop_;
@@ -146,7 +146,7 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
     const bool wants_password = found.error().message().find("NOAUTH") != std::string::npos;
     fmt::print(stderr, "{} cannot be checked: {}{}\n", command_line.checked_server, found.error().message(),
                wants_password
-                   ? ". Name its configuration file, or set REDISCLI_AUTH and name a user as user@host:port"
+                   ? ". Pass its configuration file, or set REDISCLI_AUTH and give the user as user@host:port"
                    : "");
     return 2;
   }
@@ -158,8 +158,9 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
   found->obstacles.insert(found->obstacles.end(), checked.faults.begin(), checked.faults.end());
   for (std::string& warning : warnings_of(checked)) found->notes.push_back(std::move(warning));
   if (command_line.config_file.empty() && !found->config_file.empty())
-    found->unchecked.push_back(fmt::format("its file: run this on its machine, with {} behind the address",
-                                           quote(found->config_file)));
+    found->unchecked.push_back(
+        fmt::format("its configuration file: run this check on its host, with {} after the address",
+                    quote(found->config_file)));
   fmt::print("{}", found->text());
   return found->exit_code();
 }

@@ -168,14 +168,15 @@ void Log::outsider(std::string_view cause, LogLevel level, std::string_view text
   if (!left_out) return;
   write(level_of(level), text);
   if (*left_out != 0)
-    write(level_of(level), fmt::format("Before this {} lines about {} were left out", *left_out, cause));
+    write(level_of(level),
+          fmt::format("Rate limit: {} earlier lines about {} were suppressed", *left_out, cause));
 }
 
 void Log::tell_left_out() {
   const MonoTime now = read_boot_clock();
   for (auto& [cause, limiter] : limiters_) {
     if (const std::uint64_t lines = limiter.take_suppressed(now); lines != 0)
-      notice(fmt::format("{} lines about {} were left out", lines, cause));
+      notice(fmt::format("Rate limit: {} lines about {} were suppressed", lines, cause));
   }
 }
 

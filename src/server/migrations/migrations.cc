@@ -96,7 +96,7 @@ struct Migrations::Flight final : RespClient::Owner {
 Migrations::Migrations(Parts parts) : parts_(parts), timer_(parts.loop) {
   parts_.turns.tell_of_closing(*this);
   parts_.keyspace.context().flying.on_taken = [this](FlyingKeys::FlightId id) {
-    cancel(id, "the keys have been removed meanwhile");
+    cancel(id, "the keys were deleted during the transfer");
   };
 }
 
@@ -260,7 +260,7 @@ void Migrations::cancel(FlyingKeys::FlightId id, std::string_view why) {
   const auto flight = take_out(**at);
   // Answers that are under way on the link belong to no flight any more.
   if (flight->link != nullptr) flight->link->close();
-  answer(*flight, fmt::format("IOERR MIGRATE was given up: {}", why));
+  answer(*flight, fmt::format("IOERR MIGRATE was aborted: {}", why));
   if (!parts_.waiting.has(SuspendReason::kKeysInFlight) || std::exchange(resume_posted_, true)) return;
   // The call that takes the keys away ends first.
   asio::post(parts_.loop, [this] {

@@ -48,15 +48,13 @@ void FunctionCopy::start_attempt() {
   if (!is_needed() || sources.empty()) return;
   const Node& source = node.topology().node(sources[attempts_++ % sources.size()]);
   source_ = name_node(source);
-  reader_.emplace(parts_.config->proto_max_bulk_len, 1);
   timer_.expires_after(kFunctionCopyTimeout);
   timer_.async_wait([this](const asio::error_code& cancelled) {
     if (!cancelled && socket_ != nullptr) retry_later("timed out");
   });
-  socket_ = std::make_shared<PrimarySocket>(parts_.loop, static_cast<PrimarySocket::Owner&>(*this));
+  socket_ = std::make_shared<RespClient>(parts_.loop.get_executor(), this);
   socket_->connect(source.address.ip, source.address.port_for(node.settings().replication_port_kind()),
-                   {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication},
-                   seconds{0});
+                   {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication});
 }
 
 void FunctionCopy::on_socket_up() {
@@ -69,20 +67,14 @@ void FunctionCopy::on_socket_up() {
   }
   request_text::append(requests, {"FUNCTION", "DUMP"});
   socket_->send(requests);
-  socket_->read(buffer_);
+  socket_->read_replies(settings.proto_max_bulk_len, 1);
 }
 
-void FunctionCopy::on_socket_read(std::size_t bytes) {
-  std::optional<Reply> last;
-  Result<void> outcome = reader_->read({buffer_.data(), bytes}, [&](const Reply& reply) {
-    const bool is_auth_ok = std::exchange(awaits_auth_reply_, false) && reply.kind != Reply::Kind::kError;
-    if (!is_auth_ok && !last) last = reply;
-  });
-  if (outcome && !last) return socket_->read(buffer_);
+void FunctionCopy::on_socket_reply(const Reply& reply) {
+  if (std::exchange(awaits_auth_reply_, false) && reply.kind != Reply::Kind::kError) return;
   disconnect();
   if (!is_needed()) return;
-  if (last) outcome = install(*last);
-  if (!outcome) retry_later(outcome.error().message());
+  if (const auto installed = install(reply); !installed) retry_later(installed.error().message());
 }
 
 Result<void> FunctionCopy::install(const Reply& dump) {
@@ -122,9 +114,8 @@ void FunctionCopy::retry_later(const std::string& why) {
 }
 
 void FunctionCopy::disconnect() {
-  if (socket_ != nullptr) socket_->drop();
+  if (socket_ != nullptr) socket_->close();
   socket_.reset();
-  reader_.reset();
 }
 
 }  // namespace skein

@@ -5,17 +5,14 @@
 // time and the libraries may change meanwhile.
 #pragma once
 
-#include <array>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include <skein/resp/reply.h>
-#include <skein/server/replication/primary_link_socket.h>
+#include <skein/net/resp_client.h>
 
 namespace skein {
 
@@ -25,7 +22,7 @@ class Keyspace;
 class Log;
 class Role;
 
-class FunctionCopy final : private PrimarySocket::Owner {
+class FunctionCopy final : public RespClient::Owner {
  public:
   struct Parts {
     asio::io_context& loop;
@@ -46,7 +43,7 @@ class FunctionCopy final : private PrimarySocket::Owner {
   [[nodiscard]] bool is_needed() const;
   void start_attempt();
   void on_socket_up() override;
-  void on_socket_read(std::size_t bytes) override;
+  void on_socket_reply(const Reply& reply) override;
   void on_socket_down(const std::string& why) override { retry_later(why); }
   [[nodiscard]] Result<void> install(const Reply& dump);
   void retry_later(const std::string& why);
@@ -58,10 +55,8 @@ class FunctionCopy final : private PrimarySocket::Owner {
   std::size_t attempts_ = 0;
   std::string source_;
   std::string last_error_;
-  std::shared_ptr<PrimarySocket> socket_;
-  std::optional<ReplyReader> reader_;
+  std::shared_ptr<RespClient> socket_;
   bool awaits_auth_reply_ = false;
-  std::array<char, 4096> buffer_{};
 };
 
 }  // namespace skein

@@ -65,7 +65,7 @@ bool Replication::has_data() const {
 void Replication::on_renamed(const ReplicationId& id) {
   history_.rename(id, log_.end());
   // Only replicas that ask again learn the new name.
-  replicas_.disconnect_all("the replication history has a new id");
+  replicas_.disconnect_all("the replication ID changed");
 }
 
 void Replication::start() {
@@ -117,7 +117,7 @@ void Replication::on_stream_left() {
 }
 
 void Replication::begin_new_history() {
-  replicas_.disconnect_all("the replication history ends");
+  replicas_.disconnect_all("the replication history was discarded");
   history_ = History::begin(random_);
   refresh_feed();
 }
@@ -135,9 +135,9 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
   log_.open();
   if (was_primary) {
     replicas_.break_off_waits();
-    parts_.logger.notice(
-        fmt::format("Turning into a replica of {}:{}; it is offered to continue from offset {} of history {}",
-                    host, port, log_.end().value, history_.id.view()));
+    parts_.logger.notice(fmt::format(
+        "Turning into a replica of {}:{}; trying a partial resync from offset {} of replication ID {}", host,
+        port, log_.end().value, history_.id.view()));
   }
   parts_.logger.set_role('S');
   primary_oldest_peer_ = PeerAge::kCurrent;
@@ -155,9 +155,9 @@ void Replication::stop_following() {
   replicas_.inherit_oldest_peer(std::exchange(primary_oldest_peer_, PeerAge::kCurrent), primary);
   owner_.on_following({});
   history_.branch(random_, log_.end());
-  parts_.logger.notice(
-      fmt::format("This node is a master now. It leaves history {} behind at offset {}; its own is {}",
-                  history_.former->id.view(), history_.former->until.value, history_.id.view()));
+  parts_.logger.notice(fmt::format(
+      "This node is a master now. Its previous replication ID {} ends at offset {}; the new ID is {}",
+      history_.former->id.view(), history_.former->until.value, history_.id.view()));
   // A replica that follows from now on may have written the stream so far itself, and have selected no
   // database as its reader.
   feed_.forget_database();
@@ -169,7 +169,7 @@ void Replication::stop_following() {
 }
 
 void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) {
-  replicas_.disconnect_all("a new data set came from the primary");
+  replicas_.disconnect_all("a full sync replaced this node's dataset");
   owner_.on_stream_restarts();
   history_ = {.id = id, .former = std::nullopt};
   primary_oldest_peer_ = PeerAge::kCurrent;
@@ -295,7 +295,7 @@ void Replication::tell_owed_removals() { skein::tell_owed_removals(parts_.keyspa
 void Replication::stop() {
   link_.end();
   replicas_.end_waits();
-  replicas_.disconnect_all("this node stops");
+  replicas_.disconnect_all("this node is shutting down");
 }
 
 bool Replication::has_enough_replicas(Now now) const {
@@ -369,7 +369,7 @@ Result<void> Replication::begin_failover(const FailoverRequest& request) {
     if (found == facts.replicas.end()) return Error("ERR FAILOVER target HOST and PORT is not a replica.");
     if (!found->is_online) return Error("ERR FAILOVER target replica is not online.");
   }
-  parts_.logger.notice("FAILOVER requested: writers wait until a replica has everything");
+  parts_.logger.notice("FAILOVER requested: pausing writes until a replica has caught up");
   owner_.pause_writers(true);
   feed_.ask_acknowledgements();
   handover_.begin(
@@ -410,10 +410,10 @@ void Replication::judge_failover(MonoTime now) {
   // By force, a replica that lags.
   if (!target.has_data_set) {
     parts_.logger.warning(fmt::format(
-        "Failover to replica {}:{} time out exceeded, failing over. Writes that it has not got are lost.",
+        "Failover to replica {}:{} time out exceeded, failing over. Writes that it has not received are lost.",
         target.host, target.port));
   }
-  parts_.logger.notice(fmt::format("Failover target {}:{} is to take over", target.host, target.port));
+  parts_.logger.notice(fmt::format("Failover target {}:{} is being promoted", target.host, target.port));
   (void)follow(target.host, target.port);
   link_.ask_to_take_over();
 }

@@ -36,8 +36,7 @@ void TakeoverRequest::on_socket_read(std::string_view bytes) {
     const bool refusal = line.starts_with('-') && !(replies_wanted_ > 0 && line.starts_with("-ERR AUTH"));
     if (refusal) {
       const std::string right = missing_right(line);
-      return on_socket_down(line.substr(1) +
-                            (right.empty() ? "" : "; give masteruser the right " + right + " there"));
+      return on_socket_down(line.substr(1) + (right.empty() ? "" : "; grant masteruser " + right + " there"));
     }
     if (replies_wanted_ == 0) return;
   }

@@ -32,7 +32,7 @@ void SentinelHandover::drop() {
 }
 
 void SentinelHandover::ask_next() {
-  if (left_.empty()) return end(Error("no Sentinel takes it on"));
+  if (left_.empty()) return end(Error("no Sentinel accepted the failover request"));
   const sentinel::Hello& hello = left_.front();
   log_.notice(fmt::format("Asking the Sentinel at {}:{} for a failover of '{}'", hello.host, hello.port,
                           hello.shard));
@@ -64,7 +64,7 @@ void SentinelHandover::take(sentinel::FailoverWish::Step step) {
 
 void SentinelHandover::start_reply_timeout() {
   later(kToAnswer, [this] {
-    if (!may_be_granted()) pass_over("it does not answer in time");
+    if (!may_be_granted()) pass_over("the request timed out");
   });
 }
 
@@ -72,7 +72,7 @@ void SentinelHandover::pass_over(const std::string& why) {
   const std::string said =
       fmt::format("the Sentinel at {}:{}: {}", left_.front().host, left_.front().port, why);
   if (may_be_granted()) return end(Error(said));
-  log_.warning("No failover by " + said);
+  log_.warning("Could not get a failover from " + said);
   std::exchange(connection_, nullptr)->close();
   left_.erase(left_.begin());
   later(milliseconds{0}, [this] { ask_next(); });

@@ -110,7 +110,7 @@ void SentinelRunner::tell(const sentinel::Event& event) {
                          : event.level == Level::kVerbose ? LogLevel::kVerbose
                          : event.level == Level::kNotice  ? LogLevel::kNotice
                                                           : LogLevel::kWarning;
-  log_.outsider("events of what is watched", level, fmt::format("{} {}", event.type, event.text), kBurst);
+  log_.outsider("Sentinel events", level, fmt::format("{} {}", event.type, event.text), kBurst);
 }
 
 void SentinelRunner::tell(Level level, std::string_view text) {
@@ -135,8 +135,8 @@ Result<void> SentinelRunner::save_state() {
     log_.notice("Sentinel new configuration saved on disk");
   } else if (was_well) {
     log_.warning(
-        fmt::format("The configuration file cannot be written ({}): what is learnt is kept in {}, and read "
-                    "from there at the next start",
+        fmt::format("The configuration file cannot be written ({}): saving the Sentinel state to {} instead, "
+                    "which is loaded at the next start",
                     store_->trouble(), store_->state_file()));
   }
   return saved;

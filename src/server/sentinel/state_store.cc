@@ -33,7 +33,7 @@ Result<std::vector<ForeignLine>> SentinelStateStore::read(std::vector<ForeignLin
   const Owner owner = owner_of(state_file_);
   if (owner == Owner::kNobody) return lines;
   if (owner == Owner::kOthers) {
-    notice = fmt::format("{} is passed over: it is not this user's alone", state_file_);
+    notice = fmt::format("Ignoring {}: it must be a regular file that only this user can write", state_file_);
     return lines;
   }
   auto file = LockedFile::open(state_file_);
@@ -43,7 +43,7 @@ Result<std::vector<ForeignLine>> SentinelStateStore::read(std::vector<ForeignLin
   if (text->empty()) return lines;  // The file was created but never written.
   const auto merged = merge_sentinel_state(*text, given_);
   if (!merged) return Error(fmt::format("{}: {}", state_file_, merged.error().message()));
-  notice = fmt::format("What was learnt while the configuration could not be written is read from {}",
+  notice = fmt::format("Loading the Sentinel state from {}, saved while the configuration was not writable",
                        state_file_);
   lines.clear();
   for (const auto& statement : *merged) lines.push_back({statement, {state_file_, 0}});
@@ -81,7 +81,8 @@ Result<void> SentinelStateStore::remove_state_file() const {
 }
 
 Result<void> SentinelStateStore::write_beside(const Statements& statements) const {
-  if (owner_of(state_file_) == Owner::kOthers) return Error(state_file_ + " is not this user's alone");
+  if (owner_of(state_file_) == Owner::kOthers)
+    return Error(state_file_ + " must be a regular file that only this user can write");
   auto file = LockedFile::open(state_file_);
   if (!file) return file.error();
   return file->replace(write_sentinel_state(given_, statements));

@@ -140,9 +140,9 @@ class Mistakes(unittest.TestCase):
         secret = {"cluster_secret": "the-secret-of-the-bus"}
         tls = usual().directives | {"tls_cluster": "yes"}
         stranger = Authority("elsewhere").issue().trusting(home()).directives | {"tls_cluster": "yes"}
-        for ours, theirs, told in (({}, tls, "takes only TLS"), (tls, {}, "as at a port without TLS"), (stranger, tls, "unknown ca"),
-                                   ({}, secret, "this node has none"), (secret, {}, "as one does that has none"),
-                                   ({"cluster_secret": "a-mistyped-secret"}, secret, "does not take this node's cluster-secret")):
+        for ours, theirs, told in (({}, tls, "accepts only TLS"), (tls, {}, "check that its port uses TLS"), (stranger, tls, "unknown ca"),
+                                   ({}, secret, "this node has none"), (secret, {}, "so it probably has none"),
+                                   ({"cluster_secret": "a-mistyped-secret"}, secret, "rejects this node's cluster-secret")):
             with self.subTest(told), self.node(ours) as newcomer, self.node(theirs) as member:
                 newcomer.ask("CLUSTER", "MEET", member.host, member.port)
                 wait_until(lambda text=told: text in findings(newcomer).get("kShutOut", {}).get("text", ""), 20, told)
@@ -199,7 +199,7 @@ class Moving(unittest.TestCase):
         for server in self.servers[:5]:
             server.ask("CONFIG", "SET", "tls-cluster-accept-plain", "no")
         late.ask("CONFIG", "SET", "tls-cluster", "no")
-        wait_until(lambda: "takes only TLS, and this node has tls-cluster no" in late.log(), 20, "the refusal")
+        wait_until(lambda: "accepts only TLS, and this node has tls-cluster no" in late.log(), 20, "the refusal")
         changed = time.time() * 1000
         wait_until(lambda: sum(int(line.split()[5]) > changed for line in late.ask_text("CLUSTER", "NODES").splitlines()) == 4,
                    20, "the answers to its pings")

@@ -128,7 +128,7 @@ class Clients(TlsCase):
     def test_a_plain_client_is_closed_and_the_log_says_why(self):
         server = self.start()
         self.assertFalse(self.is_served(server, None))
-        self.wait_logged(server, "this port takes only TLS")
+        self.wait_logged(server, "a port that accepts only TLS")
 
     def test_one_port_for_both(self):
         server = Server(**usual().directives).start()

@@ -165,7 +165,7 @@ class Lines(unittest.TestCase):
                     client.send(b"POST / HTTP/1.1\r\nHost: x\r\n\r\n")
                     client.read_until_closed()
             # How long that took is the machine's; the lines that were left out are counted.
-            wait_until(lambda: "lines about connections that sent HTTP were left out" in server.log(), 10, "the count")
+            wait_until(lambda: "lines about connections that sent HTTP were suppressed" in server.log(), 10, "the count")
             lines = [line for line in server.log()[size:].splitlines() if "HTTP" in line]
             self.assertLess(len(lines), 200)
 

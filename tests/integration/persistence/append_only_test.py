@@ -589,12 +589,12 @@ class AppendOnlyTest(unittest.TestCase):
                         # Not what was sent with what could not be written, but what comes behind it.
                         wait_until(lambda: primary.ask("SET", "more", "1") and not replica.running(), 20, "its end")
                         self.assertEqual(replica.wait(), 1)
-                        self.assertIn("cannot write to its disk what its master sends: File too large", replica.log())
+                        self.assertIn("cannot persist its primary's writes: File too large", replica.log())
                     else:
                         wait_until(lambda: replica.info("persistence")["aof_last_write_status"] == "err", 20)
                         primary.ask("SET", "more", "1")
                         wait_same_data(primary, replica)
-                        self.assertIn("This replica goes on though it cannot write to its disk", replica.log())
+                        self.assertIn("This replica cannot persist its primary's writes and applies them in memory only", replica.log())
                         resource.prlimit(replica.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
                         wait_until(lambda: replica.info("persistence")["aof_last_write_status"] == "ok", 20)
                     replica.kill()
@@ -649,7 +649,7 @@ class AppendOnlyTest(unittest.TestCase):
                 primary.ask("SET", "key", "1")
                 if ignores == "no":
                     wait_until(lambda: not replica.running(), 20, "its end")
-                    self.assertIn("This replica cannot write to its disk what its master sends", replica.log())
+                    self.assertIn("This replica cannot persist its primary's writes:", replica.log())
                 else:
                     wait_same_data(primary, replica)
 

@@ -251,7 +251,7 @@ class FullSyncs(Kept):
             follow(replica, self.start(10, "new"))
             self.assertEqual(len(copies(replica)), 1, replica.log())
             self.assertEqual(self.keys_in(replica.folder, reference_binary(), dbfilename=copies(replica)[0]), 100)
-            self.assertIn("100 keys that this replica has is replaced by one of 10 keys", replica.log())
+            self.assertIn("replacing this replica's 100 keys with 10 keys", replica.log())
             replica.ask("SAVE")
             self.assertEqual(self.keys_in(replica.folder), 10)
 

@@ -169,7 +169,7 @@ class SlowDiskTest(unittest.TestCase):
             primary.ask("SET", f"large:{number}", os.urandom(10_000_000))
         wait_until(lambda: primary.ask("SET", "more", "1") and not replica.running(), 60, "its end")
         self.assertEqual(replica.wait(), 1)
-        self.assertIn("cannot write to its disk what its master sends: the disk has not answered", replica.log())
+        self.assertIn("cannot persist its primary's writes: the disk has not answered", replica.log())
 
     def test_and_what_it_owes_is_waited_for_at_an_ordered_end(self):
         server = self.server("everysec", 12)

@@ -132,7 +132,7 @@ class LargeFiles(Files, unittest.TestCase):
 
 class CheckConfig(Files, unittest.TestCase):
     def test_it_fails_where_a_start_fails(self):
-        for lines, cause in (("unixsocket missing/socket", "No such file"), ("unixsocket secret", "no socket"),
+        for lines, cause in (("unixsocket missing/socket", "No such file"), ("unixsocket secret", "not a socket"),
                              ("unixsocket " + "s" * 200, "too long"), ("logfile .", "Is a directory"),
                              ("appendonly yes\nappenddirname secret", "secret"), (SECRET_LINES, "no secret in it"),
                              ("cluster-enabled yes\ncluster-config-file missing/nodes", "No such file"),

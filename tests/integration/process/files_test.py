@@ -45,7 +45,7 @@ class Owned(ProcessTest):
     @beyond_redis
     def test_what_is_no_socket_stays(self):
         (self.folder / "socket").write_text("precious")
-        self.assertIn("no socket", self.refused(self.conf("unixsocket socket\n")))
+        self.assertIn("not a socket", self.refused(self.conf("unixsocket socket\n")))
         self.assertEqual("precious", (self.folder / "socket").read_text())
 
     @beyond_redis

@@ -41,7 +41,7 @@ class OfTheReference(unittest.TestCase):
         self.assertIn("WRONGPASS", check(redis.address, REDISCLI_AUTH="wrong")[1])
         code, told = check(redis.address, REDISCLI_AUTH="secret")
         self.assertEqual(2, code)
-        self.assertIn(f'with "{file}" behind the address', told)
+        self.assertIn(f'with "{file}" after the address', told)
         self.assertEqual(0, check(redis.address, file)[0])
         file.write_text("loadmodule json.so\nrequirepass secret\nimport-mode yes\n")
         code, told = check(redis.address, file)
@@ -98,7 +98,7 @@ class OfTheReference(unittest.TestCase):
 
     def test_over_tls(self):
         with tls_server(reference_binary()) as redis:
-            self.assertIn("does that port want TLS?", check(redis.address)[1])
+            self.assertIn("check whether that port requires TLS", check(redis.address)[1])
             words = [word for name, value in redis.options.items() if name.startswith("tls-") for word in (f"--{name}", value)]
             self.assertEqual(0, check(redis.address, *words)[0])
 

@@ -260,7 +260,7 @@ class OldestPeer(Case):
             with BareReplica(middle) as old:
                 self.assertRaises(Closed, old.read_until, [b"EXEC"])
                 self.assertEqual(old.commands, [])
-        self.assertIn("the stream has HPEXPIREAT, which it does not know", middle.log())
+        self.assertIn("the stream has HPEXPIREAT, which it does not support", middle.log())
         self.assertEqual(oldest_peer(primary), "none")
 
 

@@ -132,7 +132,7 @@ class SlowReplicas(unittest.TestCase):
                 write(server, 64)
                 # Three times its hard limit would be far beyond; what the sockets hold is the system's.
                 self.assertLess(self.used_memory(server) - before, limit + 8 * MIB)
-                self.assertIn("what is to follow it waits in a file", server.log())
+                self.assertIn("buffering its stream on disk", server.log())
                 self.assertEqual(server.info("replication")["connected_slaves"], "1")
                 replica.read_snapshot()
                 end = int(server.info("replication")["master_repl_offset"])
@@ -170,7 +170,7 @@ class SlowReplicas(unittest.TestCase):
         # It comes back, and waits; another one need not.
         again = self.attach(server, "capa", "eof")
         wait_until(lambda: "state=wait_bgsave" in self.state(server))
-        wait_until(lambda: "larger client-output-buffer-limit for replicas (now 262144 0 0)" in server.log())
+        wait_until(lambda: "Raise client-output-buffer-limit for replicas (now 262144 0 0)" in server.log())
         self.assertRegex(server.log(), rf"127\.0\.0\.1:{ONE_PORT} waits \d seconds for its full sync")
         other = LazyReplica(server, "listening-port", OTHER_PORT, "capa", "eof")
         self.addCleanup(other.close)
@@ -188,7 +188,7 @@ class SlowReplicas(unittest.TestCase):
         wait_until(lambda: server.info("replication")["connected_slaves"] == "1")
         last = self.attach(server, "capa", "eof")
         last.full_sync_begins()
-        self.assertEqual(server.log().count("for its full sync: it took"), 1)
+        self.assertEqual(server.log().count("for its full sync, because it could not keep up"), 1)
 
     def test_all_files_together_are_bounded_as_one_is(self):
         server = self.primary(repl_diskless_sync_delay=3600, repl_diskless_sync_max_replicas=2,
@@ -275,7 +275,7 @@ class SlowReplicas(unittest.TestCase):
         self.assertGreater(later.read_snapshot(), 39 * MIB)
         with saving.connect() as client:
             wait_until(lambda: client.request("BGSAVE").startswith(b"+"), 10, "a save to begin")
-        self.assertIn("other replicas or a save wait for it", saving.log())
+        self.assertIn("blocks other replicas or a save", saving.log())
         self.assertEqual(alone.info("replication")["connected_slaves"], "1", "who keeps nobody out has all of repl-timeout")
 
     def test_the_child_ends_with_its_last_replica(self):

@@ -24,7 +24,7 @@ BUSY = b"-BUSYKEY Target key name already exists.\r\n"
 READING = b"-IOERR error or timeout reading to target instance\r\n"
 WRITING = b"-IOERR error or timeout writing to target instance\r\n"
 KEYS = "abcde"
-GIVEN_UP = b"-IOERR MIGRATE was given up: "
+GIVEN_UP = b"-IOERR MIGRATE was aborted: "
 TAG = tag_of_slot(5)
 
 

@@ -271,7 +271,7 @@ TEST_F(Linked, TriesAgainAfterRefusals) {
       {greeting + "-NOMASTERLINK Can't SYNC while not connected with my master\r\n",
        "should be in the future"},
       {greeting + "-LOADING no\r\n", "should be in the future"},
-      {greeting + "-NOAUTH Authentication required.\r\n", "does not let us replicate: -NOAUTH"},
+      {greeting + "-NOAUTH Authentication required.\r\n", "denied replication: -NOAUTH"},
       {greeting + "-NOPERM this user has no permissions to run the 'psync' command\r\n", "-NOPERM"},
       {greeting + "+FULLRESYNC\r\n", "wrong +FULLRESYNC syntax"},
       {greeting + "+FULLRESYNC " + kId + "\r\n", "wrong +FULLRESYNC syntax"},
@@ -316,7 +316,7 @@ TEST_F(Linked, NothingToContinueIsNoPlaceToContinueFrom) {
   place.reset();
   introduce();
   feed("+CONTINUE " + kOtherId + "\r\n");
-  EXPECT_NE(said.find("where nothing was begun"), std::string::npos);
+  EXPECT_NE(said.find("did not request a partial resync"), std::string::npos);
   EXPECT_EQ(link.stage(), PrimaryLinkMachine::Stage::kWaiting);
 }
 
@@ -405,7 +405,7 @@ TEST_F(Linked, AStreamThatBreaksAfterEachFullSyncIsAskedForEverLessOften) {
   EXPECT_EQ(gaps, (std::vector<std::int64_t>{1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300}));
   EXPECT_EQ(link.patience().failures(), 11);
   EXPECT_EQ(link.patience().why(), "unknown command 'ZZDEL'");
-  EXPECT_NE(said.find("11 full syncs in a row were in vain"), std::string::npos) << said;
+  EXPECT_NE(said.find("11 full syncs in a row failed"), std::string::npos) << said;
 }
 
 TEST_F(Linked, WhatCannotBeHeldHereIsAskedForAgainAfterMinutes) {
@@ -416,8 +416,8 @@ TEST_F(Linked, WhatCannotBeHeldHereIsAskedForAgainAfterMinutes) {
   EXPECT_EQ(link.next_attempt(), now + 120s);
   EXPECT_NE(
       said.find(
-          "The full sync was in vain, and each costs the primary a snapshot: the next one is asked for in 120 seconds. "
-          "What this node cannot hold has to go from the primary."),
+          "The full sync failed. Each attempt costs the primary a snapshot, so the next one starts in 120 seconds. "
+          "Remove the data that this node does not support from the primary."),
       std::string::npos)
       << said;
   now += 119s;

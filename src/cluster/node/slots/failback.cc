@@ -24,9 +24,6 @@ constexpr milliseconds kStableAfterRestart{2000};
 constexpr milliseconds kStableAfterFailure{60'000};
 // A replica that lags for this long postpones its failback, so that other replicas can go first.
 constexpr milliseconds kLongestCatchUp{30'000};
-// An attempt that fails pauses the primary's writers for five seconds, so retries are far apart.
-constexpr milliseconds kFirstFailbackBackoff{60'000};
-constexpr milliseconds kLongestFailbackBackoff{3'600'000};
 
 }  // namespace
 
@@ -128,14 +125,13 @@ void Failback::on_tick(Now now) {
 Failback::State Failback::advance(Now now) {
   if (applicable_mode() == FailbackMode::kNo) {
     stable_since_ = chosen_since_ = now.mono;
-    backoff_ = {};
-    retry_at_ = {};
+    backoff_.reset();
     return State::kNone;
   }
   if (state_ == State::kInProgress)
     return uses_.takeover.has_bid() ? state_ : back_off("the manual failover did not complete", now);
   if (!is_cluster_stable() || !is_in_sync()) stable_since_ = now.mono;
-  if (now.mono < retry_at_) return State::kBackoff;
+  if (now.mono < backoff_.retry_at()) return State::kBackoff;
   if (!is_in_sync()) return State::kSyncing;
 
   const auto restarted = choose_replica(FailbackMode::kRestart);
@@ -165,13 +161,12 @@ Failback::State Failback::advance(Now now) {
 }
 
 Failback::State Failback::back_off(std::string_view reason, Now now) {
-  backoff_ = std::clamp(2 * backoff_, kFirstFailbackBackoff, kLongestFailbackBackoff);
-  retry_at_ = now.mono + backoff_;
+  const seconds delay = backoff_.on_failure(now.mono);
   uses_.decisions.decide(
       EventLevel::kWarning, "kFailbackPostponed",
       fmt::format(
           "Failback is postponed by {} s because {}. The primaries stay unevenly spread; CLUSTER FAILOVER here retries at once",
-          backoff_.count() / 1000, reason),
+          delay.count(), reason),
       now);
   return State::kBackoff;
 }

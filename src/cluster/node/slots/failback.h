@@ -8,6 +8,8 @@
 #include <optional>
 #include <string_view>
 
+#include <skein/base/backoff.h>
+
 #include "member_part.h"
 
 namespace skein::member {
@@ -61,8 +63,8 @@ class Failback final : public Part {
   std::uint64_t stable_revision_ = 0;
   MonoTime stable_since_{};
   MonoTime chosen_since_{};
-  milliseconds backoff_{0};
-  MonoTime retry_at_{};
+  // A failed attempt pauses writes on the primary for five seconds, so retries are far apart.
+  Backoff backoff_{std::chrono::minutes{1}, std::chrono::hours{1}};
 };
 
 }  // namespace skein::member

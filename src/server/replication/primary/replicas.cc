@@ -46,7 +46,8 @@ void Replicas::State::serve(Session& session, const SyncRequest& request) {
   ReplyWriter& reply = session.writer();
   // The replica's shard would be replaced by what this node has, which is nothing if it is new.
   if (const NodeId& meant = session.replica->source; !meant.is_none() && meant != parts_.node.own_id()) {
-    reply.error(fmt::format("NOMASTERLINK This server is not node {}, which had its address", meant.view()));
+    reply.error(fmt::format("NOMASTERLINK This server is not node {}, which used to have this address",
+                            meant.view()));
     return;
   }
   if (request.takes_over && !take_over(session, request)) return;
@@ -111,8 +112,8 @@ bool Replicas::State::may_go_on(Follower& follower) {
     const std::string_view unknown = unknown_in_stream(follower);
     if (unknown.empty()) return true;
     notice(fmt::format(
-        "Partial resynchronization not accepted: the backlog has {}, which replica {} does not know", unknown,
-        name_of_replica(follower.session)));
+        "Partial resynchronization not accepted: the backlog has {}, which replica {} does not support",
+        unknown, name_of_replica(follower.session)));
     follower.checked.reset();
   }
   tell_refusal(follower.session, request, verdict);

@@ -37,10 +37,9 @@ std::optional<asio::ip::tcp::endpoint> place_to_ask(const Session& session) {
 std::string cure_for_refusal(const Follower& follower, const NewerData& data) {
   const PeerAge age = follower.audience.age;
   std::string cure =
-      fmt::format("replace it by a newer server; or CONFIG SET oldest-peer {} here, and {}", name_of(age),
-                  data.expiring_hashes != 0
-                      ? "take those expiries away (HPERSIST) or wait until they are over"
-                      : "FUNCTION FLUSH");
+      fmt::format("upgrade the replica; or CONFIG SET oldest-peer {} here, and {}", name_of(age),
+                  data.expiring_hashes != 0 ? "remove the field TTLs (HPERSIST) or wait until they expire"
+                                            : "FUNCTION FLUSH");
   if (follower.is_presumed)
     cure += ". If it is Redis 7.4 or later: open its port to this node, or CONFIG SET oldest-peer 7.4";
   return cure;
@@ -113,7 +112,7 @@ bool Replicas::State::refuse_if_too_old(Follower& follower) {
                                     name_of(follower.audience.age), beyond),
               .cure = cure_for_refusal(follower, data)};
   if (refusal_log_.next(now)) {
-    parts_.logger.warning(fmt::format("Replica {} is refused: {}. Cure: {}", refusal_->replica,
+    parts_.logger.warning(fmt::format("Replica {} is refused: {}. Fix: {}", refusal_->replica,
                                       refusal_->reason, refusal_->cure));
   }
   turn_away(follower, fmt::format("NOMASTERLINK This replica is refused: {}", refusal_->reason));
@@ -180,15 +179,15 @@ void Replicas::State::lower(PeerAge age, const std::string& by) {
   const auto written = note_.write(age, by);
   parts_.node.on_oldest_peer_found(age);
   parts_.logger.notice(fmt::format(
-      "oldest-peer is lowered to {0} for {1}: commands are refused whose data Redis {0} cannot hold. Once no "
-      "replica is that old: CONFIG SET oldest-peer none",
+      "oldest-peer is lowered to {0} for {1}: commands that create data which Redis {0} cannot load are now refused. "
+      "When no replica is that old any more, run CONFIG SET oldest-peer none",
       name_of(age), by));
   if (!written) warn_of_note(written.error());
 }
 
 void Replicas::State::warn_of_note(const Error& error) {
   parts_.logger.warning(fmt::format(
-      "The next start will not know the present oldest-peer, unless the configuration says it: {}",
+      "Could not save oldest-peer: {}. Set it in the configuration file to keep it after a restart",
       error.message()));
 }
 
@@ -198,7 +197,7 @@ void Replicas::State::load_oldest_peer() {
   refresh_oldest();
   if (note_.age() == PeerAge::kCurrent) return;
   parts_.logger.notice(fmt::format(
-      "oldest-peer is {}, as {} has lowered it. Once no replica is that old: CONFIG SET oldest-peer none",
+      "oldest-peer is {} because {} lowered it. When no replica is that old, run CONFIG SET oldest-peer none",
       name_of(parts_.config->oldest_peer()), note_.by()));
 }
 

@@ -76,7 +76,7 @@ void Replicas::State::push(Follower& follower) {
   }
   if (const std::string_view unknown = unknown_in_stream(follower); !unknown.empty()) {
     warning(fmt::format(
-        "Disconnecting replica {}: the stream has {}, which it does not know. It needs a full sync",
+        "Disconnecting replica {}: the stream has {}, which it does not support. It needs a full sync",
         name_of_replica(follower.session), unknown));
     doom(follower);
     return;
@@ -161,7 +161,7 @@ std::size_t Replicas::State::send_payload(Follower& follower) {
 std::size_t Replicas::State::send_spill(Follower& follower) {
   const auto got = follower.spill->peek({file_buffer(), kBuffer});
   if (!got) {
-    warning(fmt::format("What replica {} has still to be sent cannot be read back: {}",
+    warning(fmt::format("Disconnecting replica {}: could not read its buffered stream from disk: {}",
                         name_of_replica(follower.session), got.error().message()));
     doom(follower);
     return 0;
@@ -231,8 +231,7 @@ void Replicas::State::spill(Follower& follower, const LagLimit& limit) {
   const std::string name = name_of_replica(follower.session);
   const auto fail = [&](const Error& error) {
     warning(fmt::format(
-        "Replica {} is behind by more than its limit allows, and what it has still to be sent cannot be "
-        "put into a file: {}",
+        "Replica {} exceeded its output buffer limit, and its pending stream could not be buffered on disk: {}",
         name, error.message()));
     cut_by_limit(follower);
   };
@@ -241,7 +240,7 @@ void Replicas::State::spill(Follower& follower, const LagLimit& limit) {
     if (!created) return fail(created.error());
     follower.spill.emplace(std::move(*created));
     notice(fmt::format(
-        "Replica {} takes its full sync slower than we write: what is to follow it waits in a file", name));
+        "Replica {} cannot keep up with writes during its full sync: buffering its stream on disk", name));
   }
   std::size_t moved = 0;
   while (follower.stream->behind() > 0 &&

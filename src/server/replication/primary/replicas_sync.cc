@@ -47,9 +47,9 @@ bool Replicas::State::hold_back(Follower& follower) {
   if (follower.held_until <= now) return false;
   const OutputLimit& limit = parts_.config->client_output_buffer_limit[kReplicaClients];
   warning(fmt::format(
-      "Replica {} waits {} seconds for its full sync: it took the last one so much slower than we write that "
-      "this one would fail too. What helps is a larger client-output-buffer-limit for replicas (now {} {} "
-      "{}), fewer writes or a faster replica",
+      "Replica {} waits {} seconds for its full sync, because it could not keep up with writes during "
+      "the last one. Raise client-output-buffer-limit for replicas (now {} {} {}), reduce writes "
+      "or use a faster replica",
       name, std::chrono::ceil<seconds>(follower.held_until - now).count(), limit.hard, limit.soft,
       limit.soft_for.count()));
   return true;

@@ -113,10 +113,10 @@ void Replicas::State::cut_hung(MonoTime now) {
   if (current_ == nullptr || wants_more(*current_)) return;
   for (const auto& follower : followers_) {
     if (!is_hung(*follower, now)) continue;
-    warning(fmt::format(
-        "Disconnecting replica {}: for {} seconds it has taken nothing of its full sync, and other replicas or a save "
-        "wait for it",
-        name_of_replica(follower->session), kHungAfter.count()));
+    warning(
+        fmt::format("Disconnecting replica {}: it has read nothing of its full sync for {} seconds, "
+                    "which blocks other replicas or a save",
+                    name_of_replica(follower->session), kHungAfter.count()));
     doom(*follower);
   }
 }

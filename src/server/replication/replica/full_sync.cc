@@ -78,7 +78,7 @@ Result<void> FullSync::begin() {
   if (const std::string why = way_ == Way::kFile ? refuse_file(place_) : ""; !why.empty()) {
     way_ = way_without_file(parts_.keyspace);
     parts_.logger.warning(
-        fmt::format("{}: the data set is loaded from the link, as with 'repl-diskless-load {}'", why,
+        fmt::format("{}: loading the RDB directly from the socket, as with 'repl-diskless-load {}'", why,
                     way_ == Way::kEmpty ? "on-empty-db" : "swapdb"));
   }
   parts_.logger.notice(
@@ -169,7 +169,7 @@ void FullSync::swap_in() {
 void FullSync::end_snapshot() {
   if (!parts_.snapshots.has_child()) return;
   parts_.logger.notice(
-      "Replica is about to take over its primary's data set: ending the snapshot child under way.");
+      "Replica is about to load its primary's dataset: stopping the running snapshot child.");
   parts_.snapshots.kill_child();
 }
 
@@ -265,8 +265,8 @@ Result<void> FullSync::keep_old_files(const std::string& dump) {
   is_emptier_ = !fresh.has_ours && is_fuller({.keys = keys}, {.keys = fresh.keys});
   if (is_emptier_) {
     parts_.logger.warning(fmt::format(
-        "The data set of {} keys that this replica has is replaced by one of {} keys with another history. What only "
-        "memory held of it is lost.",
+        "A full sync is replacing this replica's {} keys with {} keys from a different replication history. "
+        "Old data that was not saved to disk is lost.",
         keys, fresh.keys));
   }
   if (parts_.config->dbfilename.empty()) return {};
@@ -297,8 +297,9 @@ void FullSync::sync_name() {
   const auto sync = [synced, directory = directory_] { *synced = sync_folder(directory); };
   const auto tell = [synced, &logger = parts_.logger] {
     if (*synced) return;
-    logger.warning(fmt::format("After a power cut the dump may be the one before this data set: {}",
-                               synced->error().message()));
+    logger.warning(fmt::format(
+        "Could not fsync the directory, so a power failure may restore the RDB from before this full sync: {}",
+        synced->error().message()));
   };
   if (!parts_.config->appendonly) return parts_.jobs.submit(sync, tell);
   // The append-only folder is going to say that the dump has the data.

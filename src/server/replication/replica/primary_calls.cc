@@ -253,8 +253,8 @@ bool PrimaryCalls::bears_difference() {
   if (!before || now - *before > kFailsAgainWithin) return false;
   if (lacking_writes_ == 0) {
     parts_.logger.warning(
-        "Writes of the primary fail here for what their keys hold, also after a full sync. This replica goes on "
-        "without them. If the primary is a replica that is writable or evicts, follow its primary instead.");
+        "Replicated writes still fail after a full sync, because the keys hold different data here. This replica skips "
+        "those writes. If its primary is itself a replica that is writable or evicts keys, replicate the top primary instead.");
   }
   return true;
 }
@@ -262,8 +262,8 @@ bool PrimaryCalls::bears_difference() {
 void PrimaryCalls::tell_of_producers() {
   told_of_producers_ = true;
   parts_.logger.warning(
-      "The primary's clients use XADD with IDMP or IDMPAUTO. Their entries are kept here, their idempotent ids are "
-      "dropped: as a primary this node refuses those options.");
+      "The primary's clients use XADD with IDMP or IDMPAUTO. This replica stores the entries but drops their "
+      "idempotency IDs, and it will reject those options if it is promoted.");
 }
 
 void PrimaryCalls::log_error(const FailedCall& failed) {
@@ -287,14 +287,15 @@ void PrimaryCalls::judge_unkept() {
       parts_.facts.file_trouble.empty() ? "the last snapshot has failed" : parts_.facts.file_trouble;
   if (!parts_.settings.replica_ignore_disk_write_errors) {
     parts_.logger.warning(
-        fmt::format("This replica cannot write to its disk what its master sends: {}. It ends, as "
+        fmt::format("This replica cannot persist its primary's writes: {}. Exiting because "
                     "'replica-ignore-disk-write-errors' is no.",
                     why));
     std::_Exit(1);
   }
   if (!disk_error_log_.next(parts_.facts.now.mono)) return;
   parts_.logger.warning(
-      fmt::format("This replica goes on though it cannot write to its disk what its master sends: {}", why));
+      fmt::format("This replica cannot persist its primary's writes and applies them in memory only: {}",
+                  why));
 }
 
 void PrimaryCalls::forget() {

@@ -97,8 +97,7 @@ void PrimaryLink::State::stay() {
 bool PrimaryLink::State::leave_later(Leaving how) {
   if (sync_ == nullptr || !sync_->is_loading()) return false;
   if (leaving_ == Leaving::kNot) {
-    parts_.logger.notice(
-        "The primary is left as soon as its data set, which is being loaded, is here as a whole.");
+    parts_.logger.notice("This node will disconnect from its primary once the dataset has finished loading.");
   }
   leaving_ = how;
   return true;
@@ -387,17 +386,18 @@ void PrimaryLink::State::execute() {
     case PrimaryCalls::Outcome::kHungry: go_on(); return;
     case PrimaryCalls::Outcome::kMore: execute_later(); return;
     case PrimaryCalls::Outcome::kAbandoned:
-      if (stream_.is_closed()) handle(link_.on_lost("a command of its stream closed it", read_boot_clock()));
+      if (stream_.is_closed())
+        handle(link_.on_lost("a replicated command closed the connection", read_boot_clock()));
       return;
     case PrimaryCalls::Outcome::kDamaged:
       parts_.logger.warning(fmt::format(
-          "Protocol error in the stream of the primary ({}). Forgetting the history and taking a full sync.",
+          "Protocol error in the stream of the primary ({}). Discarding the replication ID and requesting a full sync.",
           stream_.damage()));
       break;
     case PrimaryCalls::Outcome::kFailed:
       parts_.logger.warning(fmt::format(
-          "A command of the primary cannot be followed ({}). Forgetting the history and taking a full sync. "
-          "If this comes again, keep the primary's clients from using it.",
+          "A command from the primary cannot be applied ({}). Discarding the replication ID and requesting a full sync. "
+          "If this happens again, stop the primary's clients from using that command.",
           stream_.damage()));
       break;
   }

@@ -71,7 +71,7 @@ TEST_F(LeavingToAnHeir, ARefusalTakesTheGoodbyeBackAndTheNodeEndsAsAPrimary) {
   answer_up_to_failover("-NOGOODSLAVE No suitable replica to promote\r\n");
   await_end();
   EXPECT_EQ(listener_->take(), message("goodbye") + message("stay"));
-  EXPECT_TRUE(has_logged("No replica takes over: no Sentinel takes it on"));
+  EXPECT_TRUE(has_logged("No replica takes over: no Sentinel accepted the failover request"));
   EXPECT_FALSE(fs::exists(resignation()));
 }
 

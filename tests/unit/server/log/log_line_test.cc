@@ -4,8 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <skein/server/log/log_limiter.h>
-
 namespace skein {
 namespace {
 
@@ -50,39 +48,6 @@ TEST(LogLine, IsCutAndSaysHowLongItWas) {
     EXPECT_LE(log_line(std::string(size, '\x01')).size(), kLongestLogLine);
     EXPECT_LE(log_line("a" + std::string(size, '\xff')).size(), kLongestLogLine);
   }
-}
-
-TEST(LogLimiter, OneLineASecondForEachCause) {
-  LogLimiter limiter;
-  const MonoTime start{std::chrono::hours{1}};
-  EXPECT_EQ(limiter.allow("a", start), 0U);
-  for (int i = 0; i < 999; ++i) EXPECT_EQ(limiter.allow("a", start + milliseconds{i}), std::nullopt);
-  EXPECT_EQ(limiter.allow("b", start), 0U) << "another cause has lines of its own";
-  EXPECT_EQ(limiter.allow("a", start + seconds{1}), 999U) << "it tells how many were left out";
-  EXPECT_EQ(limiter.allow("a", start + seconds{2}), 0U);
-}
-
-TEST(LogLimiter, AQuietCauseMayHaveSeveralAtOnce) {
-  LogLimiter limiter;
-  const MonoTime start{std::chrono::hours{1}};
-  int lines = 0;
-  for (int i = 0; i < 100; ++i) lines += limiter.allow("a", start, 8) ? 1 : 0;
-  EXPECT_EQ(lines, 8);
-  for (int i = 0; i < 10'000; ++i) lines += limiter.allow("a", start + milliseconds{i}, 8) ? 1 : 0;
-  EXPECT_LE(lines, 8 + 10) << "in the long run it is one a second";
-}
-
-TEST(LogLimiter, WhatWasLeftOutIsToldOnceItIsQuiet) {
-  LogLimiter limiter;
-  const MonoTime start{std::chrono::hours{1}};
-  for (int i = 0; i < 10; ++i) (void)limiter.allow("a", start);
-  (void)limiter.allow("b", start);
-  EXPECT_TRUE(limiter.take_left_out(start + milliseconds{900}).empty());
-  const auto left_out = limiter.take_left_out(start + milliseconds{1100});
-  ASSERT_EQ(left_out.size(), 1U);
-  EXPECT_EQ(left_out[0].cause, "a");
-  EXPECT_EQ(left_out[0].lines, 9U);
-  EXPECT_TRUE(limiter.take_left_out(start + seconds{10}).empty());
 }
 
 }  // namespace

@@ -51,6 +51,12 @@ TEST_F(LogFile, OutsidersGetALineASecond) {
   EXPECT_GE(lines().size(), 1U);
 }
 
+TEST_F(LogFile, EachCauseHasItsOwnRateLimit) {
+  log.outsider("protocol errors", LogLevel::kVerbose, "first");
+  log.outsider("refused connections", LogLevel::kVerbose, "second");
+  EXPECT_EQ(lines().size(), 2U);
+}
+
 TEST_F(LogFile, WhatIsBelowTheLevelIsNotCounted) {
   for (int i = 0; i < 10; ++i) log.outsider("details", LogLevel::kDebug, "detail");
   log.set_level(LogLevel::kDebug);

@@ -227,7 +227,7 @@ TEST_F(HandingOver, ForceGoesToTheNamedReplicaThoughItLags) {
   ASSERT_EQ(run("FAILOVER TO " + primary_port_.words() + " TIMEOUT 500 FORCE"), "+OK");
   pass(seconds{1});
   EXPECT_EQ(greet(primary_port_).next(), "PSYNC " + place(replid(), offset() + 1) + " FAILOVER");
-  EXPECT_TRUE(has_logged("Writes that it has not got are lost."));
+  EXPECT_TRUE(has_logged("Writes that it has not received are lost."));
 }
 
 TEST_F(HandingOver, IsRefusedWhereItCannotSucceed) {

@@ -127,7 +127,7 @@ TEST_F(FollowingAStream, AWriteThatFailsAsksForAFullSyncAndSaysWhy) {
   EXPECT_EQ(offset(), kTheirOffset + size_of("SET before 1")) << "replicas and the file do not get it";
   EXPECT_TRUE(has_logged("This replica is sending an error to its master: 'WRONGTYPE"));
   const std::string why = "'lpush' fails here: WRONGTYPE";
-  EXPECT_TRUE(has_logged("A command of the primary cannot be followed (" + why));
+  EXPECT_TRUE(has_logged("A command from the primary cannot be applied (" + why));
   EXPECT_NE(info("master_sync_last_failure").find(why), std::string::npos);
   EXPECT_NE(run("CLUSTER DOCTOR").find(why), std::string::npos);
   EXPECT_EQ(greet_again().next(), "PSYNC ? -1");
@@ -167,7 +167,7 @@ TEST_F(FollowingAStream, WordsOfNewerPrimariesAreFollowedAndNoCommandsForClients
   feed(*link_,
        "XADD s IDMP p 1 1-1 f v; XADD s IDMP p 1 * f v; XADD s 2-1 f v; MULTI; XDELEX s IDS 1 2-1; EXEC");
   EXPECT_EQ(run("XRANGE s - +"), "1-1 f v");
-  EXPECT_TRUE(has_logged("their idempotent ids are dropped"));
+  EXPECT_TRUE(has_logged("drops their idempotency IDs"));
   EXPECT_TRUE(link_->is_quiet());
   EXPECT_TRUE(run("XDELEX s IDS 1 1-1").starts_with("-ERR unknown command"));
 }

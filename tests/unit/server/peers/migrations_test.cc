@@ -183,7 +183,7 @@ TEST_F(MigratingKeys, AFlushGivesTheFlightUp) {
   Wire& target = launch("a 0 100000");
   Wire& writer = waiting_client("INCR a");
   ASSERT_EQ(run("FLUSHALL"), "+OK");
-  EXPECT_EQ(mover_->next(), "-IOERR MIGRATE was given up: the keys have been removed meanwhile");
+  EXPECT_EQ(mover_->next(), "-IOERR MIGRATE was aborted: the keys were deleted during the transfer");
   EXPECT_EQ(writer.next(), ":1");
   EXPECT_TRUE(target.ends());
 }
@@ -191,7 +191,7 @@ TEST_F(MigratingKeys, AFlushGivesTheFlightUp) {
 TEST_F(MigratingKeys, BecomingAReplicaGivesTheFlightUpAndKeepsTheKey) {
   launch("a 0 100000");
   ASSERT_EQ(run("REPLICAOF " + primary_port_.words()), "+OK");
-  EXPECT_EQ(mover_->next(), "-IOERR MIGRATE was given up: this node is a replica now");
+  EXPECT_EQ(mover_->next(), "-IOERR MIGRATE was aborted: this node is a replica now");
   EXPECT_EQ(run("GET a"), "1");
 }
 

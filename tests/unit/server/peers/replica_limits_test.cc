@@ -103,7 +103,7 @@ TEST_F(LimitsOfReplicas, WritesBeyondTheLimitDuringAFullSyncWaitInAFile) {
   Wire& replica = copying_replica();
   write(12);
   EXPECT_LT(figure("mem_total_replication_buffers"), 200'000);
-  EXPECT_TRUE(has_logged("what is to follow it waits in a file"));
+  EXPECT_TRUE(has_logged("buffering its stream on disk"));
   acknowledge(replica, 0);
   expect_writes(replica, 12);
   ASSERT_EQ(run("SET last 1"), "+OK");
@@ -119,7 +119,7 @@ TEST_F(LimitsOfReplicas, SixteenTimesTheLimitEndsAFullSyncAndTheNextOneHasToWait
   EXPECT_TRUE(replica.ends());
   ask_to_sync();
   run_ready();
-  EXPECT_TRUE(has_logged("seconds for its full sync: it took the last one so much slower than we write"));
+  EXPECT_TRUE(has_logged("seconds for its full sync, because it could not keep up with writes"));
   EXPECT_EQ(code_of(ask_to_sync("? -1", "7002").line()), "+FULLRESYNC");
 }
 

@@ -59,7 +59,7 @@ TEST_F(StateOfSentinel, IsKeptBesideAConfigurationThatCannotBeWrittenAndFoundAga
   EXPECT_EQ(store_.trouble(), "No such file or directory");
   EXPECT_FALSE(std::filesystem::exists("sentinel.conf"));
   EXPECT_EQ(start_with(configured_), learnt_);
-  EXPECT_THAT(notice_, HasSubstr("is read from sentinel.state"));
+  EXPECT_THAT(notice_, HasSubstr("Loading the Sentinel state from sentinel.state"));
 }
 
 TEST_F(StateOfSentinel, AnOperatorsNewQuorumCountsWithThePrimaryThatWasLearnt) {
@@ -89,7 +89,7 @@ TEST_F(StateOfSentinel, AFileThatOthersMayWriteIsNeitherReadNorWritten) {
   std::filesystem::permissions("sentinel.state", std::filesystem::perms::group_write,
                                std::filesystem::perm_options::add);
   EXPECT_EQ(start_with(configured_), configured_);
-  EXPECT_EQ(notice_, "sentinel.state is passed over: it is not this user's alone");
+  EXPECT_EQ(notice_, "Ignoring sentinel.state: it must be a regular file that only this user can write");
   EXPECT_FALSE(store_.save(learnt_));
 }
 
