@@ -136,11 +136,6 @@ const std::string& AppendOnly::trouble() const {
 
 bool AppendOnly::hides_changes() const { return state_->files.stream().hides_changes(); }
 
-bool AppendOnly::shows_change(int db, const Command& command,
-                              std::span<const std::string_view> arguments) const {
-  return state_->files.stream().shows_change(db, command, arguments);
-}
-
 bool AppendOnly::is_being_replaced() const { return state_->machine().status().is_being_replaced; }
 
 AppendOnlyFacts AppendOnly::append_only_facts() {

@@ -101,7 +101,7 @@ void FileAppender::end() {
   trouble_.clear();
   is_lost_ = waits_for_base_ = false;
   judge_guard();
-  parts_.turns.on_file_safe(ReplOffset{INT64_MAX});
+  parts_.turns.on_committed(kAllOffsets);
   told_kept_.reset();
   owner_.on_kept(std::nullopt);
   owner_.on_trouble_changed();
@@ -141,7 +141,7 @@ void FileAppender::note_written(ReplOffset end) {
 void FileAppender::note_safe() {
   if (waits_for_base_) return;
   safe_ = is_always() ? synced_ : written_;
-  parts_.turns.on_file_safe(safe_);
+  parts_.turns.on_committed(safe_);
   const ReplOffset durable = std::max(synced_, base_end_);
   if (std::exchange(told_kept_, durable) != durable) owner_.on_kept(durable);
 }
@@ -177,8 +177,7 @@ void FileAppender::write_elsewhere(bool syncs) {
   job->end.offset = end_of_stream();
   job->writes = true;
   job->syncs = syncs;
-  // The changes of a call that has paused are not in the stream yet.
-  if (syncs && !parts_.keyspace.context().rules.is_half_changed) unsafe_.begin_sync();
+  if (syncs) parts_.turns.gate().keys().assign_offset(job->end.offset);
   run(write_, write_thread_, job);
 }
 
@@ -265,7 +264,7 @@ void FileAppender::take_outcome(FileJob& job) {
     if (!job.synced) return lose_file(job.synced.error());
     if (is_always()) parts_.events.add("aof-fsync-always", job.sync_took, now);
     synced_ = std::max(synced_, job.end.offset);
-    if (job.writes) unsafe_.end_sync();
+    if (job.writes) parts_.turns.gate().keys().commit(job.end.offset);
   }
   note_safe();
 }
@@ -293,7 +292,7 @@ void FileAppender::fail(const Error& error) {
     judge_guard();
     owner_.on_trouble_changed();
   }
-  if (tells_unwritten()) parts_.turns.on_file_safe(end_of_stream());
+  if (tells_unwritten()) parts_.turns.on_committed(end_of_stream());
 }
 
 // The system has forgotten what it could not write, and the next sync would say that all is well.
@@ -334,7 +333,7 @@ void FileAppender::on_slow_sync() {
       "A sync of the append-only file is slow: replies leave before it has what they tell of.");
   judge_guard();
   ahead_.let_go(end_of_stream());
-  parts_.turns.on_file_safe(ahead_.told());
+  parts_.turns.on_committed(ahead_.told());
 }
 
 // A primary refuses writes as long as it cannot write; a replica goes on, and must not hold the stream for

@@ -34,11 +34,10 @@
 #include "increment.h"
 #include "replies_ahead.h"
 #include "slow_sync.h"
-#include "unsafe_keys.h"
 
 namespace skein {
 
-class FileAppender final : public FileGuard {
+class FileAppender final : public CommitSource {
  public:
   struct Parts {
     asio::io_context& loop;
@@ -98,14 +97,11 @@ class FileAppender final : public FileGuard {
   // After a change of `appendfsync`.
   void apply_settings();
 
-  [[nodiscard]] bool shows_unsafe(const Session& session, const Prepared* request) const override;
-  [[nodiscard]] bool is_behind() const override;
-  [[nodiscard]] ReplOffset end_of_stream() const override;
+  [[nodiscard]] Progress progress() const override;
+  [[nodiscard]] ReplOffset end_of_stream() const;
 
   // With trouble under `always` nobody is shown what has changed since: reads of it are refused.
   [[nodiscard]] bool hides_changes() const;
-  [[nodiscard]] bool shows_change(int db, const Command& command,
-                                  std::span<const std::string_view> arguments) const;
 
   // Why nothing can be written at the moment; empty: it can.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
@@ -157,7 +153,6 @@ class FileAppender final : public FileGuard {
   [[nodiscard]] ReplOffset last_told() const;
   [[nodiscard]] std::string describe_wait() const;
   void let_go_waiting(MonoTime now);
-  [[nodiscard]] bool may_tell_unsafe(const Session& session, const Prepared& request) const;
 
   Parts parts_;
   Owner& owner_;
@@ -172,7 +167,6 @@ class FileAppender final : public FileGuard {
   // unsynced.
   std::shared_ptr<FileJob> write_;
   std::shared_ptr<FileJob> sync_;
-  mutable std::vector<FoundKey> keys_;
   std::vector<std::string_view> blocks_;
   std::vector<std::string_view> pieces_;  // of them, what goes into the file
   ReplOffset begins_at_;                  // this file
@@ -197,7 +191,6 @@ class FileAppender final : public FileGuard {
   std::function<void()> when_quiet_;
   std::int64_t second_ = 0;  // of the last aof-timestamp
   std::string timestamp_;
-  UnsafeKeys unsafe_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

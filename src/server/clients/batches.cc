@@ -127,7 +127,7 @@ void Batches::refuse_input(Client& client) {
   const Command* command = item.request.command;
   client.turn.only_read = client.turn.only_read && command != nullptr && command->is(flag::kReadOnly) &&
                           !command->traits.keeps_notes;
-  parts_.judge.before_request(client, item.request);
+  parts_.gate.before_request(client, item.request);
   output.set_lending(client.turn.only_read);
   parts_.dispatcher.dispatch(client.session, item.request);
   output.set_lending(false);
@@ -137,11 +137,11 @@ void Batches::refuse_input(Client& client) {
     if (output.has_loans()) output.copy_loans();
     parts_.waiting.serve_ready_keys();
   }
-  parts_.judge.after_request(client, item.request);
+  parts_.gate.after_request(client, item.request);
   if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
     return;
   // The reply leaves when the disk has what it shows; by then the bytes lent for it may be another value's.
-  if (client.turn.shows_unsafe) {
+  if (client.turn.shows_uncommitted) {
     if (output.has_loans()) output.copy_loans();
     return;
   }
@@ -184,20 +184,20 @@ void Batches::run_batch() {
     parts_.dispatcher.begin_batch();
     parts_.time.begin_anew_if_over();
   }
-  const bool could_write = parts_.judge.may_write();
+  const bool could_write = parts_.gate.may_write();
   for (std::size_t i = 0; i < batch_.size(); ++i) {
     batch_.fetch_ahead(i);
     run(batch_[i], i);
   }
   batch_.finish();
   // A call in it may have had the lease judged again, and what was written before that must not be forgotten.
-  finish_batch(could_write || parts_.judge.may_write());
+  finish_batch(could_write || parts_.gate.may_write());
 }
 
 void Batches::finish_batch(bool may_have_written) {
   for (const RequestBatch::Item& item : batch_) {
     Client& client = Client::of(*item.session);
-    if (may_have_written) parts_.judge.note_batched_write(client, item.request.command);
+    if (may_have_written) ReplyGate::note_batched_write(client, item.request.command);
     if (parts_.settings.maxmemory != 0) [[unlikely]]
       parts_.clients.count_unsent(client);
     parts_.clients.count_queued(client);

@@ -7,7 +7,7 @@
 namespace skein {
 
 void ClientOutputs::expect_flush(Client& client) {
-  if (client.life == Client::Life::kClosed || client.held_for != 0 || client.session.is_replica()) return;
+  if (client.life == Client::Life::kClosed || client.holds.is_held() || client.session.is_replica()) return;
   Output& output = client.session.output();
   if (output.empty() || !output.is_one_piece() || output.has_loans() || output.has_passed_bound()) return;
   if (client.connection.is_open() && !client.connection.waits_to_send())
@@ -30,7 +30,7 @@ bool ClientOutputs::flush(Client& client) {
     cut(client);
     return false;
   }
-  if (client.held_for != 0) [[unlikely]] {
+  if (client.holds.is_held()) [[unlikely]] {
     throttle(client);
     return client.life != Client::Life::kClosed;
   }

@@ -26,15 +26,14 @@ ClientTurns::ClientTurns(Parts parts)
       clients_(
           net_, parts_.sessions, parts_.watch, [this](Session& session) { forget(Client::of(session)); },
           [this](Client& client) { expect_push(client); }),
-      gate_(clients_),
-      judge_(gate_, parts_.facts, parts_.turn),
+      gate_(clients_, parts_.keyspace, parts_.facts, parts_.turn),
       outputs_(clients_, parts_.settings, parts_.facts, parts_.log),
       memory_(clients_, parts_.log),
       time_(parts_.turn, parts_.dispatcher),
       waiting_({.room = parts_.waiting,
                 .dispatcher = parts_.dispatcher,
                 .clients = clients_,
-                .judge = judge_,
+                .gate = gate_,
                 .turn = parts_.turn,
                 .time = time_}),
       batches_({.dispatcher = parts_.dispatcher,
@@ -43,7 +42,7 @@ ClientTurns::ClientTurns(Parts parts)
                 .facts = parts_.facts,
                 .clients = clients_,
                 .outputs = outputs_,
-                .judge = judge_,
+                .gate = gate_,
                 .waiting = waiting_,
                 .turn = parts_.turn,
                 .time = time_,
@@ -52,7 +51,7 @@ ClientTurns::ClientTurns(Parts parts)
 ClientTurns::~ClientTurns() = default;
 
 void ClientTurns::forget(Client& client) {
-  gate_.forget(client);
+  gate_.held().forget(&client);
   memory_.forget(client);
   for (ClosingListener* const listener : closing_listeners_) listener->on_closed(client.session);
   if (client.is_pushed) std::erase(pushed_, &client);
@@ -61,10 +60,8 @@ void ClientTurns::forget(Client& client) {
 void ClientTurns::serve(std::span<ClientConnection* const> ready) {
   parts_.turn.begin();
   in_turn_ = true;
-  bool was_answered_late = false;  // behind the end of its turn, by which the lease is judged
   for (ClientConnection* connection : ready) {
     Client& client = Client::of(*connection);
-    was_answered_late = was_answered_late || (client.held_for & ReplyGate::kTurn) != 0;
     client.turn = {};
     client.session.last_active = parts_.facts.now.mono;
   }
@@ -78,7 +75,7 @@ void ClientTurns::serve(std::span<ClientConnection* const> ready) {
   const std::size_t first = batches_.serve(ready);
   parts_.turn.end();
   in_turn_ = false;
-  judge_.end_turn(ready, was_answered_late);
+  gate_.end_turn(ready);
   if (ready.size() >= ClientNet::kWorthABatch) {
     for (ClientConnection* const connection : ready) outputs_.expect_flush(Client::of(*connection));
     outputs_.send_expected();
@@ -191,7 +188,7 @@ void ClientTurns::cut_for_input(Client& client) {
 // Such a client's requests are carried out all the same, as by a server that stands still meanwhile.
 bool ClientTurns::waits_for_node(const Client& client) {
   const SuspendedCall* const call = client.session.suspended.get();
-  return (client.held_for & (ReplyGate::kLease | ReplyGate::kFile)) != 0 ||
+  return client.holds.is_blocked() ||
          (call != nullptr &&
           (call->reason == SuspendReason::kNoLease || call->reason == SuspendReason::kKeysInFlight ||
            call->reason == SuspendReason::kRunsLong || call->reason == SuspendReason::kBusy));
@@ -214,7 +211,7 @@ void ClientTurns::on_broken(ClientConnection& connection, bool ended) {
                     "reached), closing a client: {}",
                     Clients::describe(client.session)));
   }
-  if (ended && (has_more(client) || (client.held_for & (ReplyGate::kReplica | ReplyGate::kFile)) != 0)) {
+  if (ended && (has_more(client) || client.holds.is_waiting())) {
     client.life = Client::Life::kEnded;
   } else {
     clients_.close(client, ended);
@@ -228,29 +225,30 @@ void ClientTurns::on_writable(ClientConnection& connection) {
   if (outputs_.flush(client) && was_throttled && !client.is_throttled) net_.make_ready(connection);
 }
 
-void ClientTurns::on_file_safe(ReplOffset safe) {
-  const auto released = judge_.release_from_file(safe);
+void ClientTurns::on_committed(ReplOffset committed) {
+  const auto released = gate_.release_now(Commit::kDurable, committed);
   if (released.empty()) return;
-  for (Client* const client : released) outputs_.expect_flush(*client);
+  for (const auto& hold : released) outputs_.expect_flush(*hold.client);
   outputs_.send_expected();
-  for (Client* const client : released) finish(*client);
+  for (const auto& hold : released) finish(*hold.client);
 }
 
-void ClientTurns::drop_waiting_for_file(MonoTime since) {
-  const std::size_t dropped = gate_.drop_waiting_for_file(since);
-  if (dropped == 0) return;
+void ClientTurns::drop_uncommitted(MonoTime since) {
+  const auto expired = gate_.held().expire(Commit::kDurable, since);
+  if (expired.empty()) return;
+  for (const auto& hold : expired) gate_.drop(*hold.client);
   parts_.log(
       "clients that waited for the append-only file", LogLevel::kWarning,
       fmt::format("Closed {} clients that waited for the append-only file: whether their last writes stand "
                   "is open.",
-                  dropped));
+                  expired.size()));
 }
 
 void ClientTurns::close_all() {
   clients_.each([this](Client& client) {
-    if (client.session.is_replica() || (client.held_for & (ReplyGate::kLease | ReplyGate::kFile)) == 0) {
-      // There is no turn any more in which they could be judged.
-      client.held_for = 0;
+    if (client.session.is_replica() || !client.holds.is_blocked()) {
+      // The event loop will not run again, so replies cannot wait for a replica or another lease check.
+      gate_.held().forget(&client);
       outputs_.flush(client);
     }
     clients_.close(client, false);
@@ -287,7 +285,7 @@ void ClientTurns::serve_waiting() {
 
 void ClientTurns::answered_late(Session& session) {
   Client& client = Client::of(session);
-  gate_.on_write(client);
+  client.holds.require_lease();
   client.wake();
 }
 
@@ -310,7 +308,7 @@ void ClientTurns::check_limits(MonoTime now) {
       outputs_.cut_if_over_limit(client);
       // A client that waits and sends on is read a little at a time: behind what it sends may come its end.
       if (session->suspended != nullptr) client.connection.set_reading(true);
-      if (client.is_throttled && !client.is_stalled && client.held_for == 0 && session->authenticated() &&
+      if (client.is_throttled && !client.is_stalled && !client.holds.is_held() && session->authenticated() &&
           now - session->last_active >= kStalledAfter) {
         client.is_stalled = true;
         client.connection.set_reading(may_buffer_more(client));

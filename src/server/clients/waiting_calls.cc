@@ -3,7 +3,7 @@
 namespace skein {
 
 void WaitingCalls::resume(SuspendReason reason) {
-  bool may_have_written = parts_.judge.may_write();
+  bool may_have_written = parts_.gate.may_write();
   parts_.room.each(reason, [&](SuspendedCall& wait) { run_again(wait, nullptr, may_have_written); });
   if (has_ready_keys()) serve_ready_keys();
 }
@@ -11,7 +11,7 @@ void WaitingCalls::resume(SuspendReason reason) {
 void WaitingCalls::serve_ready_keys() {
   // A call that has taken long may have let the key's time run out.
   parts_.time.begin_anew_if_over();
-  bool may_have_written = parts_.judge.may_write();
+  bool may_have_written = parts_.gate.may_write();
   parts_.room.keys().serve(
       [&](SuspendedCall& wait, std::string_view key) { run_again(wait, &key, may_have_written); });
 }
@@ -22,9 +22,9 @@ void WaitingCalls::run_again(SuspendedCall& wait, const std::string_view* ready_
   const bool waits_on = parts_.dispatcher.resume(client.session, ready_key) == Dispatched::kSuspended;
   parts_.clients.count_queued(client);
   if (waits_on) return;
-  may_have_written = may_have_written || parts_.judge.may_write();
-  if (may_have_written) parts_.judge.note_write(client, client.session.last_command);
-  parts_.judge.after_wait(client);
+  may_have_written = may_have_written || parts_.gate.may_write();
+  if (may_have_written) ReplyGate::note_write(client, client.session.last_command);
+  parts_.gate.after_wait(client);
   client.wake();
 }
 

@@ -32,7 +32,7 @@ void LeaseWatch::follow() {
   if ((owned_slots_ && !owns_slots) || (!held && !serves)) {
     parts_.front.turns.drop_unacknowledged();
   } else if (held) {
-    parts_.front.turns.gate().on_lease_renewed();
+    parts_.front.turns.gate().release(Commit::kLease);
   }
   owned_slots_ = owns_slots;
   if (parts_.front.waiting.has(SuspendReason::kNoLease) &&

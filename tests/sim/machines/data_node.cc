@@ -76,9 +76,8 @@ void DataNode::end() {
   replicas_.clear();
   writers_paused_until_ = {};
   waiting_.clear();
-  held_replies_.clear();
+  held_ = {};
   flights_.clear();
-  landings_.clear();
   takeover_link_ = {};
 }
 
@@ -136,23 +135,24 @@ void DataNode::write(WriteRequest request) {
 void DataNode::execute(WriteRequest request) {
   request.value = witness_.writes().on_write(host_, request.slot, request.key);
   change({request.value, request.key, request.slot});
-  // The reply leaves at the end of the turn, and by then much may have become known.
-  queue_.after(draw_between(random_, 0ns, kLongestTurn),
-               [this, life = host_.starts(), request = std::move(request)]() mutable {
-                 if (life != host_.starts() || !host_.is_up()) return;
-                 host_.when_running([this, request = std::move(request)] { leave(request); });
-               });
+  auto reply = std::make_shared<Reply>(Reply{std::move(request), {}, {}});
+  reply->holds.require_lease();
+  // The reply is sent at the end of the event loop iteration. The node may have lost its lease by then.
+  queue_.after(draw_between(random_, 0ns, kLongestTurn), [this, life = host_.starts(), reply] {
+    if (life != host_.starts() || !host_.is_up()) return;
+    host_.when_running([this, reply] { acknowledge(reply); });
+  });
 }
 
-void DataNode::leave(WriteRequest request) {
+void DataNode::acknowledge(const std::shared_ptr<Reply>& reply) {
+  const WriteRequest& request = reply->request;
   const Topology& topology = host_.node().topology();
   const bool is_ours =
       topology.owner(request.slot) == kSelf || (request.asking && topology.self().is_primary());
   if (!is_ours) return;  // whether the new owner has it is not known, so nothing is said
-  if (host_.now().mono >= host_.node().write_lease_end()) {
-    held_replies_.push_back(std::move(request));
-    return;
-  }
+  held_.check_lease(reply, [&] { return host_.now().mono < host_.node().write_lease_end(); });
+  if (reply->holds.is_held()) return;
+  if (!reply->link.is_none()) return send(reply->link, {MessageKind::kRestored, 0, 0});
   witness_.on_acknowledged(host_, request.slot, request.value);
   answer(request, {WriteAnswer::kAcknowledged, {}, request.value});
 }
@@ -163,11 +163,9 @@ void DataNode::answer(const WriteRequest& request, WriteReply reply) {
 }
 
 void DataNode::look_again() {
-  if (flights_.empty() && held_replies_.empty() && waiting_.empty()) return;
+  if (flights_.empty() && held_.empty(Commit::kLease) && waiting_.empty()) return;
   land();
-  for (auto replies = std::exchange(held_replies_, {}); !replies.empty(); replies.pop_front()) {
-    leave(std::move(replies.front()));
-  }
+  for (const auto& hold : held_.release(Commit::kLease, kAllOffsets)) acknowledge(hold.client);
   for (auto requests = std::exchange(waiting_, {}); !requests.empty(); requests.pop_front()) {
     write(std::move(requests.front()));
   }
@@ -191,7 +189,7 @@ void DataNode::replicate_from(const ReplicateFrom& source) {
   if (!source_ || source_->primary != source.primary) has_had_data_ = false;
   drop_source_link();
   drop_replicas();
-  held_replies_.clear();
+  held_ = {};
   end_flights([](const Flight&) { return true; });
   source_ = source;
   connect();
@@ -263,7 +261,7 @@ void DataNode::tick() {
     }
   }
   end_flights([&](const Flight& flight) { return now > flight.give_up_at && !flight.is_answered; });
-  answer_landings();
+  release_restores();
 }
 
 void DataNode::ask_to_take_over(const std::string& ip, std::uint16_t port) {
@@ -295,7 +293,6 @@ void DataNode::link_down(LinkId link) {
       link_is_up_ = is_in_sync_ = false;
     }
     end_flights([&](const Flight& flight) { return flight.link == link && !flight.is_answered; });
-    landings_.remove_if([&](const Landing& landing) { return landing.link == link; });
   });
 }
 
@@ -322,7 +319,7 @@ void DataNode::packet(const Arrival& arrival) {
       case MessageKind::kAck:
         if (const auto replica = replicas_.find(arrival.link); replica != replicas_.end()) {
           replica->second = ReplOffset{message.offset};
-          answer_landings();
+          release_restores();
         }
         return;
       case MessageKind::kRestore: return on_restore(arrival.link, message, changes.front());
@@ -415,21 +412,19 @@ void DataNode::on_restore(LinkId link, const Message&, const Change& key) {
   if (!may_take_key(key.slot)) return send(link, {MessageKind::kNotRestored, 0, 0});
   witness_.writes().on_serving(host_);
   change(key);
-  const MonoTime now = host_.now().mono;
-  landings_.push_back({link, data_.offset(), replicas_.empty() ? now : now + kLandingLimit});
-  answer_landings();
+  const auto reply = std::make_shared<Reply>(Reply{{key.slot, key.key, true, {}}, link, {}});
+  reply->holds.require_lease();
+  if (replicas_.empty()) return acknowledge(reply);
+  held_.hold(Commit::kAnyReplica, reply, data_.offset(), host_.now().mono);
+  release_restores();
 }
 
-void DataNode::answer_landings() {
-  const MonoTime now = host_.now().mono;
-  landings_.remove_if([&](const Landing& landing) {
-    const bool has_copy = std::any_of(replicas_.begin(), replicas_.end(),
-                                      [&](const auto& replica) { return replica.second >= landing.offset; });
-    if (!has_copy && now < landing.answer_at) return false;
-    if (now >= host_.node().write_lease_end()) return false;
-    send(landing.link, {MessageKind::kRestored, 0, 0});
-    return true;
-  });
+void DataNode::release_restores() {
+  for (const auto& [link, offset] : replicas_) {
+    for (const auto& hold : held_.release(Commit::kAnyReplica, offset)) acknowledge(hold.client);
+  }
+  for (const auto& hold : held_.expire(Commit::kAnyReplica, host_.now().mono - kLandingLimit))
+    acknowledge(hold.client);
 }
 
 void DataNode::on_restored(LinkId link, bool is_done) {

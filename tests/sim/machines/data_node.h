@@ -7,10 +7,12 @@
 
 #include <skein/base/random.h>
 #include <skein/cluster/node/node.h>
+#include <skein/replication/held_replies.h>
 
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -102,11 +104,11 @@ class DataNode final : public Peer, public SlotKeys {
     bool is_answered = false;
     bool has_arrived = false;
   };
-  // One that came from elsewhere: told once a replica has it.
-  struct Landing {
+  // The reply to a write that has been executed. `link` is set if the write is a RESTORE sent by MIGRATE.
+  struct Reply {
+    WriteRequest request;
     LinkId link;
-    ReplOffset offset;
-    MonoTime answer_at;
+    HoldState holds;
   };
   enum class MessageKind : std::uint8_t;
   struct Message;
@@ -115,7 +117,7 @@ class DataNode final : public Peer, public SlotKeys {
   [[nodiscard]] bool may_write() const;
   [[nodiscard]] bool is_in_flight(Slot slot, KeyNumber key) const;
   void execute(WriteRequest request);
-  void leave(WriteRequest request);
+  void acknowledge(const std::shared_ptr<Reply>& reply);
   void answer(const WriteRequest& request, WriteReply reply);
   void change(const Change& change);
 
@@ -128,7 +130,7 @@ class DataNode final : public Peer, public SlotKeys {
   void on_restore(LinkId link, const Message& message, const Change& key);
   void land();
   void on_restored(LinkId link, bool is_done);
-  void answer_landings();
+  void release_restores();
   void send(LinkId link, const Message& message, const std::vector<Change>& changes = {});
   [[nodiscard]] bool may_take_key(Slot slot) const;
 
@@ -155,9 +157,8 @@ class DataNode final : public Peer, public SlotKeys {
   std::map<LinkId, ReplOffset> replicas_;  // in sync, and what they have acknowledged
   MonoTime writers_paused_until_{};
   std::list<WriteRequest> waiting_;
-  std::list<WriteRequest> held_replies_;
+  HeldReplies<std::shared_ptr<Reply>> held_;
   std::list<Flight> flights_;
-  std::list<Landing> landings_;
   MonoTime last_ping_{};
   LinkId takeover_link_;  // to the replica that was asked to take over last
 };

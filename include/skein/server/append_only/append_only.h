@@ -8,9 +8,7 @@
 
 #include <functional>
 #include <memory>
-#include <span>
 #include <string>
-#include <string_view>
 
 #include <asio/io_context.hpp>
 
@@ -85,8 +83,6 @@ class AppendOnly final : public AppendOnlyActions {
   [[nodiscard]] const std::string& trouble() const;
   // Reads of what has changed are refused, as the file lacks it; whether a call is one.
   [[nodiscard]] bool hides_changes() const;
-  [[nodiscard]] bool shows_change(int db, const Command& command,
-                                  std::span<const std::string_view> arguments) const;
   // A new file is to take the place of one that was lost, and nothing has failed of that yet.
   [[nodiscard]] bool is_being_replaced() const;
 

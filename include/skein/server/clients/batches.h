@@ -14,7 +14,7 @@ namespace skein {
 [[nodiscard]] inline bool may_execute(const Client& client) {
   const Session& session = client.session;
   return !session.closing && session.suspended == nullptr && !client.is_throttled &&
-         (client.held_for & (ReplyGate::kLease | ReplyGate::kFile)) == 0 &&
+         !client.holds.is_blocked() &&
          !session.output().has_passed_bound();
 }
 
@@ -27,7 +27,7 @@ class Batches {
     const NodeFacts& facts;
     Clients& clients;
     ClientOutputs& outputs;
-    ReplyJudge& judge;
+    ReplyGate& gate;
     WaitingCalls& waiting;
     Turn& turn;
     TurnTime& time;

@@ -3,6 +3,7 @@
 
 #include <skein/command/session.h>
 #include <skein/net/client_net.h>
+#include <skein/replication/held_replies.h>
 #include <skein/resp/request_parser.h>
 
 namespace skein {
@@ -45,7 +46,7 @@ class Client final : public Peer, public OutputObserver {
   struct Turn {
     bool starved = false;       // the input ends inside a request
     bool only_read = true;      // its replies need not wait for the turn's end
-    bool shows_unsafe = false;  // tells of what may still be lost (file_guard.h)
+    bool shows_uncommitted = false;  // A reply shows data that can still be lost (reply_gate.h).
   };
   Turn turn;
 
@@ -62,8 +63,7 @@ class Client final : public Peer, public OutputObserver {
   bool is_stalled = false;
   // There is something for it that is no reply, and leaves when the turn ends.
   bool is_pushed = false;
-  // Why its replies may not leave: ReplyGate's reasons.
-  std::uint8_t held_for = 0;
+  HoldState holds;
 
   // As Clients has counted it last.
   std::size_t unsent = 0;              // of its output

@@ -1,5 +1,5 @@
 // The turns of clients: takes those that have sent something, has their requests run (batches.h), and sends
-// the replies that may leave (reply_judge.h) when the turn ends. Decides when a client is read on, or cut.
+// the replies that may leave (reply_gate.h) when the turn ends. Decides when a client is read on, or cut.
 #pragma once
 
 #include <set>
@@ -49,14 +49,11 @@ class ClientTurns final : public ClientHandler {
   void serve_waiting();
   // A write of its was answered later than it ran: the reply leaves in a turn of its own, if it may.
   void answered_late(Session& session);
-  // `guard` says which replies wait for a file; null: none do.
-  void guard_file(const FileGuard* guard) { judge_.guard_file(guard); }
-  // The file has all up to there: replies that have waited for that leave.
-  void on_file_safe(ReplOffset safe);
-  // The file does not get it: who has waited since then, or longer, is closed.
-  void drop_waiting_for_file(MonoTime since);
-  // A client that wrote and has had no reply never gets one: the slots are another's, or that is in doubt for
-  // long.
+  // Sends the replies that were waiting for the stream to be durable up to `committed`.
+  void on_committed(ReplOffset committed);
+  // Disconnects, without replying, the clients that started waiting for the AOF at or before `since`.
+  void drop_uncommitted(MonoTime since);
+  // Disconnects clients with unacknowledged writes, because the node has lost its slots or the majority.
   void drop_unacknowledged() { gate_.on_slots_lost(in_turn_); }
   void close_all();
   // A client that was closed while its call ran long goes now.
@@ -103,7 +100,6 @@ class ClientTurns final : public ClientHandler {
   ClientNet net_;
   Clients clients_;
   ReplyGate gate_;
-  ReplyJudge judge_;
   ClientOutputs outputs_;
   ClientMemory memory_;
   TurnTime time_;

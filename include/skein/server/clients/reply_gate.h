@@ -1,92 +1,93 @@
-// Keeps back replies that say more than is certain yet: that a write stands.
-//
-//   kTurn     a write was executed: until the turn has ended, and the lease to write has been looked at
-//   kLease    it had lapsed: until it is renewed, or the slots are known to be another's
-//   kReplica  keys that another node will remove: until a replica has them, or for some time
-//   kFile     a change that the append-only file has not got yet (file_guard.h): until it has
-//
-// Replies leave in order, so all that a client is owed waits with the one that has to. Without the lease, and
-// while the file has not got it, nothing further of it is executed either.
+// Connects HeldReplies (replication/held_replies.h) to the server's clients. It decides which replies need a
+// hold, and wakes or disconnects a client when its hold ends.
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <utility>
-#include <vector>
+#include <span>
 
 #include <skein/server/clients/clients.h>
+#include <skein/server/clients/turn.h>
+#include <skein/server/clients/uncommitted_keys.h>
 
 namespace skein {
 
+// Reports how much of the replication stream is committed for Commit::kDurable. The AOF writer implements it.
+class CommitSource {
+ public:
+  struct Progress {
+    ReplOffset committed;     // Replies may show the writes up to this offset.
+    ReplOffset end;           // No write that clients can have seen lies after this offset.
+    bool is_failing = false;  // If set, writes and reads of uncommitted keys are refused before they run.
+  };
+  virtual ~CommitSource() = default;
+  [[nodiscard]] virtual Progress progress() const = 0;
+};
+
 class ReplyGate {
  public:
-  enum Reason : std::uint8_t { kTurn = 1, kLease = 2, kReplica = 4, kFile = 8 };
+  using Held = HeldReplies<Client*>;
 
-  explicit ReplyGate(Clients& clients) : clients_(clients) {}
+  ReplyGate(Clients& clients, Keyspace& keyspace, const NodeFacts& facts, const Turn& turn)
+      : clients_(clients), facts_(facts), turn_(turn), keys_(keyspace) {}
 
-  // A write of its was executed, or an earlier one is answered now.
-  void on_write(Client& client) {
-    client.held_for |= kTurn;
-    wrote_ = true;
+  // Makes replies wait for the commit offset of `source`. With nullptr, new replies do not wait for it.
+  void set_source(const CommitSource* source) { source_ = source; }
+  [[nodiscard]] UncommittedKeys& keys() { return keys_; }
+  [[nodiscard]] Held& held() { return held_; }
+
+  // Returns true if this is a cluster node whose lease lets writes execute now. Such a write needs another
+  // lease check before it is acknowledged.
+  [[nodiscard]] bool may_write() const {
+    return facts_.served_slots != nullptr && (facts_.gates & gate::kLease) == 0;
   }
-  // Whether anybody has written since this was asked last.
-  [[nodiscard]] bool take_wrote() { return std::exchange(wrote_, false); }
-  // The client's turn has ended. `may_acknowledge`: what was written in it stands.
-  void end_turn(Client& client, bool may_acknowledge);
+  // Records that a command was executed or refused while `may_write` was true. Reads need no lease check.
+  static void note_write(Client& client, const Command* command) {
+    if (command != nullptr && (command->gates & gate::kLease) != 0) client.holds.require_lease();
+  }
+  // Like note_write, but skips EXEC, which before_request has already handled.
+  static void note_batched_write(Client& client, const Command* command) {
+    if (command != nullptr && !command->traits.executes) note_write(client, command);
+  }
+  // Inspects an EXEC before it runs, because its queued commands are gone afterwards.
+  void before_request(Client& client, const Prepared& request) {
+    if (request.command != nullptr && request.command->traits.executes) [[unlikely]]
+      before_exec(client, request);
+  }
+  // Records whether the reply to `request` shows uncommitted data. The hold starts in end_turn.
+  void after_request(Client& client, const Prepared& request) {
+    if (source_ != nullptr) [[unlikely]]
+      note_uncommitted(client, &request);
+  }
+  // Holds the reply to a blocked command that has just completed, if any write is uncommitted.
+  void after_wait(Client& client);
+  // Starts the holds that the clients served in this event loop iteration need.
+  void end_turn(std::span<ClientConnection* const> served);
+  // Holds the client's replies until a replica has the writes of this iteration. Without `may_start`, it only
+  // extends an existing hold. Returns whether the client is now waiting for a replica.
+  bool hold_for_replica(Client& client, bool may_start);
 
-  // The lease that had lapsed is renewed: what was written stands.
-  void on_lease_renewed();
-  // What was written is another's to say. Who waits for that never hears it, and is closed; of the turn under
-  // way only who waited before it.
+  // Ends the holds up to `committed`. The replies are sent in the next iteration, after a lease check.
+  void release(Commit commit, ReplOffset committed = kAllOffsets);
+  // Like `release`, but checks the clients now, so that the caller can flush them without another iteration.
+  [[nodiscard]] Held::Holds release_now(Commit commit, ReplOffset committed);
+  // Disconnects clients whose replies are held, because the new slot owner may not have their writes. With
+  // `in_turn`, a command of this iteration gave the slots away. The writes before that command are valid, so
+  // only clients that were already blocked are disconnected.
   void on_slots_lost(bool in_turn);
-
-  // Waits until the stream of effects is safe as far as this turn writes it.
-  void hold_for_stream(Client& client);
-  [[nodiscard]] bool holds_for_stream() const { return !waiting_.empty(); }
-  // The turn has ended, and the stream with it there. Who has begun to wait does so until `latest`.
-  void note_stream_end(ReplOffset end, MonoTime latest);
-  // It is safe up to there.
-  void release_up_to(ReplOffset safe);
-  // Nobody waits any longer than he said. Up to where it was waited for in vain.
-  std::optional<ReplOffset> release_overdue(MonoTime now);
-  void release_all();
-  // Of those who wait for the stream, whose turn has ended; `otherwise` when there is none.
-  [[nodiscard]] MonoTime next_deadline(MonoTime otherwise) const;
-
-  // Its turn has ended, and what it is told of stands in front of `end`.
-  void hold_for_file(Client& client, ReplOffset end, MonoTime now);
-  // The file has all up to there: who has waited for that.
-  [[nodiscard]] std::vector<Client*> release_from_file(ReplOffset safe);
-  // Who has waited for the file since then, or longer, never hears what became of its writes, and is closed.
-  // How many that were.
-  std::size_t drop_waiting_for_file(MonoTime since);
-
-  void forget(const Client& client) {
-    std::erase_if(waiting_, [&](const Waiting& one) { return one.client == &client; });
-    std::erase_if(for_file_, [&](const ForFile& one) { return one.client == &client; });
-  }
-
- private:
-  struct Waiting {
-    Client* client;
-    std::optional<ReplOffset> written;  // nothing: this turn is not over
-    MonoTime latest{};
-  };
-  template <typename IsOver>
-  void release_if(IsOver&& is_over);
-
-  struct ForFile {
-    Client* client;
-    ReplOffset end;
-    MonoTime since;
-  };
+  // Discards the client's replies and disconnects it. The client cannot know the outcome of its writes.
   void drop(Client& client);
 
+ private:
+  void before_exec(Client& client, const Prepared& request);
+  void note_uncommitted(Client& client, const Prepared* request);
+  void update_holds(Client& client, std::optional<bool>& has_lease);
+
   Clients& clients_;
-  std::vector<Waiting> waiting_;
-  std::vector<ForFile> for_file_;  // in the order they came
-  bool wrote_ = false;
-  bool lacked_lease_ = false;  // somebody waits for it
+  const NodeFacts& facts_;
+  const Turn& turn_;
+  const CommitSource* source_ = nullptr;
+  Held held_;
+  UncommittedKeys keys_;
 };
 
 }  // namespace skein

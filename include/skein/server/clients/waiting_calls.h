@@ -2,7 +2,7 @@
 #pragma once
 
 #include <skein/command/waiting_room.h>
-#include <skein/server/clients/reply_judge.h>
+#include <skein/server/clients/reply_gate.h>
 #include <skein/server/clients/turn_time.h>
 
 namespace skein {
@@ -13,7 +13,7 @@ class WaitingCalls {
     WaitingRoom& room;
     Dispatcher& dispatcher;
     Clients& clients;
-    ReplyJudge& judge;
+    ReplyGate& gate;
     const Turn& turn;
     TurnTime& time;
   };

@@ -1,10 +1,10 @@
-// Replies that must not leave before a replica has what they promise: those to RESTORE-ASKING, and to
-// a CLUSTER SETSLOT that Valkey replicas are sent.
+// Holds the replies to RESTORE-ASKING, and to a CLUSTER SETSLOT that is propagated to Valkey replicas, until a
+// replica has acknowledged the command.
 //
-// A node that brings a key here removes its own copy once it hears that the key has arrived. If this node
-// died then, with the key on no replica yet, it would be gone. All of a turn's replies wait for one answer,
-// and not for ever: a replica that is silent must not stop the move of a slot. A replica that was too late
-// once is not waited for until it has caught up.
+// The source of a migration deletes its copy of a key when it gets the reply. If this node then died before any
+// replica had the key, the key would be lost. All replies of an event loop iteration wait for the same
+// acknowledgement. The wait has a timeout, because a silent replica must not stop a slot migration. After a
+// timeout, replies do not wait for that replica again until it has caught up.
 #include "replicas_state.h"
 
 #include <algorithm>
@@ -24,50 +24,48 @@ bool Replicas::State::is_in_sync(const Follower& follower) const {
 }
 
 void Replicas::State::hold_replies(Session& session) {
-  Client& client = Client::of(session);
-  if ((client.held_for & ReplyGate::kReplica) == 0) {
-    const bool any =
-        std::any_of(followers_.begin(), followers_.end(), [&](const auto& one) { return is_in_sync(*one); });
-    if (!any || owner_.follows_primary()) return;
-  }
-  parts_.turns.gate().hold_for_stream(client);
-  asks_acknowledgements_ = true;
+  const bool any = std::ranges::any_of(followers_, [&](const auto& one) { return is_in_sync(*one); });
+  if (parts_.turns.gate().hold_for_replica(Client::of(session), any && !owner_.follows_primary()))
+    asks_acknowledgements_ = true;
 }
 
-// The turn has ended, and its writes are in the log.
+// Runs at the end of an event loop iteration, when its writes are in the replication log.
 void Replicas::State::note_written() {
-  ReplyGate& gate = parts_.turns.gate();
-  if (!gate.holds_for_stream()) return;
-  gate.note_stream_end(parts_.log.end(), read_boot_clock() + kHeldAtMost);
+  ReplyGate::Held& held = parts_.turns.gate().held();
+  if (held.empty(Commit::kAnyReplica)) return;
+  held.assign_offset(Commit::kAnyReplica, parts_.log.end(), read_boot_clock());
   arm_held_timer();
 }
 
 void Replicas::State::release_replies() {
   ReplyGate& gate = parts_.turns.gate();
-  if (!gate.holds_for_stream()) return;
+  if (gate.held().empty(Commit::kAnyReplica)) return;
   ReplOffset safe;
   for (const auto& follower : followers_) {
     if (!follower->doomed && follower->facts().has_data_set())
       safe = std::max(safe, follower->facts().acknowledged);
   }
-  gate.release_up_to(safe);
-  if (const auto in_vain = gate.release_overdue(read_boot_clock())) {
-    for (const auto& follower : followers_) follower->too_late_for = *in_vain;
+  gate.release(Commit::kAnyReplica, safe);
+  ReplOffset missed;
+  for (const auto& hold : gate.held().expire(Commit::kAnyReplica, read_boot_clock() - kHeldAtMost)) {
+    hold.client->wake();
+    missed = std::max(missed, hold.offset);
+    for (const auto& follower : followers_) follower->too_late_for = missed;
   }
 }
 
-// Once set it is left alone: that it comes in vain costs less than setting it for each turn.
+// A running timer is not reset, because a spurious wake-up costs less than resetting it in every iteration.
 void Replicas::State::arm_held_timer() {
   if (held_timer_set_) return;
   held_timer_set_ = true;
   const MonoTime now = read_boot_clock();
-  const MonoTime next = parts_.turns.gate().next_deadline(now + kHeldAtMost);
+  const MonoTime next = parts_.turns.gate().held().oldest(Commit::kAnyReplica, now) + kHeldAtMost;
   held_timer_.expires_after(std::max<nanoseconds>(next - now, nanoseconds{0}));
   held_timer_.async_wait([this, alive = std::weak_ptr(alive_)](const asio::error_code& error) {
     if (error || alive.expired()) return;
     held_timer_set_ = false;
     release_replies();
-    if (parts_.turns.gate().holds_for_stream()) arm_held_timer();
+    if (!parts_.turns.gate().held().empty(Commit::kAnyReplica)) arm_held_timer();
   });
 }
 

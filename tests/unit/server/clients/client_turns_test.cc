@@ -6,14 +6,25 @@ namespace {
 
 using TurnsOfClients = RoomsTest;
 
-// A file that has nothing of the stream until the test says so.
-class SlowFile final : public FileGuard {
+// Simulates an AOF that commits nothing until the test calls `commit`.
+class SlowFile final : public CommitSource {
  public:
-  [[nodiscard]] bool shows_unsafe(const Session&, const Prepared* request) const override {
-    return request != nullptr && request->command != nullptr && request->command->is(flag::kWrite);
+  static constexpr ReplOffset kEnd{1000};
+
+  explicit SlowFile(ClientTurns& turns) : turns_(turns) {
+    turns_.gate().set_source(this);
+    turns_.gate().keys().set_tracking(true);
   }
-  [[nodiscard]] bool is_behind() const override { return true; }
-  [[nodiscard]] ReplOffset end_of_stream() const override { return ReplOffset{10}; }
+  ~SlowFile() override { turns_.gate().set_source(nullptr); }
+  [[nodiscard]] Progress progress() const override { return {.committed = committed_, .end = kEnd}; }
+  void commit(ReplOffset offset) {
+    committed_ = offset;
+    turns_.on_committed(offset);
+  }
+
+ private:
+  ClientTurns& turns_;
+  ReplOffset committed_;
 };
 
 TEST_F(TurnsOfClients, APipelineOfSeveralBatchesIsAnsweredInOrder) {
@@ -67,42 +78,36 @@ TEST_F(TurnsOfClients, AClientThatHasGoneIsForgottenByTheChannels) {
 }
 
 TEST_F(TurnsOfClients, AWriteIsAnsweredWhenTheFileHasItAndOthersMeanwhile) {
-  const SlowFile file;
   ASSERT_TRUE(start());
-  node_->front.turns.guard_file(&file);
+  SlowFile file(node_->front.turns);
   Caller& writer = connect();
   EXPECT_EQ(writer("SET a 1"), "");
   EXPECT_EQ(ask("PING"), "+PONG\r\n");
-  node_->front.turns.on_file_safe(ReplOffset{9});
+  file.commit({SlowFile::kEnd.value - 1});
   EXPECT_EQ(writer.take(), "");
-  node_->front.turns.on_file_safe(ReplOffset{10});
+  file.commit(SlowFile::kEnd);
   EXPECT_EQ(writer.take(), "+OK\r\n");
-  node_->front.turns.guard_file(nullptr);
 }
 
 TEST_F(TurnsOfClients, ACallThatAChangeHasWokenWaitsForTheFileToo) {
-  const SlowFile file;
   ASSERT_TRUE(start());
   Caller& waiter = connect();
   EXPECT_EQ(waiter("XREAD BLOCK 0 STREAMS s $"), "");
-  node_->front.turns.guard_file(&file);
+  SlowFile file(node_->front.turns);
   ask("XADD s 1-1 a b");
   EXPECT_EQ(waiter.take(), "");
-  node_->front.turns.on_file_safe(ReplOffset{10});
+  file.commit(SlowFile::kEnd);
   EXPECT_THAT(waiter.take(), HasSubstr("1-1"));
-  node_->front.turns.guard_file(nullptr);
 }
 
 TEST_F(TurnsOfClients, AWriterThatTheFileNeverServesIsClosedWithoutAReply) {
-  const SlowFile file;
   ASSERT_TRUE(start());
-  node_->front.turns.guard_file(&file);
+  SlowFile file(node_->front.turns);
   Caller& writer = connect();
   EXPECT_EQ(writer("SET a 1"), "");
-  node_->front.turns.drop_waiting_for_file(read_boot_clock());
+  node_->front.turns.drop_uncommitted(read_boot_clock());
   EXPECT_EQ(writer.take(), "");
   EXPECT_TRUE(writer.is_closed());
-  node_->front.turns.guard_file(nullptr);
 }
 
 }  // namespace

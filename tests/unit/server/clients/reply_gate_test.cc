@@ -1,4 +1,4 @@
-// Replies that promise more than is certain yet.
+// Tests for what happens to clients when their replies are held and released.
 #include <skein/server/clients/reply_gate.h>
 
 #include "clients_fixture.h"
@@ -8,94 +8,62 @@ namespace {
 
 class ReplyGateTest : public ClientsTest {
  protected:
-  ReplyGate gate_{clients_};
+  struct FakeLease final : Turn {
+    void begin() override {}
+    void begin_batch() override {}
+    void end() override {}
+    [[nodiscard]] bool may_acknowledge() const override { return is_valid; }
+    [[nodiscard]] bool is_held() const override { return false; }
+    void postpone(std::function<void()> /*again*/) override {}
+    bool is_valid = false;
+  };
+  void end_turn(Client& client) { gate_.end_turn(std::vector{&client.connection}); }
+
+  FakeLease lease_;
+  NodeFacts facts_;
+  ReplyGate gate_{clients_, keyspace_, facts_, lease_};
 };
 
-TEST_F(ReplyGateTest, AWriteIsHeldUntilTheTurnIsOver) {
+TEST_F(ReplyGateTest, ARenewedLeaseWakesTheWriter) {
   Client& client = connect();
-  EXPECT_FALSE(gate_.take_wrote());
-  gate_.on_write(client);
-  EXPECT_NE(client.held_for, 0);
-  EXPECT_TRUE(gate_.take_wrote());
-  gate_.end_turn(client, true);
-  EXPECT_EQ(client.held_for, 0);
-}
-
-TEST_F(ReplyGateTest, WithoutTheLeaseItWaitsForThat) {
-  Client& client = connect();
-  Client& reader = connect();
-  gate_.on_write(client);
-  gate_.end_turn(client, false);
-  gate_.end_turn(reader, false);
-  EXPECT_EQ(client.held_for, ReplyGate::kLease);
-  EXPECT_EQ(reader.held_for, 0) << "what only reads promises nothing";
-  gate_.on_lease_renewed();
+  client.holds.require_lease();
+  end_turn(client);
+  EXPECT_TRUE(client.holds.is_blocked());
+  lease_.is_valid = true;
+  gate_.release(Commit::kLease);
   EXPECT_EQ(woken(), std::vector<Client*>{&client});
-  gate_.end_turn(client, true);
-  EXPECT_EQ(client.held_for, 0);
+  end_turn(client);
+  EXPECT_FALSE(client.holds.is_held());
 }
 
-TEST_F(ReplyGateTest, WhoseSlotsAreLostIsClosedUnanswered) {
+TEST_F(ReplyGateTest, LosingTheSlotsDisconnectsWritersWithoutAReply) {
   Client& before = connect();
   Client& in_turn = connect();
-  gate_.on_write(before);
-  gate_.end_turn(before, false);
-  gate_.on_write(in_turn);
+  before.holds.require_lease();
+  end_turn(before);
+  in_turn.holds.require_lease();
   in_turn.session.writer().ok();
   gate_.on_slots_lost(true);
   EXPECT_TRUE(before.session.closing);
-  EXPECT_FALSE(in_turn.session.closing) << "what this turn wrote before was its to write";
+  EXPECT_FALSE(in_turn.session.closing) << "it wrote while the node still owned the slots";
   gate_.on_slots_lost(false);
   EXPECT_TRUE(in_turn.session.closing);
   EXPECT_TRUE(in_turn.session.output().empty());
 }
 
-TEST_F(ReplyGateTest, IsOpenedByHowFarTheStreamIsSafe) {
-  Client& first = connect();
-  Client& second = connect();
-  gate_.hold_for_stream(first);
-  gate_.release_up_to(ReplOffset{1000});
-  EXPECT_NE(first.held_for, 0) << "its turn is not over: nobody knows where its writes end";
-  gate_.note_stream_end(ReplOffset{10}, MonoTime{} + seconds{1});
-  gate_.hold_for_stream(second);
-  gate_.note_stream_end(ReplOffset{20}, MonoTime{} + seconds{2});
-  EXPECT_EQ(gate_.next_deadline(MonoTime::max()), MonoTime{} + seconds{1});
-  gate_.release_up_to(ReplOffset{9});
-  EXPECT_TRUE(woken().empty());
-  gate_.release_up_to(ReplOffset{10});
-  EXPECT_EQ(woken(), std::vector<Client*>{&first});
-  EXPECT_EQ(gate_.release_overdue(MonoTime{} + seconds{1}), std::nullopt);
-  EXPECT_EQ(gate_.release_overdue(MonoTime{} + seconds{2}), ReplOffset{20});
-  EXPECT_EQ(woken(), std::vector<Client*>{&second});
-  EXPECT_FALSE(gate_.holds_for_stream());
-}
-
-TEST_F(ReplyGateTest, WhoWritesAgainWaitsForThatToo) {
+TEST_F(ReplyGateTest, WithoutAReplicaInSyncOnlyAnExistingHoldIsExtended) {
   Client& client = connect();
-  gate_.hold_for_stream(client);
-  gate_.note_stream_end(ReplOffset{10}, MonoTime{} + seconds{1});
-  gate_.hold_for_stream(client);
-  gate_.release_up_to(ReplOffset{10});
-  EXPECT_TRUE(gate_.holds_for_stream());
-  gate_.note_stream_end(ReplOffset{30}, MonoTime{} + seconds{9});
-  EXPECT_EQ(gate_.next_deadline(MonoTime::max()), MonoTime{} + seconds{1}) << "but no longer than at first";
-  gate_.forget(client);
-  EXPECT_FALSE(gate_.holds_for_stream());
+  EXPECT_FALSE(gate_.hold_for_replica(client, false));
+  EXPECT_FALSE(client.holds.is_held());
+  EXPECT_TRUE(gate_.hold_for_replica(client, true));
+  EXPECT_TRUE(gate_.hold_for_replica(client, false));
 }
 
-TEST_F(ReplyGateTest, WhoWaitsTooLongForTheFileIsClosedUnanswered) {
-  Client& first = connect();
-  Client& second = connect();
-  const MonoTime begun = MonoTime{} + seconds{1};
-  gate_.hold_for_file(first, ReplOffset{10}, begun);
-  first.session.writer().ok();
-  gate_.hold_for_file(second, ReplOffset{20}, begun + seconds{3});
-  gate_.hold_for_file(first, ReplOffset{30}, begun + seconds{3});
-  EXPECT_EQ(gate_.drop_waiting_for_file(begun - seconds{1}), 0U);
-  EXPECT_EQ(gate_.drop_waiting_for_file(begun), 1U);
-  EXPECT_TRUE(first.session.closing && first.session.output().empty());
-  EXPECT_FALSE(second.session.closing);
-  EXPECT_EQ(gate_.release_from_file(ReplOffset{30}), std::vector<Client*>{&second});
+TEST_F(ReplyGateTest, ADurableWriteStaysHeldIfTheLeaseHasExpired) {
+  Client& client = connect();
+  gate_.held().hold(Commit::kDurable, &client, {10}, {});
+  EXPECT_EQ(gate_.release_now(Commit::kDurable, {10}).size(), 1U);
+  EXPECT_TRUE(client.holds.is_blocked());
 }
 
 }  // namespace

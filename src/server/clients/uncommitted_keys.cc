@@ -1,0 +1,58 @@
+#include <skein/server/clients/uncommitted_keys.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <skein/dispatch/transactions.h>
+#include <skein/replication/held_replies.h>
+
+namespace skein {
+
+void UncommittedKeys::set_tracking(bool on) {
+  // Expiry is not tracked, because an expired key is gone after a restart even if the AOF lacks its deletion.
+  if (on) return keyspace_.context().events.listen(*this, KeyEvents::kAll & ~kEventsByTime);
+  keyspace_.context().events.stop(*this);
+  changed_at_ = std::vector<ReplOffset>();
+  pending_.clear();
+  latest_ = committed_ = {};
+}
+
+void UncommittedKeys::mark(std::uint32_t bucket) {
+  if (changed_at_.empty()) changed_at_.resize(kBuckets + 1);
+  if (std::exchange(changed_at_[bucket], kPendingOffset) != kPendingOffset) pending_.push_back(bucket);
+}
+
+void UncommittedKeys::assign_offset(ReplOffset end) {
+  // A long-running script that has yielded to the event loop has not propagated its changes yet.
+  if (keyspace_.context().rules.is_half_changed) return;
+  for (const std::uint32_t bucket : pending_) changed_at_[bucket] = latest_ = end;
+  pending_.clear();
+}
+
+bool UncommittedKeys::has(std::uint64_t hash) const {
+  return !empty() && std::max(changed_at_[hash % kBuckets], changed_at_[kBuckets]) > committed_;
+}
+
+// Write commands are checked too, because one that changes nothing, such as a failed SETNX, still reveals data.
+bool UncommittedKeys::shown_by(const Session& session, const Prepared& request) {
+  if (request.command == nullptr || empty()) return false;
+  const Command& command = *request.command;
+  // An aborted EXEC reveals that a watched key has changed.
+  if (command.traits.executes && session.transaction != nullptr && session.dirty_watch) return true;
+  if (request.hinted && command.single_key) return has(request.hash);
+  return any_call(session, command, request.arguments, [&](const Command& called, const auto& arguments) {
+    return called.traits.runs_script ||
+           (called.is(flag::kReadOnly | flag::kWrite) && used_by(session.db, called, arguments, true));
+  });
+}
+
+bool UncommittedKeys::used_by(int db, const Command& command, std::span<const std::string_view> arguments,
+                              bool if_keyless) {
+  found_.clear();
+  if (command.traits.reads_by_pattern || !find_keys(command, arguments, found_)) return true;
+  if (found_.empty()) return if_keyless;
+  const auto changed = [&](const FoundKey& key) { return has(keyspace_.db(db).ref(arguments[key.position]).hash); };
+  return std::ranges::any_of(found_, changed);
+}
+
+}  // namespace skein
