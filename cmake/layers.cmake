@@ -63,7 +63,7 @@ skein_layer(disk SELDOM SEES base)
 # The node that acts, a subject a folder; what joins them is in `server` itself.
 skein_layer(server/log SEES base config LIBS spdlog::spdlog)
 skein_layer(server/process SELDOM SEES base config)
-skein_layer(server/clients SEES base resp config command dispatch net)
+skein_layer(server/clients SEES base resp config keyspace replication command dispatch net)
 skein_layer(server/snapshots SELDOM SEES base config keyspace persist append_only services disk server/log server/process)
 skein_layer(server/replication SEES base resp config stats keyspace persist replication command dispatch services net disk
                                     server/log server/process server/clients server/snapshots

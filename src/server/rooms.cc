@@ -87,7 +87,7 @@ Rooms::Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_eve
   };
   front.facts.shows_unwritten = [this](int db, const Command& command,
                                        std::span<const std::string_view> arguments) {
-    return append_only.shows_change(db, command, arguments);
+    return front.turns.gate().keys().used_by(db, command, arguments);
   };
   front.facts.lacks_room = [this](std::size_t bytes, std::size_t in_one_piece) {
     return !memory_limit.fits(bytes) || !can_allocate(in_one_piece);

@@ -36,7 +36,9 @@ class HoldState {
   [[nodiscard]] bool is_held() const { return bits_ != 0; }
   // Returns true if the client must not execute further commands. Such a hold protects a guarantee, so the
   // output must be discarded if the wait is abandoned.
-  [[nodiscard]] bool is_blocked() const { return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable))) != 0; }
+  [[nodiscard]] bool is_blocked() const {
+    return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable))) != 0;
+  }
   // Returns true if the client is waiting for a commit, and not only for the next lease check.
   [[nodiscard]] bool is_waiting() const { return (bits_ & ~kUnchecked) != 0; }
   // Holds the client's output until the next HeldReplies::check_lease.

@@ -37,7 +37,7 @@ class AppendOnly::State final : private FileAppender::Owner {
   Parts parts;
   std::function<void()> changed;
   LiveFiles files;
-  FileAppender stream;  // ends before `files` lets the folder's lock go
+  FileAppender stream;  // The writer is destroyed before `files` releases the directory lock.
   Rewriting rewriting;
   Opening opening;
 
@@ -65,16 +65,18 @@ Result<void> AppendOnly::apply_settings() {
   LiveFiles& files = state_->files;
   Rewriting& rewriting = state_->rewriting;
   RewriteMachine& machine = state_->machine();
-  // The file is off until the data of the start are loaded, and `begin` takes the settings as they are then.
-  // Turning it on now would leave a first base due, and writes in an increment that no manifest names.
+  // The AOF stays off while the dataset loads at startup, and `begin` applies the settings afterwards.
+  // Enabling it now would schedule an initial rewrite, and send writes to an incremental file that no
+  // manifest lists.
   if (!state_->is_on() && (state_->parts.facts.gates & gate::kLoading) != 0) return {};
   const AppendFolder wanted(settings);
   const bool moves = files.has_folder() && state_->is_on() && wanted.path() != files.folder().path();
   if (moves) {
-    // Files in the new folder may be another server's: they are not replaced.
+    // Refuse to replace an AOF in the new directory, because it may belong to another server.
     auto found = wanted.read();
     if (!found) return found.error();
-    if (*found) return Error(fmt::format("{} has an append-only file already", wanted.path()));
+    if (*found)
+      return Error(fmt::format("{} already contains an AOF. Move it or use another dir", wanted.path()));
   }
   if (state_->is_on() && (!settings.appendonly || moves)) {
     if (auto waited = files.stream().wait_for_disk(FileJob::kLongest); !waited) {

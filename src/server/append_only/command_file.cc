@@ -26,7 +26,7 @@ Result<bool> CommandFile::step(const append_only::LogReader::Take& take) {
   filled_ -= used_;
   std::copy_n(bytes_.begin() + static_cast<std::ptrdiff_t>(used_), filled_, bytes_.begin());
   used_ = 0;
-  // A command that is longer than all there is room for has its beginning here.
+  // Grow the buffer if an incomplete command leaves too little space for the next read.
   if (bytes_.size() - filled_ < kRead) bytes_.resize(std::max(2 * bytes_.size(), filled_ + kRead));
   const std::size_t room = std::min<std::uint64_t>(bytes_.size() - filled_, until_ - read_);
   const auto got = file_.read_at(read_, std::span(bytes_.data() + filled_, room));
@@ -62,7 +62,7 @@ std::optional<std::uint64_t> find_in_file(const FileReader& file, std::uint64_t 
     if (!got || *got < text.size()) return std::nullopt;
     const std::size_t found = std::string_view(bytes.data(), *got).find(text);
     if (found != std::string_view::npos) return at + found;
-    at += *got - text.size() + 1;  // it may have begun at the end of this piece
+    at += *got - text.size() + 1;  // Overlap the chunks, because a match can span two of them.
   }
   return std::nullopt;
 }
@@ -72,7 +72,7 @@ bool find_seal_in_file(const std::string& path, std::uint64_t from, std::string_
   const auto file = FileReader::open(path);
   if (!file) return false;
   std::vector<char> bytes(kRead);
-  std::size_t kept = 0;  // the end of the last piece, where a line may have begun
+  std::size_t kept = 0;  // This many bytes are carried over, because a record can span two chunks.
   for (std::uint64_t at = from;;) {
     const auto got = file->read_at(at + kept, std::span(bytes.data() + kept, bytes.size() - kept));
     if (!got || *got == 0) return false;

@@ -21,7 +21,7 @@ constexpr seconds kLookEvery{1};
 FileAppender::FileAppender(Parts parts, Owner& owner)
     : parts_(parts), owner_(owner), slow_sync_(parts.loop, [this] { on_slow_sync(); }) {}
 
-// Waits for the jobs: the bytes that they write belong to the stream.
+// Waits for the background jobs, because they read buffers that the replication log reader keeps alive.
 FileAppender::~FileAppender() {
   for (const auto& job : {write_, sync_}) {
     if (job != nullptr) (void)job->wait(kLongestWait);
@@ -84,10 +84,10 @@ void FileAppender::on_base_written() {
   base_end_ = begins_at_;
   clear_trouble();
   judge_guard();
-  last_sync_ = {};  // at once
-  // With trouble some of it still waits, and with it who wrote it.
+  last_sync_ = {};  // This makes the next periodic fsync due immediately.
+  // After a write error, some data may still be unwritten, and its clients may still be waiting.
   if (!is_always() && !is_at_work() && stream_->behind() > 0) write_now();
-  // Writes that came meanwhile may have been synced already, and nothing would report that again.
+  // Writes made during the rewrite may already be fsynced, and no later event would report them as committed.
   if (trouble_.empty() && (!is_always() || synced_ == written_)) note_safe();
 }
 
@@ -113,7 +113,8 @@ ReplOffset FileAppender::end_of_stream() const {
 
 std::size_t FileAppender::waiting() const { return stream_ ? stream_->behind() : 0; }
 
-// Gathers the parts of the stream that are for the file, behind a timestamp if one is wanted.
+// Collects the unwritten parts of the stream in `pieces_`, skipping replica-only ranges. With
+// aof-timestamp-enabled, it puts a timestamp annotation first.
 void FileAppender::gather() {
   stream_->pieces(SIZE_MAX, blocks_);
   pieces_.clear();
@@ -150,7 +151,8 @@ void FileAppender::write_now() {
   const ReplOffset end = end_of_stream();
   gather();
   const MonoTime begun = read_boot_clock();
-  // Behind an error a seal shows whether there is room again, also where nothing else is to be written.
+  // After an error, write a checksum record even if there is no data, to find out whether the disk has space
+  // again.
   const bool seals = !trouble_.empty();
   if (!pieces_.empty() || seals) {
     if (auto written = file_->write(pieces_, {history_->id, end}, seals); !written)
@@ -181,7 +183,8 @@ void FileAppender::write_elsewhere(bool syncs) {
   run(write_, write_thread_, job);
 }
 
-// Behind a seal the file is whole, and says where the stream stands.
+// Ends the file with a checksum record, which also stores the replication offset. Starts a background fsync
+// if `syncs` is set.
 void FileAppender::seal_and_sync(bool syncs) {
   last_sync_ = read_boot_clock();
   pieces_.clear();
@@ -209,8 +212,7 @@ void FileAppender::run(std::shared_ptr<FileJob>& place, std::unique_ptr<JobThrea
                    take_outcome(*job);
                    act_if_quiet();
                    on_end_of_turn();
-                   // A client that wrote while the job ran waits for bytes that may have been written just
-                   // now.
+                   // Release the clients that wrote during the job, whose data may just have been written.
                    if (is_on() && trouble_.empty()) note_safe();
                  });
 }
@@ -286,8 +288,8 @@ void FileAppender::fail(const Error& error) {
   if (tells_unwritten()) ahead_.let_go(last_told());
   if (is_new) {
     parts_.logger.warning(fmt::format(
-        "Error writing to the AOF file: {}. Writes are refused until it can be written. {} What helps: "
-        "room on its disk, BGREWRITEAOF where only this file takes no more, or CONFIG SET appendonly no.",
+        "Error writing to the AOF file: {}. Writes are refused until it can be written. {} To recover, "
+        "free disk space, run BGREWRITEAOF if only this file is affected, or run CONFIG SET appendonly no.",
         trouble_, describe_wait()));
     judge_guard();
     owner_.on_trouble_changed();
@@ -295,7 +297,8 @@ void FileAppender::fail(const Error& error) {
   if (tells_unwritten()) parts_.turns.on_committed(end_of_stream());
 }
 
-// The system has forgotten what it could not write, and the next sync would say that all is well.
+// Stops using the file for good. After a failed fsync the kernel may discard the dirty pages, and a retry
+// would falsely report success.
 void FileAppender::lose_file(const Error& error) {
   is_lost_ = true;
   fail(error);
@@ -316,7 +319,7 @@ void FileAppender::on_end_of_turn() {
     return;
   if (!is_always() && is_at_work()) slow_sync_.on_write();
   if (write_ != nullptr) return;
-  if (!trouble_.empty()) return;  // tried again by time
+  if (!trouble_.empty()) return;  // on_cron retries the write.
   if (is_always()) {
     write_elsewhere(true);
   } else if (sync_ != nullptr) {
@@ -329,15 +332,14 @@ void FileAppender::on_end_of_turn() {
 
 void FileAppender::on_slow_sync() {
   if (is_always() || !trouble_.empty()) return;
-  parts_.logger.verbose(
-      "A sync of the append-only file is slow: replies leave before it has what they tell of.");
+  parts_.logger.verbose("Slow AOF fsync: writes are temporarily acknowledged before they reach the AOF.");
   judge_guard();
   ahead_.let_go(end_of_stream());
   parts_.turns.on_committed(ahead_.told());
 }
 
-// A primary refuses writes as long as it cannot write; a replica goes on, and must not hold the stream for
-// ever.
+// Discards the unwritten data if the file is abandoned, and abandons it if too much data is buffered. A
+// primary refuses writes during an AOF error, but a replica keeps receiving them and needs this limit.
 void FileAppender::drop_what_waits() {
   if (!is_lost_ && stream_->behind() > kMostWaiting) lose_file(Error(trouble_));
   if (!is_lost_) return;
@@ -363,7 +365,7 @@ void FileAppender::on_cron(MonoTime now, bool may_sync) {
     last_look_ = now;
     if (!file_->has_name()) {
       base_end_ = synced_ = {};
-      lose_file(Error("it has been removed"));
+      lose_file(Error("the file has been removed"));
     }
   }
   act_if_quiet();
@@ -389,7 +391,7 @@ Result<void> FileAppender::write_out(bool sync) {
     note_written(end.offset);
   } else {
     auto written = file_->write(pieces_, end, true);
-    // At the end nothing is lost with a seal that has no room.
+    // When the file is being closed, failing to write only the checksum record loses no data.
     const bool lacks_seal_only = !written && sync && pieces_.empty();
     if (!written && !lacks_seal_only) {
       fail(written.error());
@@ -405,7 +407,7 @@ Result<void> FileAppender::write_out(bool sync) {
     synced_ = written_;
   }
   note_safe();
-  // All is there with or without the line.
+  // Ignore a failure to write the closing record, because all data is already on disk.
   if (sync) (void)file_->close(end);
   return {};
 }

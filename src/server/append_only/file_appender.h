@@ -1,14 +1,14 @@
-// Carries the stream of effects into the append-only file, by `appendfsync`.
+// Writes the replication stream to the AOF and fsyncs it according to `appendfsync`.
+// - With `everysec` and `no`, the main thread writes at the end of each event loop iteration, before replies
+//   are sent. Handing every write to another thread would nearly halve the throughput of one unpipelined
+//   client. With `everysec`, a background thread fsyncs once a second. A write can block during an fsync, so
+//   a third thread writes during that time. Writers' replies wait for it unless the fsync is slow
+//   (slow_sync.h).
+// - With `always`, a background thread writes and fsyncs all pending data while the main thread continues.
+//   Writes that arrive meanwhile form the next group. A reply that shows a change waits for its fsync.
 //
-//   everysec, no  The node's own thread writes when a turn ends, before replies leave: handing every write
-//                 over would nearly halve what one unpipelined client gets. Another thread syncs once a
-//                 second. Meanwhile a write might have to wait, so that a third thread does it, and the
-//                 replies of who wrote wait for that, unless the sync is slow (slow_sync.h).
-//   always        Another thread writes and syncs what there is, while the next turns run; what came in
-//                 between is next. Replies that tell of a change leave when the file has it.
-//
-// So the node never waits for the disk, and replies never tell of what the system has not got, but beside a
-// slow sync and on a full disk (replies_ahead.h).
+// The main thread therefore does not wait for the disk. A write is acknowledged only after it has reached the
+// kernel, except during a slow fsync or on a full disk (replies_ahead.h).
 #pragma once
 
 #include <functional>
@@ -50,13 +50,14 @@ class FileAppender final : public CommitSource {
   class Owner {
    public:
     virtual ~Owner() = default;
-    // There is trouble, or no longer: the gates are to be refreshed.
+    // Reports that a write error has started or ended, which changes whether commands are refused.
     virtual void on_trouble_changed() = 0;
-    // The stream is on the disk up to there; nothing: there is no file.
+    // Reports that the stream is fsynced up to offset `until`. nullopt means that the AOF is off.
     virtual void on_kept(std::optional<ReplOffset> until) = 0;
-    // Nobody knows what of the file is on the disk: it is not written any more.
+    // Reports that the writer has abandoned the file, because it is unknown which parts reached the disk.
     virtual void on_sync_failed() = 0;
-    // The stream is a primary's, and not made by this node's own clients.
+    // Returns true if this node is a replica, so the stream comes from its primary and not from its own
+    // clients.
     [[nodiscard]] virtual bool follows_primary() const = 0;
   };
   FileAppender(Parts parts, Owner& owner);
@@ -67,58 +68,63 @@ class FileAppender final : public CommitSource {
     LogAsides& asides;
     const History& history;
   };
-  // The stream of `from`, from its place on, goes into `file`. With `waits_for_base` the data before that
-  // place is being written elsewhere: nothing is safe until `on_base_written`, and nobody waits for that.
+  // Starts appending to `file` from the current position of `from.stream`. `waits_for_base` means that the
+  // base file with the earlier data is still being written. Until `on_base_written`, no write is then
+  // durable, and replies do not wait for the AOF.
   void begin(Source from, std::unique_ptr<Increment> file, bool waits_for_base);
   [[nodiscard]] bool is_on() const { return stream_.has_value(); }
-  // All that has been written so far is in the file and sealed, and with `sync` on the disk. May wait for it.
+  // Writes all pending data and a checksum record, and also fsyncs if `sync` is set. This call can block.
   Result<void> write_out(bool sync);
   [[nodiscard]] bool is_at_work() const { return write_ != nullptr || sync_ != nullptr; }
-  // For other threads, but not for ever: an error when the disk does not answer.
+  // Waits for the background jobs. Returns an error if a job is still running when the timeout expires.
   [[nodiscard]] Result<void> wait_for_disk(seconds patience);
-  // Whether a disk that does not answer keeps one of them: this object has to stay as long.
+  // Returns true if a background job is blocked on an unresponsive disk. This object must outlive the job.
   [[nodiscard]] bool is_stuck() const;
-  // Once no other thread is at work for the file, `act` is called, from inside if that is now: `settle` need
-  // not wait then. One at a time; nothing after `end`.
+  // Calls `act` as soon as no background job is running, which may be immediately, so that it can flush
+  // without waiting for one. Only one callback is stored, and `end` cancels it.
   void when_quiet(std::function<void()> act);
-  // The rest of the stream goes into another file, which `make` makes on another thread once all that was
-  // settled is on the disk. Where it cannot, the old one is written on; `done` hears of it.
+  // Switches to a new incremental file. A background thread fsyncs the current file and then calls `make`. If
+  // `make` fails, the current file stays in use. `done` receives the result.
   void go_on_in(FileJob::MakeFile make, std::function<void(Result<void>)> done);
-  // The old file is given up: all up to there is in a base that has been or is being written.
+  // Abandons the current file and continues in `file` at offset `from`. The data before that offset must be
+  // in a base file that is complete or being written.
   void start_over_in(std::unique_ptr<Increment> file, ReplOffset from);
   void on_base_written();
-  // Whether the file has what came up to there and more.
+  // Returns true if the writer has already consumed stream data beyond the given offset.
   [[nodiscard]] bool has_passed(ReplOffset place) const { return stream_->at() > place; }
-  // Nothing more is written.
+  // Stops appending, and releases all replies that were waiting for the AOF.
   void end();
 
   void on_end_of_turn();
   void on_cron(MonoTime now, bool may_sync);
-  // After a change of `appendfsync`.
+  // Applies a change of `appendfsync`.
   void apply_settings();
 
   [[nodiscard]] Progress progress() const override;
   [[nodiscard]] ReplOffset end_of_stream() const;
 
-  // With trouble under `always` nobody is shown what has changed since: reads of it are refused.
+  // Returns true if reads of uncommitted keys must be refused, as they are after a write error under
+  // `always`.
   [[nodiscard]] bool hides_changes() const;
 
-  // Why nothing can be written at the moment; empty: it can.
+  // Returns the current write error, or an empty string if the AOF is writable.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
-  [[nodiscard]] std::uint64_t size() const { return size_; }  // of the file
-  // A start would find the file; else somebody has removed it, or put another one in its place.
+  // Returns the size of the current incremental file.
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+  // Returns false if the open file has been deleted or replaced, so that a restart would not find it.
   [[nodiscard]] bool has_name() const { return !file_ || file_->has_name(); }
-  [[nodiscard]] std::size_t waiting() const;  // bytes of the stream
-  // Of these, the ones that clients were told of and a kill would lose.
+  [[nodiscard]] std::size_t waiting() const;  // Returns the number of stream bytes not written yet.
+  // Returns the number of unwritten bytes that were acknowledged to clients. Killing the process loses them.
   [[nodiscard]] std::uint64_t unwritten_told() const;
   [[nodiscard]] bool is_syncing() const { return sync_ != nullptr; }
-  [[nodiscard]] std::uint64_t delayed() const { return delayed_; }  // writes that came beside a sync
+  // Returns the number of writes that were handed to a background thread because an fsync was running.
+  [[nodiscard]] std::uint64_t delayed() const { return delayed_; }
   [[nodiscard]] std::uint64_t slow_syncs() const { return slow_sync_.count(); }
 
  private:
-  // With trouble: a replica that is told not to mind.
+  // Returns true on a replica with `replica-ignore-disk-write-errors yes`.
   [[nodiscard]] bool goes_on_anyway() const;
-  // So much of the stream a replica holds for a file that takes none of it.
+  // A replica buffers at most this many bytes of the stream for an AOF that cannot be written.
   static constexpr std::size_t kMostWaiting = 64UL * 1024 * 1024;
 
   [[nodiscard]] bool is_always() const { return parts_.settings.appendfsync == AppendFsync::kAlways; }
@@ -132,7 +138,7 @@ class FileAppender final : public CommitSource {
   void act_if_quiet();
   void drop_what_waits();
   void on_slow_sync();
-  // False: the disk does not answer.
+  // Waits for the job and processes its result. Returns false on timeout.
   bool wait_for(std::shared_ptr<FileJob>& place, nanoseconds patience);
   void take_outcome(FileJob& job);
   void take_made(FileJob& job);
@@ -147,7 +153,7 @@ class FileAppender final : public CommitSource {
   void clear_trouble();
   [[nodiscard]] static Error does_not_answer(seconds patience);
 
-  // file_guarding.cc: who waits.
+  // The following functions decide when replies wait for the AOF. They are defined in file_guarding.cc.
   void judge_guard();
   [[nodiscard]] bool tells_unwritten() const;
   [[nodiscard]] ReplOffset last_told() const;
@@ -156,40 +162,40 @@ class FileAppender final : public CommitSource {
 
   Parts parts_;
   Owner& owner_;
-  // Once there is something for them.
+  // Each thread is created for its first job.
   std::unique_ptr<JobThread> write_thread_;
   std::unique_ptr<JobThread> sync_thread_;
   std::optional<ReplicationLog::Reader> stream_;
   LogAsides* asides_ = nullptr;
   const History* history_ = nullptr;
   std::shared_ptr<Increment> file_;
-  // Under way: nothing else is written beside the one, and what is written beside the other counts as
-  // unsynced.
+  // These are the running jobs, or null. No other write starts while `write_` runs. Data that is written
+  // while `sync_` runs does not count as fsynced.
   std::shared_ptr<FileJob> write_;
   std::shared_ptr<FileJob> sync_;
   std::vector<std::string_view> blocks_;
-  std::vector<std::string_view> pieces_;  // of them, what goes into the file
-  ReplOffset begins_at_;                  // this file
+  std::vector<std::string_view> pieces_;  // These are the parts of `blocks_` that belong in the AOF.
+  ReplOffset begins_at_;                  // The current file starts at this stream offset.
   ReplOffset written_;
   ReplOffset synced_;
   ReplOffset base_end_;  // A base is fsynced under every policy, so WAITAOF counts the writes up to here.
   std::optional<ReplOffset> told_kept_;
-  ReplOffset safe_;  // as `appendfsync` means it
+  ReplOffset safe_;  // Data up to this offset is fsynced under `always`, and written under other policies.
   bool waits_for_base_ = false;
-  bool is_lost_ = false;  // a sync has failed: nothing goes into this file any more
+  bool is_lost_ = false;  // The file is no longer written, for example because an fsync failed.
   MonoTime last_sync_{};
   MonoTime last_try_{};
-  MonoTime last_look_{};  // whether the file is still there
+  MonoTime last_look_{};  // The writer last checked at this time that the file still exists.
   std::string trouble_;
-  ReplOffset last_write_;  // end of the stream when the trouble began
+  ReplOffset last_write_;  // The stream ended at this offset when the write error began.
   std::uint64_t size_ = 0;
   std::uint64_t delayed_ = 0;
   SlowSync slow_sync_;
   RepliesAhead ahead_;
-  bool guards_ = false;      // replies wait for the file
-  bool was_always_ = false;  // when the policy was last looked at
+  bool guards_ = false;      // This is true while replies must wait for the AOF.
+  bool was_always_ = false;  // `appendfsync` was `always` when the settings were last applied.
   std::function<void()> when_quiet_;
-  std::int64_t second_ = 0;  // of the last aof-timestamp
+  std::int64_t second_ = 0;  // This is the Unix time of the last #TS annotation.
   std::string timestamp_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

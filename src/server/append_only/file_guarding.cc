@@ -1,5 +1,4 @@
-// Decides which replies wait for the append-only file, for how long, and what becomes of them when it takes
-// nothing.
+// Decides when replies wait for the AOF, how long they wait, and what happens to them after a write error.
 #include <algorithm>
 #include <utility>
 
@@ -13,11 +12,12 @@ bool FileAppender::goes_on_anyway() const {
   return owner_.follows_primary() && parts_.settings.replica_ignore_disk_write_errors;
 }
 
-// Whether clients hear of what no file has got: a primary that refuses writes owes little, and its clients
-// would all stand still; a replica that is told not to mind has a primary which has it.
+// Returns whether replies are sent after a write error although the AOF lacks their data. Without `always`
+// they are, because a primary refuses new writes, so little data is at risk, and its clients would otherwise
+// hang. A replica that ignores disk errors also sends them, because its primary has the data.
 bool FileAppender::tells_unwritten() const { return !is_always() || goes_on_anyway(); }
 
-// With trouble: up to where clients may have been told of the stream.
+// During a write error, returns the offset up to which clients may have seen the stream's writes.
 ReplOffset FileAppender::last_told() const {
   return owner_.follows_primary() ? end_of_stream() : last_write_;
 }
@@ -32,19 +32,19 @@ std::uint64_t FileAppender::unwritten_told() const {
 std::string FileAppender::describe_wait() const {
   if (!tells_unwritten()) {
     return fmt::format(
-        "Clients that wait for it are let go unanswered after {} seconds: whether their writes stand is open.",
+        "Waiting clients are disconnected without a reply after {} seconds. Their writes may not be durable.",
         RepliesAhead::kLongestWait.count());
   }
   const std::uint64_t bytes = unwritten_told();
-  if (bytes == 0) return "Everything acknowledged is in it.";
+  if (bytes == 0) return "The AOF contains all acknowledged writes.";
   return fmt::format(
-      "Clients were told of {} bytes that are not in it: they are written first once there is room, and lost if "
-      "the process is killed before.",
+      "{} bytes of acknowledged writes are not in the AOF. They will be written "
+      "when the disk recovers, and are lost if the process is killed first.",
       bytes);
 }
 
-// No client waits for ever for a disk that takes nothing, or does not answer at all. A replica refuses
-// nobody's writes, and goes on as long as it holds little.
+// Limits how long clients wait for a full or unresponsive disk. On a replica, an unresponsive disk counts as
+// an error only when too much data is buffered, because a replica cannot refuse its primary's writes.
 void FileAppender::let_go_waiting(MonoTime now) {
   const auto is_stuck = [&](std::shared_ptr<FileJob>& place) {
     return place != nullptr && place->is_overdue(now) && !wait_for(place, FileJob::kLongest);
@@ -70,11 +70,12 @@ void FileAppender::apply_settings() {
 CommitSource::Progress FileAppender::progress() const {
   const ReplOffset committed = std::max(safe_, ahead_.told());
   if (trouble_.empty()) return {.committed = committed, .end = end_of_stream()};
-  // While writes are refused, only Pub/Sub messages and expiry extend the stream. Replies do not wait for those.
+  // While writes are refused, only Pub/Sub messages and expiry extend the stream. Replies do not wait for
+  // those.
   return {.committed = goes_on_anyway() ? kAllOffsets : committed, .end = last_write_, .is_failing = true};
 }
 
-// Costs nothing where nobody has to wait.
+// Registers with the reply gate only while replies must wait, so that requests pay nothing at other times.
 void FileAppender::judge_guard() {
   const bool always = is_on() && is_always();
   const bool waits_for_job = trouble_.empty() && write_ != nullptr && !slow_sync_.lets_replies_go(waiting());

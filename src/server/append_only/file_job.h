@@ -1,5 +1,5 @@
-// What another thread does for the append-only file: it writes, syncs, makes the next file. And what came of
-// it.
+// Describes one AOF job for a background thread, and stores its results. A job can write data, fsync the file
+// and create the next incremental file.
 #pragma once
 
 #include <algorithm>
@@ -21,19 +21,20 @@ namespace skein {
 struct FileJob {
   using MakeFile = std::function<Result<std::unique_ptr<Increment>>()>;
 
-  // A disk that answers later than this counts as one that does not answer: a write that fails can be told to
-  // clients, one that is under way for ever keeps them waiting.
+  // A job that takes longer than this is treated as a write error. Clients can be told about an error,
+  // whereas a write that never finishes would keep them waiting.
   static constexpr seconds kLongest{10};
-  // An ordered end waits longer, as it has the last chance: not as long as systemd does before it kills.
+  // A graceful shutdown waits longer, because it is the last chance to save the data. The timeout is still
+  // shorter than the time after which systemd kills the process.
   static constexpr seconds kLongestAtEnd{60};
 
   std::shared_ptr<Increment> file;
-  std::vector<std::string_view> pieces;  // of the stream, which keeps them
-  Increment::Stand end;                  // of the stream behind them
-  std::uint64_t size = 0;                // of the file, where nothing is written
+  std::vector<std::string_view> pieces;  // The replication log owns these bytes.
+  Increment::Stand end;                  // This is the stream position after `pieces`.
+  std::uint64_t size = 0;                // This is the file size that an fsync-only job covers.
   bool writes = false;
   bool syncs = false;
-  MakeFile make;  // what is written next
+  MakeFile make;  // If set, this function creates the next incremental file after the fsync.
   std::function<void(Result<void>)> on_made;
 
   Result<void> written;
@@ -44,7 +45,7 @@ struct FileJob {
 
   const MonoTime begun = read_boot_clock();
   [[nodiscard]] bool is_overdue(MonoTime now) const { return now - begun >= kLongest; }
-  // By the thread that does it.
+  // Performs the job. Only the background thread calls this function.
   void run() {
     MonoTime since = read_boot_clock();
     if (writes) written = file->write(pieces, end, syncs);
@@ -55,7 +56,7 @@ struct FileJob {
     if (make && synced) made = make();
     finished_.set_value();
   }
-  // Whether it has ended. That is waited for until so long after its beginning.
+  // Waits for the job and returns whether it has finished. The timeout counts from the job's creation.
   [[nodiscard]] bool wait(nanoseconds patience) const {
     const auto left = std::max(nanoseconds{0}, nanoseconds(begun + patience - read_boot_clock()));
     return is_finished_.wait_for(left) == std::future_status::ready;

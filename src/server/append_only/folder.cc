@@ -33,7 +33,7 @@ Result<std::string> read_text(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   std::ostringstream text;
   text << file.rdbuf();
-  if (!file) return Error("it cannot be read").within(path);
+  if (!file) return Error("the file cannot be read").within(path);
   return std::move(text).str();
 }
 
@@ -63,12 +63,13 @@ Result<LockFile> AppendFolder::lock() const {
   if (*lock) return std::move(**lock);
   const auto text = read_text(path);
   const std::string holder = text ? holder_in(*text) : "";
-  // The file's text says which data and which dump are the folder's own, so it is not just deleted.
-  return Error(fmt::format(
-      "{0}: another server has it{1}. Each server needs a `dir`, an `appenddirname` or an `appendfilename` of its own. "
-      "Only if that server's machine is off, and a file server still keeps its lock, remove the lock: "
-      "cp -p '{0}' '{0}.new' && mv '{0}.new' '{0}'",
-      path, holder.empty() ? "" : fmt::format(" ({})", holder)));
+  // The advice is to replace the lock file with a copy and not to delete it, because it records whether the
+  // AOF is outdated and which RDB file belongs to this server.
+  return Error(
+      fmt::format("{0}: another server has locked this AOF{1}. Give each server its own `dir`, "
+                  "`appenddirname` or `appendfilename`. Only if that server's machine is off and a file "
+                  "server still holds its lock, remove the lock: cp -p '{0}' '{0}.new' && mv '{0}.new' '{0}'",
+                  path, holder.empty() ? "" : fmt::format(" ({})", holder)));
 }
 
 std::uint64_t AppendFolder::size_of(const ListedFile& file) const {
@@ -86,7 +87,7 @@ Result<std::optional<Manifest>> AppendFolder::read() const {
   if (manifest->empty()) return find_without_manifest();
   if (auto moved = end_take_over(*manifest); !moved) return moved.error();
   if (auto sound = check_files(*manifest); !sound) return sound.error();
-  // Taken over, and killed before its old name went.
+  // Remove the old name of a single-file AOF, if a server was killed just after moving it into the directory.
   std::error_code failed;
   if (manifest->base() && fs::equivalent(single_, path_of(*manifest->base()), failed))
     fs::remove(single_, failed);
@@ -96,7 +97,7 @@ Result<std::optional<Manifest>> AppendFolder::read() const {
 Result<void> AppendFolder::check_files(const Manifest& manifest) const {
   const auto missing = [&](const ListedFile& file) {
     return Error(fmt::format(
-        "{} cannot be read: No such file or directory. {} names it, and without it there would be less data",
+        "{} cannot be read: No such file or directory. {} lists this file. Restore it to avoid losing data",
         path_of(file), manifest_path()));
   };
   if (manifest.base() && !is_file(path_of(*manifest.base()))) return missing(*manifest.base());
@@ -108,21 +109,22 @@ Result<void> AppendFolder::check_files(const Manifest& manifest) const {
 
 Result<std::optional<Manifest>> AppendFolder::find_without_manifest() const {
   if (is_file(single_) || is_file(path_ + name_)) return take_over();
-  // One that names nothing says that what lies beside it was not finished.
+  // An empty manifest means that the other files in the directory were never completed.
   if (is_file(manifest_path())) return std::optional<Manifest>();
   std::error_code failed;
   for (const auto& entry : fs::directory_iterator(path_, failed)) {
     const std::string found = entry.path().filename().string();
     if (!found.starts_with(name_ + ".") || !copy_of(found, name_).empty()) continue;
-    return Error(fmt::format(
-        "{} is there, and {}, which says what it is a part of, is not. Bring it back, or move the folder away to "
-        "do without its data",
-        entry.path().string(), manifest_path()));
+    return Error(
+        fmt::format("Found the AOF file {}, but its manifest {} is missing. Restore the "
+                    "manifest, or move the directory away to start without its data",
+                    entry.path().string(), manifest_path()));
   }
   return std::optional<Manifest>();
 }
 
-// Another server wrote the manifest first, and was ended before it moved the file.
+// Completes the upgrade of a single-file AOF if another server wrote the manifest but exited before it moved
+// the file.
 Result<void> AppendFolder::end_take_over(const Manifest& manifest) const {
   const bool is_elsewhere =
       manifest.base() && manifest.base()->name == name_ && !is_file(path_ + name_) && is_file(single_);
@@ -137,13 +139,13 @@ Result<void> AppendFolder::move_in() const {
   return {};
 }
 
-// Under both names until the manifest knows it.
+// Moves a single-file AOF into the directory. The file keeps its old name too until the manifest lists it.
 Result<std::optional<Manifest>> AppendFolder::take_over() const {
   std::error_code failed;
   if (auto made = make(); !made) return made.error();
   if (is_file(single_) && !fs::equivalent(single_, path_ + name_, failed)) {
     if (is_file(path_ + name_)) {
-      return Error(fmt::format("{} and {} are both there, and no manifest says which has the data", single_,
+      return Error(fmt::format("{} and {} both exist without a manifest. Move the outdated AOF away", single_,
                                path_ + name_));
     }
     if (auto moved = move_in(); !moved) return moved.error();
@@ -159,7 +161,7 @@ Result<void> AppendFolder::write(const Manifest& manifest) const {
   if (auto made = make(); !made) return made;
   Manifest written_now = manifest;
   written_now.set_boot(boot_id());
-  // What it names is there before it.
+  // Fsync the directory first, so that the listed files are on disk before the manifest is.
   if (auto synced = sync_folder(path_); !synced) return synced;
   auto file = NewFile::create(fmt::format("{}temp-{}.manifest", path_, name_), false);
   if (!file) return file.error();
@@ -196,7 +198,7 @@ Result<std::string> AppendFolder::keep(const Manifest& manifest, UnixMillis now)
   }
   if (done) done = copy.write(listed);
   if (!done) {
-    // The files linked so far are no whole set.
+    // Remove the links created so far, because they are not a complete AOF.
     if (listed.base()) copy.remove({*listed.base()});
     copy.remove(listed.increments());
     return done.error();
@@ -205,7 +207,8 @@ Result<std::string> AppendFolder::keep(const Manifest& manifest, UnixMillis now)
   return path_ + copy.name_;
 }
 
-// A base may be the dump that it was made from, too.
+// Checks the link count of the last incremental file, because the base file may be a hard link to the RDB
+// file.
 bool AppendFolder::is_kept(const Manifest& manifest) const {
   std::error_code failed;
   return !manifest.increments().empty() &&

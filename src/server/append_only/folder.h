@@ -1,4 +1,4 @@
-// The append-only folder on disk: its manifest, and the files that it names.
+// Manages the AOF directory on disk: the manifest and the files that it lists.
 #pragma once
 
 #include <cstdint>
@@ -16,37 +16,37 @@ namespace skein {
 
 class AppendFolder {
  public:
-  // `appenddirname` in `dir`, whatever that means later on.
+  // Resolves `appenddirname` under `dir` to an absolute path, which later changes of `dir` do not affect.
   explicit AppendFolder(const Settings& settings);
 
-  // Makes the folder if need be. Nobody else loads, writes or replaces what is in it under this name as long
-  // as the lock is held.
+  // Creates the directory if necessary and locks it. While the lock is held, no other Skein server loads,
+  // writes or replaces the files with this `appendfilename`.
   [[nodiscard]] Result<LockFile> lock() const;
   [[nodiscard]] std::string lock_path() const;
-  // What there is to be loaded. A single file of before redis 7 is moved in. Nothing: there never was any
-  // data. An error where there has been, and is no longer as the manifest says.
+  // Reads the manifest, and moves a single-file AOF from before Redis 7 into the directory. Returns nullopt
+  // if there is no AOF, and an error if the manifest is invalid or does not match the files.
   [[nodiscard]] Result<std::optional<append_only::Manifest>> read() const;
-  // On the disk when it returns.
+  // Replaces the manifest atomically and fsyncs it.
   Result<void> write(const append_only::Manifest& manifest) const;
-  // Beginning without any files: nobody is to take those that are being made for a folder without its
-  // manifest.
+  // Returns a manifest that lists no files. It is written before the first files are created, so that after a
+  // crash they are not mistaken for an AOF that has lost its manifest.
   [[nodiscard]] append_only::Manifest empty_manifest() const { return append_only::Manifest(name_); }
 
-  [[nodiscard]] const std::string& path() const { return path_; }  // ends with '/'
+  [[nodiscard]] const std::string& path() const { return path_; }  // The path ends with '/'.
   [[nodiscard]] std::string path_of(const append_only::ListedFile& file) const { return path_ + file.name; }
   [[nodiscard]] std::uint64_t size_of(const append_only::ListedFile& file) const;
   void remove(const std::vector<append_only::ListedFile>& files) const;
-  // By it files are known again that nobody has written to.
+  // Returns a hash of the files' names and sizes, which is used to detect later whether they have changed.
   [[nodiscard]] std::uint64_t fingerprint(const append_only::Manifest& manifest) const;
 
-  // Gives these files, which nobody writes to any more, second names, and a manifest of their own: a set that
-  // `appendfilename` can lead to (skein/disk/kept_copies.h). Returns the path that its names begin with.
+  // Preserves the files, which must no longer be written, as hard links with their own manifest. An operator
+  // can load the copy by setting `appendfilename` (skein/disk/kept_copies.h). Returns the copy's path prefix.
   [[nodiscard]] Result<std::string> keep(const append_only::Manifest& manifest, UnixMillis now) const;
   [[nodiscard]] bool is_kept(const append_only::Manifest& manifest) const;
-  // Such paths, the oldest first.
+  // Returns the path prefixes of all preserved copies, oldest first.
   [[nodiscard]] std::vector<std::string> kept() const;
 
-  // There, if it was not.
+  // Creates the directory if it does not exist.
   Result<void> make() const;
 
  private:
@@ -57,7 +57,7 @@ class AppendFolder {
   [[nodiscard]] Result<void> end_take_over(const append_only::Manifest& manifest) const;
   [[nodiscard]] Result<void> move_in() const;
 
-  std::string single_;  // the file of before redis 7
+  std::string single_;  // This is the path of a single-file AOF from before Redis 7.
   std::string path_;
   std::string name_;
 };

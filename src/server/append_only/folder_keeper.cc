@@ -26,7 +26,7 @@ Result<void> FolderKeeper::take(const AppendFolder& folder) {
   has_note_ = note.has_value();
   note_ = note.value_or(FolderNote{});
   if (note_.replaced && is_dump_newer()) note_.replaced->is_in_dump = true;
-  // The lock is good without its holder's name, for which a full disk may have no room.
+  // Ignore a write error, as on a full disk. The lock works even if the file does not name its holder.
   (void)lock_->write(text_of_lock_file(has_note_ ? std::optional(note_) : std::nullopt, host_name(),
                                        ::getpid()),
                      note_.replaced.has_value());
@@ -34,8 +34,9 @@ Result<void> FolderKeeper::take(const AppendFolder& folder) {
   return {};
 }
 
-// Than the note: with the append-only file switched off nobody notes what is saved. The kernel's clock for
-// files ticks every few milliseconds: of two changes in one tick the dump that is noted was the first.
+// Returns true if the RDB file is newer than the lock file, which happens because saves are not recorded
+// while the AOF is off. File timestamps advance only every few milliseconds, so on a tie the RDB file counts
+// as newer unless it is the recorded one.
 bool FolderKeeper::is_dump_newer() const {
   const auto dump = FileStamp::of(snapshots_.path());
   const auto noted = FileStamp::of(folder_->lock_path());
@@ -52,7 +53,7 @@ void FolderKeeper::write(bool sync) {
   if (!lock_) return;
   if (auto written = lock_->write(text_of_lock_file(note_, host_name(), ::getpid()), sync); !written)
     logger_.warning(
-        fmt::format("Can't note in {} what its files hold: {}", folder_->path(), written.error().message()));
+        fmt::format("Can't update the AOF lock file in {}: {}", folder_->path(), written.error().message()));
 }
 
 void FolderKeeper::know_dump() {
@@ -81,7 +82,7 @@ void FolderKeeper::note_replaced(const Manifest& manifest, bool is_in_dump) {
   write(true);
 }
 
-// By their names the old files are void anyway, whether or not this gets to the disk.
+// No fsync is needed, because a stale marker does not match the fingerprint of the new files.
 void FolderKeeper::forget_replaced() {
   owed_.reset();
   if (std::exchange(note_.replaced, std::nullopt)) write(false);
@@ -96,13 +97,13 @@ bool FolderKeeper::keep(const Manifest& manifest) {
   const auto copy = folder_->keep(manifest, read_wall_clock());
   kept_ = folder_->kept();
   if (!copy) {
-    logger_.warning(fmt::format("Can't keep what the append-only files held: {}", copy.error().message()));
+    logger_.warning(fmt::format("Can't keep a copy of the previous AOF: {}", copy.error().message()));
     return false;
   }
-  logger_.warning(fmt::format(
-      "What the append-only files held is kept as {}.*. Start a server with 'appendfilename {}' to get at its data, or "
-      "delete them.",
-      *copy, fs::path(*copy).filename().string()));
+  logger_.warning(
+      fmt::format("The previous AOF is kept as {}.*. Start a server with 'appendfilename "
+                  "{}' to recover its data, or delete these files if you do not need it.",
+                  *copy, fs::path(*copy).filename().string()));
   return true;
 }
 
@@ -116,7 +117,7 @@ void FolderKeeper::keep_owed_copy(Manifest& next) {
   std::string names;
   for (const append_only::ListedFile& file : next.history()) names += ' ' + file.name;
   logger_.warning(
-      fmt::format("They stay in {}, where no manifest names them any more, until somebody deletes them:{}",
+      fmt::format("The old AOF files remain in {} without a manifest. Delete them if not needed:{}",
                   folder_->path(), names));
   next.forget_history();
 }

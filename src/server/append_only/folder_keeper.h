@@ -1,5 +1,5 @@
-// The lock of an append-only folder, with a note for the process that has it next, and earlier data that is
-// kept there under names of its own.
+// Holds the lock on the AOF directory and maintains the record in the lock file, which the next process
+// reads. It also preserves copies of AOF files that are about to be replaced.
 #pragma once
 
 #include <optional>
@@ -20,33 +20,34 @@ class FolderKeeper {
  public:
   FolderKeeper(Snapshots& snapshots, Log& logger) : snapshots_(snapshots), logger_(logger) {}
 
-  // No other server has it from now on.
+  // Locks the directory and reads the lock file's record. Fails if another server holds the lock.
   [[nodiscard]] Result<void> take(const AppendFolder& folder);
   void release();
 
-  // The dump that is noted is this server's own, too. Where nothing is noted an older version may have
-  // written the one that is there.
+  // Registers the RDB file that the lock file records as belonging to this server. If there is no record, it
+  // registers the existing RDB file, which an older version may have written.
   void know_dump();
-  // Notes the one saved last.
+  // Records the most recently saved RDB file in the lock file.
   void note_dump();
 
-  // The data in these files has been replaced, and is not the node's any more.
+  // Returns true if these files are outdated because a full sync replaced the dataset.
   [[nodiscard]] bool is_replaced(const append_only::Manifest& manifest) const;
-  // On the disk when it returns. `is_in_dump`: `dbfilename` has the new data.
+  // Marks the files as outdated and fsyncs the marker. `is_in_dump` means that the RDB file has the new
+  // dataset.
   void note_replaced(const append_only::Manifest& manifest, bool is_in_dump);
-  // The new data has its files.
+  // Clears the outdated marker once the new dataset has its own AOF.
   void forget_replaced();
-  // Where they had been replaced: whether the dump has the new data, or what was put in its place since.
+  // Returns true if the AOF is outdated and the RDB file contains the new dataset or a later one.
   [[nodiscard]] bool dump_has_data() const;
 
-  // Unless they have been kept.
+  // Preserves the files under other names, unless such a copy already exists.
   void keep_once(const append_only::Manifest& manifest);
-  // Files that are to be kept could not be, for lack of room mostly.
+  // Returns true if an attempt to preserve the files has failed, usually because the disk is full.
   [[nodiscard]] bool owes_copy() const { return owed_.has_value(); }
-  // Right before `next` takes the place of the manifest that names them: once more. Where that fails, too,
-  // they stay under their names, and `next` has them no longer as history, whose files are removed.
+  // Retries a failed attempt to preserve the files, just before `next` replaces their manifest. If it fails
+  // again, the files are removed from the history entries of `next`, so that they are not deleted.
   void keep_owed_copy(append_only::Manifest& next);
-  // The beginnings of the copies' paths, the oldest first.
+  // Returns the path prefixes of the preserved copies that still exist, oldest first.
   [[nodiscard]] std::vector<std::string> kept() const;
 
  private:
@@ -58,7 +59,7 @@ class FolderKeeper {
   Log& logger_;
   std::optional<AppendFolder> folder_;
   std::optional<LockFile> lock_;
-  bool has_note_ = false;  // it had one when it was taken
+  bool has_note_ = false;  // The lock file contained a valid record when the lock was acquired.
   FolderNote note_;
   std::vector<std::string> kept_;
   std::optional<append_only::Manifest> owed_;

@@ -60,14 +60,15 @@ void FolderLoading::begin_at_start(const AppendFolder& folder, const append_only
   if (size < manifest.closed_size()) {
     is_changed_ = true;
     parts_.logger.warning(
-        fmt::format("!!! Warning: the AOF file {} has {} bytes less than when a server closed it", path,
-                    manifest.closed_size() - size));
+        fmt::format("!!! Warning: the AOF file {} is {} bytes shorter than at shutdown. Writes may be lost",
+                    path, manifest.closed_size() - size));
   }
-  // Since they were written last the machine has begun anew. All but the last file were on the disk before
-  // another came.
+  // A torn write is possible only if the machine has rebooted since the manifest was written. It can affect
+  // only the last file, because each earlier file was fsynced before the next was created.
   const bool may_be_torn = !manifest.boot().empty() && manifest.boot() != boot_id();
   if (!may_be_torn) return begin(folder, manifest, std::move(done));
-  // Reading it through takes its time: clients hear that the data is being loaded, and the bus is served.
+  // Scanning the file is slow, so a background thread does it. Meanwhile clients get -LOADING, and the
+  // cluster bus keeps running.
   parts_.loading.begin_foreign(false, size);
   auto torn = std::make_shared<Result<std::optional<std::uint64_t>>>(std::nullopt);
   parts_.jobs.submit([path, torn] { *torn = find_torn_end(path); },
@@ -84,14 +85,14 @@ Result<void> FolderLoading::cut_torn_end(const std::string& path, std::optional<
   std::error_code unknown;
   const std::uint64_t size = std::filesystem::file_size(path, unknown);
   if (!parts_.settings.aof_load_truncated) {
-    return Error(fmt::format(
-        "{}: the machine has stopped while it was written, and it is whole up to offset {} of {}. "
-        "'aof-load-truncated yes' cuts it there",
-        path, *torn, size));
+    return Error(
+        fmt::format("{}: a power failure or system crash left a torn write. The file is valid "
+                    "up to offset {} of {}. Set 'aof-load-truncated yes' to truncate it there",
+                    path, *torn, size));
   }
   parts_.logger.warning(fmt::format(
-      "!!! Warning: the machine has stopped while the AOF file {} was written!!! Truncating the AOF at offset {}: "
-      "the {} bytes behind it did not all get to the disk. They are in {}.torn",
+      "!!! Warning: a power failure or system crash left a torn write in the AOF file {}!!! Truncating "
+      "the AOF at offset {}: the last {} bytes did not all reach the disk. They are saved in {}.torn",
       path, *torn, size - *torn, path));
   return cut_off(path, *torn);
 }
@@ -106,7 +107,7 @@ FolderLoading::Loaded FolderLoading::load_now(const AppendFolder& folder,
 }
 
 void FolderLoading::load_base(const std::string& path, bool may_go_on) {
-  // An expired key may be changed by the commands that follow, and goes by its time then.
+  // Load expired keys too, because later commands in the AOF may modify them. They expire after loading.
   const RdbLoadOptions options{.now = read_wall_clock(),
                                .drop_expired = false,
                                .verify_checksum = parts_.settings.rdbchecksum,
@@ -121,7 +122,7 @@ void FolderLoading::on_base(const Loading::Loaded& loaded) {
   facts_ = loaded.facts;
   is_whole_ = loaded.skipped.empty();
   files_[0].at = loaded.end;
-  if (loaded.end == files_[0].size) ++next_;  // nothing but the snapshot
+  if (loaded.end == files_[0].size) ++next_;  // No commands follow the RDB snapshot.
   replay_next();
 }
 
@@ -157,23 +158,24 @@ void FolderLoading::go_on() {
   });
 }
 
-// Nothing was written behind this one yet. A base was on the disk as a whole before another file came.
+// Returns true if all later files are empty, so that a crash could have truncated the current one. A base
+// file that other files follow never qualifies, because it was complete before they were listed.
 bool FolderLoading::is_last() const {
   if (next_ == 0 && has_base_ && files_.size() > 1) return false;
   return std::all_of(files_.begin() + static_cast<std::ptrdiff_t>(next_) + 1, files_.end(),
                      [](const File& file) { return file.size == 0; });
 }
 
-// A command that this server does not know is no damage: nothing would mend it.
+// Suggests skein-check-aof only for a corrupt file, because the tool cannot fix an unsupported command.
 Error FolderLoading::refuse_file(const File& file, std::string_view why) const {
   const bool can_be_mended = replay_->file().is_damaged();
-  return Error(fmt::format(
-      "Bad file format reading the append only file {}: {}{}", file.path, why,
-      can_be_mended
-          ? fmt::format(". 'skein-check-aof --fix {}' makes it readable: it keeps all in front of the first "
-                        "command that cannot be read, and a copy of the whole file",
-                        manifest_)
-          : ""));
+  return Error(
+      fmt::format("Bad file format reading the append only file {}: {}{}", file.path, why,
+                  can_be_mended
+                      ? fmt::format(". Run 'skein-check-aof --fix {}' to repair it. The tool backs up "
+                                    "the file and keeps everything before the first unreadable command",
+                                    manifest_)
+                      : ""));
 }
 
 namespace {
@@ -193,23 +195,24 @@ Result<void> FolderLoading::end_file() {
   const File& file = files_[next_];
   const append_only::LogReader& reader = replay_->file().reader();
   const std::uint64_t whole = replay_->file().whole_until();
-  // RENAME of a key that was left out fails, and the value that it had replaced would come back.
+  // If keys were skipped, a failed command is fatal. For example, a RENAME of a skipped key fails, and the
+  // value that it had overwritten would reappear.
   if (replay_->errors() > 0 && !is_whole_) {
-    return Error(fmt::format("{} may need keys that were left out of the base: {}. {}", file.path,
+    return Error(fmt::format("{} may need keys that were skipped in the base file: {}. {}", file.path,
                              replay_->first_error(), kCureForForeignCommands));
   }
   if (replay_->errors() > 0) {
-    parts_.logger.warning(fmt::format("{}: {} commands in it were answered with an error, the first {}",
-                                      file.path, replay_->errors(), replay_->first_error()));
+    parts_.logger.warning(fmt::format("{}: {} commands failed during AOF loading, the first {}", file.path,
+                                      replay_->errors(), replay_->first_error()));
   }
   if (whole < file.size && (is_last() || !replay_->file().ends_blank())) {
     if (replay_->file().is_damaged())
-      return refuse_file(file, fmt::format("at offset {}: what follows is not what was written", whole));
-    // EXEC was deleted, and the commands behind it are no part of a transaction.
+      return refuse_file(file, fmt::format("at offset {}: the data from there on is corrupt", whole));
+    // If an edit removed an EXEC, truncating at the MULTI would also discard unrelated later commands.
     if (reader.edits().are_new() && replay_->file().offset() > whole) {
       return Error(fmt::format(
-          "{} was edited, and the MULTI at offset {} has no EXEC: put one in, or take the MULTI out",
-          file.path, whole));
+          "{} was edited, and the MULTI at offset {} has no EXEC: add an EXEC or remove the MULTI", file.path,
+          whole));
     }
     if (auto cut_off = cut(file, whole); !cut_off) return cut_off;
   }
@@ -238,28 +241,29 @@ void FolderLoading::note_edits(const File& file, const append_only::Edits& edits
   if (edits.first_at()) edited_.push_back(fmt::format("{} (up to offset {})", file.path, *edits.first_at()));
 }
 
-// The end is missing: of a command, or of a transaction.
+// Handles a file that ends inside a command or transaction: truncates it if allowed, or returns an error.
 Result<void> FolderLoading::cut(const File& file, std::uint64_t whole) const {
   const auto refuse = [&](std::string_view why) {
     return Error(
-        fmt::format("Unexpected end of file reading the append only file {}: whole up to offset {} of {}{}",
+        fmt::format("Unexpected end of file reading the append only file {}: valid up to offset {} of {}{}",
                     file.path, whole, file.size, why));
   };
   if (!is_last()) return refuse(", and other files follow it");
   if (!parts_.settings.aof_load_truncated) {
     return refuse(fmt::format(
-        ". 'aof-load-truncated yes' loads it up to there, and 'skein-check-aof --fix {}' cuts it there",
+        ". To truncate it at that offset, set 'aof-load-truncated yes' or run 'skein-check-aof --fix {}'",
         manifest_));
   }
-  // The beginning of one command is of no use. A length that somebody changed makes it swallow others.
+  // A single partial command is not worth saving. But an edited length prefix can make later commands look
+  // like part of it, so the removed bytes are saved if they seem to contain other commands.
   const auto reader = FileReader::open(file.path);
   if (!reader) return reader.error();
   const bool has_others = find_in_file(*reader, whole, file.size, "\r\n*").has_value();
-  parts_.logger.warning(fmt::format(
-      "!!! Warning: short read while loading the AOF file {}!!! Truncating the AOF {} at offset {}: {} bytes of a "
-      "command or transaction without its end go{}",
-      file.path, file.path, whole, file.size - whole,
-      has_others ? fmt::format(". They are in {}.torn", file.path) : ""));
+  parts_.logger.warning(
+      fmt::format("!!! Warning: short read while loading the AOF file {}!!! Truncating the AOF {} "
+                  "at offset {}: {} bytes of an incomplete command or transaction are removed{}",
+                  file.path, file.path, whole, file.size - whole,
+                  has_others ? fmt::format(". They are saved in {}.torn", file.path) : ""));
   if (has_others) return cut_off(file.path, whole);
   std::error_code failed;
   std::filesystem::resize_file(file.path, whole, failed);
@@ -278,10 +282,10 @@ void FolderLoading::end(Result<void> outcome) {
   if (begins_history) {
     if (edited_.empty()) edited_.push_back(manifest_ + ", or the end of its last file,");
     parts_.logger.warning(fmt::format(
-        "!!! Warning: {} was edited. The data are loaded as they are there, and replicas copy all of them",
+        "!!! Warning: {} was edited. The edited AOF was loaded, and replicas will need a full sync",
         fmt::join(edited_, ", ")));
   }
-  // A part of a data set stands nowhere in its history.
+  // A partially loaded dataset does not correspond to any replication offset.
   if (!is_whole_) facts_.replication.reset();
   if (!is_whole_ || begins_history || facts_.replication) facts_.unsealed_end.reset();
   const auto done = std::exchange(done_, {});

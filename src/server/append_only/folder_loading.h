@@ -1,5 +1,5 @@
-// Loads what an append-only folder holds: the base, then the increments, in slices, so that the node serves
-// other events meanwhile.
+// Loads an AOF: first the base file, then the incremental files. It works in short time slices, so that the
+// server can handle other events meanwhile.
 #pragma once
 
 #include <functional>
@@ -34,31 +34,32 @@ class FolderLoading {
   };
   struct Loaded {
     Result<void> outcome;
-    // The base's facts beside its keys, and where the data stands in which history, if that is certain.
+    // This holds the base file's metadata, and the replication ID and offset of the dataset if they are
+    // certain.
     RdbFacts facts;
-    std::string secret{};  // of the last file's seals, if it has one
-    // To be written at the end of the last file, which somebody has edited: the history that stood there has
-    // ended.
+    std::string secret{};  // This is the token in the last file's checksum records, if it has any.
+    // If the AOF was edited, the caller must append this line to the last file. It records that the
+    // replication ID stored there is no longer valid.
     std::string edit_line{};
-    bool is_whole = true;  // false: rdb-skip-unsupported has left something of the base out
+    bool is_whole = true;  // This is false if rdb-skip-unsupported skipped part of the base file.
   };
   explicit FolderLoading(Parts parts) : parts_(parts) {}
 
-  // `done` comes once, from the event loop. The keyspace is empty.
+  // Starts loading into the keyspace, which must be empty. Calls `done` once, when loading has ended.
   void begin(const AppendFolder& folder, const append_only::Manifest& manifest,
              std::function<void(Loaded)> done);
-  // The same as the first thing of a process: the last file is mended where the machine has stopped while it
-  // was written.
+  // Like `begin`, but for server startup: it first truncates the last file if a power failure left a torn
+  // write.
   void begin_at_start(const AppendFolder& folder, const append_only::Manifest& manifest,
                       std::function<void(Loaded)> done);
-  // As `begin`, finished when it returns.
+  // Like `begin`, but blocks until loading has finished.
   Loaded load_now(const AppendFolder& folder, const append_only::Manifest& manifest);
 
  private:
   struct File {
     std::string path;
     std::uint64_t size = 0;
-    std::uint64_t at = 0;  // where its commands begin
+    std::uint64_t at = 0;  // The commands start at this offset, after any RDB preamble.
   };
   [[nodiscard]] Result<void> cut_torn_end(const std::string& path, std::optional<std::uint64_t> torn) const;
   void load_base(const std::string& path, bool may_go_on);
@@ -66,7 +67,7 @@ class FolderLoading {
   void replay_next();
   void go_on();
   [[nodiscard]] Result<void> end_file();
-  // Takes the history of the replication stream from the last file's end.
+  // Restores the replication ID and offset from the checksum record at the end of the file.
   void take_history(const append_only::LogReader& reader);
   void note_edits(const File& file, const append_only::Edits& edits);
   [[nodiscard]] Result<void> cut(const File& file, std::uint64_t whole) const;
@@ -76,15 +77,15 @@ class FolderLoading {
 
   Parts parts_;
   std::function<void(Loaded)> done_;
-  std::vector<File> files_;  // of commands, the next first
+  std::vector<File> files_;  // The files are listed in load order.
   std::size_t next_ = 0;
-  bool has_base_ = false;  // the first of them
+  bool has_base_ = false;  // The first entry of `files_` is a base file.
   std::unique_ptr<LogReplay> replay_;
   RdbFacts facts_;
   std::string secret_;
-  append_only::Edits edits_;  // of the files read so far
+  append_only::Edits edits_;  // This describes the manual edits found in the files read so far.
   std::vector<std::string> edited_;
-  bool is_changed_ = false;  // the list of files, or a file's length, by others than servers
+  bool is_changed_ = false;  // Something other than a server changed the manifest or a file's length.
   bool breaks_history_ = false;
   std::string manifest_;
   std::uint64_t done_bytes_ = 0;

@@ -11,7 +11,8 @@ namespace skein {
 
 namespace {
 
-// A disk writes a sector or does not; and nothing longer is ever left behind a shorter note.
+// A record is padded to this size, so that it overwrites the previous record completely. It fits in one
+// sector, which a disk writes atomically.
 constexpr std::size_t kSize = 256;
 constexpr std::string_view kMark = "skein-folder";
 constexpr std::string_view kHolderMark = "\nheld by ";

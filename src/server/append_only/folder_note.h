@@ -1,6 +1,7 @@
-// A server's note in the lock file of its append-only folder. Other servers neither read nor change it.
+// Defines the record that Skein stores in the lock file of the AOF directory. Redis does not read or change
+// it.
 //
-// One line, short enough to be written as a whole: also by a disk that is cut off.
+// The record is one line that fits in a disk sector, so it is written atomically even during a power failure.
 #pragma once
 
 #include <cstdint>
@@ -13,26 +14,27 @@
 namespace skein {
 
 struct FolderNote {
-  // The dump that the server has written or loaded last.
+  // This identifies the RDB file that the server last saved or loaded.
   std::optional<FileStamp> dump{};
-  // Another data set has taken the place of what these files hold, and is not among them yet.
+  // This marker says that a full sync has replaced the dataset, and the AOF still contains the old one.
   struct Replaced {
-    std::uint64_t files = 0;  // their fingerprint: of what came later this says nothing
-    bool is_in_dump = false;  // the dump has it, or a later state of it
+    std::uint64_t files = 0;  // The marker applies only to AOF files with this fingerprint.
+    bool is_in_dump = false;  // The RDB file contains the new dataset or a later state of it.
     friend bool operator==(const Replaced&, const Replaced&) = default;
   };
   std::optional<Replaced> replaced{};
 
   [[nodiscard]] std::string text() const;
-  // Nothing: it is none, or torn.
+  // Returns nullopt if the text is not a record or its checksum does not match.
   [[nodiscard]] static std::optional<FolderNote> parse(std::string_view text);
   friend bool operator==(const FolderNote&, const FolderNote&) = default;
 };
 
-// All that a lock file holds: the note, or blanks in its place, and a line that names the lock's holder.
+// Returns the contents of a lock file: the record, or spaces if there is none, and a line naming the lock
+// holder.
 [[nodiscard]] std::string text_of_lock_file(const std::optional<FolderNote>& note, std::string_view host,
                                             int process);
-// "process 12 on host a"; empty: the text does not say.
+// Returns the lock holder, such as "process 12 on host a", or an empty string if the file does not name one.
 [[nodiscard]] std::string holder_in(std::string_view lock_file);
 
 }  // namespace skein

@@ -12,9 +12,11 @@ namespace skein {
 
 namespace {
 
-// Whether a sector that these bytes fill may read as zeros: a power cut leaves others like that.
+// Returns true if these bytes could fill a sector with zeros, which is how a sector lost in a power failure
+// looks.
 bool may_look_lost(std::string_view bytes) {
-  constexpr std::size_t kRun = 256;  // one of the two pieces that a sector can be in has as many
+  // If a sector spans two buffers, one of them has at least this many of its bytes.
+  constexpr std::size_t kRun = 256;
   for (std::size_t at = kRun - 1; at < bytes.size(); at += kRun) {
     if (bytes[at] != 0) continue;
     const std::size_t begin = bytes.substr(0, at).find_last_not_of('\0') + 1;
@@ -66,7 +68,7 @@ Result<void> Increment::write(std::vector<std::string_view>& pieces, const Stand
 Result<void> Increment::record_position(const Stand& end) {
   std::vector<std::string_view> nothing;
   if (auto written = write(nothing, end, true); !written) return written;
-  // Should anything follow after all, it says so first.
+  // If more data is appended later, it must start with a new #SKEIN:begin line.
   has_begun_ = false;
   select_.clear();
   return {};

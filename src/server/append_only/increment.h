@@ -1,7 +1,7 @@
-// The file at the end of an append-only folder, which is being written: the stream's bytes in blocks, each
-// followed by its seal (skein/append_only/seal.h).
+// Appends to the last incremental AOF file. It writes the replication stream in blocks, each followed by a
+// checksum record (skein/append_only/seal.h).
 //
-// One thread at a time, but for `sync`.
+// Only one thread may use the object at a time, except that `sync` may run concurrently with `write`.
 #pragma once
 
 #include <atomic>
@@ -21,30 +21,33 @@ namespace skein {
 
 class Increment {
  public:
-  // Goes on in `file`, whose secret this is, with the first write. `db` is the one that the stream goes on
-  // in; below zero: it will say.
+  // Prepares to append to `file`, whose checksum records contain `secret`. The first write starts with a
+  // SELECT of `db`. A negative `db` means that the stream will contain its own SELECT.
   Increment(AppendFile file, std::string secret, int db);
 
-  // Where the stream stands behind what is written.
+  // This is the replication ID and offset at the end of a write.
   struct Stand {
     ReplicationId id;
     ReplOffset offset;
   };
-  // All of it, or nothing and an error. Sealed if that is wanted, and where a power cut could leave the like.
-  // `pieces` is as before when it returns.
+  // Appends all of `pieces`, or appends nothing and returns an error. It adds a checksum record on request,
+  // and also if the data has a run of zeros that could be mistaken for a torn write. `pieces` is restored on
+  // return.
   Result<void> write(std::vector<std::string_view>& pieces, const Stand& end, bool seals);
-  // All of it is on the disk: says so at its end, so that what is wrong there later is damage.
+  // Appends a final record saying that the file is fully fsynced, which the caller must have ensured. Any
+  // damage found later is then treated as corruption and not as a torn write.
   Result<void> close(const Stand& end);
-  // From now on a write is also sealed if its length differs from that of the stream it covers, as when pings
-  // are left out. After a crash the last seal and the length of what follows it then give the exact offset.
+  // Makes every later write add a checksum record if its length differs from the stream range that it covers,
+  // as when pings are skipped. After a crash, the last record and the number of bytes after it then give the
+  // exact replication offset.
   void keep_offset_exact() { keeps_offset_exact_ = true; }
   // Returns the stream offset at the end of the last write, or nullopt before the first.
   [[nodiscard]] std::optional<ReplOffset> end_offset() const { return end_offset_; }
-  // Writes a seal with this position, even if there are no new commands.
+  // Writes a checksum record with this position, even if there are no new commands.
   Result<void> record_position(const Stand& end);
   [[nodiscard]] bool is_sealed() const { return is_sealed_; }
-  // After an error it is not to be written any more. May run beside `write`: `size` is what was written
-  // before.
+  // Fsyncs the file. `size` is the file size before the call, because a `write` may run concurrently. The
+  // file must not be written again after an error.
   Result<void> sync(std::uint64_t size);
   [[nodiscard]] std::uint64_t size() const { return file_.size(); }
   [[nodiscard]] bool has_name() const { return file_.has_name(); }
@@ -53,7 +56,7 @@ class Increment {
   AppendFile file_;
   std::string secret_;
   append_only::Block block_;
-  std::string begin_;  // the line
+  std::string begin_;  // This is the #SKEIN:begin line that precedes the first write.
   std::string select_;
   bool has_begun_ = false;
   std::atomic<std::uint64_t> synced_{0};

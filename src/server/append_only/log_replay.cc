@@ -46,7 +46,7 @@ void LogReplay::take(const Arguments& command) {
   const std::string why = request.command == nullptr
                               ? fmt::format("Unknown command '{}' reading the append only file. {}",
                                             errors::shown(command[0], 64), kCureForForeignCommands)
-                              : refuse_in_stream(request, "which no server writes");
+                              : refuse_in_stream(request, "which is not valid in an AOF");
   if (!why.empty()) {
     batch_.drop_last();
     if (!is_passed_over(command)) refusal_ = at_offset(why).message();

@@ -1,4 +1,4 @@
-// Carries out the commands of an append-only file, a piece at a time, as a replica does those of its primary.
+// Executes the commands of one AOF file in chunks, in the same way as a replica applies its primary's stream.
 #pragma once
 
 #include <cstdint>
@@ -19,11 +19,12 @@ class LogReplay final : public Peer {
     Dispatcher& dispatcher;
     const NodeFacts& facts;
   };
-  // The file from `at` on. `edits`: of the files in front of it.
+  // Opens the file for replay from offset `at`. `edits` describes the manual edits found in the preceding
+  // files.
   static Result<std::unique_ptr<LogReplay>> open(Parts parts, const std::string& path, std::uint64_t at,
                                                  append_only::Edits edits);
 
-  // About a megabyte more; true at the file's end. The error names the offset.
+  // Replays about one megabyte, and returns true at the end of the file. An error includes the file offset.
   Result<bool> step();
 
   [[nodiscard]] const CommandFile& file() const { return file_; }
@@ -31,7 +32,8 @@ class LogReplay final : public Peer {
   [[nodiscard]] std::optional<int> selected_db() const {
     return failed_select_ ? std::nullopt : std::optional(session_.db);
   }
-  // Commands that were answered with an error: they would not have been written.
+  // Returns the number of commands that failed. This is normally 0, because only successful writes are
+  // logged.
   [[nodiscard]] std::uint64_t errors() const { return errors_; }
   [[nodiscard]] const std::string& first_error() const { return first_error_; }
 
@@ -44,7 +46,7 @@ class LogReplay final : public Peer {
   void take(const Arguments& command);
   void run_batch();
   void run(const Prepared& request, std::uint64_t offset);
-  // A call that is not understood ends the loading, as an unknown command does.
+  // Counts a failed command. An unsupported option or payload aborts loading, as an unknown command does.
   void note_failure(const FailedCall& failed, std::uint64_t offset);
   [[nodiscard]] Error at_offset(std::string_view what) const;
 

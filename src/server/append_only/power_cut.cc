@@ -20,7 +20,7 @@ bool is_zero(std::span<const char> bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](char byte) { return byte == 0; });
 }
 
-// Where, from there on, a sector begins that has nothing but zeros.
+// Returns the offset of the first all-zero sector at or after `from`, or nullopt if there is none.
 Result<std::optional<std::uint64_t>> find_lost_sector(const std::string& path, std::uint64_t from) {
   const auto file = FileReader::open(path);
   if (!file) return file.error();
@@ -30,7 +30,7 @@ Result<std::optional<std::uint64_t>> find_lost_sector(const std::string& path, s
     if (!got) return got.error();
     if (*got == 0) return std::optional<std::uint64_t>();
     for (std::size_t sector = 0; sector < *got; sector += kSector) {
-      // Of the first one only a part is in question.
+      // In the first sector, only the bytes starting at `from` are checked.
       const std::size_t begin = std::max(at + sector, from) - at;
       const std::size_t end = std::min(*got, sector + kSector);
       if (begin < end && is_zero(std::span(piece).subspan(begin, end - begin)))
@@ -70,13 +70,13 @@ Result<void> copy_tail(const std::string& path, std::uint64_t from) {
 Result<std::optional<std::uint64_t>> find_torn_end(const std::string& path) {
   const auto file = read_up_to(path, UINT64_MAX);
   if (!file) return file.error();
-  // Others write behind the end that this server has given the file, and may have written zeros.
+  // If another server, such as Redis, appended to the file, zeros in its data do not indicate a torn write.
   if (!file->reader().is_ours() && file->offset() > 0) return std::optional<std::uint64_t>();
   const std::uint64_t block = file->reader().block_begin();
   const auto lost = find_lost_sector(path, block);
   if (!lost) return lost.error();
   if (!file->reader().is_broken() && !*lost) return std::optional<std::uint64_t>();
-  // Who wrote such a line knew that the disk had the block.
+  // If a later checksum record shows that this block was fsynced, the damage is not a torn write.
   const auto was_synced = [&](std::uint64_t, const append_only::Seal& seal) { return seal.synced > block; };
   if (find_seal_in_file(path, block, file->reader().secret(), was_synced))
     return std::optional<std::uint64_t>();

@@ -1,7 +1,7 @@
-// What a power cut leaves of a file that was being written.
+// Detects and removes a torn write, which a power failure can leave at the end of an AOF file.
 //
-// Up to the last sync it is as it was written. Behind that the disk may have taken some sectors and not
-// others, in any order; those it has not taken read as zeros, or the file ends before them.
+// The file is intact up to the last fsync. After that point, the disk may have stored any subset of the
+// sectors. A missing sector reads as zeros, or the file ends before it.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,11 @@
 
 namespace skein {
 
-// Where such a file stops being what was written; nothing: nowhere, or not for this reason. What is merely
-// missing at its end is for the loader, and so is damage to what had been on the disk.
+// Returns the offset at which a torn file must be truncated, or nullopt if it has no torn write. The loader
+// handles plain truncation, and corruption of data that had been fsynced.
 [[nodiscard]] Result<std::optional<std::uint64_t>> find_torn_end(const std::string& path);
 
-// Cuts it there. What goes is kept in "<path>.torn", for whoever knows more about it.
+// Truncates the file at offset `from`, and saves the removed bytes in "<path>.torn" for manual recovery.
 Result<void> cut_off(const std::string& path, std::uint64_t from);
 
 }  // namespace skein

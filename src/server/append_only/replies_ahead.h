@@ -1,11 +1,9 @@
-// How far replies are ahead of an append-only file that cannot be written: what clients were told, and a kill
-// would lose.
-//
-//   everysec, no  Replies leave at once. New writes are refused, so clients were told of no more than one
-//                 turn had executed when the trouble began, and of what a slow disk had let wait
-//                 (slow_sync.h).
-//   always        Replies wait, and clients are let go unanswered after kLongestWait: whether their writes
-//                 stand is open. Nothing is ahead but what was acknowledged under another policy.
+// Counts the bytes that were acknowledged to clients but are not in the AOF. Killing the process loses them.
+// After a write error, the amount depends on `appendfsync`:
+// - With `everysec` and `no`, replies are sent immediately and new writes are refused. The amount is limited
+//   to the writes of one event loop iteration, plus those buffered during a slow fsync (slow_sync.h).
+// - With `always`, replies are held, and their clients are disconnected after kLongestWait without learning
+//   the outcome. Only writes that were acknowledged under an earlier policy can be missing.
 #pragma once
 
 #include <algorithm>
@@ -19,24 +17,25 @@ namespace skein {
 
 class RepliesAhead {
  public:
-  // Longer than a disk needs that is only busy, shorter than most clients wait.
+  // This timeout is longer than a busy but healthy disk needs, and shorter than most client timeouts.
   static constexpr seconds kLongestWait{5};
 
-  // Replies that tell of the stream up to there have left.
+  // Records that replies have been sent for the writes up to offset `end`.
   void let_go(ReplOffset end) { told_ = std::max(told_, end); }
   [[nodiscard]] ReplOffset told() const { return told_; }
 
-  // The file has everything up to `whole`, and takes no more.
+  // Records a write error. The AOF is known to be complete up to the given offset.
   void on_trouble(ReplOffset whole) { whole_ = std::min(whole_.value_or(whole), whole); }
   void on_written() { whole_.reset(); }
-  // Of the stream, of which `written` is in the file if there is no trouble.
+  // Returns the number of acknowledged bytes after offset `written`, or during an error, after the offset up
+  // to which the AOF is complete.
   [[nodiscard]] std::uint64_t bytes(ReplOffset written) const {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, told_ - whole_.value_or(written)));
   }
 
  private:
   ReplOffset told_;
-  std::optional<ReplOffset> whole_;  // nothing: there is no trouble
+  std::optional<ReplOffset> whole_;  // This offset is set only during a write error.
 };
 
 }  // namespace skein

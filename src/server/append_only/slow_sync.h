@@ -1,6 +1,6 @@
-// A sync that takes longer than a good disk needs, and holds up what is written beside or behind it. Under
-// `everysec` replies do not wait for such a write, but for two seconds at most and 64 MB: so much a killed
-// process may lose, and a dead disk may make us hold.
+// Detects an fsync that is slow enough to delay AOF writes. Under `everysec`, replies then stop waiting for
+// those writes, for at most two seconds and 64 MB. These limits bound both the data that a killed process can
+// lose and the memory that an unresponsive disk can tie up.
 #pragma once
 
 #include <chrono>
@@ -20,10 +20,10 @@ namespace skein {
 
 class SlowSync {
  public:
-  // `found` is called once for each.
+  // `found` is called once for each slow fsync.
   SlowSync(asio::io_context& loop, std::function<void()> found) : patience_(loop), found_(std::move(found)) {}
 
-  // There is something to write while another thread is at work.
+  // Starts the detection timer. It is called when there is data to write while a background job is running.
   void on_write() {
     if (std::exchange(watches_, true)) return;
     patience_.expires_after(kPatience);
@@ -40,7 +40,7 @@ class SlowSync {
     since_.reset();
   }
 
-  // With so many bytes that are not written yet.
+  // Returns whether replies may be sent without waiting for the AOF, given the number of unwritten bytes.
   [[nodiscard]] bool lets_replies_go(std::size_t waiting) const {
     return since_ && read_boot_clock() - *since_ < kLongest && waiting < kMost;
   }
@@ -48,7 +48,7 @@ class SlowSync {
   [[nodiscard]] std::uint64_t count() const { return count_; }
 
  private:
-  // Who waits so long once a second loses a hundredth of his time.
+  // An fsync is slow if it delays a write this long. One such delay per second costs a client 1% of its time.
   static constexpr milliseconds kPatience{10};
   static constexpr std::chrono::seconds kLongest{2};
   static constexpr std::size_t kMost = 64UL * 1024 * 1024;

@@ -17,12 +17,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Enough to see that somebody has data here; and where there are more names the folder is for other things,
-// too: looking on would keep the start waiting.
+// These limits keep the search from delaying startup. A few paths are enough for the warning, and a directory
+// with more entries than this is evidently used for other files too.
 constexpr std::size_t kMostFound = 5;
 constexpr int kMostNames = 5000;
 
-// By its first part: keys come right behind what the file says of itself.
+// Reads only the start of the RDB file, because any keys directly follow the header fields.
 bool snapshot_has_data(const std::string& path) {
   constexpr std::size_t kFirst = 256UL * 1024;
   std::ifstream file(path, std::ios::binary);
@@ -64,14 +64,14 @@ bool manifest_has_data(const fs::path& path) {
 bool is_data(const fs::path& path, const Settings& settings) {
   const std::string name = path.filename().string();
   std::error_code unknown;
-  // Copies kept on purpose have been told of.
+  // Skip the copies that Skein preserved deliberately, because they have already been reported.
   if (name.find(".kept-") != std::string::npos || !fs::is_regular_file(path, unknown)) return false;
   if (name.ends_with(".manifest")) return manifest_has_data(path);
   if (name.ends_with(".rdb") || name == settings.dbfilename) return snapshot_has_data(path);
   return (name.ends_with(".aof") || name == settings.appendfilename) && has_data(path);
 }
 
-// `left` is how many names may still be looked at.
+// Visits at most `left` directory entries, and decrements `left` for each.
 template <typename Visit>
 void visit_folder(const fs::path& folder, int& left, Visit&& visit) {
   std::error_code failed;
@@ -98,7 +98,7 @@ std::vector<std::string> find_unloaded_data(const Settings& settings, const std:
   visit_folder(dir, left, [&](const fs::directory_entry& entry) {
     std::error_code unknown;
     if (!entry.is_directory(unknown)) return look_at(entry.path());
-    // Of a folder's files the manifest knows which count.
+    // In a subdirectory, check only manifests, because they list the AOF files that are in use.
     visit_folder(entry.path(), left, [&](const fs::directory_entry& inner) {
       if (inner.path().extension() == ".manifest") look_at(inner.path());
     });

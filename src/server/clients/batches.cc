@@ -8,16 +8,17 @@
 namespace skein {
 
 namespace {
-// After a batch that has sent so many bytes the next client is served. Megabytes in a row into one socket
-// fight with its reader for the socket's lock, which costs a sixth more processor time.
+// When a batch has sent this many bytes, the next client is served. Writing megabytes in a row to one socket
+// contends with the reader for the socket's lock, which costs a sixth more CPU time.
 constexpr std::uint64_t kSentInARow = 256 * 1024;
-// Loans wait for further batches up to here: about what an empty socket takes, as the rest has to be copied.
+// Zero-copy replies accumulate across batches up to this size. It is about what an empty socket buffer
+// accepts, and anything that the socket does not accept must be copied.
 constexpr std::size_t kLentForOneSend = 2 * 1024 * 1024;
 }  // namespace
 
 std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
-  // Each round fills batches from one client after the other. A client comes round again when it stopped at a
-  // request that must run before more is parsed, or has been sent its share.
+  // Each round fills batches from the clients in order. Another round is needed if a client stopped at a
+  // request that must run before more can be parsed, or if it has been sent its share of bytes.
   bool again = true;
   while (again) {
     again = false;
@@ -31,7 +32,7 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
         const std::uint64_t sent_before = parts_.clients.net().bytes_out;
         run_batch();
         const std::uint64_t sent = parts_.clients.net().bytes_out - sent_before;
-        // The turn's time does not cut one send in two: kLentForOneSend bounds that.
+        // Ignore the time budget while zero-copy replies accumulate, because kMaxZeroCopyBytes limits them.
         if (lender_ != nullptr && sent == 0) continue;
         if (parts_.time.is_over()) {
           send_loans();
@@ -55,8 +56,8 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
   return 0;
 }
 
-// Parses requests of a client into the batch. True while there may be more to take from it
-// once the batch has run.
+// Parses a client's requests into the batch. Returns true if the client may have more requests to parse after
+// the batch has run.
 bool Batches::gather(Client& client) {
   Session& session = client.session;
   if (!may_execute(client)) return false;
@@ -67,7 +68,7 @@ bool Batches::gather(Client& client) {
   const RequestLimits limits{.max_bulk = parts_.settings.proto_max_bulk_len,
                              .unauthenticated = unauthenticated};
   const std::string_view whole = client.connection.input();
-  // A request is parsed on where it stopped, and not before the large argument it stopped at is whole.
+  // Parsing of a partial request resumes only when its large argument has been received completely.
   if (client.connection.awaits_large() && client.parser.in_request()) {
     client.turn.starved = true;
     return false;
@@ -83,7 +84,7 @@ bool Batches::gather(Client& client) {
       case RequestParser::Status::kNeedMore: client.turn.starved = true; return false;
       case RequestParser::Status::kNothing: client.batch.parsed += client.parser.consumed(); continue;
       case RequestParser::Status::kError:
-        // The requests before it are executed first.
+        // Execute the client's earlier requests before reporting the protocol error.
         if (has_items(client)) return true;
         refuse_input(client);
         return false;
@@ -104,20 +105,21 @@ bool Batches::has_items(Client& client) const {
   return !batch_.empty() && batch_.back().session == &client.session;
 }
 
-// The client's bytes are no request, and so nobody knows where the next begins.
+// Replies with a protocol error and disconnects the client, because the start of its next request is unknown.
 void Batches::refuse_input(Client& client) {
   Session& session = client.session;
-  session.begin_reply();  // CLIENT REPLY SKIP holds for it, too
+  session.begin_reply();  // CLIENT REPLY SKIP also applies to this error.
   session.writer().error(client.parser.error());
   parts_.log("protocol errors", LogLevel::kVerbose,
              fmt::format("{} from client: {}", client.parser.error().substr(4), Clients::describe(session)));
   parts_.clients.close(client, true);
 }
 
-// Inline: once for each request.
+// This function is inlined because it runs for every request.
 [[gnu::always_inline]] inline void Batches::run(RequestBatch::Item& item, std::size_t index) {
   Client& client = Client::of(*item.session);
-  // A call that waited may have been served in between: later requests still come after those left out.
+  // Once a request has been skipped, the client's later requests in the batch must be skipped too, even if
+  // the client has been unblocked since. Otherwise they would run out of order.
   if (client.batch.left_out || !may_execute(client)) {
     client.batch.left_out = true;
     if (client.session.output().has_loans()) parts_.outputs.flush_early(client, false);
@@ -133,23 +135,25 @@ void Batches::refuse_input(Client& client) {
   output.set_lending(false);
   client.batch.executed = item.end;
   if (parts_.waiting.has_ready_keys()) [[unlikely]] {
-    // Serving may begin a new turn, in which what was lent expires or is evicted.
+    // Serving blocked clients can expire or evict a value that a zero-copy reply points to, so copy it first.
     if (output.has_loans()) output.copy_loans();
     parts_.waiting.serve_ready_keys();
   }
   parts_.gate.after_request(client, item.request);
   if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
     return;
-  // The reply leaves when the disk has what it shows; by then the bytes lent for it may be another value's.
+  // This reply will be held until its data is committed. The value may change by then, so it must be copied.
   if (client.turn.shows_uncommitted) {
     if (output.has_loans()) output.copy_loans();
     return;
   }
   const bool is_last = index + 1 == batch_.size() || batch_[index + 1].session != &client.session;
-  // More calls of one command that only reads change no value that was lent, as more keys of one MGET do not.
+  // Repeating the same read-only command cannot invalidate a zero-copy reply, just as the later keys of an
+  // MGET cannot. The flush can therefore wait.
   if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
   const bool is_served = is_last && client.batch.parsed == client.connection.input().size();
-  // Loans that wait would count against a hard limit of the output.
+  // Zero-copy replies do not accumulate if the client has a hard output buffer limit, as they count against
+  // it.
   const bool may_wait = output.has_loans() && output.size() < kLentForOneSend && output.bound() == 0;
   if (may_wait && !is_served && index + 1 == batch_.size()) {
     lender_ = &client;
@@ -159,7 +163,7 @@ void Batches::refuse_input(Client& client) {
   parts_.outputs.flush_early(client, is_served);
 }
 
-// The batch is nothing but more calls of the command that has lent, by the same client.
+// Returns true if the whole batch has the same client and command as the unsent zero-copy replies.
 bool Batches::only_lends_more() {
   return std::ranges::all_of(batch_, [&](const RequestBatch::Item& item) {
     return item.session == &lender_->session && item.request.command == lent_by_;
@@ -173,7 +177,8 @@ void Batches::send_loans() {
 
 void Batches::run_batch() {
   if (lender_ != nullptr && only_lends_more()) [[unlikely]] {
-    // Eviction or a later clock would free what is lent. These calls had come when the clock was read.
+    // Skip eviction and the clock update, because either could free a value that a zero-copy reply points to.
+    // The cached time is still valid for these requests, which had already arrived when it was read.
     lender_ = nullptr;
     batch_.start();
     parts_.dispatcher.begin_batch();
@@ -190,7 +195,7 @@ void Batches::run_batch() {
     run(batch_[i], i);
   }
   batch_.finish();
-  // A call in it may have had the lease judged again, and what was written before that must not be forgotten.
+  // The lease may have expired during the batch. Writes executed before that still need a lease check.
   finish_batch(could_write || parts_.gate.may_write());
 }
 
@@ -201,9 +206,9 @@ void Batches::finish_batch(bool may_have_written) {
     if (parts_.settings.maxmemory != 0) [[unlikely]]
       parts_.clients.count_unsent(client);
     parts_.clients.count_queued(client);
-    if (client.batch.parsed == 0) continue;  // an earlier item of the same client has done it
+    if (client.batch.parsed == 0) continue;  // An earlier item has consumed this client's input.
     if (client.batch.left_out) {
-      // The parser is ahead of what has run: what was left out is parsed again when its time comes.
+      // Some parsed requests were skipped. Keep their bytes, so that they are parsed again later.
       client.connection.consume(client.batch.executed);
       client.parser.start_over();
       client.turn.starved = false;

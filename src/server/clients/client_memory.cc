@@ -12,7 +12,7 @@ namespace skein {
 
 namespace {
 
-// What redis-server keeps for a client that has asked something in the last seconds.
+// Clients up to this size are never evicted. It is what redis-server allocates for a recently active client.
 constexpr std::size_t kLittle = 20 * 1024;
 
 bool may_go(const Client& client) {
@@ -56,14 +56,14 @@ void ClientMemory::set_limit(std::size_t bytes) {
 void ClientMemory::count(Client& client) {
   Output& output = client.session.output();
   const bool is_closed = client.life == Client::Life::kClosed;
-  // A closed client is destroyed only after the turn, but its replies can be freed now.
+  // A closed client is destroyed only after this event loop iteration, but its replies can be freed now.
   if (is_closed && !output.empty()) output.end_at(output.size());
   client.counted_by = this;
   output.set_observer(&client);
   const bool counts = !is_closed && !client.session.is_replica();
   const std::size_t now = counts ? sizeof client.session + memory_of(client.session) : 0;
   const std::size_t before = std::exchange(client.held, now);
-  held_ += now - before;  // modulo 2^64: it may also be less
+  held_ += now - before;  // Unsigned wraparound makes this correct for a decrease too.
   if (now > before && may_go(client)) is_in_vain_ = false;
   if (now > before) grown_ += now - before;
 }
@@ -73,7 +73,7 @@ void ClientMemory::on_grown(Client& client, std::size_t bytes) {
   held_ += bytes;
   grown_ += bytes;
   if (may_go(client) || client.life == Client::Life::kClosed) is_in_vain_ = false;
-  // A short reply is normally sent before the check at the end of the turn, and should evict no client.
+  // A short reply is normally sent before the check at the end of the iteration, and should evict no client.
   if (client.session.output().size() + bytes > kLittle) enforce();
 }
 

@@ -101,7 +101,7 @@ void ClientOutputs::cut(Client& client) {
   const Output& output = client.session.output();
   if (output.has_passed_bound() && output.bound() == 0) {
     log_("no memory for replies", LogLevel::kWarning,
-         fmt::format("No memory for the replies to a client, closing it: {}",
+         fmt::format("Out of memory while buffering replies. Disconnecting the client: {}",
                      Clients::describe(client.session)));
   } else {
     log_("output buffer limits", LogLevel::kWarning,

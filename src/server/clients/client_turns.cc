@@ -180,7 +180,7 @@ bool ClientTurns::keep_arguments(Client& client) {
 void ClientTurns::cut_for_input(Client& client) {
   if (client.life == Client::Life::kClosed) return;
   parts_.log("no memory for requests", LogLevel::kWarning,
-             fmt::format("No memory for what a client sends, closing it: {}",
+             fmt::format("Out of memory while reading a request. Disconnecting the client: {}",
                          Clients::describe(client.session)));
   clients_.close(client, false);
 }
@@ -205,11 +205,10 @@ void ClientTurns::on_broken(ClientConnection& connection, bool ended) {
   if (connection.lacks_memory()) [[unlikely]]
     return cut_for_input(client);
   if (connection.is_unwatchable()) [[unlikely]] {
-    parts_.log(
-        "sockets that are not watched", LogLevel::kWarning,
-        fmt::format("The system watches no more sockets (it lacks memory, or fs.epoll.max_user_watches is "
-                    "reached), closing a client: {}",
-                    Clients::describe(client.session)));
+    parts_.log("epoll registration failures", LogLevel::kWarning,
+               fmt::format("Disconnecting a client because its socket cannot be added to "
+                           "epoll. Free memory or raise fs.epoll.max_user_watches. Client: {}",
+                           Clients::describe(client.session)));
   }
   if (ended && (has_more(client) || client.holds.is_waiting())) {
     client.life = Client::Life::kEnded;
@@ -237,11 +236,10 @@ void ClientTurns::drop_uncommitted(MonoTime since) {
   const auto expired = gate_.held().expire(Commit::kDurable, since);
   if (expired.empty()) return;
   for (const auto& hold : expired) gate_.drop(*hold.client);
-  parts_.log(
-      "clients that waited for the append-only file", LogLevel::kWarning,
-      fmt::format("Closed {} clients that waited for the append-only file: whether their last writes stand "
-                  "is open.",
-                  expired.size()));
+  parts_.log("clients that waited for the append-only file", LogLevel::kWarning,
+             fmt::format("Disconnected {} clients that timed out waiting for the AOF. Their last writes "
+                         "were executed but not acknowledged, and may not be durable. Check the disk.",
+                         expired.size()));
 }
 
 void ClientTurns::close_all() {

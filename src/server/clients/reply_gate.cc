@@ -34,7 +34,8 @@ void ReplyGate::after_wait(Client& client) {
 // `has_lease` caches the lease check, so that the clock is read at most once for a group of clients.
 [[gnu::always_inline]] inline void ReplyGate::update_holds(Client& client, std::optional<bool>& has_lease) {
   if (client.life == Client::Life::kClosed) return;
-  held_.check_lease(&client, [&] { return has_lease ? *has_lease : has_lease.emplace(turn_.may_acknowledge()); });
+  held_.check_lease(&client,
+                    [&] { return has_lease ? *has_lease : has_lease.emplace(turn_.may_acknowledge()); });
   if (source_ == nullptr) return;
   note_uncommitted(client, nullptr);
   if (client.turn.shows_uncommitted)

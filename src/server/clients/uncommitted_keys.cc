@@ -33,7 +33,8 @@ bool UncommittedKeys::has(std::uint64_t hash) const {
   return !empty() && std::max(changed_at_[hash % kBuckets], changed_at_[kBuckets]) > committed_;
 }
 
-// Write commands are checked too, because one that changes nothing, such as a failed SETNX, still reveals data.
+// Write commands are checked too, because one that changes nothing, such as a failed SETNX, still reveals
+// data.
 bool UncommittedKeys::shown_by(const Session& session, const Prepared& request) {
   if (request.command == nullptr || empty()) return false;
   const Command& command = *request.command;
@@ -51,7 +52,9 @@ bool UncommittedKeys::used_by(int db, const Command& command, std::span<const st
   found_.clear();
   if (command.traits.reads_by_pattern || !find_keys(command, arguments, found_)) return true;
   if (found_.empty()) return if_keyless;
-  const auto changed = [&](const FoundKey& key) { return has(keyspace_.db(db).ref(arguments[key.position]).hash); };
+  const auto changed = [&](const FoundKey& key) {
+    return has(keyspace_.db(db).ref(arguments[key.position]).hash);
+  };
   return std::ranges::any_of(found_, changed);
 }
 

@@ -9,7 +9,7 @@ void WaitingCalls::resume(SuspendReason reason) {
 }
 
 void WaitingCalls::serve_ready_keys() {
-  // A call that has taken long may have let the key's time run out.
+  // Refresh the cached time, because a key may have expired during a slow command.
   parts_.time.begin_anew_if_over();
   bool may_have_written = parts_.gate.may_write();
   parts_.room.keys().serve(

@@ -19,9 +19,9 @@ bool LeaseWatch::may_acknowledge() const {
   return end == MonoTime::max() || read_boot_clock() < end;
 }
 
-// A write that was executed and not
-// acknowledged in time never is once the slots are another's, or when the majority stays out of reach: its
-// clients are let go and may ask elsewhere. A call that waits unexecuted is judged again.
+// A held write is never acknowledged if the node loses its slots or the majority stays unreachable. Its
+// client is disconnected and can retry on another node. Commands that were blocked before they ran are
+// dispatched again.
 void LeaseWatch::follow() {
   if (!parts_.role.is_in_cluster()) return;
   const Topology& topology = parts_.role.cluster().node().topology();

@@ -1,8 +1,9 @@
-// A primary's lease in the server: when writers wait, and when replies may leave.
+// Applies a cluster primary's write lease to clients: it blocks writes and holds their replies while the
+// lease is expired.
 //
-// The member decides (skein/cluster/failover/lease.h). Here the lease's end is compared with the clock:
-// before anything of a turn is executed, and once more before the replies of a turn that wrote leave, since
-// the process may have been stopped in between.
+// The cluster node computes when the lease ends (skein/cluster/failover/lease.h). This class compares that
+// time with the clock before an event loop iteration executes commands. It compares them again before write
+// replies are sent, because the process may have been paused in between.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +23,16 @@ class LeaseWatch {
   };
   explicit LeaseWatch(Parts parts) : parts_(parts) {}
 
-  // Shuts or opens the lease's gate.
+  // Blocks write commands if the lease has expired at `now`, and allows them otherwise.
   void judge(MonoTime now);
   [[nodiscard]] bool may_acknowledge() const;
-  // Role, slots, state or lease have changed, or a client waits and time has passed.
+  // Releases or disconnects the clients that are waiting for the lease. It is called when the role, slots,
+  // cluster state or lease change, and periodically while a client is blocked.
   void follow();
 
  private:
   Parts parts_;
-  // As of the last `follow`.
+  // These fields record the slot ownership that the last update_clients call saw.
   bool owned_slots_ = false;
   std::uint64_t slots_seen_ = 0;
 };

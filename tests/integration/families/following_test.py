@@ -181,7 +181,7 @@ class Following(Writes):
             self.skein.terminate()
             with self.skein.start().connect() as restarted:
                 self.assert_same(restarted, [chained], [])
-        self.assertNotIn("answered with an error", self.skein.log())
+        self.assertNotIn("failed during AOF loading", self.skein.log())
 
 
 @for_each(newer_than_reference())

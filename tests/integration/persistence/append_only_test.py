@@ -146,7 +146,7 @@ class AppendOnlyTest(unittest.TestCase):
             for counter in counters:
                 counter.join()
             # Then replies have left before their writes, for two seconds at most.
-            slow_disk, slow_before = server.log().count("of the append-only file is slow"), slow_disk
+            slow_disk, slow_before = server.log().count("Slow AOF fsync"), slow_disk
             self.again(server)
             for counter in counters:
                 with self.subTest(trial=trial, writer=counter.name):
@@ -520,7 +520,7 @@ class AppendOnlyTest(unittest.TestCase):
         server.ask("CONFIG", "SET", "appendonly", "yes")
         wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "1", 10)
         next(self.folder_of(server).glob("*.incr.aof")).unlink()
-        wait_until(lambda: "it has been removed" in server.log(), 10)
+        wait_until(lambda: "the file has been removed" in server.log(), 10)
         server.ask("CONFIG", "SET", "rdb-key-save-delay", "0")
         wait_until(lambda: "rewrite finished successfully" in server.log(), 30)
         server.kill()
@@ -763,12 +763,12 @@ class AppendOnlyTest(unittest.TestCase):
             second.launch()
             if on == "yes":
                 self.assertEqual(second.wait(), 1)
-                self.assertIn("another server has it", second.log())
+                self.assertIn("another server has locked this AOF", second.log())
                 continue
             second.wait_ready()
             self.assertTrue(answer(second, "CONFIG", "SET", "appendonly", "yes").startswith(b"-ERR"))
             self.assertTrue(answer(second, "BGREWRITEAOF").startswith(b"-ERR"))
-            wait_until(lambda: "another server has it" in second.log())
+            wait_until(lambda: "another server has locked this AOF" in second.log())
             second.kill()
         self.again(first.kill() or first)
         self.assertEqual(first.ask("GET", "ours"), b"1")
@@ -779,7 +779,7 @@ class AppendOnlyTest(unittest.TestCase):
         self.again(server)
         server.ask("SET", "before", "1")
         shutil.rmtree(self.folder_of(server))
-        wait_until(lambda: "it has been removed" in server.log(), 10)
+        wait_until(lambda: "the file has been removed" in server.log(), 10)
         wait_until(lambda: answer(server, "SET", "after", "1") == b"+OK\r\n", 20)
         self.rewritten(server)
         server.kill()

@@ -88,11 +88,11 @@ class FolderDamageTest(unittest.TestCase):
         if code is not None:
             self.assertEqual(code, 1, server.log()[-3000:])
             self.assertRegex(server.log(), r"appendonly\.aof\.\S*")
-            self.assertRegex(server.log(), r"at offset \d+|up to offset \d+|line \d+|is missing|No such file|is not\. Bring it back|lists no files")
+            self.assertRegex(server.log(), r"at offset \d+|up to offset \d+|line \d+|is missing|No such file|lists no files")
             return "refused"
         if digest(server) == wanted:
             return "equal"
-        return "cut" if re.search("Truncating the AOF|bytes less than when", server.log()) else "other"
+        return "cut" if re.search("Truncating the AOF|bytes shorter than at shutdown", server.log()) else "other"
 
     def test_of_ours(self):
         self.damage(server_binary(), True)

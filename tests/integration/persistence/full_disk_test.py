@@ -101,7 +101,7 @@ class FullDiskTest(unittest.TestCase):
                 self.assertEqual({writer.read for writer in writers}, {b":1\r\n"})
                 self.assertGreater(self.unwritten(server), 0)
                 self.assertLess(self.unwritten(server), 40 * 2 * SMALL)
-                self.assertRegex(server.log(), r"Clients were told of \d+ bytes that are not in it")
+                self.assertRegex(server.log(), r"\d+ bytes of acknowledged writes are not in the AOF")
                 self.goes_on_with(server, *(key for writer in writers for key in writer.acknowledged))
 
     @beyond_redis
@@ -137,7 +137,7 @@ class FullDiskTest(unittest.TestCase):
             self.assertEqual(other.request("PUBLISH", "channel", "message"), b":0\r\n")
             self.assertEqual(other.request("PING")[:8], b"-MISCONF")
         self.assertEqual(writer.read_until_closed(), b"")
-        self.assertIn("whether their last writes stand is open", server.log())
+        self.assertIn("executed but not acknowledged, and may not be durable", server.log())
         self.assertEqual(self.unwritten(server), 0)
         self.goes_on_with(server, "changed")
 

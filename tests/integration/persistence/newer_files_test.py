@@ -111,7 +111,7 @@ class OfEachVersion(NewerFilesTest):
                 server = self.server(appendonly="yes")
                 shutil.copytree(folder / "appendonlydir", server.folder / "appendonlydir")
                 self.assert_holds(server.start(), folder / "appendonlydir.txt")
-                self.assertNotIn("answered with an error", server.log())
+                self.assertNotIn("failed during AOF loading", server.log())
 
 
 class Streams(NewerFilesTest):
@@ -223,7 +223,7 @@ class WhatCannotBeHeld(NewerFilesTest):
         server = self.with_folder(rdb_skip_unsupported="yes")
         (server.folder / "appendonlydir" / "appendonly.aof.1.incr.aof").write_bytes(request_bytes("RENAME", "array", "b"))
         self.assertNotEqual(0, server.launch().wait())
-        self.assertRegex(server.log().splitlines()[-1], "may need keys that were left out.*'rename'.*BGREWRITEAOF")
+        self.assertRegex(server.log().splitlines()[-1], "may need keys that were skipped.*'rename'.*BGREWRITEAOF")
 
     def test_nothing_is_served_where_the_original_cannot_be_kept(self):
         # The name of a copy is longer than a file's may be.

@@ -78,7 +78,7 @@ class OutOfMemory(unittest.TestCase):
                 half.send(b"*6000000\r\n$4\r\nMSET\r\n" + b"$1\r\nx\r\n" * 5_000_000)
             except (Closed, OSError):
                 pass
-        wait_until(lambda: "No memory for what a client sends, closing it: " in server.log(), 10, "the line")
+        wait_until(lambda: "Out of memory while reading a request. Disconnecting the client: " in server.log(), 10, "the line")
         self.assertEqual(0, server.ask("DBSIZE"))
         self.assertTrue(server.running())
 
@@ -93,7 +93,7 @@ class OutOfMemory(unittest.TestCase):
             with self.assertRaises((Closed, OSError)):
                 client.request("MGET", *["small"] * 100_000)
             self.assertEqual(2, server.ask("DBSIZE"))
-        self.assertIn("No memory for the replies to a client, closing it: ", server.log())
+        self.assertIn("Out of memory while buffering replies. Disconnecting the client: ", server.log())
         self.assertTrue(server.running())
 
     def test_an_argument_that_there_is_no_memory_to_keep_is_refused(self):

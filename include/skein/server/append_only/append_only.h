@@ -1,9 +1,9 @@
-// The append-only file of this node: what is loaded from it, what goes into it, and its rewriting.
+// Coordinates loading, appending to and rewriting this node's AOF.
 //
-// The formats are skein/append_only's, and so is the RewriteMachine, whose effects are carried out here. The
-// file gets what the replication stream carries, in both roles: the effects of the node's own writes, or its
-// primary's. A base is written by a child, as a snapshot; meanwhile, and from then on, the stream goes into a
-// new increment.
+// The file formats and the RewriteMachine are in skein/append_only, and this layer performs their I/O. The
+// AOF receives the replication stream: a primary's own writes, or the writes that a replica gets from its
+// primary. During a rewrite, a child process writes the base file while new writes go to a new incremental
+// file.
 #pragma once
 
 #include <functional>
@@ -44,46 +44,48 @@ class AppendOnly final : public AppendOnlyActions {
     JobThread& jobs;
     Log& logger;
   };
-  // `changed`: writes are refused from now on, or no longer.
+  // `changed` is called when an AOF error starts or stops causing writes to be refused.
   AppendOnly(Parts parts, std::function<void()> changed);
   ~AppendOnly() override;
 
   struct Loaded {
     Result<void> outcome;
-    bool found = false;    // a file is there, and the data are what it holds
-    bool is_lost = false;  // the file's data had been replaced, and the new ones are in no file
+    bool found = false;    // An AOF exists and is the source of the dataset.
+    bool is_lost = false;  // A full sync made the AOF outdated, and no file contains the new dataset.
     RdbFacts facts;
   };
-  // At start, with `appendonly yes`. `done` comes once, from the event loop or from inside.
+  // Loads the AOF at startup with `appendonly yes`. Calls `done` once, either directly or from the event
+  // loop.
   void load(std::function<void(Loaded)> done);
-  // The data are there: what is written from now on is kept. `dump`: the file they came from, if they did not
-  // come from here; it becomes the first base.
+  // Starts appending after the dataset has been loaded. If the dataset came from an RDB file, `dump` is its
+  // path, and that file becomes the first base file.
   [[nodiscard]] Result<void> begin(const std::string& dump);
-  // CONFIG SET appendonly, appendfsync.
+  // Applies a CONFIG SET of appendonly, appendfsync or another setting that affects the AOF.
   [[nodiscard]] Result<void> apply_settings();
-  // The end: all data are on the disk when this returns. `may_lack`: the caller of SHUTDOWN does not mind
-  // what the file lacks, and a disk that does not answer is hardly waited for.
+  // Writes and fsyncs all data at shutdown. `allow_loss` means that the caller of SHUTDOWN accepts an
+  // incomplete AOF, so the timeout for an unresponsive disk is shorter.
   [[nodiscard]] Result<void> finish(bool may_lack);
-  // A disk that does not answer keeps another thread, which works with what this object has.
+  // Returns true if a background thread is blocked on an unresponsive disk. That thread uses this object's
+  // memory, so the object must not be destroyed.
   [[nodiscard]] bool is_stuck() const;
 
-  // Right before a primary's data set takes the place of all there is. The new set has no file here until its
-  // base is written: a start before that must not serve what these files hold. The files of a fuller set stay
-  // under other names.
+  // Marks the AOF as outdated just before a full sync replaces the dataset, so that a restart does not load
+  // the old data before the new base file is complete. If the new dataset is smaller and has an unrelated
+  // replication ID, the old files are preserved under other names.
   void before_new_data(const DataReplacement& by);
-  // The new data set is in its place.
+  // Replication calls these two functions when a full sync has replaced the dataset.
   void on_stream_restarts();
   void on_new_data();
 
   void on_end_of_turn();
   void on_cron(MonoTime now);
-  // Of the cron's work what does not look at the data: writes and syncs that are due.
+  // Performs the periodic writes and fsyncs that are due. Unlike on_cron, it does not access the dataset.
   void keep_file(MonoTime now);
-  // The reason why writes are refused; empty: they are not.
+  // Returns the AOF error that causes writes to be refused, or an empty string if there is none.
   [[nodiscard]] const std::string& trouble() const;
-  // Reads of what has changed are refused, as the file lacks it; whether a call is one.
+  // Returns true if reads of changed keys must be refused because the changes cannot be written to the AOF.
   [[nodiscard]] bool hides_changes() const;
-  // A new file is to take the place of one that was lost, and nothing has failed of that yet.
+  // Returns true if a rewrite is replacing an unusable AOF and has not failed so far.
   [[nodiscard]] bool is_being_replaced() const;
 
   [[nodiscard]] AppendOnlyFacts append_only_facts() override;

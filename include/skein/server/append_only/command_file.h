@@ -1,4 +1,4 @@
-// An append-only file on disk, read from one of its commands on to its end.
+// Reads the commands of one AOF file from disk, starting at a given offset.
 #pragma once
 
 #include <cstdint>
@@ -14,35 +14,35 @@
 
 namespace skein {
 
-// For a file with a command, an option or a payload that only the server which has written it knows.
+// Errors include this advice when an AOF has a command, option or payload that Skein does not support.
 inline constexpr std::string_view kCureForForeignCommands =
-    "Have the server that wrote the file put all its data into the base while no client writes "
-    "(CONFIG SET aof-use-rdb-preamble yes, then BGREWRITEAOF): 'rdb-skip-unsupported yes' leaves out keys of "
-    "such a base, never commands";
+    "On the server that wrote the file, stop all writes and run CONFIG SET "
+    "aof-use-rdb-preamble yes, then BGREWRITEAOF. 'rdb-skip-unsupported yes' can "
+    "skip unsupported keys in the resulting base file, but it never skips commands";
 
 class CommandFile {
  public:
-  // From `at` on: behind a snapshot, where there is one in front.
-  // `edits`: of the files in front of it.
+  // Opens the file for reading from offset `at`, which must be after the RDB preamble if there is one.
+  // `edits` describes the manual edits found in the preceding files.
   static Result<CommandFile> open(const std::string& path, std::uint64_t at, std::uint64_t until = UINT64_MAX,
                                   append_only::Edits edits = {});
 
-  // About a megabyte more; true at the file's end. Nothing more comes once the reader is broken. The
-  // commands' arguments are good until the next call.
+  // Reads about one megabyte and passes its commands to `take`. Returns true at the end of the file. No
+  // commands are delivered after a parse error. The arguments stay valid until the next call.
   Result<bool> step(const append_only::LogReader::Take& take);
 
   [[nodiscard]] const append_only::LogReader& reader() const { return reader_; }
   void pass_flaws() { reader_.pass_flaws(); }
-  // Of the file, where the reader counts from where it began.
+  // These offsets are relative to the start of the file, whereas the reader's are relative to `at`.
   [[nodiscard]] std::uint64_t offset() const { return begin_ + reader_.offset(); }
   [[nodiscard]] std::uint64_t whole_until() const { return begin_ + reader_.whole_until(); }
-  // At the end: whether more is wrong than that something is missing.
+  // After the last step, returns true if the file is corrupt and not merely truncated.
   [[nodiscard]] bool is_damaged() const {
     return reader_.is_damaged({bytes_.data() + used_, filled_ - used_});
   }
-  // At the end: whether all that is left are empty lines.
+  // After the last step, returns true if only empty lines follow the last complete command.
   [[nodiscard]] bool ends_blank() const;
-  // How much of it has been read.
+  // Returns the number of bytes read so far.
   [[nodiscard]] std::uint64_t read() const { return read_ - begin_; }
 
  private:
@@ -53,20 +53,21 @@ class CommandFile {
   append_only::LogReader reader_;
   std::vector<char> bytes_;
   std::size_t filled_ = 0;
-  std::size_t used_ = 0;  // of them; behind it is the beginning of what comes next
+  std::size_t used_ = 0;  // This many buffered bytes have been parsed. The rest begin the next command.
   std::uint64_t begin_;
   std::uint64_t read_;
   std::uint64_t until_;
 };
 
-// A base is a snapshot or commands, and an append-only file of before redis 7 may have both.
+// Returns true if the file starts with an RDB header. A base file contains either an RDB snapshot or
+// commands, and an AOF from before Redis 7 can contain both.
 [[nodiscard]] bool begins_with_snapshot(const std::string& path);
 
-// Where `text` stands first between two places of a file.
+// Returns the offset of the first occurrence of `text` between the file offsets `from` and `until`.
 [[nodiscard]] std::optional<std::uint64_t> find_in_file(const FileReader& file, std::uint64_t from,
                                                         std::uint64_t until, std::string_view text);
 
-// As append_only::find_seal, from a place in a file on.
+// Calls `visit` for each checksum record after offset `from`, until it returns true. Returns whether it did.
 using VisitFileSeal = std::function<bool(std::uint64_t at, const append_only::Seal&)>;
 [[nodiscard]] bool find_seal_in_file(const std::string& path, std::uint64_t from, std::string_view secret,
                                      const VisitFileSeal& visit);

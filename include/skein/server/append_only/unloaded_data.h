@@ -1,7 +1,7 @@
-// Data in a server's folder that its settings do not lead to.
+// Finds data files in the server's directory that the configuration does not refer to.
 //
-// A server that starts empty beside such data mostly does so by mistake: `appendonly` was switched, a name
-// was changed, a backup was put where nobody looks for it.
+// Starting empty next to such files is usually a mistake: `appendonly` was toggled, a file name was changed,
+// or a backup was restored to the wrong path.
 #pragma once
 
 #include <string>
@@ -13,8 +13,8 @@ namespace skein {
 
 struct Settings;
 
-// Paths of dumps and append-only files with data in them, in `dir` and the folders below it, that a start
-// with these settings has not looked into; some at most. `dump` is the one that it has loaded, if it has.
+// Returns the paths of a few non-empty RDB files and AOFs, in `dir` and its immediate subdirectories, that
+// were not loaded at startup. `dump` is the path of the RDB file that was loaded, if any.
 [[nodiscard]] std::vector<std::string> find_unloaded_data(const Settings& settings, const std::string& dump);
 
 }  // namespace skein

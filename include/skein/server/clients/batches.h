@@ -1,6 +1,7 @@
-// Parses the requests of a turn's clients into batches, and runs them.
+// Parses the requests of all ready clients into batches, and executes them.
 //
-// A prepared request is a hint: it runs only if its client is still open, not suspended and not held back.
+// Adding a request to a batch does not guarantee that it runs. It is skipped if an earlier request leaves its
+// client closed, blocked or throttled.
 #pragma once
 
 #include <span>
@@ -14,8 +15,7 @@ namespace skein {
 [[nodiscard]] inline bool may_execute(const Client& client) {
   const Session& session = client.session;
   return !session.closing && session.suspended == nullptr && !client.is_throttled &&
-         !client.holds.is_blocked() &&
-         !session.output().has_passed_bound();
+         !client.holds.is_blocked() && !session.output().has_passed_bound();
 }
 
 class Batches {
@@ -35,7 +35,8 @@ class Batches {
   };
   explicit Batches(Parts parts) : parts_(parts), batch_(parts.keyspace, parts.facts) {}
 
-  // Until the requests or the turn's time end. The index of the client that comes first in the next turn.
+  // Executes requests until none are left or the iteration's time budget is used up. Returns the index of the
+  // client that should be served first in the next iteration.
   std::size_t serve(std::span<ClientConnection* const> ready);
 
  private:
@@ -50,7 +51,8 @@ class Batches {
 
   Parts parts_;
   RequestBatch batch_;
-  // The client whose loans outlast their batch, so that a deep pipeline's values leave with one send.
+  // This client has zero-copy replies that stay unsent after their batch, so that the values of a deep
+  // pipeline go out in one system call.
   Client* lender_ = nullptr;
   const Command* lent_by_ = nullptr;
 };

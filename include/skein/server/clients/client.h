@@ -44,8 +44,8 @@ class Client final : public Peer, public OutputObserver {
   };
   Batch batch;
   struct Turn {
-    bool starved = false;       // the input ends inside a request
-    bool only_read = true;      // its replies need not wait for the turn's end
+    bool starved = false;            // the input ends inside a request
+    bool only_read = true;           // its replies need not wait for the turn's end
     bool shows_uncommitted = false;  // A reply shows data that can still be lost (reply_gate.h).
   };
   Turn turn;

@@ -1,7 +1,8 @@
-// maxmemory-clients: what all clients together may hold. When it is more, those that hold most are closed.
+// Enforces maxmemory-clients. When all clients together use more memory than the limit, the largest ones are
+// disconnected.
 //
-// Replicas, the primary and who has said CLIENT NO-EVICT are never closed for it, nor is anybody who holds
-// little: closing him would help nobody.
+// Replicas, the link to the primary and clients with CLIENT NO-EVICT are never evicted. Neither are clients
+// that use very little memory, because evicting them would not help.
 #pragma once
 
 #include <cstddef>
@@ -15,29 +16,29 @@ namespace skein {
 class Clients;
 struct Settings;
 
-// maxmemory-clients in bytes: a percentage is one of maxmemory, and nothing where there is none.
+// Returns maxmemory-clients in bytes. A percentage refers to maxmemory, and gives 0 if maxmemory is not set.
 [[nodiscard]] std::size_t client_memory_limit(const Settings& settings);
 
 class ClientMemory {
  public:
-  // Both must outlive it.
+  // `clients` and the logger that `log` calls must outlive this object.
   ClientMemory(Clients& clients, ClientOutputs::LogOfClients log) : clients_(clients), log_(std::move(log)) {}
 
-  // 0: there is none, and nothing is counted.
+  // A limit of 0 disables both client eviction and memory accounting.
   void set_limit(std::size_t bytes);
   [[nodiscard]] bool is_limited() const { return limit_ != 0; }
-  // Counts the memory that the client holds now: after each of its turns.
+  // Updates the client's memory usage. It is called in each event loop iteration that serves the client.
   void count(Client& client);
   void count_all();
-  // Enforces the limit while a command writes to the client's output. One command or one batch can
-  // produce far more than the limit, so the end of the turn is too late.
+  // Enforces the limit while a command writes to the client's output buffer. One command or one batch can
+  // produce far more than the limit, so a check at the end of the event loop iteration would be too late.
   void on_grown(Client& client, std::size_t bytes);
-  // The client has gone.
+  // Removes a disconnected client from the total.
   void forget(Client& client);
-  // Closes whom it has to.
+  // Evicts the largest clients until the total is within the limit.
   void enforce();
 
-  // evicted_clients
+  // Returns the value of the INFO field evicted_clients.
   [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
   void reset_statistics() { evicted_ = 0; }
 
@@ -48,9 +49,11 @@ class ClientMemory {
   ClientOutputs::LogOfClients log_;
   std::size_t limit_ = 0;
   std::size_t held_ = 0;
-  std::size_t grown_ = 0;               // since purge_if_due last asked the allocator
-  std::size_t allocator_metadata_ = 0;  // resident and unused even after the last purge
-  // Nobody who could be closed has grown since it was last in vain.
+  // Clients have grown by this many bytes since purge_if_due last queried the allocator.
+  std::size_t grown_ = 0;
+  // This many bytes were resident but unused even after the last purge.
+  std::size_t allocator_metadata_ = 0;
+  // This is true if the last eviction pass could not reach the limit and no evictable client has grown since.
   bool is_in_vain_ = false;
   std::uint64_t evicted_ = 0;
 };

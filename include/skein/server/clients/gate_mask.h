@@ -1,5 +1,5 @@
-// The only writer of the gates that the node shuts (NodeFacts::gates). A gate is shut while one of its causes
-// holds.
+// Maintains NodeFacts::gates, the bit mask of checks that can refuse or block a command before it runs. A
+// gate is closed while at least one of its causes is active. No other class writes the mask.
 #pragma once
 
 #include <bitset>
@@ -17,18 +17,19 @@ struct NodeFacts;
 enum class GateCause : std::uint8_t {
   kDebugGuarded,
   kInCluster,
-  kAllPaused,     // CLIENT PAUSE ALL
-  kWritesPaused,  // CLIENT PAUSE WRITE
+  kAllPaused,     // CLIENT PAUSE ALL is in effect.
+  kWritesPaused,  // CLIENT PAUSE WRITE is in effect.
   kWritersHeld,   // FAILOVER, a takeover, the end
   kBeingPromoted,
   kLoading,
-  kHoldingBack,  // a primary that has lost its data, where reads are allowed while it is down
+  // This primary has lost its data, so it refuses reads despite cluster-allow-reads-when-down.
+  kHoldingBack,
   kSnapshotsFail,
   kFileFails,
   kFileLacksChanges,
   kMemoryShort,
   kReadOnlyReplica,
-  kResigned,  // a primary that has asked a Sentinel to replace it
+  kResigned,  // This primary has asked a Sentinel to replace it.
   kPrimaryLost,
   kFewReplicas,
   kLeaseLapsed,
@@ -45,7 +46,7 @@ class GateMask {
       flip(cause);
   }
   [[nodiscard]] bool holds(GateCause cause) const { return causes_[static_cast<std::size_t>(cause)]; }
-  // Whether one of these gates is shut, by whichever cause.
+  // Returns true if any of the given gates is closed.
   [[nodiscard]] bool shuts(std::uint32_t gates) const { return (gates_ & gates) != 0; }
 
  private:

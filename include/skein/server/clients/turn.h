@@ -1,5 +1,5 @@
-// A turn of the node: the frame around whatever executes calls, be they clients', the primary's, or the end
-// of a MIGRATE.
+// A turn is one event loop iteration that executes commands. These hooks run around all command execution:
+// client requests, the primary's replication stream, and the completion of a MIGRATE.
 #pragma once
 
 #include <functional>
@@ -9,16 +9,17 @@ namespace skein {
 class Turn {
  public:
   virtual ~Turn() = default;
-  // Before anything is executed, and again when that has taken long: clocks, the lease, room in memory.
+  // Refreshes the cached time, the write lease and the memory limit check. It is called before any command
+  // runs, and again if execution has taken a long time.
   virtual void begin() = 0;
-  // Before each batch of clients' requests.
+  // This hook runs before each batch of client requests.
   virtual void begin_batch() = 0;
-  // Before replies leave: effects go to the cluster, the replicas and the file.
+  // Passes the effects of the commands to the cluster, the replicas and the AOF, before replies are sent.
   virtual void end() = 0;
-  // Whether writes that were executed may be acknowledged, by a fresh look at the clock.
+  // Reads the clock and returns whether the write lease still allows executed writes to be acknowledged.
   [[nodiscard]] virtual bool may_acknowledge() const = 0;
-  // Whether a call that runs long has the data. Work that would touch them is postponed until it has ended,
-  // and asks again then.
+  // Returns true while a long-running command, such as a busy script, has exclusive use of the dataset. Work
+  // that needs the dataset must then call `postpone`, and check again when its callback runs.
   [[nodiscard]] virtual bool is_held() const = 0;
   virtual void postpone(std::function<void()> again) = 0;
 };

@@ -1,4 +1,5 @@
-// The time that a turn of clients may execute before replies leave and everybody else is served.
+// Limits how long one event loop iteration executes commands before it sends replies and handles other
+// events.
 #pragma once
 
 #include <skein/dispatch/dispatcher.h>
@@ -11,9 +12,10 @@ class TurnTime {
   TurnTime(Turn& turn, const Dispatcher& dispatcher) : turn_(turn), dispatcher_(dispatcher) {}
 
   void start(double ticks_per_micro) { ends_ = read_ticks() + static_cast<Ticks>(ticks_per_micro * kMicros); }
-  // As of the last call that ran.
+  // Returns whether the budget was used up when the last command finished. It does not read the clock.
   [[nodiscard]] bool is_over() const { return dispatcher_.ticks() >= ends_; }
-  // The process was stopped, or a call took its time: clocks and lease of the turn's beginning may not hold.
+  // Refreshes the cached time and the lease if the budget is used up. They may be stale after a slow command,
+  // or if the process was paused.
   void begin_anew_if_over() {
     if (is_over()) [[unlikely]]
       turn_.begin();

@@ -1,4 +1,5 @@
-// Runs suspended calls again, when their wait is over or one of their keys has changed. Inside a turn.
+// Retries blocked commands when the reason for blocking ends or one of their keys changes. The caller must
+// call these functions between Turn::begin and Turn::end.
 #pragma once
 
 #include <skein/command/waiting_room.h>
@@ -26,7 +27,7 @@ class WaitingCalls {
   void serve_ready_keys();
 
  private:
-  // Once a write was possible `may_have_written` stays true.
+  // Retries one command. Sets `may_have_written` if the lease allowed a write, and never clears it.
   void run_again(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written);
 
   Parts parts_;

@@ -13,9 +13,9 @@ using append_only::Manifest;
 
 namespace {
 
-// All data become a base, behind which nothing comes any more.
+// Writes the whole dataset as a new base file, with no incremental file after it.
 Result<void> close_with_base(LiveFiles& files, Rewriting& rewriting, Snapshots& snapshots) {
-  // A base that is being put in place would take the same name.
+  // Wait for any rewrite that is installing its base file, because it would use the same file name.
   files.wait_for_jobs();
   // The AOF directory may have been removed since the periodic check.
   if (std::error_code error; !std::filesystem::exists(files.folder().path(), error)) {
@@ -35,11 +35,12 @@ Result<void> close_with_base(LiveFiles& files, Rewriting& rewriting, Snapshots& 
   return named;
 }
 
-// A start that finds the last increment shorter one day knows that something is missing.
+// Records the size of the last incremental file in the manifest, so that the next startup can detect
+// truncation.
 Result<void> note_last_size(LiveFiles& files, append_only::RewriteMachine& machine) {
   files.wait_for_jobs();
   Manifest last = *machine.manifest();
-  // A rewrite has just ended, and the machine will not hear of it any more: the disk's manifest is newer.
+  // If a rewrite has just finished, the state machine will never get its result, so use the manifest on disk.
   if (machine.status().is_changing_files) {
     auto found = files.folder().read();
     if (!found) return found.error();
@@ -55,23 +56,23 @@ Result<void> note_last_size(LiveFiles& files, append_only::RewriteMachine& machi
 
 Result<void> close_files(LiveFiles& files, Rewriting& rewriting, Snapshots& snapshots, bool may_lack) {
   using FilePhase = append_only::RewriteMachine::Phase;
-  // The phase changes when a sync fails on the way.
+  // The phase is read again each time, because a failed fsync below changes it.
   const auto phase = [&] { return rewriting.machine().status().phase; };
   const auto with_base = [&] { return close_with_base(files, rewriting, snapshots); };
   FileAppender& stream = files.stream();
 
   if (phase() == FilePhase::kOff) return {};
   files.keeper().note_dump();
-  // Neither the old data nor the new is here.
+  // A full sync is being loaded, so there is no complete dataset to save.
   if (phase() == FilePhase::kAwaitingData) return {};
   const seconds patience = may_lack ? FileJob::kLongest : FileJob::kLongestAtEnd;
   if (auto waited = stream.wait_for_disk(patience); !waited) return waited;
   if (phase() != FilePhase::kOn) return with_base();
   auto written = stream.write_out(true);
-  // A new base has room where the file is as large as it may be.
+  // If the incremental file has reached the file size limit, writing a new base file can still succeed.
   if (!written && with_base()) return {};
   if (written && (rewriting.put_there() || !stream.has_name())) return with_base();
-  // Writes that no client was told of may be missing.
+  // A write error does not prevent shutdown if the AOF lacks only unacknowledged writes.
   if (!written && (phase() != FilePhase::kOn || stream.unwritten_told() > 0)) return written;
   return note_last_size(files, rewriting.machine());
 }

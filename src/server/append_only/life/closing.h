@@ -1,5 +1,5 @@
-// The append-only folder at the ordered end of a process: all data are on the disk when this returns, in the
-// last increment or in a last base. The event loop may never run again, so every step is waited for.
+// Closes the AOF during a graceful shutdown. On success, all data is fsynced, either in the last incremental
+// file or in a new base file. Every step blocks, because the event loop may never run again.
 #pragma once
 
 #include <skein/base/result.h>
@@ -10,7 +10,7 @@ class LiveFiles;
 class Rewriting;
 class Snapshots;
 
-// `may_lack`: a disk that does not answer is hardly waited for.
+// With `allow_loss`, the timeout for an unresponsive disk is shorter.
 [[nodiscard]] Result<void> close_files(LiveFiles& files, Rewriting& rewriting, Snapshots& snapshots,
                                        bool may_lack);
 

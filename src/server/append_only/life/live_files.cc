@@ -42,7 +42,7 @@ void LiveFiles::measure(const append_only::Manifest& manifest, bool has_new_base
 }
 
 Result<std::unique_ptr<Increment>> make_increment(const std::string& path, int db) {
-  // A file of that name which is kept under another one, too, stays as it is.
+  // If an existing file has another hard link, unlink it first, so that the preserved copy is not truncated.
   std::error_code unknown;
   const auto names = fs::hard_link_count(path, unknown);
   if (!unknown && names > 1) fs::remove(path, unknown);

@@ -1,6 +1,6 @@
-// The append-only folder that this node has taken, with the appender that writes its last increment.
+// Groups the AOF directory that this server has locked with the writer of its last incremental file.
 //
-// Opening, Rewriting and the end (closing.h) all act on these files; the order of their steps is theirs.
+// Startup, rewrites and shutdown all operate on these files, and each decides the order of its own steps.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class LiveFiles {
  public:
   LiveFiles(const AppendOnly::Parts& parts, FileAppender& stream);
 
-  // Locks the folder that the settings name now.
+  // Locks the AOF directory that the current configuration specifies.
   [[nodiscard]] Result<void> take_folder();
   [[nodiscard]] bool has_folder() const { return folder_.has_value(); }
   [[nodiscard]] const AppendFolder& folder() const { return *folder_; }
@@ -30,12 +30,13 @@ class LiveFiles {
   [[nodiscard]] FileAppender& stream() { return stream_; }
   [[nodiscard]] const FileAppender& stream() const { return stream_; }
 
-  // The replication stream goes into `file` from its present end on.
+  // Starts appending the replication stream to `file`, from the stream's current end.
   void write_stream(std::unique_ptr<Increment> file, bool waits_for_base);
-  // Returns when the job thread has done all that it was given.
+  // Blocks until the job thread has finished all submitted jobs.
   void wait_for_jobs();
 
-  // After a change of files. The last increment counts by itself, as it grows.
+  // Recomputes the AOF size after the manifest has changed. The writer tracks the growing last file
+  // separately.
   void measure(const append_only::Manifest& manifest, bool has_new_base);
   [[nodiscard]] std::uint64_t size() const { return closed_size_ + stream_.size(); }
   [[nodiscard]] std::uint64_t base_size() const { return base_size_; }
@@ -45,16 +46,16 @@ class LiveFiles {
   const Config& config_;
   JobThread& jobs_;
   std::optional<AppendFolder> folder_;
-  FolderKeeper keeper_;  // has the lock as long as the folder is ours
+  FolderKeeper keeper_;  // This holds the lock while the server uses the directory.
   LogAsides asides_;
   FileAppender& stream_;
   std::uint64_t closed_size_ = 0;
   std::uint64_t base_size_ = 0;
 };
 
-// An empty increment. `db` is the one that the stream goes on in.
+// Creates an empty incremental file. `db` is the database that the replication stream has currently selected.
 [[nodiscard]] Result<std::unique_ptr<Increment>> make_increment(const std::string& path, int db);
-// Removes a file that came to nothing, unless the manifest on the disk names it after all.
+// Deletes a file left by a failed operation, unless the manifest on disk lists it.
 void remove_unnamed(const AppendFolder& folder, const append_only::ListedFile& file);
 
 }  // namespace skein

@@ -20,16 +20,17 @@ using append_only::Manifest;
 
 namespace {
 
-// The file itself under another name: it is never written again, only replaced.
+// Hard-links the RDB file to `to`, or copies it if that fails. Sharing is safe because a save replaces the
+// RDB file and never modifies it.
 Result<void> share_file(const std::string& from, const std::string& to) {
   std::error_code failed;
   fs::remove(to, failed);
-  // A link would lead to whatever is saved there later.
+  // Resolve symbolic links, because one would point to whatever is saved at its target later.
   const fs::path file = fs::canonical(from, failed);
   if (!failed) fs::create_hard_link(file, to, failed);
   if (failed) fs::copy_file(from, to, failed);
   if (failed) return Error(failed.message()).within(to);
-  // The person who put the dump there may not have waited for the disk.
+  // Fsync the file, because an operator who copied it here may not have done so.
   return sync_content(to);
 }
 
@@ -61,33 +62,33 @@ void Opening::load(std::function<void(AppendOnly::Loaded)> done) {
       folder, *rewriting_.machine().manifest(), [this, done = std::move(done)](FolderLoading::Loaded loaded) {
         secret_ = loaded.secret;
         edit_line_ = loaded.edit_line;
-        // The statistics have counted commands that no client called.
+        // Reset the command statistics, which have counted the replayed commands.
         parts_.stats.reset();
         if (loaded.outcome && !loaded.is_whole) loaded.outcome = keep_originals();
         done({.outcome = std::move(loaded.outcome), .found = true, .facts = std::move(loaded.facts)});
       });
 }
 
-// The files hold more than was loaded. They stay as they are under other names, and new ones are begun.
+// Preserves the AOF under other names because some of its keys were skipped. `begin` then creates a new AOF.
 Result<void> Opening::keep_originals() {
   replaced_ = *rewriting_.machine().manifest();
   files_.keeper().keep_once(*replaced_);
   if (files_.keeper().owes_copy()) {
     return Error(
-        "keys were left out, and the files cannot be kept under other names. Make room, or move the "
-        "folder away and start from a dump of the server that wrote it");
+        "unsupported keys were skipped, but a copy of the original AOF cannot be kept. Free disk "
+        "space, or move the AOF directory away and start from an RDB file of the server that wrote it");
   }
   return {};
 }
 
-// The files hold what a primary's data set had replaced.
+// Skips loading an AOF that is outdated because a full sync had replaced its dataset.
 AppendOnly::Loaded Opening::begin_without(Manifest manifest) {
   const bool is_in_dump = files_.keeper().dump_has_data();
   parts_.logger.warning(fmt::format(
-      "A primary's data set had taken the place of what {} holds, and the server ended before it was written there. {}",
+      "Not loading the outdated AOF in {}: the server stopped after a full sync, before it had rewritten the AOF. {}",
       files_.folder().path(),
-      is_in_dump ? "It is loaded from the dump."
-                 : "The server starts without data: a replica gets it from its primary again."));
+      is_in_dump ? "Loading the RDB file instead."
+                 : "The server starts without data. As a replica, it will request another full sync."));
   if (!is_in_dump) files_.keeper().keep_once(manifest);
   replaced_ = std::move(manifest);
   return {.outcome = {}, .found = false, .is_lost = !is_in_dump, .facts = {}};
@@ -102,17 +103,18 @@ Result<void> Opening::begin(const std::string& dump) {
   return {};
 }
 
-// The stream goes on where the last process has stopped.
+// Resumes appending to the AOF that the previous process wrote.
 Result<void> Opening::go_on(Manifest next) {
   const AppendFolder& folder = files_.folder();
-  // The folder's lock is ours, so somebody has removed that of a machine that is off; its lock on the last
-  // file has stayed. A process of this machine that holds one is alive.
+  // This process holds the directory lock. If the last file is still locked from another boot, an operator
+  // must have removed the directory lock of a machine that is off. A lock from the current boot, in contrast,
+  // belongs to a running process.
   const bool is_new_boot = next.boot() != boot_id();
   const bool is_left_locked = is_new_boot && !next.increments().empty() &&
                               AppendFile::is_held(folder.path_of(next.increments().back()));
   if (is_left_locked) {
     parts_.logger.warning(
-        fmt::format("{} is locked by another machine, which is taken to be off: a new file is begun",
+        fmt::format("{} is locked by another machine, assumed to be off. Starting a new incremental AOF",
                     folder.path_of(next.increments().back())));
   }
   const bool is_new = next.increments().empty() || is_left_locked;
@@ -123,10 +125,11 @@ Result<void> Opening::go_on(Manifest next) {
   const std::string path = folder.path_of(next.increments().back());
   auto file = is_new ? AppendFile::create(path) : AppendFile::open(path);
   if (!file) return file.error();
-  // The edit line comes before the manifest says that all is well: the history in the file has ended.
+  // Append the line that invalidates the file's replication ID first, because rewriting the manifest removes
+  // the evidence of the edit.
   const bool was_edited = !edit_line_.empty() && file->append(std::array{std::string_view(edit_line_)});
   if (was_edited) next.set_closed_size(0);
-  // A file has one secret: a reader that looks for its seals knows only the first.
+  // Reuse the file's secret, because a reader that searches for checksum records knows only the first one.
   if (is_new || secret_.empty()) secret_ = append_only::Seal::make_secret();
   auto increment = std::make_unique<Increment>(std::move(*file), secret_, parts_.replication.selected_db());
   const bool has_history = !next.history().empty() && !parts_.config->aof_disable_auto_gc;
@@ -135,7 +138,7 @@ Result<void> Opening::go_on(Manifest next) {
     next.forget_history();
   }
   if (is_new || has_history || is_new_boot || was_edited) {
-    // A full disk is no reason not to start with what there is.
+    // Ignore a write error unless a file was added, so that the server can start on a full disk.
     if (auto written = folder.write(next); !written && is_new) return written;
   }
   rewriting_.machine().know_manifest(std::move(next));
@@ -145,7 +148,7 @@ Result<void> Opening::go_on(Manifest next) {
 
 Result<void> Opening::begin_first(const std::string& dump) {
   const AppendFolder& folder = files_.folder();
-  // Numbers go on behind those of files whose data had been replaced.
+  // Continue the sequence numbers of the outdated files, so that the new names do not collide with them.
   Manifest next = replaced_.value_or(folder.empty_manifest());
   if (!replaced_) {
     if (auto written = folder.write(next); !written) return written;

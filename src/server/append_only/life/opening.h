@@ -1,5 +1,5 @@
-// The append-only folder at the start of a process: its data are loaded, then the stream goes on in its last
-// increment, or in first files that are made for it. Nothing is served yet, so every step is waited for.
+// Opens the AOF at startup. It loads the data, and then resumes appending to the last incremental file or
+// creates the first files. No commands are served yet, so creating the files uses blocking I/O.
 #pragma once
 
 #include <functional>
@@ -20,10 +20,10 @@ class Opening {
  public:
   Opening(const AppendOnly::Parts& parts, LiveFiles& files, Rewriting& rewriting);
 
-  // As AppendOnly's functions of these names.
+  // These two functions implement AppendOnly::load and AppendOnly::begin.
   void load(std::function<void(AppendOnly::Loaded)> done);
   [[nodiscard]] Result<void> begin(const std::string& dump);
-  // DEBUG LOADAOF.
+  // Implements DEBUG LOADAOF.
   [[nodiscard]] Result<void> reload();
 
  private:
@@ -36,8 +36,9 @@ class Opening {
   LiveFiles& files_;
   Rewriting& rewriting_;
   FolderLoading loading_;
-  std::optional<append_only::Manifest> replaced_;  // found at the start; its data are not the node's any more
-  std::string secret_;                             // of the file that was loaded last
+  // This is the manifest found at startup, if its files do not match the dataset and must be replaced.
+  std::optional<append_only::Manifest> replaced_;
+  std::string secret_;  // This is the token in the checksum records of the last file loaded.
   std::string edit_line_;
 };
 

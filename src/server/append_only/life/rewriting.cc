@@ -19,7 +19,8 @@ using append_only::Manifest;
 
 namespace {
 
-// On the job thread. `base` is the path that the child has written.
+// Performs one step of installing a new base file, on the job thread. `base` is the file that the child
+// wrote.
 Result<void> do_install_step(const AppendFolder& folder, const BaseInstall& install,
                              const std::string& base) {
   const Manifest& manifest = install.manifest();
@@ -34,7 +35,7 @@ Result<void> do_install_step(const AppendFolder& folder, const BaseInstall& inst
     case BaseInstall::Step::kWriteWithoutHistory: return folder.write(manifest);
     case BaseInstall::Step::kRemoveUnnamedBase: {
       std::error_code ignored;
-      fs::remove(base, ignored);  // where it is the rename that has failed
+      fs::remove(base, ignored);  // The temporary file still exists if the rename failed.
       remove_unnamed(folder, *manifest.base());
       break;
     }
@@ -46,7 +47,8 @@ Result<void> do_install_step(const AppendFolder& folder, const BaseInstall& inst
 
 }  // namespace
 
-// A function for each effect. Callbacks hold the Rewriting, as this object is gone when they come.
+// This visitor has one overload for each action of the RewriteMachine. Callbacks must capture the
+// RewriteRunner, because the visitor is destroyed before they run.
 class Rewriting::Effects {
  public:
   Effects(Rewriting& owner, append_only::RewriteFindings& found)

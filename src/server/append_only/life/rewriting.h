@@ -1,5 +1,5 @@
-// Carries out the effects of the RewriteMachine, and tells it what the child, the appender and the job thread
-// have done. Decides nothing: see skein/append_only/rewrite_machine.h.
+// Executes the actions that the RewriteMachine requests, and reports back the results of the child process,
+// the AOF writer and the job thread. All decisions are made in skein/append_only/rewrite_machine.h.
 #pragma once
 
 #include <cstdint>
@@ -18,21 +18,22 @@ class LiveFiles;
 
 class Rewriting {
  public:
-  // `changed`: writes are refused from now on, or no longer.
+  // `changed` is called when an AOF error starts or stops causing writes to be refused.
   Rewriting(const AppendOnly::Parts& parts, LiveFiles& files, std::function<void()> changed);
 
   [[nodiscard]] append_only::RewriteMachine& machine() { return machine_; }
   [[nodiscard]] const append_only::RewriteMachine& machine() const { return machine_; }
   [[nodiscard]] append_only::RewriteFacts facts() const;
   append_only::RewriteReply run(append_only::RewritePlan plan);
-  // As `run`, for a caller that knows success and failure alone.
+  // Like `run`, but returns only success or an error.
   [[nodiscard]] Result<void> try_to(append_only::RewritePlan plan);
-  // For run_plan.
+  // Executes one action of a plan. It is public so that run_plan can call it.
   void carry_out(const append_only::RewriteEffect& effect, append_only::RewriteFindings& found);
 
-  // A backup, or an edited file, that somebody has put in the place of the files while they are written.
+  // Returns the manifest on disk if an operator has replaced the AOF while the server was writing it, for
+  // example with a backup or an edited file. Otherwise returns nullopt.
   [[nodiscard]] std::optional<append_only::Manifest> put_there() const;
-  // Keeps a copy of such files, which are about to be replaced.
+  // Preserves a copy of any files that find_foreign_files reports, before the server replaces them.
   void keep_put_there();
 
  private:
@@ -42,8 +43,10 @@ class Rewriting {
   LiveFiles& files_;
   std::function<void()> changed_;
   append_only::RewriteMachine machine_;
-  std::unique_ptr<Increment> made_;  // between MakeIncrement and the effect that writes to it
-  std::uint64_t own_files_ = 0;      // their fingerprint, when they were written last and the file was off
+  // This holds a newly created incremental file until a later action passes it to the AOF writer.
+  std::unique_ptr<Increment> made_;
+  // While the AOF is off, this is the fingerprint of the files as this server last wrote them.
+  std::uint64_t own_files_ = 0;
 };
 
 }  // namespace skein

@@ -1,8 +1,8 @@
-// Holds the replies to RESTORE-ASKING, and to a CLUSTER SETSLOT that is propagated to Valkey replicas, until a
-// replica has acknowledged the command.
+// Holds the replies to RESTORE-ASKING, and to a CLUSTER SETSLOT that is propagated to Valkey replicas, until
+// a replica has acknowledged the command.
 //
-// The source of a migration deletes its copy of a key when it gets the reply. If this node then died before any
-// replica had the key, the key would be lost. All replies of an event loop iteration wait for the same
+// The source of a migration deletes its copy of a key when it gets the reply. If this node then died before
+// any replica had the key, the key would be lost. All replies of an event loop iteration wait for the same
 // acknowledgement. The wait has a timeout, because a silent replica must not stop a slot migration. After a
 // timeout, replies do not wait for that replica again until it has caught up.
 #include "replicas_state.h"

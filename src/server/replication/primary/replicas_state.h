@@ -133,7 +133,7 @@ class Replicas::State {
   // replicas_replies.cc
   void hold_replies(Session& session);
   void release_replies();
-  void release_all_replies() { parts_.turns.gate().release_all(); }
+  void release_all_replies() { parts_.turns.gate().release(Commit::kAnyReplica); }
 
   // replicas_peers.cc
   void load_oldest_peer();

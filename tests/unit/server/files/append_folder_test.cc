@@ -67,8 +67,8 @@ TEST_F(AppendFolders, AFileThatTheManifestNamesMustBeThere) {
     make_files();
     fs::remove("aof/" + name);
     EXPECT_EQ(found(), "aof/" + name +
-                           " cannot be read: No such file or directory. aof/x.manifest names it, " +
-                           "and without it there would be less data");
+                           " cannot be read: No such file or directory. aof/x.manifest lists this file. " +
+                           "Restore it to avoid losing data");
   }
 }
 
@@ -79,8 +79,7 @@ TEST_F(AppendFolders, ADamagedManifestIsNamedWithItsLine) {
 
 TEST_F(AppendFolders, FilesWithoutTheirManifestAreNotTakenForNoData) {
   put("aof/x.1.incr.aof", "data");
-  EXPECT_TRUE(
-      holds(found(), "aof/x.1.incr.aof is there, and aof/x.manifest, which says what it is a part of"));
+  EXPECT_TRUE(holds(found(), "aof/x.1.incr.aof, but its manifest aof/x.manifest is missing"));
 }
 
 TEST_F(AppendFolders, FilesBesideAManifestThatNamesNothingWereNeverFinished) {
@@ -119,7 +118,7 @@ TEST_F(AppendFolders, AMoveThatWasKilledAtAnyStepIsFinished) {
 TEST_F(AppendFolders, OfTwoSingleFilesNeitherIsChosen) {
   put("x", "one");
   put("aof/x", "other");
-  EXPECT_EQ(found(), "x and aof/x are both there, and no manifest says which has the data");
+  EXPECT_EQ(found(), "x and aof/x both exist without a manifest. Move the outdated AOF away");
   EXPECT_EQ(read_file("x") + " " + read_file("aof/x"), "one other");
 }
 

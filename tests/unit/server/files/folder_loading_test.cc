@@ -92,7 +92,7 @@ TEST_F(LoadingAFolder, CommandsThatFailAreCountedInTheLogAndTheRestIsLoaded) {
   put_increments({as_arrays("SET a x\nINCR a\nLPUSH a 1\nSET b 2")});
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("a b"), "x 2");
-  EXPECT_TRUE(has_logged("1.incr.aof: 2 commands in it were answered with an error, the first at offset"));
+  EXPECT_TRUE(has_logged("1.incr.aof: 2 commands failed during AOF loading, the first at offset"));
   EXPECT_TRUE(has_logged("'incr' fails here: ERR value is not an integer"));
 }
 
@@ -105,7 +105,7 @@ TEST_F(LoadingAFolder, WordsOfNewerServersAreCarriedOut) {
 
 TEST_F(LoadingAFolder, AnUnknownOptionEndsTheStart) {
   put_increments({first_ + as_arrays("MULTI\nSET b 2 IFSOON 1\nEXEC")});
-  EXPECT_TRUE(holds(refusal(), "'set' fails here: ERR syntax error. Have the server that wrote the file"));
+  EXPECT_TRUE(holds(refusal(), "'set' fails here: ERR syntax error. On the server that wrote the file"));
 }
 
 TEST_F(LoadingAFolder, AnUnknownCommandEndsTheStartAndNoRepairIsOffered) {
@@ -118,7 +118,7 @@ TEST_F(LoadingAFolder, AnUnknownCommandEndsTheStartAndNoRepairIsOffered) {
 
 TEST_F(LoadingAFolder, AnAdministratorsCommandIsNotCarriedOut) {
   put_increments({as_arrays("CONFIG SET maxclients 7")});
-  EXPECT_TRUE(holds(refusal(), "'config|set', which no server writes"));
+  EXPECT_TRUE(holds(refusal(), "'config|set', which is not valid in an AOF"));
   EXPECT_NE(node_->config->maxclients, 7U);
 }
 
@@ -149,7 +149,9 @@ TEST_F(LoadingAFolder, ATransactionWithoutItsEndIsNotAppliedAndIsKeptBesideTheFi
 
 TEST_F(LoadingAFolder, WithoutLeaveToCutACutFileEndsTheStartAndStays) {
   put_increments({first_ + "*3\r\n"});
-  EXPECT_TRUE(holds(refusal("no"), "whole up to offset 27 of 31. 'aof-load-truncated yes' loads it"));
+  EXPECT_TRUE(
+      holds(refusal("no"),
+            "valid up to offset 27 of 31. To truncate it at that offset, set 'aof-load-truncated yes'"));
   EXPECT_EQ(read_file(kFirstIncrement), first_ + "*3\r\n");
 }
 
@@ -186,7 +188,7 @@ TEST_F(LoadingAFolder, AChangedByteEndsTheStartAndTheRepairIsNamed) {
 TEST_F(LoadingAFolder, ALengthThatSwallowsTheRestOfTheFileIsNotTakenForACutEnd) {
   text_.block("SET a " + std::string(100, 'x')).block("SET b 2");
   put_increments({replaced(text_.bytes(), "$100", "$900")});
-  EXPECT_TRUE(holds(refusal(), "what follows is not what was written"));
+  EXPECT_TRUE(holds(refusal(), "the data from there on is corrupt"));
   EXPECT_EQ(fs::file_size(kFirstIncrement), text_.size());
 }
 
@@ -209,7 +211,7 @@ TEST_F(LoadingAFolder, AFlushThatWasEditedOutIsUndoneAndEndsTheHistoryOnce) {
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("a"), "1");
   EXPECT_FALSE(goes_on_with_history());
-  EXPECT_TRUE(has_logged("was edited. The data are loaded as they are there, and replicas copy all of them"));
+  EXPECT_TRUE(has_logged("was edited. The edited AOF was loaded, and replicas will need a full sync"));
   ASSERT_TRUE(shut_down());
   put("log", "");
   ASSERT_TRUE(start_appending());
@@ -220,7 +222,7 @@ TEST_F(LoadingAFolder, AnExecThatWasEditedOutEndsTheStartAndCostsNoLaterWrite) {
   text_.block("MULTI\nSET a 1\nEXEC\nSET b 2");
   const std::string edited = replaced(text_.bytes(), as_arrays("EXEC"), "");
   put_increments({edited});
-  EXPECT_TRUE(holds(refusal(), "has no EXEC: put one in, or take the MULTI out"));
+  EXPECT_TRUE(holds(refusal(), "has no EXEC: add an EXEC or remove the MULTI"));
   EXPECT_EQ(read_file(kFirstIncrement), edited);
 }
 
@@ -241,7 +243,7 @@ TEST_F(LoadingAFolder, AFileThatIsShorterThanItWasClosedIsNoticedThoughItEndsInA
   fs::resize_file(kFirstIncrement, sealed);
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("a b"), "1 -");
-  EXPECT_TRUE(has_logged("bytes less than when a server closed it"));
+  EXPECT_TRUE(has_logged("bytes shorter than at shutdown"));
   EXPECT_EQ(info("master_replid2"), std::string(40, '0'));
 }
 
@@ -249,7 +251,7 @@ TEST_F(LoadingAFolder, AfterTheMachineHasStoppedALostSectorIsCutOffWithAllBehind
   const std::size_t sealed = text_.block("SET a 1").size();
   const std::string torn = text_.block(long_write_ + "\nSET b 2").without_sector(2);
   put_increments({torn}, "an-earlier-boot");
-  EXPECT_TRUE(holds(refusal("no"), "the machine has stopped while it was written"));
+  EXPECT_TRUE(holds(refusal("no"), "system crash left a torn write. The file is valid"));
   ASSERT_EQ(refusal(), "");
   EXPECT_EQ(values("a long b"), "1 - -");
   EXPECT_EQ(read_file(std::string(kFirstIncrement) + ".torn"), torn.substr(sealed));

@@ -47,7 +47,7 @@ TEST_F(ReplacingData, AKillBeforeThatLoadsTheDumpThatCameAndNotTheOldFiles) {
   copy("MSET a 1 b 2 c 3");
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("own a"), "- 1");
-  EXPECT_TRUE(has_logged("It is loaded from the dump."));
+  EXPECT_TRUE(has_logged("Loading the RDB file instead."));
   await_files();
   EXPECT_EQ(names_in("appendonlydir"),
             "appendonly.aof.2.base.rdb appendonly.aof.2.incr.aof appendonly.aof.manifest");
@@ -60,7 +60,7 @@ TEST_F(ReplacingData, WithoutThatDumpTheNodeStartsEmptyAndTheOldFilesAreKept) {
   copy("MSET a 1 b 2 c 3", "swapdb");
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(say("DBSIZE"), ":0\r\n");
-  EXPECT_TRUE(has_logged("The server starts without data: a replica gets it from its primary again."));
+  EXPECT_TRUE(has_logged("The server starts without data. As a replica, it will request another full sync."));
   EXPECT_EQ(kept().size(), 1U);
 }
 
@@ -134,7 +134,7 @@ TEST_F(OwingACopy, ItIsTriedOnceMoreBeforeTheFilesAreReplaced) {
 TEST_F(OwingACopy, WhereThatFailsTooTheOldFilesAreNamedInTheLogAndNotRemoved) {
   keeper_->keep_owed_copy(next_);
   EXPECT_EQ(next_.history().size(), 0U);
-  EXPECT_TRUE(has_logged("until somebody deletes them: appendonly.aof.1.incr.aof appendonly.aof.1.base.rdb"));
+  EXPECT_TRUE(has_logged("Delete them if not needed: appendonly.aof.1.incr.aof appendonly.aof.1.base.rdb"));
 }
 
 class UnloadedData : public DrivenNode {

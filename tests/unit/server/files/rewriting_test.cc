@@ -199,7 +199,7 @@ TEST_F(RewritingFiles, AFolderThatAnotherServerHasIsNeitherLoadedNorSwitchedOn) 
   ASSERT_TRUE(others);
   EXPECT_TRUE(holds(say("CONFIG SET appendonly yes"), "-ERR CONFIG SET failed"));
   EXPECT_EQ(info("aof_enabled"), "0");
-  EXPECT_TRUE(holds(failure_of(start_appending()), "another server has it"));
+  EXPECT_TRUE(holds(failure_of(start_appending()), "another server has locked this AOF"));
   EXPECT_EQ(files(), "");
 }
 
