@@ -1,10 +1,10 @@
-// The work that the node does by time, `hz` times a second: figures, expiry, limits, the timeouts of its
-// parts.
+// Runs registered periodic tasks `hz` times a second, like serverCron in Redis.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
-#include <memory>
+#include <functional>
+#include <utility>
+#include <vector>
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
@@ -13,29 +13,14 @@
 
 namespace skein {
 
-class ActiveExpiry;
-class AppendOnly;
-class Certificates;
+class ClientTurns;
 class Config;
-class ForkedDebugging;
-class Front;
-class Gatekeeper;
-class LeaseWatch;
-class Loading;
-class Log;
-class ProcessTuning;
-class Replication;
-class RoleChanges;
-class SentinelRunner;
-class ServiceStatus;
-class SettingEffects;
-class Shutdown;
-class Snapshots;
-class TickClock;
 class Turn;
+struct NodeFacts;
 struct Settings;
 
-// Rounds a second: `hz`, and more with many clients, whose time-outs are looked at, as redis.
+// Returns the number of ticks per second. As in Redis, dynamic-hz raises it above `hz` when there are many
+// clients whose timeouts must be checked.
 [[nodiscard]] int cron_frequency(const Settings& settings, std::size_t clients);
 
 class Cron {
@@ -43,47 +28,38 @@ class Cron {
   struct Parts {
     asio::io_context& loop;
     const Config& config;
-    Log& log;
-    TickClock& tick_clock;
-    Front& front;
+    const NodeFacts& facts;
+    ClientTurns& turns;
     Turn& turn;
-    Loading& loading;
-    Snapshots& snapshots;
-    Replication& replication;
-    AppendOnly& append_only;
-    const std::unique_ptr<SentinelRunner>& sentinel;
-    ProcessTuning& tuning;
-    LeaseWatch& lease;
-    ActiveExpiry& expiry;
-    Gatekeeper& gatekeeper;
-    RoleChanges& role_changes;
-    Shutdown& shutdown;
-    SettingEffects& settings_effects;
-    const ForkedDebugging& debug_forks;
-    Certificates& certificates;
-    ServiceStatus& status;
   };
   explicit Cron(Parts parts) : parts_(parts), timer_(parts.loop) {}
 
-  void start() { run_later(); }
-  // DEBUG PAUSE-CRON.
+  enum class When : std::uint8_t {
+    kAlways,        // The task runs first on every tick, even during a script or DEBUG PAUSE-CRON.
+    kDuringScript,  // The task runs only while a slow script has yielded. It must not touch keys.
+    kEverySecond,   // The task runs once a second, before the kEveryTick tasks.
+    kEveryTick,     // The task runs on every tick. A slow script postpones it until the script ends.
+  };
+  using Task = std::function<void(MonoTime now)>;
+  // Registers a task. Tasks with the same `when` run in the order in which they were added.
+  void add(When when, Task task) { tasks_.emplace_back(when, std::move(task)); }
+
+  void start();
+  // Implements DEBUG PAUSE-CRON.
   void pause(bool on) { is_paused_ = on; }
   [[nodiscard]] int hz() const { return hz_; }
-  // The most memory that a round, or a caller of this, has seen.
-  std::uint64_t note_memory(std::uint64_t used) { return peak_memory_ = std::max(peak_memory_, used); }
 
  private:
-  void run_later();
   void run();
-  void once_a_second();
+  void run_tasks(When due);
 
   Parts parts_;
   asio::steady_timer timer_;
+  std::vector<std::pair<When, Task>> tasks_;
   int hz_ = 10;
-  std::uint64_t rounds_ = 0;
-  std::uint64_t peak_memory_ = 0;
+  std::uint64_t ticks_ = 0;
   bool is_paused_ = false;
-  bool owes_round_ = false;  // for when a call that runs long has ended
+  bool is_postponed_ = false;  // A tick is queued to run when the current script ends.
 };
 
 }  // namespace skein

@@ -22,7 +22,7 @@ void introduce(const Settings& settings, std::string_view mode, Log& log) {
     log.notice(fmt::format("Running mode={}, port={}.", mode, settings.main_port()));
     return;
   }
-  log.notice(fmt::format("   .-~~~~-.     Skein {}, speaking as redis {}", SKEIN_VERSION, kRedisVersion));
+  log.notice(fmt::format("   .-~~~~-.     Skein {}, compatible with Redis {}", SKEIN_VERSION, kRedisVersion));
   log.notice(fmt::format("  ( (@@@@) )    Running in {} mode", mode));
   log.notice(fmt::format("   `-____-'~.   Port: {}", settings.main_port()));
   log.notice(fmt::format("             `~ PID: {}", ::getpid()));
@@ -59,7 +59,8 @@ Result<void> Daemon::start() {
   if (started && settings.cluster_enabled) started = rooms_.add_cluster_member();
   if (started && is_sentinel) started = rooms_.add_sentinel();
   if (!started) return started;
-  for (const auto& missing : rooms_.front.listeners.passed_over()) rooms_.log.warning("Warning: " + missing);
+  for (const auto& missing : rooms_.front.listeners().passed_over())
+    rooms_.log.warning("Warning: " + missing);
   introduce(settings,
             is_sentinel                ? "sentinel"
             : settings.cluster_enabled ? "cluster"

@@ -1,4 +1,4 @@
-// One node as a process runs it: builds its rooms, starts them, and runs the event loop until it ends.
+// Runs one node as a process: builds its components, starts them, and runs the event loop until shutdown.
 //
 // Everything runs on the thread that calls run(); helper threads get values and post their results back.
 #pragma once

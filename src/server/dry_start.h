@@ -19,7 +19,7 @@ struct Settings;
 [[nodiscard]] Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_line,
                                      const std::string& start_directory);
 
-// Requires the working directory to be `dir`.
+// Loads the configured TLS files. The working directory must already be `dir`.
 [[nodiscard]] Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings);
 
 }  // namespace skein

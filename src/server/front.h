@@ -1,117 +1,64 @@
-// The parts that serve clients, whatever node is behind them: listeners, sessions, commands with their
-// statistics, turns.
-//
-// The rooms of the node say what it is at the moment (`facts`, `gates`).
+// Listens on the client ports and turns new connections into clients. It runs the TLS handshake and enforces
+// maxclients and protected-mode.
 #pragma once
 
-#include <functional>
-
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 
-#include <skein/command/access.h>
-#include <skein/command/session_registry.h>
-#include <skein/command/watch.h>
-#include <skein/dispatch/dispatcher.h>
-#include <skein/listening/channels.h>
-#include <skein/listening/key_notices.h>
-#include <skein/listening/monitors.h>
-#include <skein/listening/tracking.h>
 #include <skein/net/listeners.h>
-#include <skein/net/tls.h>
-#include <skein/server/clients/client_turns.h>
-#include <skein/server/clients/gate_mask.h>
-#include <skein/server/clients/wait_clock.h>
-#include <skein/services/client_actions.h>
-#include <skein/stats/command_stats.h>
-#include <skein/stats/rates.h>
-#include <skein/stats/slowlog.h>
 
 namespace skein {
 
+class Access;
+class ClientTurns;
 class Config;
-class Keyspace;
 class Log;
 class Role;
+class Tls;
 struct InfoFacts;
+struct Settings;
 
-class Front final : public ClientActions, private ClosingListener {
+class Front {
  public:
   struct Parts {
     asio::io_context& loop;
     const Config& config;
-    Keyspace& keyspace;
-    Log& logger;
-    std::span<const CommandSpec* const> commands;
-    Turn& turn;
+    Log& log;
     const Role& role;
+    Access& access;
+    ClientTurns& turns;
+    Tls& tls;
   };
-  // All must outlive it. `pause_changed`: CLIENT PAUSE has begun or ended.
-  Front(Parts parts, std::function<void()> pause_changed);
+  explicit Front(Parts parts);
 
-  // Where the configuration says. The error is ready to be logged.
+  // Opens the configured ports and the Unix socket. A returned error is a complete log line.
   [[nodiscard]] Result<void> listen();
-  // As `listen`, after a change of settings; where that fails, the node listens again where it did before.
+  // Reopens the TCP ports after `bind` or a port has changed. On failure, it restores the ports of `before`.
   [[nodiscard]] Result<void> listen_anew(const Settings& before);
-  // Also those whose handshake is under way are not let in any more.
+  // Closes the ports. Connections that are still in their TLS handshake are dropped when it completes.
   void stop_listening();
-  void apply_settings();
-  void on_cron(MonoTime now);
+  [[nodiscard]] Listeners& listeners() { return listeners_; }
 
-  void pause_clients(PauseKind kind, MonoTime until) override;
-  void close_session(Session& session, bool after_replies) override;
-  [[nodiscard]] PauseKind pause() const { return pause_; }
-  // Connections that protected-mode has refused.
+  // Returns how many connections protected-mode has refused.
   [[nodiscard]] std::uint64_t strangers_refused() const { return strangers_refused_; }
-  [[nodiscard]] bool has_room() const;  // for a client of another host
-  // Calls that waited for this go on, but not from inside the call that ended it.
-  void resume_later(SuspendReason reason);
-  // Clients that wait for a key that something else than a client's call has changed: the primary's stream,
-  // or time.
-  void serve_key_waits_later();
-
-  // Clients and what they have sent and were sent.
-  void fill(InfoFacts& facts);
+  // Returns true if maxclients allows one more client from another host.
+  [[nodiscard]] bool has_room() const;
+  // Fills in the connection and TLS handshake counters of INFO.
+  void fill(InfoFacts& to);
   void reset_statistics();
-
-  CommandTable commands;
-  CommandStats stats;
-  Slowlog slowlog;
-  SessionRegistry sessions;
-  Channels channels;
-  KeyNotices key_notices;
-  CallListeners call_listeners;
-  Tracking tracking;
-  Monitors monitors;
-  WatchTable watch;
-  WaitingRoom waiting;
-  NodeFacts facts;
-  GateMask gates{facts};
-  Access access;
-  Dispatcher dispatcher;
-  ClientTurns turns;
-  WaitClock wait_clock;
-  Listeners listeners;
-  Tls& tls;
 
  private:
   [[nodiscard]] Result<void> listen_as(const Settings& settings);
   void accept(Accepted accepted);
   void admit(Accepted accepted);
-  void end_pause();
-  void on_closed(Session& session) override;
-  // Links of the cluster bus take places, too.
+  // Returns the number of cluster bus connections, which also count towards maxclients.
   [[nodiscard]] std::size_t bus_links() const;
 
   Parts parts_;
-  std::function<void()> pause_changed_;
-  asio::steady_timer pause_timer_;
-  PauseKind pause_ = PauseKind::kNone;
+  Listeners listeners_;
   bool has_stopped_ = false;
-  Rates rates_;
   std::uint64_t connections_received_ = 0;
   std::uint64_t connections_rejected_ = 0;
-  std::uint64_t strangers_refused_ = 0;  // of these
+  std::uint64_t strangers_refused_ = 0;  // These are also counted in `connections_rejected_`.
 };
 
 }  // namespace skein

@@ -9,7 +9,7 @@ namespace skein {
 Result<void> check_distinct_ports(const Settings& settings) {
   if (settings.tls_port == 0 || settings.tls_port != settings.port || settings.tls_share_port) return {};
   return Error(fmt::format(
-      "port and tls-port are both {}: say 'port 0' for TLS alone, or 'tls-share-port yes' for clients with and without it",
+      "port and tls-port are both {}: set 'port 0' to accept only TLS, or 'tls-share-port yes' to accept TLS and plain clients on one port",
       settings.port));
 }
 

@@ -9,7 +9,7 @@ struct Settings;
 
 // Refuses one port for both plain and TLS clients, unless `tls-share-port` asks for that.
 [[nodiscard]] Result<void> check_distinct_ports(const Settings& settings);
-// Also requires somewhere to listen, as a start does.
+// Runs `check_distinct_ports`, and also fails if neither a TCP port nor a Unix socket is configured.
 [[nodiscard]] Result<void> check_listen_settings(const Settings& settings);
 
 }  // namespace skein

@@ -67,14 +67,15 @@ int try_memory(std::size_t megabytes) {
   if (megabytes == 0 || megabytes > SIZE_MAX / (1024 * 1024))
     return fail("--test-memory needs a number of megabytes");
   std::unique_ptr<std::uint64_t[]> words(new (std::nothrow) std::uint64_t[megabytes * kWordsPerMegabyte]);
-  if (words == nullptr) return fail(fmt::format("There are no {} megabytes to test", megabytes));
+  if (words == nullptr)
+    return fail(fmt::format("Could not allocate {} megabytes for the memory test", megabytes));
   const std::span<volatile std::uint64_t> all(words.get(), megabytes * kWordsPerMegabyte);
   const auto fault = test_memory(all, [](std::string_view step) {
     fmt::print("{}\n", step);
     std::fflush(stdout);
   });
   if (!fault) {
-    fmt::print("{} megabytes hold what is written to them\n", megabytes);
+    fmt::print("{} megabytes passed the memory test\n", megabytes);
     return 0;
   }
   return fail(fmt::format("*** MEMORY FAULT: the word at byte {} was written as {:016x} and read as {:016x}",
@@ -164,11 +165,11 @@ Result<void> make_room_for_clients(Config& config, Log& log) {
 void tell_what_is_missing(Log& log, const Settings& settings, std::string_view supervised) {
   if (settings.supervised == Supervised::kSystemd && supervised == "no") {
     log.warning(
-        "systemd supervision requested, but NOTIFY_SOCKET not found: nobody will hear that the server is ready");
+        "systemd supervision requested, but NOTIFY_SOCKET not found: the supervisor will not be notified when the server is ready");
   }
   if (settings.supervised == Supervised::kUpstart && supervised == "no") {
     log.warning(
-        "upstart supervision requested, but UPSTART_JOB not found: nobody will hear that the server is ready");
+        "upstart supervision requested, but UPSTART_JOB not found: the supervisor will not be notified when the server is ready");
   }
   for (const auto& warning : start_warnings(read_system_facts(), settings))
     log.warning("WARNING: " + warning);

@@ -1,4 +1,5 @@
-// The process around a node: what it knows that the configuration does not, and what it wants to be told.
+// Declares information about the process that is not part of the configuration, and the events that a node
+// reports to main().
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,11 @@ struct Settings;
 
 struct ProcessFacts {
   BuildInfo build;
-  std::string program;      // as it was started
-  std::string executable;   // its path
-  std::string config_file;  // absolute; empty: none
+  std::string program;      // This is argv[0].
+  std::string executable;   // This is the resolved path of the binary.
+  std::string config_file;  // The path is absolute. It is empty if there is no config file.
   CommandLine command_line;
-  std::optional<std::string> standard_input;  // the configuration that came that way
+  std::optional<std::string> standard_input;  // Holds the configuration if it was read from stdin.
   std::string start_directory;
   std::string run_id;
   std::string supervised = "no";
@@ -31,11 +32,11 @@ struct ProcessFacts {
 class ProcessEvents {
  public:
   virtual ~ProcessEvents() = default;
-  // CONFIG SET may have changed what the title shows.
+  // Is called after the settings have changed, so that the process title can be updated.
   virtual void on_settings_changed(const Settings& settings) = 0;
-  // The data are there, clients are served.
+  // Is called when the dataset has been loaded and the server serves clients.
   virtual void on_ready() = 0;
-  // There will be nothing to serve.
+  // Is called when startup has failed and the process is about to exit.
   virtual void on_given_up(std::string_view why) = 0;
 };
 

@@ -1,24 +1,39 @@
-// Everything that one node consists of, built and joined. Rooms decides nothing and does nothing by itself:
-// no port is open and no timer runs before Daemon starts them, so tests build one without a process.
+// Owns all components of one node and connects them. No port is opened and no timer runs until Daemon starts
+// them, so a test can build a whole node in process.
 //
-// A room is given references to the rooms above it here, and to the parts below; its constructor only keeps
-// them. The parts know the rooms by the interfaces of their owners, and are destroyed first.
+// Members are declared in dependency order: each one receives references only to members above it. Calls in
+// the other direction go through a callback or an adapter (owners/adapter.h), and only after construction.
 #pragma once
 
 #include <memory>
 
 #include <asio/io_context.hpp>
 
+#include <skein/base/clock.h>
+#include <skein/command/access.h>
+#include <skein/command/session_registry.h>
+#include <skein/command/watch.h>
 #include <skein/config/parse.h>
+#include <skein/dispatch/dispatcher.h>
+#include <skein/listening/channels.h>
+#include <skein/listening/key_notices.h>
+#include <skein/listening/monitors.h>
+#include <skein/listening/tracking.h>
+#include <skein/net/tls.h>
 #include <skein/scripting/scripts.h>
 #include <skein/server/append_only/append_only.h>
+#include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/wait_clock.h>
 #include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
 #include <skein/server/migrations/migrations.h>
 #include <skein/server/process/tick_clock.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/sentinel/sentinel_runner.h>
 #include <skein/services/services.h>
+#include <skein/stats/command_stats.h>
+#include <skein/stats/slowlog.h>
 
 #include "cron.h"
 #include "front.h"
@@ -31,20 +46,15 @@
 #include "node/active_expiry.h"
 #include "node/certificates.h"
 #include "node/forked_debugging.h"
+#include "node/function_copy.h"
 #include "node/gatekeeper.h"
 #include "node/lazy_free.h"
 #include "node/lease_watch.h"
 #include "node/long_call.h"
 #include "node/memory_limit.h"
-#include "node/node_turn.h"
 #include "node/process_tuning.h"
 #include "node/role.h"
-#include "node/writer_holds.h"
-#include "node_actions.h"
-#include "owners/member_owner.h"
-#include "owners/memory_owner.h"
-#include "owners/shard_owner.h"
-#include "owners/snapshot_owner.h"
+#include "owners/adapter.h"
 #include "process_facts.h"
 #include "reports/condition_source.h"
 #include "reports/info_source.h"
@@ -52,13 +62,15 @@
 
 namespace skein {
 
-struct Rooms {
-  // The commands that `loaded` renames exist, their new names are free, and its users are declared well.
-  Rooms(LoadedConfig loaded, ProcessFacts facts, ProcessEvents& process_events, Log& logger,
-        std::span<const CommandSpec* const> commands);
-  ~Rooms();
+struct Rooms final : private ClosingListener {
+  // Requires a validated configuration: each rename-command names an existing command and an unused new name,
+  // and the ACL user definitions are valid.
+  Rooms(LoadedConfig loaded, ProcessFacts process_facts, ProcessEvents& process_events, Log& logger,
+        std::span<const CommandSpec* const> specs);
+  ~Rooms() override;
 
-  // The cluster member and the Sentinel come later, as they lock files and listen.
+  // These functions start cluster mode or Sentinel mode. They are separate from the constructor because they
+  // lock files and open ports.
   [[nodiscard]] Result<void> add_cluster_member();
   [[nodiscard]] Result<void> add_sentinel();
 
@@ -66,51 +78,97 @@ struct Rooms {
   ProcessEvents& events;
   ProcessFacts process;
   Config config;
-  std::vector<ForeignLine> sentinel_lines;  // until the Sentinel starts
+  std::vector<ForeignLine> sentinel_lines;  // Holds the `sentinel` directives for `add_sentinel`.
   asio::io_context loop{1};
   JobThread jobs{loop};
   TickClock tick_clock;
   Keyspace keyspace;
   Scripts scripts;
 
-  Role role;
-  Departure departure;
-  LeaseWatch lease;
-  LazyFree lazy_free;
-  ProcessTuning tuning;
-  Certificates certificates;
-  ActiveExpiry expiry;
-  NodeTurn turn;
-  Gatekeeper gatekeeper;
-  WriterHolds writers;
-  RoleChanges role_changes;
-  DataAtStart data_at_start;
-  LastSave last_save;
-  Shutdown shutdown;
-  MemoryOwner memory_owner;
-  SnapshotOwner snapshot_owner;
-  ShardOwner shard_owner;
-  MemberOwner member_owner;
-  SettingEffects settings_effects;
-  ServiceStatus status;
-  Cron cron;
-  InfoSource info;
-  ConditionSource condition;
-  NodeActions actions;
+  // The constructor binds these adapters after it has built all other members.
+  std::unique_ptr<Adapter<Turn>> node_turn = make_node_turn();
+  std::unique_ptr<Adapter<Snapshots::Owner>> snapshot_owner = make_snapshot_owner();
+  std::unique_ptr<Adapter<ReplicationOwner>> replication_owner = make_replication_owner();
+  std::unique_ptr<Adapter<MemoryLimit::Owner>> memory_owner = make_memory_owner();
+  std::unique_ptr<Adapter<ClusterOwner>> cluster_owner = make_cluster_owner();
+  std::unique_ptr<Adapter<ProcessActions>> actions = make_node_actions();
+  Turn& turn = *node_turn;
 
-  Front front;
+  // These components execute commands and keep the state of clients.
+  CommandTable commands;
+  CommandStats stats{commands.all().size()};
+  Slowlog slowlog;
+  SessionRegistry sessions;
+  Channels channels{keyspace.context().rules.hash_seed};
+  KeyNotices key_notices{keyspace.context().events, channels};
+  CallListeners call_listeners;
+  Tracking tracking{keyspace, sessions, call_listeners};
+  Monitors monitors{call_listeners, read_wall_micros};
+  WatchTable watch{keyspace};
+  WaitingRoom waiting;
+  NodeFacts facts;
+  GateMask gates{facts};
+  Access access;
+  Dispatcher dispatcher{{commands, keyspace, stats, slowlog, facts, call_listeners}};
+  ClientTurns turns;
+  WaitClock wait_clock{loop, waiting};
+  Tls& tls = Tls::of(loop.get_executor());
+
+  // These components persist, replicate, migrate, evict and expire data.
   Loading loading;
-  Snapshots snapshots;
-  Replication replication;
+  Snapshots snapshots{loop, config, keyspace, loading, log, *snapshot_owner};
+  Replication replication{{loop, config, keyspace, dispatcher, sessions, turns, waiting, snapshots, loading,
+                           log, facts, turn},
+                          *replication_owner};
   AppendOnly append_only;
-  Migrations migrations;
-  MemoryLimit memory_limit;
-  SentinelHandover sentinels;  // those that watch this node
-  std::unique_ptr<ClusterRunner> cluster;
-  std::unique_ptr<SentinelRunner> sentinel;  // where this node is one
-  Services services;
-  ForkedDebugging debug_forks;
-  LongCall long_call;  // last: a call under way refers to the parts
+  Migrations migrations{{loop, config, keyspace, dispatcher, turns, waiting, facts, gates, turn}};
+  MemoryLimit memory_limit{{loop, config.settings(), keyspace, turn}, *memory_owner};
+  LazyFree lazy_free{{keyspace, jobs}};
+  ActiveExpiry expiry{{config, keyspace}};
+
+  // These components manage the node as a whole: its role, ports, settings, startup and shutdown.
+  SentinelHandover sentinels{loop, config.settings(), log};
+  Role role{replication, process.command_line.sentinel};
+  Departure departure;
+  LeaseWatch lease{{role, gates, turns, waiting}};
+  Front front{{loop, config, log, role, access, turns, tls}};
+  ProcessTuning tuning{{config, log, jobs, role}};
+  Certificates certificates{{loop, config, log, jobs}};
+  FunctionCopy function_copy{{loop, config, log, keyspace, role, facts, dispatcher}};
+  Gatekeeper gatekeeper{{loop, config, log, keyspace, role, facts, gates, access, turns, replication,
+                         append_only, migrations, lease, tuning, expiry}};
+  RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
+                            replication, sentinels, gatekeeper, departure}};
+  DataAtStart data_at_start{
+      {config, log, keyspace, role, facts, turn, loading, snapshots, replication, append_only, sentinels}};
+  LastSave last_save{
+      {config, log, process, keyspace, role, loading, snapshots, replication, append_only, departure}};
+  Shutdown shutdown{{loop, config, log, process, keyspace, role, front, channels, waiting, facts, turns, turn,
+                     replication, sentinels, gatekeeper, role_changes, last_save, departure}};
+  ServiceStatus status{{process, role, loading, replication, departure, last_save}};
+  Cron cron{{loop, config, facts, turns, turn}};
+  InfoSource info{{config, process, keyspace, role, front, turns, snapshots, replication, migrations,
+                   memory_limit, sentinels, lazy_free, expiry, cron, status, departure, certificates}};
+  SettingEffects settings_effects;
+  std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.
+  std::unique_ptr<SentinelRunner> sentinel;  // This is null unless the node runs as a Sentinel.
+  Services services{{config.settings(), access, facts, watch, waiting},
+                    {config, commands, stats, slowlog, sessions, channels, tracking, monitors, dispatcher,
+                     gatekeeper, settings_effects, *actions, replication, snapshots, append_only, migrations,
+                     scripts}};
+  ForkedDebugging debug_forks{{loop, log, sessions}};
+  // The destructor of `long_call` aborts a running script, which still refers to the members above.
+  LongCall long_call{{loop, config, log, keyspace, role, facts, gates, dispatcher, turns, wait_clock, turn,
+                      loading, replication, departure}};
+  ConditionSource condition{{config, role, front, facts, gates, access, loading, snapshots, replication,
+                             append_only, memory_limit, sentinels, departure, long_call, certificates}};
+
+ private:
+  void add_periodic_tasks();
+  // Copies limits and thresholds from the settings into the components. It is cheap and safe to repeat.
+  void apply_limits();
+  void on_settings_applied(const SettingsChange& change);
+  void on_closed(Session& session) override;
 };
 
 }  // namespace skein

@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include <skein/base/memory.h>
+#include <skein/command/access.h>
 #include <skein/config/edited_text.h>
 #include <skein/config/user_lines.h>
 #include <skein/disk/safe_file.h>
@@ -19,19 +20,15 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/process.h>
-#include <skein/server/process/tick_clock.h>
 #include <skein/server/replication/replication.h>
-#include <skein/server/snapshots/snapshots.h>
+#include <skein/stats/command_stats.h>
 
 #include "config_files.h"
 #include "front.h"
-#include "life/role_changes.h"
 #include "node/certificates.h"
-#include "node/gatekeeper.h"
 #include "node/memory_limit.h"
 #include "node/process_tuning.h"
 #include "node/role.h"
-#include "owners/memory_owner.h"
 #include "process_facts.h"
 
 namespace skein {
@@ -45,7 +42,8 @@ void apply_value_rules(const EncodingSettings& settings, ValueRules& rules) {
   rules.stream_bytes = settings.stream_node_max_bytes;
   rules.stream_entries = settings.stream_node_max_entries;
   rules.hll_sparse_bytes = settings.hll_sparse_max_bytes;
-  // Below zero it names a size in KiB, else it counts elements.
+  // A negative list-max-listpack-size selects a size limit of 4 to 64 KiB. A positive one limits the number
+  // of elements.
   constexpr std::size_t kLargest = 5;
   const int size = settings.list_max_listpack_size;
   const std::size_t step =
@@ -55,26 +53,9 @@ void apply_value_rules(const EncodingSettings& settings, ValueRules& rules) {
   rules.list_plain_ends = static_cast<std::size_t>(settings.list_compress_depth);
 }
 
-void SettingEffects::apply_limits() {
-  const Settings& settings = parts_.config.settings();
-  parts_.front.facts.ticks_per_micro = parts_.tick_clock.per_micro();
-  parts_.front.apply_settings();
-  parts_.role_changes.route_key_notices();
-  KeyspaceContext& context = parts_.keyspace.context();
-  if (const bool lfu = counts_frequency(settings.maxmemory_policy); lfu != context.rules.access.lfu) {
-    context.rules.access.lfu = lfu;
-    context.rules.access.lfu_changed = context.now;
-  }
-  context.rules.access.lfu_log_factor = settings.lfu_log_factor;
-  context.rules.access.lfu_decay_minutes = settings.lfu_decay_time;
-  context.rules.removal = {.expired = settings.lazyfree_lazy_expire ? "UNLINK" : "DEL",
-                           .evicted = settings.lazyfree_lazy_eviction ? "UNLINK" : "DEL"};
-  apply_value_rules(settings, context.rules.values);
-}
-
-// A relative path's meaning changes with the directory, so the files that stand under one go along: a client
-// that hears that it is done may rewrite the configuration and start anew. The pid file and the socket stay
-// where others look for them.
+// Changes the working directory to `dir`. A log file or cluster config file with a relative path follows
+// immediately, because the client may run CONFIG REWRITE and restart as soon as it gets the reply. The pid
+// file and the Unix socket stay where other programs expect them.
 Result<void> SettingEffects::apply_directory() {
   if (::chdir(parts_.config->dir.c_str()) != 0) return Error(std::strerror(errno));
   std::array<char, 4096> path;
@@ -86,7 +67,7 @@ Result<void> SettingEffects::apply_directory() {
 
 void SettingEffects::warn_of_memory_limit() {
   const std::uint64_t limit = parts_.config->maxmemory;
-  const std::uint64_t used = allocated_bytes() - std::min(parts_.memory_owner.uncounted(), allocated_bytes());
+  const std::uint64_t used = allocated_bytes() - std::min(parts_.memory_limit.uncounted(), allocated_bytes());
   if (limit == 0 || limit >= used) return;
   parts_.log.warning(fmt::format(
       "WARNING: the new maxmemory value set via CONFIG SET ({}) is smaller than the current memory "
@@ -96,7 +77,8 @@ void SettingEffects::warn_of_memory_limit() {
                                                                       : "keys are evicted"));
 }
 
-// `bind` and the ports act together, when the first of them is reached.
+// If one CONFIG SET changes both `bind` and ports, the listeners are reopened only once, for the first of
+// those directives.
 Result<void> SettingEffects::listen_anew(const Directive& directive, const SettingsChange& change) {
   const auto changed = change.changed();
   const auto first = std::find_if(changed.begin(), changed.end(),
@@ -115,12 +97,12 @@ Result<void> SettingEffects::apply_client_limit() {
                   room));
 }
 
-// No default: an action without a case is an error of the compiler's.
+// The switch has no default case, so that the compiler reports an action that is not handled.
 Result<void> SettingEffects::apply(const Directive& directive, const SettingsChange& change) {
   switch (directive.action) {
     case SettingAction::kNone:
-    case SettingAction::kCertificates:       // with all others of its kind
-    case SettingAction::kLookAtDump: break;  // once, when all have been applied
+    case SettingAction::kCertificates:       // `apply_config` applies all TLS directives together.
+    case SettingAction::kLookAtDump: break;  // The RDB path is checked once, after all directives.
     case SettingAction::kListen: return listen_anew(directive, change);
     case SettingAction::kEnterDirectory: {
       auto done = apply_directory();
@@ -132,7 +114,7 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
     case SettingAction::kLogLevel: parts_.log.set_level(parts_.config->loglevel); break;
     case SettingAction::kMemoryLimit: warn_of_memory_limit(); break;
     case SettingAction::kLatencyTracking:
-      parts_.front.stats.set_latency_tracking(parts_.config->latency_tracking);
+      parts_.stats.set_latency_tracking(parts_.config->latency_tracking);
       break;
     case SettingAction::kClientLimit: return apply_client_limit();
     case SettingAction::kOomScore:
@@ -164,12 +146,14 @@ void SettingEffects::read_files_again() {
   parts_.certificates.on_hangup();
   if (!parts_.role.is_in_cluster() || parts_.config->cluster_secret_file.empty()) return;
   if (auto read = parts_.role.cluster().read_secrets(); !read)
-    return parts_.log.warning("The secrets of the bus stay as they are: " + read.error().message());
+    return parts_.log.warning("Could not reload cluster-secret-file, so the previous secrets stay in use: " +
+                              read.error().message());
   parts_.role.cluster().apply_settings();
 }
 
 std::optional<ConfigActions::ApplyFailure> SettingEffects::apply_config(const SettingsChange& change) {
-  // Certificates are read first and serve last: where the change is taken back, the former files may be gone.
+  // New certificates are loaded first but activated last, because a rollback could not reload the old ones if
+  // their files are gone.
   const bool is_taken_back = std::exchange(has_failed_, true);
   const bool turns_tls = parts_.config->uses_tls() != (parts_.certificates.context() != nullptr);
   std::optional<Certificates::Found> certificates;
@@ -185,14 +169,7 @@ std::optional<ConfigActions::ApplyFailure> SettingEffects::apply_config(const Se
   }
   has_failed_ = false;
   if (certificates) parts_.certificates.use(std::move(*certificates));
-  apply_limits();
-  if (change.asks_for(SettingAction::kEnterDirectory) || change.asks_for(SettingAction::kLookAtDump))
-    parts_.snapshots.look_at_place();
-  parts_.gatekeeper.refresh();
-  if (parts_.role.is_in_cluster()) parts_.role.cluster().apply_settings();
-  parts_.replication.apply_settings();
-  parts_.memory_limit.apply_settings(parts_.front.dispatcher.is_nesting());
-  parts_.events.on_settings_changed(parts_.config.settings());
+  on_applied_(change);
   return std::nullopt;
 }
 
@@ -210,7 +187,7 @@ std::string SettingEffects::with_users(std::string_view text) const {
   const ProcessFacts& process = parts_.process;
   ConfigFilesFrom files(process.start_directory);
   const auto next = load_config(bare, process.command_line, process.standard_input, files);
-  return rewrite_user_lines(text, parts_.front.access.users().present(),
+  return rewrite_user_lines(text, parts_.access.users().present(),
                             next ? next->user_lines : std::vector<UserLine>{}, parts_.config->requirepass);
 }
 
@@ -258,25 +235,25 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
   log_edits(plan);
   if (auto loaded = load_files()) {
     record_rewrite(as_read_, std::move(*loaded), plan.pending);
-    if (writes_users && parts_.config->aclfile.empty()) parts_.front.access.users().note_lines_written();
+    if (writes_users && parts_.config->aclfile.empty()) parts_.access.users().note_lines_written();
   }
-  if (!writes_users && parts_.front.access.users().have_changed()) {
+  if (!writes_users && parts_.access.users().have_changed()) {
     parts_.log.warning(
         "CONFIG REWRITE did not save the changed users, because an edit of 'aclfile' needs a restart. Copy "
         "them from ACL LIST to the file that the next start reads");
-  } else if (!parts_.config->aclfile.empty() && parts_.front.access.users().have_changed()) {
+  } else if (!parts_.config->aclfile.empty() && parts_.access.users().have_changed()) {
     parts_.log.warning(fmt::format(
-        "Users or requirepass have changed, and the next start goes by {}: ACL SAVE writes them there",
+        "CONFIG REWRITE did not save the changes to users or requirepass, because users are loaded from {}. Run ACL SAVE to keep them after a restart",
         parts_.config->aclfile));
   }
   if (!rewritten.refusal.empty()) {
-    parts_.log.warning(
-        fmt::format("With the configuration as it is now the next start will fail: {}", rewritten.refusal));
+    parts_.log.warning(fmt::format("The rewritten configuration is invalid, and the next start will fail: {}",
+                                   rewritten.refusal));
   }
   for (const std::string_view name : rewritten.lost) {
-    parts_.log.warning(
-        fmt::format("A file that the command line includes will give '{}' another value at the next start",
-                    name));
+    parts_.log.warning(fmt::format(
+        "A file included from the command line will give '{}' another value at the next start. Edit that file to keep the current value",
+        name));
   }
   const auto& lost = rewritten.lost;
   const bool moves =

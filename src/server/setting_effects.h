@@ -1,30 +1,31 @@
-// Makes settings act: carries out the action of each directive that CONFIG SET or RELOAD has changed, and
-// writes the files that the next start reads: CONFIG REWRITE and ACL SAVE.
+// Applies the side effects of the directives that CONFIG SET or CONFIG RELOAD has changed. It also writes the
+// config file for CONFIG REWRITE and the ACL file for ACL SAVE.
 #pragma once
+
+#include <functional>
 
 #include <skein/services/config_actions.h>
 
 namespace skein {
 
+class Access;
 class AppendOnly;
 class Certificates;
+class CommandStats;
+class CommandTable;
 class Front;
-class Gatekeeper;
-class Keyspace;
 class Log;
 class MemoryLimit;
-class MemoryOwner;
-class ProcessEvents;
 class ProcessTuning;
 class Replication;
 class Role;
-class RoleChanges;
-class Snapshots;
-class TickClock;
+class SessionRegistry;
+struct NodeFacts;
 struct ProcessFacts;
 struct ValueRules;
 
-// Leaves the hash seed as it is.
+// Copies the encoding limits, such as hash-max-listpack-entries, into `rules`. It does not change the hash
+// seed.
 void apply_value_rules(const EncodingSettings& settings, ValueRules& rules);
 
 class SettingEffects final : public ConfigActions {
@@ -33,35 +34,35 @@ class SettingEffects final : public ConfigActions {
     Config& config;
     Log& log;
     const ProcessFacts& process;
-    ProcessEvents& events;
-    Keyspace& keyspace;
-    TickClock& tick_clock;
     const Role& role;
     Front& front;
-    Snapshots& snapshots;
+    CommandTable& commands;
+    CommandStats& stats;
+    SessionRegistry& sessions;
+    const NodeFacts& facts;
+    Access& access;
     Replication& replication;
     AppendOnly& append_only;
     MemoryLimit& memory_limit;
-    const MemoryOwner& memory_owner;
     ProcessTuning& tuning;
-    Gatekeeper& gatekeeper;
-    RoleChanges& role_changes;
     Certificates& certificates;
   };
-  SettingEffects(Parts parts, ConfigAsRead as_read) : parts_(parts), as_read_(std::move(as_read)) {}
+  using Listener = std::function<void(const SettingsChange&)>;
+  // `on_applied` is called after the actions of all directives in a change have succeeded.
+  SettingEffects(Parts parts, ConfigAsRead as_read, Listener on_applied)
+      : parts_(parts), as_read_(std::move(as_read)), on_applied_(std::move(on_applied)) {}
 
   std::optional<ApplyFailure> apply_config(const SettingsChange& change) override;
-  Result<ReloadReport> reload_config(bool may_set_protected, Session* caller) override;  // setting_reload.cc
+  Result<ReloadReport> reload_config(bool may_set_protected, Session* caller) override;
   Result<void> rewrite_config(RewriteExtent extent) override;
   Result<std::string> read_user_file() override;
   Result<void> write_user_file(std::string_view text) override;
-  // The text of the configuration file, with the `user` lines that give the next start the users of this
-  // moment.
+  // Returns the config file `text` with its `user` lines updated, so that a restart restores the current ACL
+  // users.
   [[nodiscard]] std::string with_users(std::string_view text) const;
-  // HUP: certificates and the secrets of the bus. Those that cannot be taken are logged, and the former stay.
+  // Reloads the TLS certificates and the cluster bus secrets on SIGHUP. If a file is invalid, the error is
+  // logged and the previous values stay in use.
   void read_files_again();
-  // Facts and limits that follow from settings and cost nothing to set again.
-  void apply_limits();
 
  private:
   [[nodiscard]] Result<void> apply(const Directive& directive, const SettingsChange& change);
@@ -77,7 +78,8 @@ class SettingEffects final : public ConfigActions {
 
   Parts parts_;
   ConfigAsRead as_read_;
-  bool has_failed_ = false;  // the last change, so that the next one takes it back
+  Listener on_applied_;
+  bool has_failed_ = false;  // The last change failed, so the next `apply_config` is its rollback.
 };
 
 }  // namespace skein

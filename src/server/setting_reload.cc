@@ -1,9 +1,12 @@
-// CONFIG RELOAD: reads the files as a start does, and makes what has changed in them act.
+// Implements CONFIG RELOAD, which reads the config files as startup does and applies what has changed in
+// them.
+#include <skein/command/access.h>
+#include <skein/command/node_facts.h>
+#include <skein/command/session_registry.h>
 #include <skein/command/users/declarations.h>
 #include <skein/server/log/log.h>
 
 #include "config_files.h"
-#include "front.h"
 #include "process_facts.h"
 #include "setting_effects.h"
 
@@ -12,14 +15,13 @@ namespace skein {
 Result<ReloadReport> SettingEffects::reload_config(bool may_set_protected, Session* caller) {
   auto report = take_files(may_set_protected);
   if (!report) {
-    parts_.log.warning("CONFIG RELOAD has changed nothing: " + report.error().message());
+    parts_.log.warning("CONFIG RELOAD failed and changed nothing: " + report.error().message());
     return report;
   }
   const std::string line = "CONFIG RELOAD: " + report->text();
   report->need_restart.empty() ? parts_.log.notice(line) : parts_.log.warning(line);
-  Front& front = parts_.front;
-  for (Session* session : front.access.judge_sessions(front.sessions)) {
-    if (session != caller) front.close_session(*session, false);
+  for (Session* session : parts_.access.judge_sessions(parts_.sessions)) {
+    if (session != caller) session->peer()->close(false);
   }
   return report;
 }
@@ -31,7 +33,7 @@ Result<LoadedConfig> SettingEffects::load_files() const {
   return loaded;
 }
 
-// All that can fail comes before the first change of a user, which cannot be taken back.
+// Every step that can fail runs before any ACL user is changed, because user changes cannot be rolled back.
 Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
   const ProcessFacts& process = parts_.process;
   if (process.config_file.empty() && parts_.config->aclfile.empty())
@@ -39,20 +41,21 @@ Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
   auto loaded = load_files();
   if (!loaded) return loaded.error();
   if (auto whole = refuse_emptied_files(as_read_, *loaded); !whole) return whole.error();
-  auto users = users_at_start(*loaded, parts_.front.commands);
+  auto users = users_at_start(*loaded, parts_.commands);
   if (!users) return users.error();
-  // A password that is called applied has to be the one that lets clients in.
+  // Refuse a new requirepass that a `user default` line overrides. It would be reported as applied, but
+  // clients could not log in with it.
   const Settings& read = loaded->config.settings();
   if (read.requirepass != as_read_.config->requirepass && is_requirepass_overruled(*users, read))
     return Error(requirepass_notice(*users, read) + " Change that line, too");
 
   ReloadPlan plan = plan_reload(as_read_, *loaded, parts_.config, may_set_protected);
   const std::vector<std::string_view> words(plan.to_set.begin(), plan.to_set.end());
-  const bool is_loading = (parts_.front.facts.gates & gate::kLoading) != 0;
+  const bool is_loading = (parts_.facts.gates & gate::kLoading) != 0;
   const auto outcome = set_all(parts_.config, words, {.may_set_protected = true, .loading = is_loading});
   if (const auto* refusal = std::get_if<SetRefusal>(&outcome)) {
     const bool is_early = refusal->kind == SetRefusal::Kind::kLoading;
-    return Error(is_early ? "it cannot change while data are being loaded" : refusal->reason)
+    return Error(is_early ? "it cannot be changed while the dataset is loading" : refusal->reason)
         .within(refusal->name);
   }
   if (const auto failure = apply_or_undo(parts_.config, std::get<SettingsChange>(outcome)))
@@ -63,11 +66,12 @@ Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
   as_read_.files = loaded->files;
   for (const ConfigNotice& warning : loaded->warnings)
     parts_.log.warning(warning.origin.str() + ": " + warning.text);
-  // With another `aclfile` these are the users of a file that ACL SAVE does not write before the restart.
+  // If `aclfile` was edited, keep the current users. The loaded ones come from the new file, which ACL SAVE
+  // does not use until the restart.
   if (loaded->config->aclfile != parts_.config->aclfile) return std::move(plan.report);
   if (const std::string notice = requirepass_notice(*users, parts_.config.settings()); !notice.empty())
     parts_.log.warning(notice);
-  const Users::Reread reread = parts_.front.access.users().take_changed(std::move(*users));
+  const Users::Reread reread = parts_.access.users().take_changed(std::move(*users));
   for (const std::string& name : reread.taken) plan.report.applied.push_back("user " + name);
   for (const std::string& name : reread.kept) plan.report.kept.push_back("user " + name);
   return std::move(plan.report);

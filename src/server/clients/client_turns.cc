@@ -264,6 +264,10 @@ void ClientTurns::in_own_turn(Work&& work) {
   flush_pushes();
 }
 
+void ClientTurns::resume_later(SuspendReason reason) {
+  asio::post(parts_.loop, [this, reason] { resume(reason); });
+}
+
 void ClientTurns::resume(SuspendReason reason) {
   if (parts_.turn.is_held() && reason != SuspendReason::kBusy) {
     if (postponed_.insert(reason).second) {

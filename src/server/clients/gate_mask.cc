@@ -11,7 +11,9 @@ std::uint32_t gate_of(GateCause cause) {
     case GateCause::kInCluster: return gate::kCluster;
     case GateCause::kAllPaused: return gate::kPauseAll;
     case GateCause::kWritesPaused:
-    case GateCause::kWritersHeld:
+    case GateCause::kFailover:
+    case GateCause::kManualFailover:
+    case GateCause::kShutdown:
     case GateCause::kBeingPromoted: return gate::kPauseWrite;
     case GateCause::kLoading:
     case GateCause::kHoldingBack: return gate::kLoading;

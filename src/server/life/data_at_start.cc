@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include <skein/base/clock.h>
+#include <skein/command/node_facts.h>
 #include <skein/config/config.h>
 #include <skein/disk/dump_place.h>
 #include <skein/disk/leftovers.h>
@@ -23,7 +24,6 @@
 #include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "front.h"
 #include "held_slots.h"
 #include "node/role.h"
 
@@ -41,7 +41,7 @@ void DataAtStart::prepare() {
 
 void DataAtStart::remove_unfinished_dumps(const std::string& folder, std::string_view dump) {
   for (const Leftover& file : remove_leftovers(folder, dump)) {
-    parts_.log.notice(fmt::format("Removed {}, {} bytes, which a process that was killed had not finished",
+    parts_.log.notice(fmt::format("Removed {}, {} bytes, an incomplete file left by a killed process",
                                   file.name, file.bytes));
   }
 }
@@ -51,7 +51,8 @@ void DataAtStart::load(Done done) {
   if (parts_.role.is_sentinel()) return done_({});
   parts_.sentinels.resignation().load();
   if (!parts_.config->appendonly) return load_dump();
-  // A mounted dump that a kill has cut is mended, though nothing is loaded from it.
+  // Repair a bind-mounted RDB file whose save was interrupted by a crash, even though the data is loaded from
+  // the AOF.
   if (!parts_.config->dbfilename.empty()) (void)parts_.snapshots.find_dump();
   const MonoTime begun = read_boot_clock();
   parts_.append_only.load(
@@ -61,12 +62,12 @@ void DataAtStart::load(Done done) {
 void DataAtStart::on_append_only_loaded(const AppendOnly::Loaded& loaded, MonoTime begun) {
   parts_.turn.begin();
   if (!loaded.outcome) {
-    // The files stay as they are: whoever runs us decides what becomes of them.
+    // Leave the AOF unchanged, so that the operator can decide how to repair it.
     done_(Error(fmt::format("Fatal error loading the append-only file: {}. Exiting.",
                             loaded.outcome.error().message())));
     return;
   }
-  // An operator who has just switched it on has the data in a dump.
+  // If there is no AOF yet, load the RDB file: the operator may have just enabled appendonly.
   if (!loaded.found) return loaded.is_lost ? finish({}) : load_dump();
   parts_.replication.on_loaded(loaded.facts, starts_as_replica());
   parts_.log.notice(fmt::format("DB loaded from append only file: {:.3f} seconds",
@@ -75,17 +76,18 @@ void DataAtStart::on_append_only_loaded(const AppendOnly::Loaded& loaded, MonoTi
   finish({});
 }
 
-// The data are there, from `dump` if that is a file: what is written from now on is kept.
+// Completes loading and opens the AOF for new writes. `dump` is the RDB file that was loaded, or empty if
+// none was.
 void DataAtStart::finish(const std::string& dump, bool can_be_base) {
   if (parts_.keyspace.total_keys() == 0) tell_unloaded_data(dump);
   Result<void> outcome =
       parts_.role.is_in_cluster()
-          ? claim_held_slots(parts_.role.cluster(), parts_.keyspace, parts_.front.facts.now, parts_.log)
+          ? claim_held_slots(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log)
           : Result<void>{};
   if (outcome && parts_.config->appendonly) {
     if (auto begun = parts_.append_only.begin(can_be_base ? dump : ""); !begun)
       outcome = Error(
-          fmt::format("Fatal error beginning the append-only file: {}. Exiting.", begun.error().message()));
+          fmt::format("Fatal error opening the AOF for writing: {}. Exiting.", begun.error().message()));
   }
   done_(outcome);
 }
@@ -94,19 +96,20 @@ void DataAtStart::tell_unloaded_data(const std::string& dump) {
   const auto found = find_unloaded_data(parts_.config.settings(), dump);
   if (found.empty()) return;
   parts_.log.warning(fmt::format(
-      "This server starts without data. There is some that its settings do not lead to, and it is left as it is: {}. See "
+      "Starting with an empty dataset. Found data files that the configuration does not refer to; they were not loaded or modified: {}. Check "
       "'appendonly', 'dbfilename', 'appenddirname' and 'appendfilename'.",
       fmt::join(found, ", ")));
 }
 
-// People who restore a backup put it there, and find the data of before.
+// Warns if an RDB file from elsewhere was ignored in favour of the AOF. An operator who copied a backup there
+// would otherwise get the old data without notice.
 void DataAtStart::tell_unloaded_dump() {
   const std::string dump = parts_.snapshots.path();
   if (parts_.config->dbfilename.empty() || parts_.snapshots.dumps().judge(dump) != OldDump::kOfOthers) return;
   parts_.log.warning(fmt::format(
-      "{} was put there, or saved by another server or without the append-only file, and is not loaded: with "
-      "'appendonly yes' the data come from '{}'. To have what the dump holds instead: "
-      "SHUTDOWN NOSAVE, move that folder away, start again.",
+      "{} was not loaded. It was copied here, or saved by another server or with the AOF off, but with "
+      "'appendonly yes' the data is loaded from '{}'. To load the RDB file instead, run "
+      "SHUTDOWN NOSAVE, move that directory away, and restart.",
       dump, parts_.config->appenddirname));
 }
 
@@ -120,7 +123,8 @@ void DataAtStart::load_dump() {
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT) return finish({});
   const MonoTime begun = read_boot_clock();
-  // A replica goes on where the dump ends, and its primary may have given a key more time since.
+  // A replica keeps expired keys. It resumes replication at the RDB file's offset, and its primary may have
+  // extended their TTL since then.
   const bool drops_expired = parts_.keyspace.context().rules.delete_expired && !starts_as_replica();
   parts_.loading.load_file(path,
                            {.now = read_wall_clock(),
@@ -137,22 +141,24 @@ void DataAtStart::load_dump() {
 void DataAtStart::on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun) {
   parts_.turn.begin();
   if (!loaded.outcome) {
-    // The file stays as it is: whoever runs us decides what becomes of it.
+    // Leave the RDB file unchanged, so that the operator can decide how to repair it.
     done_(Error(fmt::format("Fatal error loading the DB: {}. Exiting.", loaded.outcome.error().message())));
     return;
   }
   const bool is_whole = loaded.skipped.empty();
   if (const auto kept = is_whole ? Result<void>() : parts_.snapshots.keep_original(dump); !kept) {
-    done_(Error(fmt::format("Fatal error keeping {}, of which keys were left out: {}. Exiting.", dump,
-                            kept.error().message())));
+    done_(Error(
+        fmt::format("Fatal error keeping a backup of {}, whose unsupported keys were skipped: {}. Exiting.",
+                    dump, kept.error().message())));
     return;
   }
   if (!loaded.facts.writer.empty())
     parts_.log.notice(fmt::format("Loading RDB produced by version {}", loaded.facts.writer));
   if (loaded.facts.created.value > 0) {
-    parts_.log.notice(fmt::format(
-        "RDB age {} seconds",
-        std::max<std::int64_t>(0, (parts_.front.facts.now.wall - loaded.facts.created).count() / 1000)));
+    parts_.log.notice(
+        fmt::format("RDB age {} seconds",
+                    std::max<std::int64_t>(0,
+                                           (parts_.facts.now.wall - loaded.facts.created).count() / 1000)));
   }
   if (loaded.facts.used_memory > 0) {
     parts_.log.notice(fmt::format("RDB memory usage when created {:.2f} Mb",
@@ -162,20 +168,23 @@ void DataAtStart::on_loaded(const std::string& dump, const Loading::Loaded& load
       fmt::format("Done loading RDB, keys loaded: {}, keys expired: {}.", loaded.keys, loaded.expired));
   if (loaded.scraps > 0)
     parts_.log.warning(
-        fmt::format("{} has {} bytes behind its end, which are passed over", dump, loaded.scraps));
-  // A dump whose keys had all expired, or with much behind its end, may be what somebody wants to look into.
+        fmt::format("{} has {} bytes after the end of the RDB data. They were ignored", dump, loaded.scraps));
+  // Do not mark the RDB file as safe to overwrite if all its keys had expired or it has a lot of trailing
+  // data. The operator may want to inspect it.
   if ((loaded.keys > 0 || loaded.expired == 0) && loaded.scraps <= RdbLoadOptions::kFewScraps)
     parts_.snapshots.dumps().note(dump, loaded.keys);
   auto& owed = parts_.keyspace.context().owed.removals;
   const bool as_replica = starts_as_replica();
-  // Replicas that go on where they were have to hear what has expired since. Where the backlog could not tell
-  // them all of it they take everything anew. A part of a data set stands nowhere in its history.
+  // Restore the replication ID and offset only if a partial resync would be correct. That requires that no
+  // keys were skipped and, on a primary, that the backlog can hold a DEL for every key that expired during
+  // loading.
   if (is_whole && (as_replica || owed.size() == loaded.expired))
     parts_.replication.on_loaded(loaded.facts, as_replica);
   as_replica ? owed.clear() : parts_.replication.tell_owed_removals();
   parts_.log.notice(fmt::format("DB loaded from disk: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));
-  // Bytes behind the end of a base would be read as commands.
+  // An RDB file with trailing bytes cannot become the AOF base, because those bytes would be parsed as
+  // commands.
   finish(dump, loaded.scraps == 0 && is_whole);
 }
 

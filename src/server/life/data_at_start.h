@@ -1,4 +1,4 @@
-// Loads the data of the start, from the append-only file or a dump, and says in the log what it leaves aside.
+// Loads the dataset at startup from the AOF or the RDB file, and warns about data files that were not loaded.
 #pragma once
 
 #include <functional>
@@ -10,7 +10,6 @@
 namespace skein {
 
 class Config;
-class Front;
 class Keyspace;
 class Log;
 class Replication;
@@ -18,6 +17,7 @@ class Role;
 class SentinelHandover;
 class Snapshots;
 class Turn;
+struct NodeFacts;
 
 class DataAtStart {
  public:
@@ -26,7 +26,7 @@ class DataAtStart {
     Log& log;
     Keyspace& keyspace;
     const Role& role;
-    Front& front;
+    const NodeFacts& facts;
     Turn& turn;
     Loading& loading;
     Snapshots& snapshots;
@@ -36,11 +36,13 @@ class DataAtStart {
   };
   explicit DataAtStart(Parts parts) : parts_(parts) {}
 
-  // Before the load: removes what killed processes have left, and looks at the dump's place.
+  // Removes temporary files left by killed processes and checks the RDB path. It must be called before
+  // `load`.
   void prepare();
-  // The error is ready to be logged; the files stay as they are then.
+  // Receives the result of loading. An error is a complete log line, and the data files are then left
+  // unchanged.
   using Done = std::function<void(const Result<void>&)>;
-  // `done` comes once, from the event loop or from inside.
+  // Starts loading. `done` is called once, either before this function returns or later from the event loop.
   void load(Done done);
 
  private:

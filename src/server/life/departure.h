@@ -1,4 +1,4 @@
-// How far the node is on its way to the end. Shutdown alone changes it; others read it.
+// Records the progress of a shutdown. Only Shutdown modifies it; other components read it.
 #pragma once
 
 #include <optional>
@@ -11,10 +11,10 @@ namespace skein {
 
 struct Departure {
   Ending ending;
-  bool handed_over = false;                     // another node of the cluster owns its slots
-  std::optional<sentinel::Address> named_heir;  // by a Sentinel
-  bool is_final = false;                        // the data are saved, nothing can call it off
-  std::optional<MonoTime> refused_at;           // the last shutdown: the data could not be saved
+  bool handed_over = false;                     // A replica has taken over this node's slots.
+  std::optional<sentinel::Address> named_heir;  // A Sentinel reported this new primary.
+  bool is_final = false;                        // The data is saved; the shutdown cannot be aborted.
+  std::optional<MonoTime> refused_at;           // The last shutdown failed to save at this time.
 
   [[nodiscard]] bool is_handing_over() const { return ending.stage() == Ending::Stage::kHandingOver; }
   [[nodiscard]] bool has_heir() const { return handed_over || named_heir.has_value(); }

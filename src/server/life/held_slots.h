@@ -1,5 +1,5 @@
-// Keys of slots that the cluster does not give this primary: a slot that nobody owns becomes its own, one
-// that another primary owns is taken for the rest of a migration that was under way, as redis does.
+// Handles keys that a primary has in slots that it does not own. As in Redis, the node claims an unassigned
+// slot, and marks another primary's slot as importing because it assumes an interrupted migration.
 #pragma once
 
 #include <skein/base/result.h>
@@ -11,7 +11,7 @@ class ClusterRunner;
 class Keyspace;
 class Log;
 
-// An error where a database other than 0 has keys.
+// Returns an error if a database other than 0 has keys.
 [[nodiscard]] Result<void> claim_held_slots(ClusterRunner& cluster, const Keyspace& keyspace, Now now,
                                             Log& log);
 

@@ -8,13 +8,13 @@ namespace skein {
 
 namespace {
 
-// Replicas tell how far they are once a second.
+// A replica counts as responsive if its last ACK is at most this old. Replicas send one every second.
 constexpr std::int64_t kFreshSeconds = 2;
 
 }  // namespace
 
-// A replica that waits for its first full sync has nothing of ours, whatever its offset says; of an empty
-// primary there is nothing to have.
+// A replica that has not completed its first full sync is missing data whatever its offset, unless the
+// primary is empty.
 bool LastReplicas::lacks_data(const Replica& replica) const {
   return replica.has_data_set ? replica.offset < last_offset_ : primary_has_keys_;
 }
@@ -54,8 +54,9 @@ std::vector<std::string> LastReplicas::warnings() const {
                                   replica.ip, replica.port, last_offset_ - replica.offset,
                                   replica.lag_seconds, replica.state));
     } else {
-      lines.push_back(fmt::format("Replica {}:{} has not got a whole data set, state={}: do not promote it.",
-                                  replica.ip, replica.port, replica.state));
+      lines.push_back(
+          fmt::format("Replica {}:{} has not completed its full sync, state={}: do not promote it.",
+                      replica.ip, replica.port, replica.state));
     }
   }
   return lines;

@@ -1,4 +1,4 @@
-// How the replicas of a primary that ends stand: which of them lack data that would be lost with it.
+// Determines which replicas of a primary that is shutting down have not received all of its data.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace skein {
 class LastReplicas {
  public:
   using Replica = ReplicationFacts::Replica;
-  // `last_offset` is what they have to acknowledge.
+  // `last_offset` is the replication offset that a replica must acknowledge to be in sync.
   LastReplicas(std::vector<Replica> replicas, ReplOffset last_offset, bool primary_has_keys)
       : replicas_(std::move(replicas)), last_offset_(last_offset), primary_has_keys_(primary_has_keys) {}
 
@@ -23,12 +23,14 @@ class LastReplicas {
     return replica.has_data_set && !lacks_data(replica);
   }
   [[nodiscard]] bool any_lacks_data() const;
-  // Whether a replica has a data set and was heard lately, so that it may catch up and take over.
+  // Returns true if some replica has completed its full sync and sent a recent ACK, so that it can catch up
+  // and take over.
   [[nodiscard]] bool any_can_catch_up() const;
-  // A redis-sentinel promotes any replica that answers, and waits for none to catch up.
+  // Returns true if at least one replica is in sync and no responsive replica lags. Both are needed because
+  // redis-sentinel may promote any replica that responds, without waiting for it to catch up.
   [[nodiscard]] bool may_sentinel_choose() const;
   [[nodiscard]] std::size_t without_data_set() const;
-  // A line for the log about each replica that lacks data.
+  // Returns one log line for each replica that is missing data.
   [[nodiscard]] std::vector<std::string> warnings() const;
 
  private:

@@ -30,7 +30,7 @@ Result<void> LastSave::save_dump(const ShutdownRequest& request) {
     parts_.snapshots.kill_child();
   }
   const bool wanted = request.save || (!request.nosave && !parts_.config->save.empty());
-  // Half a data set must not replace the file it is being read from.
+  // A partly loaded dataset must not overwrite the RDB file that is being loaded.
   if (!wanted || parts_.loading.is_loading()) return {};
   parts_.log.notice("Saving the final RDB snapshot before exiting.");
   notify_supervisor(parts_.process.supervised, "STATUS=Saving the final RDB snapshot\n");
@@ -43,20 +43,21 @@ Result<void> LastSave::save_dump(const ShutdownRequest& request) {
   parts_.log.warning("Error trying to save the DB, can't exit.");
   failure_ = Failure::kRdb;
   dump_at_failure_ = parts_.snapshots.dumps().last();
-  return refuse_to_end(fmt::format("The last snapshot could not be saved ({})", saved.error().message()));
+  return refuse_to_end(
+      fmt::format("The final RDB snapshot could not be saved ({})", saved.error().message()));
 }
 
 Result<void> LastSave::finish_append_only(const ShutdownRequest& request) {
-  // Half a data set is no base, and nothing was written.
+  // During loading there are no new writes to fsync, and a partial dataset must not become the AOF base.
   if (!parts_.config->appendonly || parts_.loading.is_loading()) return {};
   parts_.log.notice("Calling fsync() on the AOF file.");
   const auto finished = parts_.append_only.finish(may_end_unsaved(request, false));
   if (finished) return {};
   const std::uint64_t unwritten = parts_.append_only.append_only_facts().unwritten_told;
-  const std::string lacks = unwritten > 0 ? fmt::format("{} bytes that clients were told of", unwritten)
-                                          : std::string("data that are only in memory");
+  const std::string lacks = unwritten > 0 ? fmt::format("{} bytes of acknowledged writes", unwritten)
+                                          : std::string("data that is only in memory");
   const bool ends = may_end_unsaved(request, is_data_elsewhere());
-  parts_.log.warning(fmt::format("The append-only file could not be finished: {}. It lacks {}{}",
+  parts_.log.warning(fmt::format("Could not flush the AOF at shutdown: {}. It lacks {}{}",
                                  finished.error().message(), lacks,
                                  ends ? ". Exit anyway." : ", can't exit."));
   if (ends) return {};
@@ -79,23 +80,23 @@ bool LastSave::has_recovered() {
          (aof.trouble.empty() && aof.unwritten_told == 0 && aof.rewrites_failed_in_a_row == 0);
 }
 
-// Another node has all that this one has.
+// Returns true if another node has all the data: a replica that has taken over, or this replica's primary.
 bool LastSave::is_data_elsewhere() const {
   return parts_.departure.has_heir() || (parts_.role.is_replica() && parts_.replication.is_link_up());
 }
 
-// Nothing has changed since it was loaded or saved: a node that cannot write there, as in a folder that is
-// mounted read-only, loses nothing.
+// Returns true if neither the dataset nor the RDB file has changed since the last load or save. A failed
+// save, for example in a read-only directory, then loses nothing.
 bool LastSave::is_data_in_dump() {
   return parts_.keyspace.context().unsaved.count() == 0 &&
          parts_.snapshots.dumps().last() == FileStamp::of(parts_.snapshots.path());
 }
 
-// The reply begins with redis's words, which clients look for.
+// The reply starts with the error text of Redis, because clients match on it.
 Error LastSave::refuse_to_end(std::string_view why) {
   constexpr std::string_view kCure =
-      "Make room if the disk is full, else mend what failed, or let a replica take over; SHUTDOWN NOSAVE ends "
-      "without that";
+      "Free disk space or fix the error and retry, or fail over to a replica. SHUTDOWN NOSAVE exits "
+      "and discards the unsaved data";
   parts_.log.warning(fmt::format("Errors trying to shut down the server. {}. {}.", why, kCure));
   notify_supervisor(parts_.process.supervised, fmt::format("STATUS={}, can't exit.\n", why));
   return Error(fmt::format("{} {}. {}.", errors::kShutdownFailed, why, kCure));

@@ -1,4 +1,4 @@
-// Puts the data on the disk before the node ends, and says whether it may end where that fails.
+// Saves the RDB file and fsyncs the AOF at shutdown, and decides whether the server may exit if that fails.
 #pragma once
 
 #include <cstdint>
@@ -39,7 +39,7 @@ class LastSave {
   };
   explicit LastSave(Parts parts) : parts_(parts) {}
 
-  // The error is the reply to the client that asked for the end.
+  // Returns an error if the server must not exit. The error text is the reply to SHUTDOWN.
   [[nodiscard]] Result<void> save(const ShutdownRequest& request);
   // Returns true, once, when the file that made `save` fail has been written or is no longer wanted.
   [[nodiscard]] bool take_recovery();

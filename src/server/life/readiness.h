@@ -14,14 +14,14 @@ struct ReadinessState {
   bool is_stopping = false;
   bool is_loading = false;
   bool has_joined = true;
-  // The rest applies to replicas.
+  // The remaining fields apply only to replicas.
   bool is_link_down = false;
   bool has_data = false;
   bool is_primary_down = false;
 };
 
 [[nodiscard]] Readiness decide_readiness(const ReadinessState& state);
-// One lowercase word, which scripts rely on.
+// Returns the state as one lowercase word. Scripts depend on these words.
 [[nodiscard]] std::string_view readiness_name(Readiness readiness);
 
 }  // namespace skein

@@ -26,7 +26,7 @@ ReadinessFile::~ReadinessFile() {
 }
 
 Result<void> ReadinessFile::create() {
-  // Exceeding the limit would raise SIGXFSZ.
+  // Check the file size limit first, because exceeding it would raise SIGXFSZ.
   if (rlimit limit{}; ::getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur < kReadinessLineSize)
     return Error("'ulimit -f' is too low");
   if (!may_call(RiskyCall::kMemfdCreate)) return Error("a system call filter forbids memfd_create");

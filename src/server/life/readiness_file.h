@@ -22,12 +22,12 @@ class ReadinessFile {
 
   // Call at most once. Until it has succeeded, `publish` does nothing.
   [[nodiscard]] Result<void> create();
-  // Makes no system call.
+  // Writes the state and increments the counter, without making a system call.
   void publish(Readiness readiness);
 
  private:
   int descriptor_ = -1;
-  char* line_ = nullptr;  // the file's mapping
+  char* line_ = nullptr;  // Points to the memory mapping of the file.
   std::uint32_t counter_ = 0;
 };
 

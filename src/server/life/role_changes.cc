@@ -8,6 +8,8 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/listening/key_notices.h>
+#include <skein/server/clients/client_turns.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
@@ -15,7 +17,6 @@
 #include <skein/server/snapshots/loading.h>
 
 #include "departure.h"
-#include "front.h"
 #include "held_slots.h"
 #include "node/gatekeeper.h"
 #include "node/role.h"
@@ -30,7 +31,8 @@ void RoleChanges::begin() {
   serve_resigned();
 }
 
-// A cluster's primary whose data are gone, or older than its replicas', must not make them copy that.
+// Starts the restart guard. A cluster primary that restarts empty, or with older data than its replicas, must
+// not let them resync from it.
 void RoleChanges::hold_back_without_newest_data() {
   if (!parts_.role.is_in_cluster()) return;
   const auto& loaded = parts_.replication.loaded_position();
@@ -46,23 +48,24 @@ void RoleChanges::follow_cluster() {
   if (!parts_.role.is_in_cluster() || !has_begun_) return;
   is_due_ = parts_.loading.is_loading();
   if (is_due_) return;
-  // A node that is about to end copies nobody's data: its replica has taken over, or will.
+  // A node that is handing over for a shutdown does not start replicating from the new primary.
   if (parts_.departure.handed_over || parts_.departure.is_handing_over()) return;
   if (const auto& source = parts_.role.cluster().replication_source()) {
     (void)parts_.replication.follow(source->ip, source->port);
   } else if (parts_.replication.follows_primary()) {
     parts_.replication.stop_following();
-    parts_.front.resume_later(SuspendReason::kPaused);
-    // Keys that a slot move has left here while its ends were dying are found by their open slot.
+    parts_.turns.resume_later(SuspendReason::kPaused);
+    // A slot migration that was interrupted by node failures may have left keys here. Marking their slots as
+    // importing lets the operator find them.
     asio::post(parts_.loop, [this] {
       if (!parts_.departure.is_final)
-        (void)claim_held_slots(parts_.role.cluster(), parts_.keyspace, parts_.front.facts.now, parts_.log);
+        (void)claim_held_slots(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log);
     });
   }
 }
 
 void RoleChanges::on_loading_changed() {
-  parts_.gatekeeper.refresh();
+  parts_.gatekeeper.set(GateCause::kLoading, parts_.loading.shuts_gate());
   if (parts_.loading.is_loading() || !std::exchange(is_due_, false)) return;
   asio::post(parts_.loop, [this] {
     if (!parts_.departure.is_final) follow_cluster();
@@ -71,38 +74,41 @@ void RoleChanges::on_loading_changed() {
 
 void RoleChanges::route_key_notices() {
   const bool is_told = parts_.config->notify_cluster_wide && parts_.role.is_in_cluster();
-  parts_.front.key_notices.set_elsewhere(is_told && !parts_.role.is_replica() ? &parts_.role.cluster()
-                                                                              : nullptr);
-  parts_.front.key_notices.set_silent(is_told && parts_.role.cluster().is_told_by_primary());
+  parts_.key_notices.set_elsewhere(is_told && !parts_.role.is_replica() ? &parts_.role.cluster() : nullptr);
+  parts_.key_notices.set_silent(is_told && parts_.role.cluster().is_told_by_primary());
 }
 
 void RoleChanges::serve_resigned() {
   Resignation& resignation = parts_.sentinels.resignation();
   if (!resignation.is_signed()) return;
-  if (parts_.role.is_replica() || parts_.role.is_in_cluster()) return resignation.withdraw();
+  if (parts_.role.is_replica() || parts_.role.is_in_cluster()) return withdraw_resignation();
   resignation.take_effect(read_boot_clock());
-  parts_.gatekeeper.refresh();
+  parts_.gatekeeper.set_resigned(true);
   parts_.log.warning(fmt::format(
-      "This server has asked a Sentinel for a failover a moment ago. It refuses writes until it is told its role, for {} "
-      "seconds at most. REPLICAOF NO ONE ends that.",
+      "This server recently asked a Sentinel for a failover and may have been replaced. It refuses writes until a Sentinel assigns its role, for {} "
+      "seconds at most. Run REPLICAOF NO ONE to accept writes now.",
       Resignation::kRefusesFor.count()));
 }
 
 void RoleChanges::judge_resignation() {
   Resignation& resignation = parts_.sentinels.resignation();
   if (!resignation.refuses_until() || parts_.departure.ending.is_under_way()) return;
-  if (parts_.role.is_replica()) return resignation.withdraw();
+  if (parts_.role.is_replica()) return withdraw_resignation();
   std::vector<sentinel::Address> replicas;
   for (const auto& replica : parts_.replication.replication_facts().replicas)
     replicas.push_back({replica.ip, {}, replica.port});
-  if (resignation.is_over(replicas, parts_.front.facts.now.mono)) end_resignation();
+  if (resignation.is_over(replicas, parts_.facts.now.mono)) end_resignation();
+}
+
+void RoleChanges::withdraw_resignation() {
+  parts_.sentinels.resignation().withdraw();
+  parts_.gatekeeper.set_resigned(false);
 }
 
 void RoleChanges::end_resignation() {
   if (!parts_.sentinels.resignation().refuses_until()) return;
-  parts_.sentinels.resignation().withdraw();
-  parts_.gatekeeper.refresh();
-  parts_.log.notice("This server takes writes again.");
+  withdraw_resignation();
+  parts_.log.notice("This server remains a primary and accepts writes again.");
 }
 
 }  // namespace skein

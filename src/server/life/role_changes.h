@@ -1,14 +1,15 @@
-// Makes the node act as its role says: follows the primary that the configuration or the cluster names, and
-// refuses writes for a while where it may have been replaced.
+// Carries out role changes. It replicates from the primary that the configuration or the cluster names, and
+// temporarily refuses writes if a Sentinel may have replaced this primary.
 #pragma once
 
 #include <asio/io_context.hpp>
 
 namespace skein {
 
+class ClientTurns;
 class Config;
-class Front;
 class Gatekeeper;
+class KeyNotices;
 class Keyspace;
 class Loading;
 class Log;
@@ -16,6 +17,7 @@ class Replication;
 class Role;
 class SentinelHandover;
 struct Departure;
+struct NodeFacts;
 
 class RoleChanges {
  public:
@@ -25,7 +27,9 @@ class RoleChanges {
     Log& log;
     Keyspace& keyspace;
     const Role& role;
-    Front& front;
+    KeyNotices& key_notices;
+    const NodeFacts& facts;
+    ClientTurns& turns;
     Loading& loading;
     Replication& replication;
     SentinelHandover& sentinels;
@@ -34,25 +38,29 @@ class RoleChanges {
   };
   explicit RoleChanges(Parts parts) : parts_(parts) {}
 
-  // The data of the start are there.
+  // Takes up the initial role. It is called once the dataset has been loaded at startup.
   void begin();
-  // In cluster mode the member says whom to follow; data that are being loaded come first.
+  // Starts or stops replication to match the cluster state. During loading, the change is deferred until
+  // loading ends.
   void follow_cluster();
   void on_loading_changed();
-  // No client hears the same twice: by this node's own copy of the keys, and from its primary.
+  // Configures cluster-wide keyspace notifications for the current role, so that a subscriber on a replica
+  // does not get an event from both the replica and its primary.
   void route_key_notices();
 
-  // A primary that has asked a Sentinel for a failover goes on, or has been started again (resignation.h).
+  // Starts refusing writes if this primary asked a Sentinel for a failover and then kept running or was
+  // restarted (see resignation.h).
   void serve_resigned();
   void judge_resignation();
   void end_resignation();
 
  private:
   void hold_back_without_newest_data();
+  void withdraw_resignation();
 
   Parts parts_;
   bool has_begun_ = false;
-  bool is_due_ = false;  // whom to follow has changed while data were loaded
+  bool is_due_ = false;  // The primary changed during loading, so `follow_cluster` must run again.
 };
 
 }  // namespace skein

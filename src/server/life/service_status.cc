@@ -66,7 +66,7 @@ std::string_view ServiceStatus::state() const {
 }
 
 void ServiceStatus::refresh() {
-  // The end has things of its own to say.
+  // During a shutdown, the shutdown code sets the status line itself.
   if (parts_.process.supervised != "systemd" || parts_.departure.is_final ||
       parts_.departure.ending.is_under_way())
     return;

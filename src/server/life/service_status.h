@@ -32,8 +32,8 @@ class ServiceStatus {
   [[nodiscard]] Result<void> create_readiness_file() { return file_.create(); }
   void publish_readiness() { file_.publish(readiness()); }
 
-  void refresh();  // tells only what has changed
-  // Stands behind the state until the next one.
+  void refresh();  // Sends the status line to systemd if it has changed.
+  // Appends the result of a config reload to the status line, where it stays until the next reload.
   void note_reload(const std::string& outcome);
 
  private:

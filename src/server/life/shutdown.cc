@@ -9,6 +9,8 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/listening/channels.h>
+#include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
@@ -23,7 +25,6 @@
 #include "last_save.h"
 #include "node/gatekeeper.h"
 #include "node/role.h"
-#include "node/writer_holds.h"
 #include "process_facts.h"
 #include "role_changes.h"
 
@@ -32,25 +33,26 @@ namespace skein {
 Result<void> Shutdown::begin(const ShutdownRequest& request) {
   if (parts_.departure.is_final) return {};
   if (parts_.turn.is_held()) {
-    // The unit of the call's effects has not ended: no replica and no file has any of it.
+    // The script has not finished, so none of its writes have reached a replica or the AOF.
     SKEIN_ASSERT(request.nosave);
-    parts_.log.warning("User requested shutdown while a script runs. What it has written is not kept.");
+    parts_.log.warning(
+        "User requested shutdown while a script is running. The script's writes are discarded.");
     return end(request);
   }
   if (parts_.departure.ending.is_under_way()) {
-    // A client that asks again wants to wait as well, or no longer.
+    // A second SHUTDOWN waits for the first one, unless it has the NOW option.
     return request.now ? end(request) : Result<void>{};
   }
   parts_.log.warning("User requested shutdown...");
   parts_.departure.refused_at.reset();
   last_offset_ = parts_.replication.offset();
-  return take_step(parts_.departure.ending.begin(request, ending_facts(), parts_.front.facts.now.mono));
+  return take_step(parts_.departure.ending.begin(request, ending_facts(), parts_.facts.now.mono));
 }
 
 bool Shutdown::abort() {
   if (!parts_.departure.ending.is_under_way() || parts_.departure.handed_over || parts_.departure.is_final)
     return false;
-  // A replica may be taking over, and would lack what is written here from now on.
+  // It is too late to abort: a Sentinel may be promoting a replica, which would miss any further writes.
   if (has_said_goodbye_ && parts_.sentinels.resignation().is_signed()) return false;
   call_off_ending(errors::kShutdownFailed);
   parts_.log.notice("Shutdown manually aborted.");
@@ -78,39 +80,40 @@ bool Shutdown::can_ask_sentinel(const LastReplicas& replicas) {
   if (parts_.role.is_in_cluster() || parts_.role.is_replica() ||
       !parts_.config->sentinel_handover_on_shutdown)
     return false;
-  // This node has been replaced already, for all it knows.
+  // This node has already requested a failover, so it must assume that it has been replaced.
   if (parts_.sentinels.resignation().is_signed()) return false;
-  return replicas.may_sentinel_choose() &&
-         !parts_.sentinels.watchers().recent(parts_.front.facts.now.mono).empty();
+  return replicas.may_sentinel_choose() && !parts_.sentinels.watchers().recent(parts_.facts.now.mono).empty();
 }
 
 void Shutdown::ask_sentinel() {
-  parts_.writers.hold(WriterHolds::kEnding, true);
-  (void)parts_.front.channels.publish(sentinel::kHelloChannel,
-                                      sentinel::write_goodbye(parts_.process.run_id));
+  parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
+  (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_goodbye(parts_.process.run_id));
   has_said_goodbye_ = true;
   sentinel::FailoverWish::Primary self{parts_.process.run_id, parts_.config->requirepass, {}};
   const LastReplicas replicas = last_replicas();
   for (const auto& replica : replicas.all()) {
     if (replicas.has_everything(replica)) self.complete.push_back({replica.ip, {}, replica.port});
   }
-  parts_.sentinels.begin(std::move(self), parts_.front.facts.now.mono,
+  parts_.sentinels.begin(std::move(self), parts_.facts.now.mono,
                          [this](const Result<sentinel::Address>& heir) { on_sentinel_answered(heir); });
 }
 
-// Else Sentinels would soon make the failover that none was asked for, perhaps to a replica that lacks data.
+// Retracts the shutdown announcement if no Sentinel accepted the failover request. Otherwise the Sentinels
+// would soon fail over on their own, possibly to a replica that is missing data.
 void Shutdown::take_goodbye_back() {
   if (!has_said_goodbye_ || parts_.sentinels.resignation().is_signed()) return;
   has_said_goodbye_ = false;
-  (void)parts_.front.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(parts_.process.run_id));
+  (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(parts_.process.run_id));
 }
 
 void Shutdown::on_sentinel_answered(const Result<sentinel::Address>& heir) {
   if (!heir) return on_not_handed_over(heir.error().message());
-  parts_.log.notice(fmt::format("The Sentinel names {}:{} as the primary now.", heir->host, heir->port));
+  parts_.log.notice(fmt::format("The Sentinel reports {}:{} as the new primary. Continuing the shutdown.",
+                                heir->host, heir->port));
   parts_.departure.named_heir = *heir;
-  // Mostly this node is a primary still: then its writers wait until it has gone, and ask the Sentinel.
-  if (parts_.role.is_replica()) parts_.writers.hold(WriterHolds::kEnding, false);
+  // Usually this node is still a primary here. Writes then stay paused until it exits, and the clients ask a
+  // Sentinel for the new primary.
+  if (parts_.role.is_replica()) parts_.gatekeeper.pause_writes(GateCause::kShutdown, false);
   end_behind_writers();
 }
 
@@ -124,8 +127,8 @@ Result<void> Shutdown::take_step(Ending::Step step) {
   return {};
 }
 
-// Not from inside of what led to it. The client that asked for the end hears of a failure when it is called
-// off.
+// Runs the step from the event loop, to avoid re-entering the caller. The result can be ignored because
+// `cancel` sends any error to the client that called SHUTDOWN.
 void Shutdown::take_step_later(Ending::Step step) {
   if (step == Ending::Step::kNothing) return;
   asio::post(parts_.loop, [this, step] {
@@ -139,13 +142,15 @@ void Shutdown::judge() {
   if (!parts_.departure.ending.is_under_way() || parts_.departure.has_heir()) return;
   const bool hands_over = parts_.departure.is_handing_over();
   const Ending::Step step = parts_.departure.ending.judge(ending_facts(), read_boot_clock());
-  if (hands_over && step != Ending::Step::kNothing) parts_.log.warning("No replica has taken over in time.");
+  if (hands_over && step != Ending::Step::kNothing)
+    parts_.log.warning("No replica has taken over in time. Continuing the shutdown without a handover.");
   take_step_later(step);
 }
 
-// With the end of this turn everything is in the stream that a replica has to have.
+// A cluster handover starts after the current event loop iteration, when all executed writes are in the
+// replication stream.
 void Shutdown::hand_over() {
-  parts_.log.notice("A replica is to take over before this node ends.");
+  parts_.log.notice("Handing over the primary role to a replica before shutting down.");
   if (!parts_.role.is_in_cluster()) return ask_sentinel();
   asio::post(parts_.loop, [this] {
     if (!parts_.departure.is_handing_over()) return;
@@ -153,7 +158,8 @@ void Shutdown::hand_over() {
     parts_.role.cluster().tell_data();
     std::vector<AcknowledgedOffset> acknowledged;
     for (const auto& replica : parts_.replication.replication_facts().replicas) {
-      // 0 says that it has no data set of ours. One as of offset 0 is a data set all the same.
+      // Offset 0 means that the replica has not completed a full sync, so a replica that is in sync at offset
+      // 0 is reported as 1.
       acknowledged.push_back({replica.ip, replica.port,
                               replica.has_data_set ? std::max(replica.offset, ReplOffset{1}) : ReplOffset{}});
     }
@@ -175,7 +181,7 @@ void Shutdown::on_handover_ended(const HandoverEnded& outcome) {
 
 void Shutdown::ask_to_take_over(const HandoverEnded::AskAsClient& whom) {
   const std::string name = fmt::format("{}:{}", whom.ip, whom.port);
-  parts_.log.notice(fmt::format("Asking {} to take over", name));
+  parts_.log.notice(fmt::format("Asking {} to take over as primary", name));
   takeover_request_ = TakeoverRequest::send(
       parts_.loop,
       {.host = whom.ip,
@@ -186,21 +192,22 @@ void Shutdown::ask_to_take_over(const HandoverEnded::AskAsClient& whom) {
       [this, name](const std::string& why) { on_not_handed_over(fmt::format("{}: {}", name, why)); });
 }
 
-// The other members are to remember this node as a primary that has gone: nothing is said any more. Writers
-// that waited are told where to go, and only then it ends.
+// Stops sending on the cluster bus, so that the other nodes remember this node as a primary that went down.
+// Paused writers get their redirections before the node exits.
 void Shutdown::on_handed_over() {
   if (std::exchange(parts_.departure.handed_over, true)) return;
   handover_begun_ = false;
   takeover_request_.reset();
   parts_.role.cluster().fall_silent(true);
-  parts_.log.notice("A replica owns the slots of this node now.");
-  parts_.writers.hold(WriterHolds::kTakeover, false);
-  parts_.writers.hold(WriterHolds::kEnding, false);  // where it waited for replicas first
+  parts_.log.notice("A replica owns the slots of this node now. Continuing the shutdown.");
+  parts_.gatekeeper.pause_writes(GateCause::kManualFailover, false);
+  // This pause is set if the node waited for its replicas before the handover.
+  parts_.gatekeeper.pause_writes(GateCause::kShutdown, false);
   end_behind_writers();
 }
 
 void Shutdown::end_behind_writers() {
-  parts_.front.resume_later(SuspendReason::kPaused);
+  parts_.turns.resume_later(SuspendReason::kPaused);
   asio::post(parts_.loop, [this] {
     asio::post(parts_.loop, [this] {
       parts_.turn.begin();
@@ -210,7 +217,7 @@ void Shutdown::end_behind_writers() {
 }
 
 void Shutdown::on_not_handed_over(std::string_view why) {
-  parts_.log.warning(fmt::format("No replica takes over: {}", why));
+  parts_.log.warning(fmt::format("Shutting down without a handover to a replica: {}", why));
   take_goodbye_back();
   take_step_later(parts_.departure.ending.on_not_handed_over(ending_facts(), read_boot_clock()));
 }
@@ -226,7 +233,7 @@ void Shutdown::abandon_handover() {
 }
 
 void Shutdown::wait_for_replicas() {
-  parts_.writers.hold(WriterHolds::kEnding, true);
+  parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
   last_offset_ = parts_.replication.ask_for_last_acknowledgements();
   parts_.log.notice("Waiting for replicas before shutting down.");
   if (parts_.departure.ending.has_expected_replica()) {
@@ -241,13 +248,14 @@ void Shutdown::wait_for_replicas() {
   if (without == 0) return;
   parts_.replication.replicas().hurry_full_syncs(true);
   parts_.log.notice(
-      fmt::format("{} of them have not got a whole data set yet: their full sync begins now. "
+      fmt::format("{} replicas have not completed a full sync. Syncing them now, before shutting down. "
                   "'shutdown-timeout' bounds the wait, SHUTDOWN NOW ends it.",
                   without));
 }
 
 void Shutdown::on_cluster_changed() {
-  // A replica that was asked to as a client has taken over: this node's slots are its.
+  // If this node became a replica during the handover, the replica that was sent CLUSTER FAILOVER has taken
+  // over its slots.
   if (parts_.departure.is_handing_over() && parts_.role.is_replica()) on_handed_over();
 }
 
@@ -262,8 +270,9 @@ void Shutdown::tell_lagging_replicas() {
 
 Result<void> Shutdown::end(const ShutdownRequest& request) {
   if (parts_.departure.is_final) return {};
-  // Writers that waited for an heir in vain would go on behind the last save, be told OK, and lose it.
-  parts_.writers.hold(WriterHolds::kEnding, true);
+  // Keep writes paused. After a failed handover, blocked writes would otherwise run after the final save, be
+  // acknowledged, and be lost.
+  parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
   if (!parts_.departure.handed_over) tell_lagging_replicas();
   save_to_stop();
   if (auto saved = parts_.last_save.save(request); !saved) {
@@ -274,12 +283,12 @@ Result<void> Shutdown::end(const ShutdownRequest& request) {
   parts_.sentinels.resignation().renew();
   stop_for_good();
   parts_.departure.is_final = true;
-  // The turn that asked for it ends first.
+  // Let the current event loop iteration complete before exiting.
   asio::post(parts_.loop, [this] { finish(); });
   return {};
 }
 
-// The node goes on: as a primary, or as the replica of the one that has taken over.
+// Cancels the shutdown. The node continues as a primary, or as a replica of the node that has taken over.
 void Shutdown::call_off_ending(std::string_view answer) {
   serve_on();
   parts_.replication.replicas().hurry_full_syncs(false);
@@ -290,22 +299,21 @@ void Shutdown::call_off_ending(std::string_view answer) {
     parts_.role.cluster().node().abandon_handover(read_clocks());
     parts_.role.cluster().carry_out_effects(false);
     parts_.role_changes.follow_cluster();
-    parts_.gatekeeper.refresh();
   }
   if (const auto heir = std::exchange(parts_.departure.named_heir, std::nullopt);
       heir && !parts_.role.is_replica())
     (void)parts_.replication.follow(heir->host, static_cast<std::uint16_t>(heir->port));
   has_said_goodbye_ = false;
   parts_.role_changes.serve_resigned();
-  parts_.writers.hold(WriterHolds::kEnding, false);
-  parts_.front.waiting.each(SuspendReason::kHandover, [answer](SuspendedCall& wait) {
+  parts_.gatekeeper.pause_writes(GateCause::kShutdown, false);
+  parts_.waiting.each(SuspendReason::kHandover, [answer](SuspendedCall& wait) {
     WaitingRoom::answer(wait, [answer](ReplyWriter& reply) { reply.error(answer); });
   });
 }
 
 void Shutdown::finish() {
   notify_supervisor(parts_.process.supervised, "STOPPING=1\n");
-  // As whose replica it comes back is on disk before it goes.
+  // Save nodes.conf before exiting, so that the node restarts as a replica of the new primary.
   if (parts_.departure.handed_over) parts_.role.cluster().carry_out_effects(true);
   stop_serving();
   if (!parts_.config->pidfile.empty()) parts_.log.notice("Removing the pid file.");
@@ -316,7 +324,7 @@ void Shutdown::finish() {
 void Shutdown::stop_serving() {
   parts_.front.stop_listening();
   parts_.replication.stop();
-  parts_.front.turns.close_all();
+  parts_.turns.close_all();
   if (parts_.role.is_in_cluster()) parts_.role.cluster().stop();
   parts_.loop.stop();
 }

@@ -1,7 +1,8 @@
-// The end of the node: SHUTDOWN, and the signals that ask for it.
+// Shuts the node down, for the SHUTDOWN command and for signals such as SIGTERM.
 //
-// Ending says which step comes next; here it is done. Handing over comes before the last save: the service
-// stands still for the one alone, and the data are saved as they were handed over.
+// The Ending state machine chooses each step, and this class executes it. The handover to a replica precedes
+// the final save, so that clients wait only for the handover and the saved data matches what the replica
+// received.
 #pragma once
 
 #include <memory>
@@ -16,6 +17,8 @@
 
 namespace skein {
 
+class Channels;
+class ClientTurns;
 class Config;
 class Front;
 class Gatekeeper;
@@ -27,8 +30,9 @@ class Role;
 class RoleChanges;
 class SentinelHandover;
 class Turn;
-class WriterHolds;
+class WaitingRoom;
 struct Departure;
+struct NodeFacts;
 struct ProcessFacts;
 
 class TakeoverRequest;
@@ -43,26 +47,30 @@ class Shutdown {
     Keyspace& keyspace;
     const Role& role;
     Front& front;
+    Channels& channels;
+    WaitingRoom& waiting;
+    const NodeFacts& facts;
+    ClientTurns& turns;
     Turn& turn;
     Replication& replication;
     SentinelHandover& sentinels;
     Gatekeeper& gatekeeper;
-    WriterHolds& writers;
     RoleChanges& role_changes;
     LastSave& last_save;
     Departure& departure;
   };
   explicit Shutdown(Parts parts) : parts_(parts) {}
 
-  // An error where the node was to end at once and could not save.
+  // Starts a shutdown. Returns an error if the node tried to exit immediately and could not save.
   Result<void> begin(const ShutdownRequest& request);
-  // False when none is under way, or it is too late.
+  // Implements SHUTDOWN ABORT. Returns false if no shutdown is in progress or it is too late to abort.
   bool abort();
-  // Time has passed, or a replica has told how far it is.
+  // Advances a shutdown in progress. It is called on every cron tick and when a replica acknowledges an
+  // offset.
   void judge();
   void on_handover_ended(const HandoverEnded& outcome);
   void on_cluster_changed();
-  // Closes everything and stops the event loop, saved or not.
+  // Closes all ports and connections and stops the event loop, without saving.
   void stop_serving();
 
  private:
@@ -89,9 +97,9 @@ class Shutdown {
   void finish();
 
   Parts parts_;
-  bool has_said_goodbye_ = false;  // to Sentinels
-  bool handover_begun_ = false;    // by the cluster member
-  ReplOffset last_offset_;         // that replicas must have acknowledged
+  bool has_said_goodbye_ = false;  // The shutdown has been announced to the Sentinels.
+  bool handover_begun_ = false;    // The cluster code has been asked to start the handover.
+  ReplOffset last_offset_;         // Replicas must acknowledge this offset to be in sync.
   std::shared_ptr<TakeoverRequest> takeover_request_;
 };
 

@@ -46,7 +46,7 @@ void Signals::on_stop_signal(int signal) {
   const std::string_view name = signal == SIGINT ? "SIGINT" : signal == SIGQUIT ? "SIGQUIT" : "SIGTERM";
   if (parts_.turn.is_held()) {
     parts_.log.warning(fmt::format(
-        "Received {} while a script runs: shutting down when that has ended. CLUSTER DOCTOR tells how to end it.",
+        "Received {} while a script runs. The server will shut down when the script ends. See CLUSTER DOCTOR for how to stop it.",
         name));
     return parts_.turn.postpone([this, signal] { on_stop_signal(signal); });
   }
@@ -80,11 +80,12 @@ void Signals::read_files_again() {
   parts_.settings_effects.read_files_again();
 }
 
-// A service manager has no password, and shows the outcome as the service's status.
+// Handles SIGUSR2, which lets a service manager reload the configuration without a password. The result
+// appears in the service's status line.
 void Signals::reload_config() {
   if (parts_.role.is_sentinel())
     return parts_.log.warning(
-        "Received SIGUSR2, but a Sentinel writes its file itself: use SENTINEL SET and SENTINEL CONFIG");
+        "Received SIGUSR2, but a Sentinel manages its own config file and does not reload it: use SENTINEL SET and SENTINEL CONFIG");
   if (parts_.turn.is_held()) return parts_.turn.postpone([this] { reload_config(); });
   if (parts_.departure.is_final) return;
   parts_.turn.begin();

@@ -1,5 +1,5 @@
-// Takes the signals of the process in the event loop: those that ask for the end, HUP for the log and the
-// certificates, and USR2 for CONFIG RELOAD.
+// Handles signals in the event loop. SIGTERM, SIGINT and SIGQUIT shut the server down, SIGHUP reopens the log
+// and reloads certificates and bus secrets, and SIGUSR2 runs CONFIG RELOAD.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -44,7 +44,7 @@ class Signals {
 
   Parts parts_;
   asio::posix::stream_descriptor signals_;
-  char signal_ = 0;  // the last one
+  char signal_ = 0;  // Holds the number of the most recently received signal.
 };
 
 }  // namespace skein

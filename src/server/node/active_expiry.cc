@@ -7,19 +7,24 @@
 namespace skein {
 
 namespace {
-// How hard expired keys are looked for, by active-expire-effort, with redis's steps.
+// Derives the limits of an expire cycle from active-expire-effort, in the same steps as Redis.
 struct ExpireEffort {
   explicit ExpireEffort(int effort)
       : share(0.25 + 0.02 * (effort - 1)), usual(0.005 * effort), dead(0.02 * (11 - effort)) {}
-  double share;  // of each cron period, what it may take at most
-  double usual;  // of it, what it takes whatever is found: three million keys are gone round twice a second
-  double dead;   // so many dead keys a bucket are worth going on for
+  // A cycle may use at most this fraction of the cron period.
+  double share;
+  // A cycle may use this fraction of the cron period even if it finds few expired keys. That is enough to
+  // scan three million keys twice a second.
+  double usual;
+  // A cycle continues while it finds at least this many expired keys per bucket.
+  double dead;
 };
-constexpr std::size_t kExpireStep = 512;  // buckets between two looks at the clock
+// A cycle scans this many buckets between two reads of the clock.
+constexpr std::size_t kExpireStep = 512;
 }  // namespace
 
-// Sweeps on while it finds much and has time. How fast a round through a database goes
-// follows from its size: a tenth of its buckets each second at least.
+// The scan continues while it finds many expired keys and has time left. It aims to cover at least a tenth of
+// each database's buckets per second.
 std::optional<microseconds> ActiveExpiry::sweep(int hz) {
   if (!is_on_) return std::nullopt;
   const MonoTime start = read_boot_clock();
@@ -31,7 +36,7 @@ std::optional<microseconds> ActiveExpiry::sweep(int hz) {
   if (!parts_.keyspace.context().rules.delete_expired) return std::nullopt;
   for (int i = 0; i < parts_.keyspace.count(); ++i) {
     Database& db = parts_.keyspace.db(i);
-    // Fields leave half of the time to keys, where any of those expire.
+    // If any keys have a TTL, hash field expiry gets only half of the time budget.
     const auto for_fields = period * effort.share * (db.expiring() > 0 ? 0.5 : 1.0);
     while (db.expire_some_fields()) {
       if (read_boot_clock() - start <= for_fields) continue;
@@ -39,7 +44,7 @@ std::optional<microseconds> ActiveExpiry::sweep(int hz) {
       break;
     }
     if (db.expiring() == 0) continue;
-    // However many there are, in ten seconds each has been looked at.
+    // This minimum makes a full scan take at most ten seconds, whatever the size of the database.
     const std::size_t least = db.bucket_count() / static_cast<std::size_t>(10 * hz) + kExpireStep;
     const std::uint64_t rounds = db.expiry_rounds();
     std::size_t looked = 0;
@@ -53,7 +58,8 @@ std::optional<microseconds> ActiveExpiry::sweep(int hz) {
       }
       const bool is_worth_it = static_cast<double>(found) >= kExpireStep * effort.dead;
       if (looked >= least && took > period * effort.usual && !is_worth_it) break;
-      // The first may have been the end of a round.
+      // Stop when the cursor wraps for the second time, because the first wrap may have ended only a partial
+      // scan.
       if (db.expiry_rounds() > rounds + 1) break;
     }
   }

@@ -1,4 +1,5 @@
-// Looks for keys that have expired without a client asking for them, a share of each round of the cron.
+// Implements the active expire cycle, which uses part of each cron tick to delete expired keys that no client
+// accesses.
 #pragma once
 
 #include <cstdint>
@@ -23,13 +24,14 @@ class ActiveExpiry {
 
   [[nodiscard]] ReplicaExpiry& on_replica() { return on_replica_; }
 
-  // DEBUG SET-ACTIVE-EXPIRE.
+  // Implements DEBUG SET-ACTIVE-EXPIRE.
   void set_on(bool on) { is_on_ = on; }
-  // One round of `hz` a second: how long it took, or nothing where no key may go by time.
+  // Runs one cycle with a time budget derived from `hz`. Returns its duration, or nullopt if expired keys may
+  // not be deleted now.
   std::optional<microseconds> sweep(int hz);
 
   [[nodiscard]] microseconds time_spent() const { return time_spent_; }
-  // How often a round has ended for lack of time.
+  // Returns how often a cycle has stopped because it reached its time limit.
   [[nodiscard]] std::uint64_t cut_short() const { return cut_short_; }
   void reset_statistics() {
     time_spent_ = {};

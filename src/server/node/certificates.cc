@@ -35,7 +35,7 @@ std::string date_text(UnixMillis time) {
   return fmt::format("{:%Y-%m-%d %H:%M} UTC", fmt::gmtime(time.value / 1000));
 }
 
-// Empty where it is valid now.
+// Returns an error message if the certificate has expired or is not yet valid, and otherwise an empty string.
 std::string fault_of_dates(const CertificateFacts& certificate) {
   const UnixMillis now = read_wall_clock();
   if (now > certificate.valid_until)
@@ -68,8 +68,8 @@ Certificates::Found Certificates::look(const TlsOptions& options, const std::str
   return found;
 }
 
-// A first certificate is taken whatever its dates: clients that do not judge it, and the plain port, would be
-// without a server otherwise.
+// The first certificate is accepted whatever its dates. Refusing to start would also lock out clients that do
+// not verify it or that use the plain port.
 void Certificates::judge_dates(Found& found) const {
   for (const auto which : {&TlsContext::server_certificate, &TlsContext::client_certificate}) {
     if (found.context == nullptr || context_ == nullptr) return;
@@ -99,10 +99,10 @@ void Certificates::tell_of(const TlsContext& context) {
   if (const std::string fault = fault_of_dates(client); !fault.empty() && !is_same(server, client))
     parts_.log.warning(fault);
   if (!client.may_call && (parts_.config->tls_cluster || parts_.config->tls_replication)) {
-    parts_.log.warning(
-        fmt::format("{}: the certificate is not meant for clients, so other nodes will refuse it. Give "
-                    "tls-client-cert-file one that is",
-                    client.file));
+    parts_.log.warning(fmt::format(
+        "{}: the certificate does not allow client authentication, so other nodes will refuse it. Set "
+        "tls-client-cert-file to one that does",
+        client.file));
   }
 }
 
@@ -125,7 +125,8 @@ void Certificates::on_hangup() {
   if (auto loaded = load(); !loaded) on_looked({.trouble = loaded.error().message()});
 }
 
-// On the helper thread: the disk may be slow, and a bundle of authorities takes 50 ms.
+// The files are read on the background thread, because the disk may be slow and parsing a CA bundle takes 50
+// ms.
 void Certificates::on_cron(MonoTime now) {
   const seconds interval = parts_.config->tls_auto_reload_interval;
   if (context_ == nullptr || interval.count() == 0 || is_looking_ || now - last_look_ < interval) return;
@@ -140,8 +141,8 @@ void Certificates::on_cron(MonoTime now) {
                      });
 }
 
-// Certificate and key are replaced one after the other, so a pair that does not fit is told once and tried
-// again.
+// A renewal replaces the certificate and the key one after the other, so they may briefly not match. The
+// error is logged once, and the reload is retried.
 void Certificates::on_looked(Found found) {
   judge_dates(found);
   if (found.context != nullptr) return use(std::move(found));
@@ -149,7 +150,8 @@ void Certificates::on_looked(Found found) {
   trouble_ = std::move(found.trouble);
   if (!trouble_.empty())
     parts_.log.warning(
-        fmt::format("The TLS files are not taken, and the former ones serve on: {}", trouble_));
+        fmt::format("Could not reload the TLS files, so the previous certificates stay in use: {}",
+                    trouble_));
 }
 
 }  // namespace skein

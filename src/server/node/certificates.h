@@ -1,5 +1,5 @@
-// The certificates of this node: loaded at the start, by CONFIG SET and by HUP, and when they were renewed on
-// the disk. All files are taken or none; connections that stand are not touched.
+// Loads the TLS certificates at startup, on CONFIG SET, on SIGHUP, and when the files change on disk. A
+// reload uses either all files or none, and does not affect established connections.
 #pragma once
 
 #include <memory>
@@ -31,29 +31,32 @@ class Certificates {
   };
   explicit Certificates(Parts parts) : parts_(parts) {}
 
-  // Files that have been read and found good, and do not serve yet.
+  // Holds the result of reading the TLS files. The certificates are not active until it is passed to `use`.
   struct Found {
-    std::string digest;                         // of the files; empty where they cannot be read
-    std::shared_ptr<const TlsContext> context;  // null without TLS, and where they are known or of no use
+    // The digest covers the contents of all TLS files. It is empty if they could not be read.
+    std::string digest;
+    // The context is null if TLS is off, or if the files are unchanged or invalid.
+    std::shared_ptr<const TlsContext> context;
     std::string trouble;
   };
-  // Files with `known_digest` are only read.
+  // Reads the TLS files and builds a context from them, unless their digest equals `known_digest`.
   [[nodiscard]] static Found look(const TlsOptions& options, const std::string& known_digest);
-  // As the settings say, which may be that there is no TLS.
+  // Reads and validates the configured TLS files. Returns an empty result if TLS is off.
   [[nodiscard]] Result<Found> prepare() const;
   void use(Found found);
-  // Both of these.
+  // Reads the TLS files with `prepare` and activates them with `use`.
   [[nodiscard]] Result<void> load();
   void on_hangup();
   void on_cron(MonoTime now);
 
-  // Null without TLS.
+  // Returns the active context, or null if TLS is off.
   [[nodiscard]] const TlsContext* context() const { return context_.get(); }
-  // Why the files on the disk are not the ones that serve; empty where they are.
+  // Returns why the TLS files on disk were rejected, or an empty string if they are in use.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
  private:
-  // `found` loses its context, and says why, where a certificate that is not valid would replace another.
+  // Replaces the context in `found` with an error if an expired or not yet valid certificate would replace
+  // the active one.
   void judge_dates(Found& found) const;
   void on_looked(Found found);
   void tell_of(const TlsContext& context);
@@ -64,7 +67,8 @@ class Certificates {
   std::string trouble_;
   MonoTime last_look_{};
   bool is_looking_ = false;
-  std::uint64_t loads_ = 0;  // a look that began before the last one is void
+  // Counts activations, so that a background reload that began before the latest one can be discarded.
+  std::uint64_t loads_ = 0;
 };
 
 }  // namespace skein

@@ -10,26 +10,25 @@
 
 #include <fmt/format.h>
 
+#include <skein/command/session_registry.h>
 #include <skein/disk/child.h>
 #include <skein/resp/request_parser.h>
 #include <skein/resp/request_text.h>
 #include <skein/server/log/log.h>
 
-#include "front.h"
-
 namespace skein {
 
 namespace {
 
-// Each copy may come to hold as much memory as the node.
+// The number of children is limited because each one can grow to use as much memory as the server.
 constexpr std::size_t kMostCopies = 4;
-// A person is at the other end.
+// Polling at this interval is fast enough, because a person operates the debugger.
 constexpr milliseconds kRelayEvery{5};
 constexpr std::size_t kRelayPiece = 64 * 1024;
-// A copy's answers stay in its pipe while its client is owed so much.
+// The parent stops reading from a child while the client's output buffer holds this many bytes.
 constexpr std::size_t kMostRelayed = 1024 * 1024;
 
-// The copy's end, where calls block.
+// Implements the child's end of the socket pair, with blocking reads and writes.
 class CopyPipe final : public DebugPipe {
  public:
   CopyPipe(int socket, ChildReport& report) : socket_(socket), report_(report) {}
@@ -73,7 +72,7 @@ struct ForkedDebugging::Copy {
   std::uint64_t session;
   int socket;
   std::unique_ptr<Child> child;
-  std::string unsent;  // of one request
+  std::string unsent;  // Holds the part of the current request that the child has not received yet.
 };
 
 ForkedDebugging::ForkedDebugging(Parts parts) : parts_(parts), timer_(parts.loop) {}
@@ -103,7 +102,7 @@ Result<void> ForkedDebugging::start(Call& call, const std::function<void(DebugPi
     ::close(ends[0]);
     return child.error();
   }
-  parts_.log.notice(fmt::format("A script is debugged in a copy of this node, pid {}", (*child)->pid()));
+  parts_.log.notice(fmt::format("Forked a child for a script debugging session, pid {}", (*child)->pid()));
   if (copies_.empty()) relay_later();
   copies_.emplace_back(call.session.id(), ends[0]).child = std::move(*child);
   call.suspend(SuspendReason::kDebugged);
@@ -115,7 +114,7 @@ void ForkedDebugging::relay_later() {
   timer_.async_wait([this](const asio::error_code& cancelled) {
     if (cancelled) return;
     copies_.remove_if([this](Copy& copy) {
-      Session* const session = parts_.front.sessions.find(copy.session);
+      Session* const session = parts_.sessions.find(copy.session);
       if (session != nullptr && relay(copy, *session)) return false;
       if (session != nullptr) session->peer()->close(true);
       return true;

@@ -1,5 +1,5 @@
-// The copies of the node in which scripts are debugged (services/debug_forks.h). A client's connection stays
-// here: its requests are handed to its copy, and the copy's answers to it.
+// Runs SCRIPT DEBUG sessions in forked child processes (see services/debug_forks.h). The parent keeps the
+// client's connection, and relays requests to the child and replies back.
 #pragma once
 
 #include <cstdint>
@@ -14,16 +14,16 @@
 
 namespace skein {
 
-class Front;
 class Log;
 class Session;
+class SessionRegistry;
 
 class ForkedDebugging final : public DebugForks {
  public:
   struct Parts {
     asio::io_context& loop;
     Log& log;
-    Front& front;
+    SessionRegistry& sessions;
   };
   explicit ForkedDebugging(Parts parts);
   ~ForkedDebugging() override;
@@ -35,7 +35,7 @@ class ForkedDebugging final : public DebugForks {
   struct Copy;
 
   void relay_later();
-  // False when the session is over.
+  // Relays pending data in both directions. Returns false when the debugging session has ended.
   [[nodiscard]] static bool relay(Copy& copy, Session& session);
 
   Parts parts_;

@@ -9,6 +9,7 @@
 #include <skein/base/redis_version.h>
 #include <skein/cluster/node/doctor.h>
 #include <skein/config/config.h>
+#include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/resp/reply_errors.h>
@@ -16,7 +17,6 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 
-#include "front.h"
 #include "role.h"
 
 namespace skein {
@@ -82,19 +82,19 @@ Result<void> FunctionCopy::install(const Reply& dump) {
   if (!is_dump_payload(dump.text)) return Error("the reply is not a FUNCTION DUMP payload");
   const auto codes = restore_libraries(dump.text);
   if (!codes) return codes.error();
-  if (codes->empty()) return Error("it has none any more");
-  if (!holds_functions(std::max(parts_.config->oldest_peer(), parts_.front.facts.oldest_replica)))
+  if (codes->empty()) return Error("that node no longer has any libraries");
+  if (!holds_functions(std::max(parts_.config->oldest_peer(), parts_.facts.oldest_replica)))
     return Error("oldest-peer does not allow functions");
   // The replication offset must not move during a manual failover, nor in the middle of a script.
   if (parts_.keyspace.context().rules.is_held_by_call ||
-      (parts_.front.facts.gates & (gate::kPauseAll | gate::kPauseWrite | gate::kLoading)) != 0)
+      (parts_.facts.gates & (gate::kPauseAll | gate::kPauseWrite | gate::kLoading)) != 0)
     return Error("writes are paused on this node");
 
   parts_.keyspace.libraries().add_texts(*codes);
   parts_.keyspace.count_library_change();
   const std::string payload = dump_libraries(*codes, parts_.config->rdbcompression);
   const std::string_view effect[] = {"FUNCTION", "RESTORE", payload, "REPLACE"};
-  parts_.front.dispatcher.tell(0, effect, nullptr);
+  parts_.dispatcher.tell(0, effect, nullptr);
   parts_.log.notice(fmt::format("Copied {} function libraries from {}", codes->size(), source_));
   return {};
 }

@@ -17,10 +17,11 @@
 namespace skein {
 
 class Config;
-class Front;
+class Dispatcher;
 class Keyspace;
 class Log;
 class Role;
+struct NodeFacts;
 
 class FunctionCopy final : public RespClient::Owner {
  public:
@@ -30,7 +31,8 @@ class FunctionCopy final : public RespClient::Owner {
     Log& log;
     Keyspace& keyspace;
     const Role& role;
-    Front& front;
+    const NodeFacts& facts;
+    Dispatcher& dispatcher;
   };
   explicit FunctionCopy(Parts parts) : parts_(parts), timer_(parts.loop) {}
   ~FunctionCopy() override { disconnect(); }

@@ -1,62 +1,100 @@
 #include "gatekeeper.h"
 
+#include <algorithm>
+
+#include <skein/base/clock.h>
+#include <skein/command/access.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/server/append_only/append_only.h>
+#include <skein/server/clients/client_turns.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/migrations/migrations.h>
 #include <skein/server/replication/replication.h>
-#include <skein/server/sentinel/sentinel_handover.h>
-#include <skein/server/snapshots/loading.h>
-#include <skein/server/snapshots/snapshots.h>
 
 #include "active_expiry.h"
-#include "front.h"
 #include "lease_watch.h"
-#include "memory_limit.h"
 #include "process_tuning.h"
 #include "role.h"
 
 namespace skein {
 
+Gatekeeper::Gatekeeper(Parts parts) : parts_(parts) {
+  set(GateCause::kInCluster, parts.config->cluster_enabled);
+}
+
+void Gatekeeper::set(GateCause cause, bool on) {
+  parts_.gates.set(cause, on);
+  refresh();
+}
+
+void Gatekeeper::set_resigned(bool on) {
+  is_resigned_ = on;
+  refresh();
+}
+
+void Gatekeeper::pause_writes(GateCause cause, bool on) {
+  if (cause == GateCause::kManualFailover) failover_timer_.cancel();
+  if (parts_.gates.holds(cause) == on) return;
+  // Deletions of keys that have already expired must enter the replication stream before the pause.
+  if (on) parts_.replication.tell_owed_removals();
+  set(cause, on);
+  if (!on) parts_.turns.resume_later(SuspendReason::kPaused);
+}
+
+void Gatekeeper::pause_for_manual_failover(MonoTime until) {
+  pause_writes(GateCause::kManualFailover, true);
+  failover_timer_.expires_after(std::max(until - read_boot_clock(), nanoseconds{0}));
+  failover_timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled) pause_writes(GateCause::kManualFailover, false);
+  });
+}
+
+void Gatekeeper::pause_clients(PauseKind kind, MonoTime until) {
+  const bool on = kind != PauseKind::kNone;
+  // A second CLIENT PAUSE never shortens the current pause, and never relaxes it from ALL to WRITE.
+  const bool all = on && (kind == PauseKind::kAll || parts_.gates.holds(GateCause::kAllPaused));
+  parts_.facts.pause_until = on ? std::max(parts_.facts.pause_until, until) : MonoTime{};
+  parts_.gates.set(GateCause::kAllPaused, all);
+  set(GateCause::kWritesPaused, on && !all);
+  client_pause_timer_.cancel();
+  if (!on) return parts_.turns.resume_later(SuspendReason::kPaused);
+  client_pause_timer_.expires_after(parts_.facts.pause_until - read_boot_clock());
+  client_pause_timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled) pause_clients(PauseKind::kNone, {});
+  });
+}
+
+void Gatekeeper::close_session(Session& session, bool after_replies) { session.peer()->close(after_replies); }
+
 void Gatekeeper::refresh() {
-  GateMask& gates = parts_.front.gates;
-  gates.set(GateCause::kDebugGuarded, !parts_.front.access.allows_everybody(Guarded::kDebug));
-  gates.set(GateCause::kAllPaused, parts_.front.pause() == PauseKind::kAll);
-  gates.set(GateCause::kWritesPaused, parts_.front.pause() == PauseKind::kWrite);
-  gates.set(GateCause::kInCluster, parts_.config->cluster_enabled);
-  judge_storage();
-  judge_role();
+  GateMask& gates = parts_.gates;
+  gates.set(GateCause::kDebugGuarded, !parts_.access.allows_everybody(Guarded::kDebug));
+  parts_.facts.file_trouble = parts_.append_only.trouble();
+  parts_.facts.file_is_replaced = parts_.append_only.is_being_replaced();
+  gates.set(GateCause::kFileFails, !parts_.facts.file_trouble.empty());
+  gates.set(GateCause::kFileLacksChanges, parts_.append_only.hides_changes());
+  update_role_causes();
   if (parts_.role.is_replica()) parts_.migrations.end_all();
-  // While writers wait nothing may change, not even by time. And a key that is loaded was written when it had
-  // not expired.
+  // Keys must not expire while writes are paused. They must not expire during loading either, because the
+  // commands being replayed ran while the keys were still alive.
   parts_.keyspace.context().rules.delete_expired = !parts_.role.is_replica() &&
-                                                   !parts_.loading.shuts_gate() &&
+                                                   !gates.holds(GateCause::kLoading) &&
                                                    !gates.shuts(gate::kPauseAll | gate::kPauseWrite);
   parts_.expiry.on_replica().set_role(parts_.role.is_replica(), !parts_.config->replica_read_only);
   parts_.log.set_role(parts_.role.letter());
   (void)parts_.tuning.apply_oom_score();
-  parts_.lease.judge(parts_.front.facts.now.mono);
+  parts_.lease.judge(parts_.facts.now.mono);
 }
 
-void Gatekeeper::judge_storage() {
-  GateMask& gates = parts_.front.gates;
-  parts_.front.facts.file_trouble = parts_.append_only.trouble();
-  parts_.front.facts.file_is_replaced = parts_.append_only.is_being_replaced();
-  gates.set(GateCause::kLoading, parts_.loading.shuts_gate());
-  gates.set(GateCause::kSnapshotsFail, parts_.snapshots.refuses_writes());
-  gates.set(GateCause::kFileFails, !parts_.front.facts.file_trouble.empty());
-  gates.set(GateCause::kFileLacksChanges, parts_.append_only.hides_changes());
-  gates.set(GateCause::kMemoryShort, parts_.memory_limit.refuses());
-}
-
-void Gatekeeper::judge_role() {
-  GateMask& gates = parts_.front.gates;
+void Gatekeeper::update_role_causes() {
+  GateMask& gates = parts_.gates;
   const bool replica = parts_.role.is_replica();
-  const bool resigned = !replica && parts_.sentinels.resignation().refuses_until().has_value();
+  const bool resigned = !replica && is_resigned_;
   gates.set(GateCause::kBeingPromoted, parts_.role.is_being_promoted());
-  // The node's slots are down, but reads may be allowed nevertheless: of data it has not.
+  // While the restart guard is active, the node's slots are down. cluster-allow-reads-when-down would still
+  // allow reads of data that the node has lost, so reply with LOADING.
   gates.set(GateCause::kHoldingBack, parts_.role.is_in_cluster() &&
                                          parts_.role.cluster().node().is_holding_back() &&
                                          parts_.config->cluster_allow_reads_when_down);
@@ -65,7 +103,7 @@ void Gatekeeper::judge_role() {
             replica && !parts_.config->replica_serve_stale_data && !parts_.replication.is_link_up());
   gates.set(GateCause::kResigned, resigned);
   gates.set(GateCause::kFewReplicas,
-            !replica && !resigned && !parts_.replication.has_enough_replicas(parts_.front.facts.now));
+            !replica && !resigned && !parts_.replication.has_enough_replicas(parts_.facts.now));
 }
 
 }  // namespace skein

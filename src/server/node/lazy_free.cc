@@ -27,7 +27,7 @@ template <typename Thing>
 void LazyFree::free_elsewhere(std::vector<Thing> things, std::size_t count, JobThread::Job freed,
                               JobThread::Job done) {
   pending_ += count;
-  // A job must be copyable; the things travel in a shared box and die on the helper thread.
+  // A job must be copyable, so the objects are held by a shared_ptr. The background thread destroys them.
   auto box = std::make_shared<std::vector<Thing>>(std::move(things));
   parts_.jobs.submit(
       [box, freed = std::move(freed)] {

@@ -1,4 +1,4 @@
-// Has the helper thread free flushed tables and large values, and counts what is on its way there.
+// Frees flushed databases and large values on the background thread, and counts the pending work.
 #pragma once
 
 #include <atomic>
@@ -21,14 +21,14 @@ class LazyFree {
   explicit LazyFree(Parts parts) : parts_(parts) {}
 
   void free_tables(std::vector<DetachedTables> tables);
-  // The values that the keyspace has discarded since the last call.
+  // Frees, in the background, the values that the keyspace has discarded since the last call.
   void free_discarded();
 
-  // Keys and values.
+  // Returns the number of keys and values that are waiting to be freed.
   [[nodiscard]] std::uint64_t pending() const { return pending_; }
   [[nodiscard]] std::uint64_t freed() const { return freed_; }
   [[nodiscard]] bool frees_tables() const { return flushes_pending_ > 0; }
-  // Of single values that are gone from the keyspace and still allocated.
+  // Returns the size of the individually deleted values that have not been freed yet.
   [[nodiscard]] std::size_t bytes_pending() const;
   void reset_statistics() { freed_ = 0; }
 
@@ -41,7 +41,7 @@ class LazyFree {
   std::uint64_t pending_ = 0;
   std::uint64_t freed_ = 0;
   std::uint64_t flushes_pending_ = 0;
-  // Bytes of single values; the helper thread subtracts them.
+  // Counts the bytes of the values queued for the background thread, which subtracts them after freeing.
   std::shared_ptr<std::atomic<std::size_t>> being_freed_ = std::make_shared<std::atomic<std::size_t>>(0);
 };
 

@@ -1,16 +1,17 @@
 #include "lease_watch.h"
 
 #include <skein/base/clock.h>
+#include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/gate_mask.h>
 #include <skein/server/cluster/cluster_runner.h>
 
-#include "front.h"
 #include "role.h"
 
 namespace skein {
 
 void LeaseWatch::judge(MonoTime now) {
   if (!parts_.role.is_in_cluster()) return;
-  parts_.front.gates.set(GateCause::kLeaseLapsed, now >= parts_.role.cluster().node().write_lease_end());
+  parts_.gates.set(GateCause::kLeaseLapsed, now >= parts_.role.cluster().node().write_lease_end());
 }
 
 bool LeaseWatch::may_acknowledge() const {
@@ -28,16 +29,16 @@ void LeaseWatch::follow() {
   const bool owns_slots = topology.self().is_voter();
   const bool serves = parts_.role.cluster().node().state() == ClusterState::kOk;
   judge(read_boot_clock());
-  const bool held = !parts_.front.gates.holds(GateCause::kLeaseLapsed);
+  const bool held = !parts_.gates.holds(GateCause::kLeaseLapsed);
   if ((owned_slots_ && !owns_slots) || (!held && !serves)) {
-    parts_.front.turns.drop_unacknowledged();
+    parts_.turns.drop_unacknowledged();
   } else if (held) {
-    parts_.front.turns.gate().release(Commit::kLease);
+    parts_.turns.gate().release(Commit::kLease);
   }
   owned_slots_ = owns_slots;
-  if (parts_.front.waiting.has(SuspendReason::kNoLease) &&
+  if (parts_.waiting.has(SuspendReason::kNoLease) &&
       (held || !serves || topology.slots_revision() != slots_seen_)) {
-    parts_.front.resume_later(SuspendReason::kNoLease);
+    parts_.turns.resume_later(SuspendReason::kNoLease);
   }
   slots_seen_ = topology.slots_revision();
 }

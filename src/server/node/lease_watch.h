@@ -12,14 +12,18 @@
 
 namespace skein {
 
-class Front;
+class ClientTurns;
+class GateMask;
 class Role;
+class WaitingRoom;
 
 class LeaseWatch {
  public:
   struct Parts {
     const Role& role;
-    Front& front;
+    GateMask& gates;
+    ClientTurns& turns;
+    WaitingRoom& waiting;
   };
   explicit LeaseWatch(Parts parts) : parts_(parts) {}
 

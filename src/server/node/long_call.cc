@@ -8,13 +8,16 @@
 #include <skein/base/clock.h>
 #include <skein/base/fiber.h>
 #include <skein/config/config.h>
+#include <skein/dispatch/dispatcher.h>
 #include <skein/scripting/script_stack.h>
+#include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/wait_clock.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "front.h"
 #include "life/departure.h"
 #include "role.h"
 
@@ -22,10 +25,12 @@ namespace skein {
 
 namespace {
 
-// Counted from the turn's beginning, so that many short calls pause as one long one does.
+// A script yields after this time. It is measured from the start of the event loop iteration, so that many
+// short scripts yield as often as one long script.
 constexpr milliseconds kCallSlice{10};
 constexpr milliseconds kCallRest{2};
-// In place of a busy-reply-threshold of 0, for a call that nobody could kill.
+// If busy-reply-threshold is 0, this limit applies to a script that cannot yield and therefore cannot be
+// killed.
 constexpr seconds kLongestUnpaused{5};
 
 }  // namespace
@@ -35,7 +40,7 @@ LongCall::LongCall(Parts parts) : parts_(parts), rest_timer_(parts.loop) {}
 LongCall::~LongCall() {
   if (!call_) return;
   is_abandoned_ = true;
-  parts_.front.dispatcher.stop_nesting();
+  parts_.dispatcher.stop_nesting();
   const bool has_ended = fiber_->run();
   SKEIN_ASSERT(has_ended);
 }
@@ -49,11 +54,12 @@ void LongCall::run(Call& call, Handler handler) {
   }
   call_.emplace(call);
   handler_ = handler;
-  began_ = parts_.front.dispatcher.ticks();
+  began_ = parts_.dispatcher.ticks();
   errors_before_ = call.reply.errors();
   changes_before_ = parts_.keyspace.context().unsaved.ever();
   const bool has_ended = fiber_->run();
-  // The work gives its effects itself, and a call that only reads has nothing to wait for.
+  // The script propagates its own writes, so the dispatcher must not. A read-only script then has nothing to
+  // wait for before it replies.
   call.effects = nullptr;
   call.counted_errors = call_->counted_errors;
   if (has_ended) return call_.reset();
@@ -61,19 +67,19 @@ void LongCall::run(Call& call, Handler handler) {
   const std::vector<std::string>& kept = call.suspend(SuspendReason::kRunsLong).call.arguments;
   arguments_.assign(kept.begin(), kept.end());
   call_->arguments = arguments_;
-  call.session.hold_pushes();  // a transaction's reply is half written
+  call.session.hold_pushes();  // A push message must not land inside a partly written EXEC reply.
   hold_data(true);
-  parts_.front.wait_clock.stand_still();
+  parts_.wait_clock.stand_still();
   go_on_later();
 }
 
-// A load, a sync, a handover and the end go on by events of their own, which do not wait for a call.
+// A script must not start yielding during loading, a full sync, a failover or a shutdown, because their event
+// handlers would run without waiting for it.
 bool LongCall::may_pause() const {
   if (!call_ || is_abandoned_) return false;
-  return parts_.turn.is_held() ||
-         (!parts_.loading.is_loading() &&
-          !(parts_.role.is_replica() && parts_.replication.is_awaiting_data()) &&
-          !parts_.front.gates.holds(GateCause::kWritersHeld) && !parts_.departure.ending.is_under_way());
+  return parts_.turn.is_held() || (!parts_.loading.is_loading() &&
+                                   !(parts_.role.is_replica() && parts_.replication.is_awaiting_data()) &&
+                                   !parts_.gates.holds_writers() && !parts_.departure.ending.is_under_way());
 }
 
 bool LongCall::is_overdue(MonoTime now) const {
@@ -84,7 +90,7 @@ bool LongCall::is_overdue(MonoTime now) const {
 LongCalls::Breath LongCall::breathe(LongWork& work) {
   if (!call_) return Breath::kGoOn;
   const MonoTime now = read_boot_clock();
-  if (now - parts_.front.facts.now.mono >= kCallSlice) {
+  if (now - parts_.facts.now.mono >= kCallSlice) {
     if (may_pause()) {
       pause(work);
     } else if (is_overdue(now) && (parts_.config->busy_reply_threshold.count() != 0 ||
@@ -113,11 +119,12 @@ void LongCall::pause(LongWork& work) {
 
 void LongCall::hold_data(bool is_held) {
   parts_.keyspace.context().rules.is_held_by_call = is_held;
-  parts_.front.gates.set(GateCause::kLongCall, is_held);
-  parts_.front.facts.busy_refusal.clear();
+  parts_.gates.set(GateCause::kLongCall, is_held);
+  parts_.facts.busy_refusal.clear();
 }
 
-// The loop looks at its sockets and timers before it runs what was posted.
+// Schedules the next time slice. The event loop polls sockets and timers before it runs a posted handler, so
+// other clients are not starved.
 void LongCall::go_on_later() {
   if (!std::exchange(rests_, false)) return asio::post(parts_.loop, [this] { go_on(); });
   rest_timer_.expires_after(kCallRest);
@@ -126,10 +133,10 @@ void LongCall::go_on_later() {
   });
 }
 
-// A replica has been told where the stream ends. The call must not end, and add to it, before this node knows
-// whether the replica has taken over.
+// During a manual failover, the replica has been sent the final replication offset. The script must not
+// finish and propagate its writes until this node knows whether the replica was promoted.
 bool LongCall::waits_for_takeover() const {
-  return parts_.front.gates.holds(GateCause::kWritersHeld) && parts_.role.is_in_cluster() &&
+  return parts_.gates.holds_writers() && parts_.role.is_in_cluster() &&
          !parts_.role.cluster().has_postponed();
 }
 
@@ -139,7 +146,7 @@ void LongCall::go_on() {
   parts_.keyspace.context().caller = call_->session.id();
   rests_ = waits_for_takeover();
   if (!rests_) {
-    parts_.front.dispatcher.begin_batch();
+    parts_.dispatcher.begin_batch();
     if (fiber_->run()) return end();
   }
   parts_.turn.end();
@@ -148,45 +155,45 @@ void LongCall::go_on() {
 }
 
 void LongCall::refuse_if_due() {
-  NodeFacts& facts = parts_.front.facts;
+  NodeFacts& facts = parts_.facts;
   if (facts.busy_refusal == work_->refusal() || parts_.config->busy_reply_threshold.count() == 0 ||
       !is_overdue(facts.now.mono))
     return;
   parts_.log.warning(fmt::format(
-      "Slow script detected: {} has run for {} milliseconds, and other clients are answered BUSY. {} ends it "
-      "unless it has written; CLUSTER DOCTOR tells more.",
+      "Slow script detected: {} has run for {} milliseconds, and other clients get BUSY errors. {} stops it "
+      "unless it has written data. See CLUSTER DOCTOR for details.",
       work_->name, std::chrono::duration_cast<milliseconds>(facts.now.mono - call_->now.mono).count(),
       work_->kill_command()));
   facts.busy_refusal = work_->refusal();
-  parts_.front.turns.resume(SuspendReason::kBusy);
+  parts_.turns.resume(SuspendReason::kBusy);
 }
 
 void LongCall::end() {
   Session& session = call_->session;
-  // The slots that it has written to may be another node's by now.
+  // If cluster updates were postponed during the script, another node may now own the slots that it wrote to.
   const bool is_in_doubt =
       parts_.role.is_in_cluster() && parts_.role.cluster().has_postponed() && has_written();
   hold_data(false);
   parts_.keyspace.context().rules.is_half_changed = false;
   session.last_active = read_boot_clock();
-  parts_.front.dispatcher.end_long_call(*call_, began_, errors_before_);
+  parts_.dispatcher.end_long_call(*call_, began_, errors_before_);
   call_.reset();
   session.release_pushes();
   (void)session.answer_suspended([](ReplyWriter&) {});
-  // Otherwise the lease decides, which may have lapsed meanwhile.
-  parts_.front.turns.answered_late(session);
+  // The reply is sent only if the write lease is valid, because the lease may have expired during the script.
+  parts_.turns.answered_late(session);
   if (is_in_doubt) {
     session.output().clear();
-    parts_.front.close_session(session, false);
+    session.peer()->close(false);
   }
   parts_.turn.end();
-  parts_.front.turns.let_go_closed();
-  // Before any client, whose next call may run long again. A call that waited for a key gets what was written
-  // in time for it.
-  parts_.front.turns.serve_waiting();
-  parts_.front.wait_clock.go_on();
+  parts_.turns.let_go_closed();
+  // Serve the clients that are blocked on keys first, because any other client could start another slow
+  // script. Their timeouts resume afterwards, so that they still get the data that was written in time.
+  parts_.turns.serve_waiting();
+  parts_.wait_clock.go_on();
   for (const auto& again : std::exchange(postponed_, {})) again();
-  parts_.front.resume_later(SuspendReason::kBusy);
+  parts_.turns.resume_later(SuspendReason::kBusy);
 }
 
 }  // namespace skein

@@ -1,5 +1,6 @@
-// The one call that runs long (services/long_calls.h): its stack, its slices as turns of their own, and the
-// work of other rooms that waits for its end. The loop is never entered from inside a call.
+// Runs a script on a fiber, so that a slow one can yield to the event loop (see services/long_calls.h). Only
+// one runs at a time, and each time slice is an event loop iteration of its own. Other work that touches the
+// dataset is postponed until the script ends. The event loop is never re-entered from inside a command.
 #pragma once
 
 #include <functional>
@@ -16,15 +17,19 @@
 
 namespace skein {
 
+class ClientTurns;
 class Config;
+class Dispatcher;
 class Fiber;
-class Front;
+class GateMask;
 class Loading;
 class Log;
 class Replication;
 class Role;
 class Turn;
+class WaitClock;
 struct Departure;
+struct NodeFacts;
 
 class LongCall final : public LongCalls {
  public:
@@ -34,7 +39,11 @@ class LongCall final : public LongCalls {
     Log& log;
     Keyspace& keyspace;
     const Role& role;
-    Front& front;
+    NodeFacts& facts;
+    GateMask& gates;
+    Dispatcher& dispatcher;
+    ClientTurns& turns;
+    WaitClock& wait_clock;
     Turn& turn;
     const Loading& loading;
     const Replication& replication;
@@ -47,7 +56,7 @@ class LongCall final : public LongCalls {
   [[nodiscard]] Breath breathe(LongWork& work) override;
   [[nodiscard]] bool rest(LongWork& work) override;
   [[nodiscard]] LongWork* work() override { return work_; }
-  // As Turn::postpone.
+  // Queues `again` to run when the current script has ended.
   void postpone(std::function<void()> again) { postponed_.push_back(std::move(again)); }
 
  private:
@@ -64,14 +73,16 @@ class LongCall final : public LongCalls {
 
   Parts parts_;
   asio::steady_timer rest_timer_;
-  std::unique_ptr<Fiber> fiber_;  // made for the first call
+  std::unique_ptr<Fiber> fiber_;  // The fiber is created on first use and then reused.
   std::vector<std::function<void()>> postponed_;
 
-  // The call under way.
-  std::optional<Call> call_;  // outlives the handler's own
+  // The remaining members describe the command that is running.
+  // This is a copy, because the dispatcher's Call is destroyed when the script first yields.
+  std::optional<Call> call_;
   Handler handler_ = nullptr;
-  std::vector<std::string_view> arguments_;  // of the copies that the waiting room keeps
-  LongWork* work_ = nullptr;                 // while it has paused
+  // These views point to the copies of the arguments that are stored for the blocked client.
+  std::vector<std::string_view> arguments_;
+  LongWork* work_ = nullptr;  // This is set only while the script has yielded.
   Ticks began_ = 0;
   std::uint64_t errors_before_ = 0;
   std::uint64_t changes_before_ = 0;

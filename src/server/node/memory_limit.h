@@ -60,6 +60,7 @@ class MemoryLimit {
   }
   // The settings have changed.
   void apply_settings(bool in_transaction);
+  [[nodiscard]] std::size_t uncounted() const { return owner_.uncounted(); }
   [[nodiscard]] bool refuses() const { return verdict_ == MemoryVerdict::kNothingToGo; }
   // Whether so many bytes more would be within the limit with all gone that may go. Evicts nothing: what fits
   // is taken at once, and room is made for it afterwards.

@@ -1,52 +1,56 @@
-#include "node_turn.h"
+// Lists the work at the start and at the end of each event loop iteration that executes commands.
+#include <asio/post.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/server/append_only/append_only.h>
-#include <skein/server/cluster/cluster_runner.h>
-#include <skein/server/replication/replication.h>
 
-#include "front.h"
-#include "lazy_free.h"
-#include "lease_watch.h"
-#include "long_call.h"
-#include "memory_limit.h"
-#include "role.h"
+#include "rooms.h"
 
 namespace skein {
 
-// Clocks are read once a turn. A command's change for others (a pause, a role) acts
-// from the next turn on, or at once where its action says so.
-void NodeTurn::begin() {
-  parts_.front.facts.now = read_clocks();
-  // A key that a call has seen does not expire before that call ends.
-  if (!is_held()) parts_.keyspace.context().now = parts_.front.facts.now.wall;
-  parts_.keyspace.context().caller = 0;
-  parts_.lease.judge(parts_.front.facts.now.mono);
-  parts_.memory_limit.hold();
-}
+namespace {
 
-void NodeTurn::begin_batch() { parts_.memory_limit.hold(); }
+class NodeTurn final : public Adapter<Turn> {
+ public:
+  // The clocks are read once per iteration. A state change by a command, such as a pause or a new role,
+  // affects other clients from the next iteration on, unless the command applies it immediately.
+  void begin() override {
+    node_->facts.now = read_clocks();
+    // The expiry clock is frozen during a script, so that a key cannot expire while the script uses it.
+    if (!is_held()) node_->keyspace.context().now = node_->facts.now.wall;
+    node_->keyspace.context().caller = 0;
+    node_->lease.judge(node_->facts.now.mono);
+    node_->memory_limit.hold();
+  }
 
-void NodeTurn::end() {
-  if (parts_.role.is_in_cluster()) parts_.role.cluster().carry_out_effects(false);
-  parts_.replication.on_end_of_turn();
-  parts_.append_only.on_end_of_turn();
-  if (parts_.front.tracking.has_news()) [[unlikely]]
-    parts_.front.tracking.tell_prefixes();
-  // A takeover waits for data: it is told of them as they come, not with the next tick.
-  if (parts_.role.is_in_cluster() && parts_.role.cluster().node().wants_data())
-    parts_.role.cluster().tell_data();
-  parts_.front.wait_clock.follow();
-  if (!is_held()) parts_.front.serve_key_waits_later();
-  if (!parts_.keyspace.context().owed.discarded.empty()) [[unlikely]]
-    parts_.lazy_free.free_discarded();
-}
+  void begin_batch() override { node_->memory_limit.hold(); }
 
-bool NodeTurn::may_acknowledge() const { return parts_.lease.may_acknowledge(); }
+  void end() override {
+    if (node_->role.is_in_cluster()) node_->role.cluster().carry_out_effects(false);
+    node_->replication.on_end_of_turn();
+    node_->append_only.on_end_of_turn();
+    if (node_->tracking.has_news()) [[unlikely]]
+      node_->tracking.tell_prefixes();
+    // A manual failover waits for a replication offset, so report progress now instead of on the next cluster
+    // tick.
+    if (node_->role.is_in_cluster() && node_->role.cluster().node().wants_data())
+      node_->role.cluster().tell_data();
+    node_->wait_clock.follow();
+    // The replication stream or an expiry may have changed a key that a client is blocked on.
+    if (!is_held() && node_->waiting.keys().has_ready()) [[unlikely]]
+      asio::post(node_->loop, [this] { node_->turns.serve_waiting(); });
+    if (!node_->keyspace.context().owed.discarded.empty()) [[unlikely]]
+      node_->lazy_free.free_discarded();
+  }
 
-bool NodeTurn::is_held() const { return parts_.keyspace.context().rules.is_held_by_call; }
+  [[nodiscard]] bool may_acknowledge() const override { return node_->lease.may_acknowledge(); }
 
-void NodeTurn::postpone(std::function<void()> again) { parts_.long_call.postpone(std::move(again)); }
+  [[nodiscard]] bool is_held() const override { return node_->keyspace.context().rules.is_held_by_call; }
+
+  void postpone(std::function<void()> again) override { node_->long_call.postpone(std::move(again)); }
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<Turn>> make_node_turn() { return std::make_unique<NodeTurn>(); }
 
 }  // namespace skein

@@ -16,7 +16,7 @@ namespace skein {
 
 void ProcessTuning::start() {
   const Settings& settings = parts_.config.settings();
-  // Asking may fork, which is cheap while there is no data.
+  // Probe now which system calls are allowed. A probe may fork, which is cheap before the dataset is loaded.
   for (const RiskyCall call : {RiskyCall::kCloseRange, RiskyCall::kIoRing}) (void)may_call(call);
   if (!settings.bgsave_cpulist.empty() || !settings.aof_rewrite_cpulist.empty())
     (void)may_call(RiskyCall::kChooseProcessors);
@@ -45,7 +45,8 @@ void ProcessTuning::apply_crash_reports() {
 
 void ProcessTuning::apply_allocator_thread() { give_back_in_background(parts_.config->jemalloc_bg_thread); }
 
-// Shorter than two rounds of the cron the watchdog would bark at a node that is well.
+// The period is at least two cron ticks, because a shorter one would trigger the watchdog on a healthy
+// server.
 void ProcessTuning::apply_watchdog() {
   const milliseconds period = parts_.config->watchdog_period;
   watchdog_.set(period.count() == 0 ? period : std::max(period, milliseconds{2000 / parts_.config->hz}));

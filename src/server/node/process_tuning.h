@@ -1,4 +1,5 @@
-// The settings of the process and of its children: processors, huge pages, the OOM score, the watchdog.
+// Applies operating system settings to the process and its children: CPU affinity, transparent huge pages,
+// the OOM score and the watchdog.
 #pragma once
 
 #include <skein/server/process/oom_score.h>
@@ -21,9 +22,9 @@ class ProcessTuning {
   };
   explicit ProcessTuning(Parts parts) : parts_(parts) {}
 
-  // Once, before anything else.
+  // Applies the initial settings. It must be called once, as the first step of startup.
   void start();
-  // By the role at the moment. Says in the log why it could not.
+  // Sets oom_score_adj for the current role. A failure is both logged and returned.
   Result<void> apply_oom_score();
   void apply_crash_reports();
   void apply_allocator_thread();

@@ -45,7 +45,7 @@ class ReplicaExpiry final : public KeyListener {
 
   Keyspace& keyspace_;
   std::map<Ttl, UnixMillis> deadlines_;
-  std::set<std::pair<UnixMillis, const Ttl*>> by_deadline_;  // points into deadlines_
+  std::set<std::pair<UnixMillis, const Ttl*>> by_deadline_;  // The pointers refer to keys of `deadlines_`.
   bool is_listening_ = false;
 };
 

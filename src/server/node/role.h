@@ -1,9 +1,8 @@
-// The one answer to "is this node a primary?", in a cluster and outside.
+// Reports whether this node is a primary or a replica, in both cluster and standalone mode.
 //
-// Replication knows only whether it follows somebody, which in a cluster comes later than the role.
+// Use this class instead of asking Replication: in a cluster, the replication link changes later than the
+// role.
 #pragma once
-
-#include <memory>
 
 namespace skein {
 
@@ -12,18 +11,22 @@ class Replication;
 
 class Role {
  public:
-  // `cluster` is null outside cluster mode, and until the member has started.
-  Role(const Replication& replication, const std::unique_ptr<ClusterRunner>& cluster, bool is_sentinel)
-      : replication_(replication), cluster_(cluster), is_sentinel_(is_sentinel) {}
+  Role(const Replication& replication, bool is_sentinel)
+      : replication_(replication), is_sentinel_(is_sentinel) {}
 
-  // A replica that waits for its role to be saved is one already: it must neither take writes nor decide what
-  // has expired.
+  // Switches to cluster mode, in which `runner` decides the role. It is called when the cluster bus has
+  // started.
+  void set_cluster(ClusterRunner& runner) { cluster_ = &runner; }
+
+  // Returns true as soon as the node is demoted, even before nodes.conf is saved. From then on it must not
+  // accept writes or expire keys.
   [[nodiscard]] bool is_replica() const;
-  // The cluster has made this node a primary, and that is not on disk yet: until it is, the stream of its
-  // former primary is not left, and writes would not be told to replicas. Writes wait for that moment.
+  // Returns true if the cluster has promoted this node but nodes.conf is not saved yet. The node still
+  // replicates from its old primary and could not propagate writes, so writes are paused until the save
+  // completes.
   [[nodiscard]] bool is_being_promoted() const;
   [[nodiscard]] bool is_sentinel() const { return is_sentinel_; }
-  // As log lines show it.
+  // Returns the role character that appears in log lines.
   [[nodiscard]] char letter() const { return is_sentinel_ ? 'X' : is_replica() ? 'S' : 'M'; }
 
   [[nodiscard]] bool is_in_cluster() const { return cluster_ != nullptr; }
@@ -31,7 +34,7 @@ class Role {
 
  private:
   const Replication& replication_;
-  const std::unique_ptr<ClusterRunner>& cluster_;
+  ClusterRunner* cluster_ = nullptr;
   bool is_sentinel_;
 };
 

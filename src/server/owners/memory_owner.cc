@@ -1,48 +1,48 @@
-#include "memory_owner.h"
-
-#include <skein/config/config.h>
-#include <skein/scripting/scripts.h>
-#include <skein/server/cluster/cluster_runner.h>
-#include <skein/server/replication/replication.h>
-#include <skein/server/snapshots/loading.h>
-
-#include "front.h"
-#include "node/gatekeeper.h"
-#include "node/lazy_free.h"
-#include "node/role.h"
+// Tells MemoryLimit when keys may be evicted, and which memory does not count towards maxmemory.
+#include "rooms.h"
 
 namespace skein {
 
-// Where this is not so nothing is refused for lack of memory either: a replica has to take what its
-// primary sends, and while writers wait nothing may change.
-bool MemoryOwner::may_evict() const {
-  constexpr std::uint32_t kWritersWait = gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kBusy;
-  if (parts_.loading.is_loading() || parts_.front.gates.shuts(kWritersWait)) return false;
-  return !parts_.role.is_replica() || !parts_.config->replica_ignore_maxmemory;
-}
+namespace {
 
-// A client, replica or cluster node that does not read must not cost anybody a key, nor what a stranger has
-// sent by the cluster bus, nor what clients have sent and nobody has executed, nor what scripts hold.
-std::size_t MemoryOwner::uncounted() const {
-  const std::size_t bus = parts_.role.is_in_cluster() ? parts_.role.cluster().buffered() : 0;
-  return parts_.front.turns.unsent() + parts_.front.turns.unexecuted() +
-         parts_.replication.memory_beyond_backlog() + bus + parts_.scripts.engines_memory() +
-         parts_.front.tls.figures().memory;
-}
+class MemoryOwner final : public Adapter<MemoryLimit::Owner> {
+ public:
+  // A replica must accept whatever its primary sends, and no key may change while writes are paused. Whenever
+  // this returns false, commands are not refused with OOM either.
+  [[nodiscard]] bool may_evict() const override {
+    constexpr std::uint32_t kWritersWait = gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kBusy;
+    if (node_->loading.is_loading() || node_->gates.shuts(kWritersWait)) return false;
+    return !node_->role.is_replica() || !node_->config->replica_ignore_maxmemory;
+  }
 
-bool MemoryOwner::frees_pending() const { return parts_.lazy_free.frees_tables(); }
+  // The following memory must not cause evictions: output buffers of slow clients, replicas and cluster
+  // nodes, input from the cluster bus, requests that have not been executed, script engines, and TLS buffers.
+  [[nodiscard]] std::size_t uncounted() const override {
+    const std::size_t bus = node_->role.is_in_cluster() ? node_->role.cluster().buffered() : 0;
+    return node_->turns.unsent() + node_->turns.unexecuted() + node_->replication.memory_beyond_backlog() +
+           bus + node_->scripts.engines_memory() + node_->tls.figures().memory;
+  }
 
-std::size_t MemoryOwner::being_freed() const { return parts_.lazy_free.bytes_pending(); }
+  [[nodiscard]] bool frees_pending() const override { return node_->lazy_free.frees_tables(); }
 
-void MemoryOwner::on_evicted() {
-  parts_.replication.tell_owed_removals();
-  parts_.front.turns.count_pushes();
-}
+  [[nodiscard]] std::size_t being_freed() const override { return node_->lazy_free.bytes_pending(); }
 
-void MemoryOwner::on_slice(microseconds took) {
-  parts_.front.stats.events.add("eviction-cycle", took, parts_.front.facts.now.wall);
-}
+  void on_evicted() override {
+    node_->replication.tell_owed_removals();
+    node_->turns.count_pushes();
+  }
 
-void MemoryOwner::on_refusal_changed() { parts_.gatekeeper.refresh(); }
+  void on_slice(microseconds took) override {
+    node_->stats.events.add("eviction-cycle", took, node_->facts.now.wall);
+  }
+
+  void on_refusal_changed() override {
+    node_->gates.set(GateCause::kMemoryShort, node_->memory_limit.refuses());
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<MemoryLimit::Owner>> make_memory_owner() { return std::make_unique<MemoryOwner>(); }
 
 }  // namespace skein

@@ -1,67 +1,66 @@
-#include "shard_owner.h"
-
-#include <skein/config/config.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/server/append_only/append_only.h>
-#include <skein/server/cluster/cluster_runner.h>
-
-#include "life/shutdown.h"
-#include "node/gatekeeper.h"
-#include "node/lazy_free.h"
-#include "node/role.h"
-#include "node/writer_holds.h"
+// Connects the callbacks of Replication to the other components.
+#include "rooms.h"
 
 namespace skein {
 
-void ShardOwner::on_replication_changed() { parts_.gatekeeper.refresh(); }
+namespace {
 
-void ShardOwner::on_following(const PrimaryAddress& primary) {
-  if (!parts_.config->cluster_enabled) parts_.config.found_primary(primary);
-  // A replica's file has its primary's stream alone, and the writes of its own clients are to last from now
-  // on.
-  if (primary.host.empty() && parts_.config->appendonly && !parts_.config->replica_read_only)
-    parts_.append_only.rewrite(true);
-}
+class ShardOwner final : public Adapter<ReplicationOwner> {
+ public:
+  void on_replication_changed() override { node_->gatekeeper.refresh(); }
 
-void ShardOwner::on_oldest_peer_found(PeerAge age) { parts_.config.found_oldest_peer(age); }
+  void on_following(const PrimaryAddress& primary) override {
+    if (!node_->config->cluster_enabled) node_->config.found_primary(primary);
+    // Rewrite the AOF when a writable replica is promoted. Its AOF has only the primary's stream, but the
+    // writes of its own clients must now be durable too.
+    if (primary.host.empty() && node_->config->appendonly && !node_->config->replica_read_only)
+      node_->append_only.rewrite(true);
+  }
 
-void ShardOwner::on_acknowledged() { parts_.shutdown.judge(); }
+  void on_oldest_peer_found(PeerAge age) override { node_->config.found_oldest_peer(age); }
 
-void ShardOwner::before_new_data(const DataReplacement& by) { parts_.append_only.before_new_data(by); }
+  void on_acknowledged() override { node_->shutdown.judge(); }
 
-void ShardOwner::on_stream_restarts() { parts_.append_only.on_stream_restarts(); }
+  void before_new_data(const DataReplacement& by) override { node_->append_only.before_new_data(by); }
 
-void ShardOwner::on_new_data(const RdbFacts& facts) {
-  parts_.keyspace.libraries().clear();
-  parts_.keyspace.libraries().add_texts(facts.functions);
-  parts_.append_only.on_new_data();
-  if (parts_.role.is_in_cluster()) parts_.role.cluster().node().forget_followed_moves();
-}
+  void on_stream_restarts() override { node_->append_only.on_stream_restarts(); }
 
-void ShardOwner::free_later(std::vector<DetachedTables> tables) {
-  parts_.lazy_free.free_tables(std::move(tables));
-}
+  void on_new_data(const RdbFacts& facts) override {
+    node_->keyspace.libraries().clear();
+    node_->keyspace.libraries().add_texts(facts.functions);
+    node_->append_only.on_new_data();
+    if (node_->role.is_in_cluster()) node_->role.cluster().node().forget_followed_moves();
+  }
 
-void ShardOwner::pause_writers(bool on) { parts_.writers.hold(WriterHolds::kFailover, on); }
+  void free_later(std::vector<DetachedTables> tables) override {
+    node_->lazy_free.free_tables(std::move(tables));
+  }
 
-bool ShardOwner::writers_wait() const { return parts_.writers.are_held(); }
+  void pause_writers(bool on) override { node_->gatekeeper.pause_writes(GateCause::kFailover, on); }
 
-bool ShardOwner::refuses_replicas() const {
-  return parts_.role.is_in_cluster() && parts_.role.cluster().node().refuses_replicas();
-}
+  [[nodiscard]] bool writers_wait() const override { return node_->gates.holds_writers(); }
 
-bool ShardOwner::gives_data_alone() const {
-  return parts_.role.is_in_cluster() && parts_.role.cluster().node().gives_data_to_primary();
-}
+  [[nodiscard]] bool refuses_replicas() const override {
+    return node_->role.is_in_cluster() && node_->role.cluster().node().refuses_replicas();
+  }
 
-NodeId ShardOwner::own_id() const {
-  return parts_.role.is_in_cluster() ? parts_.role.cluster().node().id() : NodeId{};
-}
+  [[nodiscard]] bool gives_data_alone() const override {
+    return node_->role.is_in_cluster() && node_->role.cluster().node().gives_data_to_primary();
+  }
 
-NodeId ShardOwner::source_id() const {
-  if (!parts_.role.is_in_cluster()) return {};
-  const auto& source = parts_.role.cluster().replication_source();
-  return source ? source->primary : NodeId{};
-}
+  [[nodiscard]] NodeId own_id() const override {
+    return node_->role.is_in_cluster() ? node_->role.cluster().node().id() : NodeId{};
+  }
+
+  [[nodiscard]] NodeId source_id() const override {
+    if (!node_->role.is_in_cluster()) return {};
+    const auto& source = node_->role.cluster().replication_source();
+    return source ? source->primary : NodeId{};
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<ReplicationOwner>> make_replication_owner() { return std::make_unique<ShardOwner>(); }
 
 }  // namespace skein

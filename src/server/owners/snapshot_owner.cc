@@ -1,30 +1,36 @@
-#include "snapshot_owner.h"
-
+// Connects the callbacks of the RDB snapshot code to the other components.
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
-#include <skein/keyspace/keyspace.h>
-#include <skein/server/replication/replication.h>
 
-#include "front.h"
-#include "node/gatekeeper.h"
-#include "node/process_tuning.h"
+#include "rooms.h"
 
 namespace skein {
 
-RdbFacts SnapshotOwner::snapshot_facts() const {
-  RdbFacts facts;
-  facts.created = read_wall_clock();
-  facts.used_memory = allocated_bytes();
-  facts.functions = parts_.keyspace.libraries().texts();
-  facts.replication = parts_.replication.facts_for_snapshot();
-  return facts;
-}
+namespace {
 
-void SnapshotOwner::on_save_status_changed() { parts_.gatekeeper.refresh(); }
+class SnapshotOwner final : public Adapter<Snapshots::Owner> {
+ public:
+  [[nodiscard]] RdbFacts snapshot_facts() const override {
+    RdbFacts facts;
+    facts.created = read_wall_clock();
+    facts.used_memory = allocated_bytes();
+    facts.functions = node_->keyspace.libraries().texts();
+    facts.replication = node_->replication.facts_for_snapshot();
+    return facts;
+  }
 
-void SnapshotOwner::on_forked(pid_t child, microseconds took) {
-  parts_.front.stats.events.add("fork", took, parts_.front.facts.now.wall);
-  parts_.tuning.tune_child(child, parts_.snapshots.persistence_facts().rewriting);
-}
+  void on_save_status_changed() override {
+    node_->gates.set(GateCause::kSnapshotsFail, node_->snapshots.refuses_writes());
+  }
+
+  void on_forked(pid_t child, microseconds took) override {
+    node_->stats.events.add("fork", took, node_->facts.now.wall);
+    node_->tuning.tune_child(child, node_->snapshots.persistence_facts().rewriting);
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<Snapshots::Owner>> make_snapshot_owner() { return std::make_unique<SnapshotOwner>(); }
 
 }  // namespace skein

@@ -6,8 +6,11 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
+#include <skein/command/access.h>
+#include <skein/command/node_facts.h>
 #include <skein/config/config.h>
 #include <skein/server/append_only/append_only.h>
+#include <skein/server/clients/gate_mask.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/sentinel/sentinel_handover.h>
@@ -25,7 +28,7 @@ namespace skein {
 
 namespace {
 
-// A person who has stopped a server looks at it within this time; later it is no news.
+// DOCTOR reports a failed shutdown for this long, which gives the operator enough time to notice it.
 constexpr std::chrono::hours kRefusalIsNews{1};
 
 milliseconds at_least_none(nanoseconds span) {
@@ -70,9 +73,9 @@ void ConditionSource::note_clients(NodeCondition& node) {
     const std::uint64_t total = std::max<std::uint64_t>(files.loading_total_bytes, 1);
     node.loading_percent = static_cast<int>(std::min(100 * files.loading_loaded_bytes / total, 100UL));
   }
-  if (parts_.front.pause() != PauseKind::kNone) {
-    node.pause = {.of_all = parts_.front.pause() == PauseKind::kAll,
-                  .left = at_least_none(parts_.front.facts.pause_until - now)};
+  if (const bool of_all = parts_.gates.holds(GateCause::kAllPaused);
+      of_all || parts_.gates.holds(GateCause::kWritesPaused)) {
+    node.pause = {.of_all = of_all, .left = at_least_none(parts_.facts.pause_until - now)};
   }
   if (const LongWork* work = parts_.long_calls.work()) {
     node.script = {.name = std::string(work->name),
@@ -80,13 +83,13 @@ void ConditionSource::note_clients(NodeCondition& node) {
                    .runs_for = at_least_none(now - work->call.now.mono),
                    .kill_command = std::string(work->kill_command()),
                    .has_written = work->has_written,
-                   .refuses = !parts_.front.facts.busy_refusal.empty()};
+                   .refuses = !parts_.facts.busy_refusal.empty()};
   }
   node.is_failing_over = parts_.replication.is_failing_over();
   if (!parts_.front.has_room()) node.max_clients = parts_.config->maxclients;
-  if (parts_.front.access.refuses_strangers()) node.strangers_refused = parts_.front.strangers_refused();
+  if (parts_.access.refuses_strangers()) node.strangers_refused = parts_.front.strangers_refused();
   node.is_requirepass_idle =
-      overrules_requirepass(*parts_.front.access.users().default_user(), parts_.config.settings());
+      overrules_requirepass(*parts_.access.users().default_user(), parts_.config.settings());
   if (parts_.departure.ending.is_under_way())
     node.ends_within = at_least_none(parts_.departure.ending.deadline() - now);
   if (parts_.departure.refused_at && now - *parts_.departure.refused_at < kRefusalIsNews)
@@ -115,17 +118,17 @@ void ConditionSource::note_encryption(NodeCondition& node) const {
 }
 
 void ConditionSource::note_replication(NodeCondition& node) {
-  const Now now = parts_.front.facts.now;
+  const Now now = parts_.facts.now;
   const ReplicationFacts facts = parts_.replication.replication_facts();
   node.replicas = facts.replicas.size();
-  // Without a limit of their lag nobody says who is in sync.
+  // If no maximum lag is configured, every connected replica counts as in sync.
   node.replicas_in_sync = parts_.replication.replicas_in_sync(now).value_or(node.replicas);
   if (const auto& until = parts_.sentinels.resignation().refuses_until())
     node.resigned_for = at_least_none(*until - now.mono);
   if (const PeerAge found = parts_.config->oldest_peer_found; found != PeerAge::kCurrent) {
     node.lowered_peer = {.version = std::string(name_of(found)),
                          .by = facts.oldest_peer_lowered_by,
-                         .is_connected = parts_.front.facts.oldest_replica >= found};
+                         .is_connected = parts_.facts.oldest_replica >= found};
   }
   if (facts.refusal)
     node.refused_replica = {facts.refusal->replica, facts.refusal->reason, facts.refusal->cure};

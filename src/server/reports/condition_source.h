@@ -1,14 +1,17 @@
-// Gathers the condition of this node for CLUSTER DOCTOR. The findings are skein/doctor/condition.h's.
+// Collects the state of this node for CLUSTER DOCTOR. skein/doctor/condition.h turns that state into
+// findings.
 #pragma once
 
 #include <skein/doctor/condition.h>
 
 namespace skein {
 
+class Access;
 class AppendOnly;
 class Certificates;
 class Config;
 class Front;
+class GateMask;
 class Loading;
 class LongCalls;
 class MemoryLimit;
@@ -17,6 +20,7 @@ class Role;
 class SentinelHandover;
 class Snapshots;
 struct Departure;
+struct NodeFacts;
 
 class ConditionSource {
  public:
@@ -24,6 +28,9 @@ class ConditionSource {
     const Config& config;
     const Role& role;
     Front& front;
+    const NodeFacts& facts;
+    const GateMask& gates;
+    Access& access;
     Loading& loading;
     Snapshots& snapshots;
     Replication& replication;

@@ -13,6 +13,7 @@
 #include <skein/base/memory.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/server/clients/client_turns.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/migrations/migrations.h>
 #include <skein/server/replication/replication.h>
@@ -28,7 +29,6 @@
 #include "node/lazy_free.h"
 #include "node/memory_limit.h"
 #include "node/role.h"
-#include "owners/memory_owner.h"
 #include "process_facts.h"
 
 namespace skein {
@@ -72,6 +72,13 @@ void fill_processor_time(InfoFacts& facts) {
 
 InfoSource::InfoSource(Parts parts) : parts_(parts), started_(read_boot_clock()) {}
 
+void InfoSource::sample(std::uint64_t total_calls, MonoTime now) {
+  peak_memory_ = std::max<std::uint64_t>(peak_memory_, allocated_bytes());
+  rates_.operations.sample(total_calls, now);
+  rates_.input.sample(parts_.turns.net().bytes_in, now);
+  rates_.output.sample(parts_.turns.net().bytes_out, now);
+}
+
 InfoFacts InfoSource::facts() {
   InfoFacts facts;
   fill_server(facts);
@@ -106,7 +113,7 @@ void InfoSource::fill_server(InfoFacts& facts) {
   facts.uptime_seconds = std::chrono::duration_cast<seconds>(read_boot_clock() - started_).count();
   facts.wall_micros = read_wall_micros();
   facts.hz = parts_.cron.hz();
-  for (const auto& address : parts_.front.listeners.tcp_addresses()) {
+  for (const auto& address : parts_.front.listeners().tcp_addresses()) {
     if (settings.port != 0 || settings.tls_port == 0)
       facts.listeners.push_back(fmt::format("name=tcp,bind={},port={}", address, settings.port));
     if (settings.tls_port != 0)
@@ -126,8 +133,7 @@ void InfoSource::fill_server(InfoFacts& facts) {
   }
 }
 
-// The allocator's figures take as long as all the rest, and a client that asks often does not need them anew
-// each time.
+// The allocator statistics are cached because reading them takes as long as the rest of INFO.
 const InfoSource::MemorySample& InfoSource::sample_memory() {
   const MonoTime now = read_boot_clock();
   if (now - memory_sample_.at >= milliseconds{100})
@@ -138,7 +144,7 @@ const InfoSource::MemorySample& InfoSource::sample_memory() {
 void InfoSource::fill_memory(InfoFacts& facts) {
   const MemorySample& memory = sample_memory();
   facts.used_memory = allocated_bytes();
-  facts.peak_memory = parts_.cron.note_memory(facts.used_memory);
+  facts.peak_memory = peak_memory_ = std::max(peak_memory_, facts.used_memory);
   facts.startup_memory = parts_.process.startup_memory;
   facts.resident = memory.resident;
   facts.allocator_allocated = memory.allocator.allocated;
@@ -168,18 +174,33 @@ void InfoSource::fill_encryption(InfoFacts& facts) const {
 
 void InfoSource::fill_work(InfoFacts& facts) {
   parts_.front.fill(facts);
+  const ClientNet& net = parts_.turns.net();
+  facts.net_input_bytes = net.bytes_in;
+  facts.net_output_bytes = net.bytes_out;
+  facts.reads = net.reads;
+  facts.writes = net.writes;
+  facts.ops_per_second = rates_.operations.per_second();
+  facts.input_kbps = rates_.input.per_second() / 1024;
+  facts.output_kbps = rates_.output.per_second() / 1024;
+  facts.client_query_buffer_limit_disconnections = parts_.turns.query_limit_disconnections();
+  facts.client_output_buffer_limit_disconnections = parts_.turns.outputs().disconnections();
+  facts.evicted_clients = parts_.turns.memory().evicted();
   facts.migrate_cached_sockets = parts_.migrations.cached_connections();
   facts.expire_cycle_cpu_ms = static_cast<std::uint64_t>(parts_.expiry.time_spent().count()) / 1000;
   facts.expire_time_cap_reached = parts_.expiry.cut_short();
   for (int i = 0; i < parts_.keyspace.count(); ++i)
     facts.expired_stale_percent =
         std::max(facts.expired_stale_percent, 100 * parts_.keyspace.db(i).stale_share());
-  facts.uncounted_memory = parts_.memory_owner.uncounted();
+  facts.uncounted_memory = parts_.memory_limit.uncounted();
   facts.eviction_exceeded_ms = parts_.memory_limit.exceeded_in_all().count() / 1000;
   facts.eviction_exceeded_now_ms = parts_.memory_limit.exceeded_now().count() / 1000;
 }
 
 void InfoSource::reset_statistics() {
+  ClientNet& net = parts_.turns.net();
+  net.bytes_in = net.bytes_out = net.reads = net.writes = 0;
+  rates_ = {};
+  parts_.turns.reset_statistics();
   parts_.front.reset_statistics();
   parts_.expiry.reset_statistics();
   parts_.lazy_free.reset_statistics();

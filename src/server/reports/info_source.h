@@ -1,4 +1,4 @@
-// The figures of INFO that only the running process knows, and CONFIG RESETSTAT for them.
+// Collects the INFO fields that come from the running process, and resets them for CONFIG RESETSTAT.
 #pragma once
 
 #include <cstdint>
@@ -6,18 +6,19 @@
 #include <skein/base/memory.h>
 #include <skein/base/time.h>
 #include <skein/services/info_facts.h>
+#include <skein/stats/rates.h>
 
 namespace skein {
 
 class ActiveExpiry;
 class Certificates;
+class ClientTurns;
 class Config;
 class Cron;
 class Front;
 class Keyspace;
 class LazyFree;
 class MemoryLimit;
-class MemoryOwner;
 class Migrations;
 class Replication;
 class Role;
@@ -35,11 +36,11 @@ class InfoSource {
     Keyspace& keyspace;
     const Role& role;
     Front& front;
+    ClientTurns& turns;
     Snapshots& snapshots;
     Replication& replication;
     Migrations& migrations;
     MemoryLimit& memory_limit;
-    const MemoryOwner& memory_owner;
     SentinelHandover& sentinels;
     LazyFree& lazy_free;
     ActiveExpiry& expiry;
@@ -52,9 +53,11 @@ class InfoSource {
 
   [[nodiscard]] InfoFacts facts();
   void reset_statistics();
+  // Updates used_memory_peak and the instantaneous_* rates. The cron calls this on every tick.
+  void sample(std::uint64_t total_calls, MonoTime now);
 
  private:
-  // At most a tenth of a second old, as redis's.
+  // Caches the allocator statistics and the RSS. As in Redis, they can be up to 100 ms old.
   struct MemorySample {
     MonoTime at{};
     AllocatorFigures allocator;
@@ -69,6 +72,8 @@ class InfoSource {
   Parts parts_;
   MonoTime started_;
   MemorySample memory_sample_;
+  Rates rates_;
+  std::uint64_t peak_memory_ = 0;
 };
 
 }  // namespace skein

@@ -232,7 +232,7 @@ class Operators(SecretCase):
         self.assertEqual([True, False], [takes(OLD), takes(NEW)])
         path.write_text("")
         server.signal(signal.SIGHUP)
-        wait_until(lambda: "stay as they are" in server.log(), 10, "the refusal")
+        wait_until(lambda: "previous secrets stay in use" in server.log(), 10, "the refusal")
         self.assertEqual([True, False], [takes(OLD), takes(NEW)])
         path.write_text(f"{NEW}\n{OLD}\n")
         server.signal(signal.SIGHUP)

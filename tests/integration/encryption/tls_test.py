@@ -269,7 +269,7 @@ class Files(TlsCase):
 
     def test_the_doctor_names_what_peers_will_refuse(self):
         server = self.start(identity=home().issue(usage="serverAuth"), tls_replication="yes")
-        self.assertIn("not meant for clients", server.log())
+        self.assertIn("does not allow client authentication", server.log())
         self.assertEqual(["kCertificateCannotCall"], list(findings(server)))
         expired = Server(tls_port=free_port(), **home().issue(days=-1).directives).start()
         self.addCleanup(expired.stop)
@@ -329,7 +329,7 @@ class Renewal(TlsCase):
         self.put(renewed, ["key"])
         wait_until(lambda: self.shown(server) == renewed.serial, 10, "the new certificate")
         self.assertEqual({}, findings(server))
-        self.assertEqual(1, server.log().count("the former ones serve on"))
+        self.assertEqual(1, server.log().count("the previous certificates stay in use"))
 
     def test_a_change_that_fails_leaves_the_old_one_though_its_files_are_gone(self):
         server = self.start(identity=self.own)

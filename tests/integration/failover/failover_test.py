@@ -273,7 +273,7 @@ class AmongSkeins(Failovers, unittest.TestCase):
         primary, replica = self.pair()
         primary.ask("CONFIG", "SET", "cluster-handover-on-shutdown", "no")
         primary.terminate()
-        self.assertNotIn("is to take over before this node ends", primary.log()[-2000:])
+        self.assertNotIn("Handing over the primary role", primary.log()[-2000:])
         primary.start()
         self.whole()
 
@@ -289,7 +289,7 @@ class AmongSkeins(Failovers, unittest.TestCase):
         self.takes_writes(replica, key)
         self.assertEqual(keys, replica.ask("DBSIZE"))
         wait_until(lambda: self.is_slave_of(primary, replica), 20, "the old primary to be a replica")
-        self.assertIn("starts without data", primary.log())
+        self.assertIn("Starting with an empty dataset", primary.log())
         self.whole()
         self.assertEqual(keys, primary.ask("DBSIZE"))
 

@@ -76,7 +76,7 @@ class BehindTheEnd(FilesTest):
             dump.write_bytes(dump.read_bytes() + request_bytes("SET", "b", "x" * 100))
         before = (server.folder / "dump.rdb").read_bytes()
         server.start().ask("SAVE")
-        self.assertIn("bytes behind its end", server.log())
+        self.assertIn("bytes after the end of the RDB data", server.log())
         self.assertEqual([before], [copy.read_bytes() for copy in server.folder.glob("dump.rdb.kept-*")])
         self.assertIn("no checksum to confirm that the data is complete", self.refusal(unchecked))
 

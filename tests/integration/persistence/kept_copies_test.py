@@ -347,7 +347,7 @@ class Unloaded(Kept):
             server.options.pop(name.replace("_", "-"))
         self.again(server, **then)
         self.assertEqual(server.ask("DBSIZE"), 0)
-        return next((line for line in server.log().splitlines() if "starts without data" in line), "")
+        return next((line for line in server.log().splitlines() if "Starting with an empty dataset" in line), "")
 
     def test_a_start_without_data_names_what_it_has_passed_over(self):
         on = {"appendonly": "yes"}
@@ -363,12 +363,12 @@ class Unloaded(Kept):
         server.terminate()
         shutil.copy(backup.folder / "dump.rdb", server.folder)
         server.start()
-        self.assertIn("dump.rdb", next(line for line in server.log().splitlines() if "starts without data" in line))
+        self.assertIn("dump.rdb", next(line for line in server.log().splitlines() if "Starting with an empty dataset" in line))
         server.ask("SAVE")
         self.assertEqual(len(copies(server)), 1)
 
     def test_a_backup_beside_an_append_only_file_with_data_is_named(self):
-        told = "and is not loaded: with 'appendonly yes'"
+        told = "with the AOF off, but with 'appendonly yes'"
         backup = self.start(100)
         backup.ask("SAVE")
         server = self.start(5, appendonly="yes")
@@ -380,7 +380,7 @@ class Unloaded(Kept):
         shutil.copy(backup.folder / "dump.rdb", server.folder)
         server.start()
         self.assertEqual(server.ask("DBSIZE"), 5)
-        self.assertIn(f"{server.folder}/dump.rdb was put there", server.log())
+        self.assertIn(f"{server.folder}/dump.rdb was not loaded. It was copied here", server.log())
         self.assertIn(told, server.log())
         # What the line says helps.
         server.kill()
@@ -403,7 +403,7 @@ class Unloaded(Kept):
         server = self.start(appendonly="yes")
         server.ask("SAVE")
         self.again(server, appendonly="no", dbfilename="other.rdb")
-        self.assertNotIn("starts without data", server.log())
+        self.assertNotIn("Starting with an empty dataset", server.log())
 
 
 if __name__ == "__main__":

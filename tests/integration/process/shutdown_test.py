@@ -180,7 +180,7 @@ class TheSaveFails(WithAReplicaBehind, unittest.TestCase):
         writer = Waiting(self.primary, "SET", "late", "1")
         wait_until(lambda: blocked(self.primary) == 2, 10, "the writer to wait")
         self.replica.signal(signal.SIGCONT)
-        self.assertIn(b"-ERR Errors trying to SHUTDOWN. Check logs. The last snapshot could not be saved", shutdown.ended())
+        self.assertIn(b"-ERR Errors trying to SHUTDOWN. Check logs. The final RDB snapshot could not be saved", shutdown.ended())
         self.assertEqual(b"+OK\r\n", writer.ended())
         (self.primary.folder / "dump.rdb").rmdir()
         self.assertEqual(b"OK", self.primary.ask("SAVE"))

@@ -44,7 +44,7 @@ class FirstSync(unittest.TestCase):
         self.assertEqual(0, primary.terminate(60))
         self.assertEqual(b"1", replica.ask("GET", "kept"))
         log = primary.log()
-        self.assertIn("1 of them have not got a whole data set yet: their full sync begins now.", log)
+        self.assertIn("1 replicas have not completed a full sync. Syncing them now", log)
         self.assertIn("1 of 1 replicas are in sync when shutting down.", log)
 
     def test_a_killed_link_is_down_from_the_moment_of_the_kill(self):
@@ -78,7 +78,7 @@ class FirstSync(unittest.TestCase):
         replica.signal(signal.SIGSTOP)
         self.addCleanup(replica.signal, signal.SIGCONT)
         self.assertEqual(0, primary.terminate(60))
-        self.assertIn("has not got a whole data set", primary.log())
+        self.assertIn("has not completed its full sync", primary.log())
         self.assertIn("0 of 1 replicas are in sync when shutting down.", primary.log())
 
     def test_of_an_empty_primary_there_is_nothing_to_wait_for(self):

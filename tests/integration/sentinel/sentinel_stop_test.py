@@ -35,7 +35,7 @@ class HandsOver(Stopped):
             counted = pool.submit(self.count)
             wait_until(lambda: int(self.primary.ask("GET", "count") or 0) > 100, 10, "somebody who counts")
             self.assertEqual(0, self.primary.terminate(), self.primary.log())
-            self.assertIn("as the primary now", self.primary.log())
+            self.assertIn("as the new primary", self.primary.log())
             self.assertEqual(["master", "slave"], self.roles())
             heir = self.heir()
             self.assertEqual(str(counted.result(10)).encode(), self.again(lambda: heir.ask("GET", "count")))

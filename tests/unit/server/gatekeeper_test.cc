@@ -13,7 +13,7 @@ void follow_nobody(Rooms& node) { ASSERT_TRUE(node.replication.follow("127.0.0.1
 
 TEST_F(Gatekeeping, APlainPrimaryShutsNoGate) {
   ASSERT_TRUE(start());
-  EXPECT_EQ(node_->front.facts.gates, 0U);
+  EXPECT_EQ(node_->facts.gates, 0U);
   EXPECT_FALSE(node_->role.is_replica());
   EXPECT_EQ(node_->role.letter(), 'M');
   EXPECT_TRUE(node_->keyspace.context().rules.delete_expired);
@@ -55,14 +55,14 @@ TEST_F(Gatekeeping, DebugIsForLocalClientsWhereTheConfigurationSaysSo) {
 TEST_F(Gatekeeping, WritersWaitUntilTheLastHolderLetsGo) {
   ASSERT_TRUE(start());
   Caller& writer = connect();
-  node_->writers.hold(WriterHolds::kFailover, true);
-  node_->writers.hold(WriterHolds::kEnding, true);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, true);
+  node_->gatekeeper.pause_writes(GateCause::kShutdown, true);
   EXPECT_EQ(writer("SET a 1"), "");
   EXPECT_EQ(ask("GET a"), "$-1\r\n");
   EXPECT_FALSE(node_->keyspace.context().rules.delete_expired);
-  node_->writers.hold(WriterHolds::kFailover, false);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, false);
   EXPECT_EQ(writer.take(), "");
-  node_->writers.hold(WriterHolds::kEnding, false);
+  node_->gatekeeper.pause_writes(GateCause::kShutdown, false);
   EXPECT_EQ(writer.take(), "+OK\r\n");
 }
 
@@ -70,22 +70,22 @@ TEST_F(Gatekeeping, TheEndOfAPauseDoesNotFreeHeldWriters) {
   ASSERT_TRUE(start());
   Caller& writer = connect();
   EXPECT_EQ(ask("CLIENT PAUSE 100000 WRITE"), "+OK\r\n");
-  node_->writers.hold(WriterHolds::kFailover, true);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, true);
   EXPECT_EQ(writer("SET a 1"), "");
   EXPECT_EQ(ask("CLIENT UNPAUSE"), "+OK\r\n");
   EXPECT_EQ(writer.take(), "");
-  node_->writers.hold(WriterHolds::kFailover, false);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, false);
   EXPECT_EQ(writer.take(), "+OK\r\n");
 }
 
 TEST_F(Gatekeeping, AHoldForATakeoverEndsByItsTime) {
   ASSERT_TRUE(start());
-  node_->writers.hold_for_takeover(read_boot_clock() + milliseconds{20});
-  EXPECT_TRUE(node_->writers.are_held());
+  node_->gatekeeper.pause_for_manual_failover(read_boot_clock() + milliseconds{20});
+  EXPECT_TRUE(node_->gates.holds_writers());
   Caller& writer = connect();
   writer.send("SET a 1");
   EXPECT_EQ(writer.await(), "+OK\r\n");
-  EXPECT_FALSE(node_->writers.are_held());
+  EXPECT_FALSE(node_->gates.holds_writers());
 }
 
 TEST_F(Gatekeeping, AResignedPrimaryRefusesWritesUntilItIsToldItsRole) {
@@ -95,7 +95,7 @@ TEST_F(Gatekeeping, AResignedPrimaryRefusesWritesUntilItIsToldItsRole) {
   EXPECT_THAT(ask("SET a 1"), StartsWith("-READONLY"));
   EXPECT_TRUE(node_->condition.condition().resigned_for.has_value());
   EXPECT_EQ(ask("REPLICAOF NO ONE\nSET a 1"), "+OK\r\n+OK\r\n");
-  EXPECT_THAT(logged(), HasSubstr("This server takes writes again."));
+  EXPECT_THAT(logged(), HasSubstr("This server remains a primary and accepts writes again."));
 }
 
 TEST(GateMask, AGateStaysShutWhileOneOfItsCausesHolds) {

@@ -111,11 +111,11 @@ class RoomsTest : public testing::Test, private ProcessEvents {
   Caller& connect(bool is_local = true) {
     int both[2];
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, both), 0);
-    Client& client = node_->front.turns.adopt(ByteStream(both[0]));
+    Client& client = node_->turns.adopt(ByteStream(both[0]));
     client.session.address = "127.0.0.1:1";
     client.session.local = is_local;
-    node_->front.access.admit(client.session);
-    node_->front.turns.start(client);
+    node_->access.admit(client.session);
+    node_->turns.start(client);
     return callers_.emplace_back(*this, both[1]);
   }
   // By a client that the test does not name.
@@ -138,7 +138,7 @@ class RoomsTest : public testing::Test, private ProcessEvents {
     }
   }
   [[nodiscard]] bool has_ended() const { return node_->loop.stopped(); }
-  [[nodiscard]] bool shuts(std::uint32_t gates) const { return node_->front.gates.shuts(gates); }
+  [[nodiscard]] bool shuts(std::uint32_t gates) const { return node_->gates.shuts(gates); }
   [[nodiscard]] std::string logged() const { return read_file(folder_ / "log"); }
 
   const std::filesystem::path start_folder_ = std::filesystem::current_path();

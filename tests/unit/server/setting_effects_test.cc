@@ -60,10 +60,10 @@ TEST_F(Figures, ExpiredKeysAreSweptUnlessThatIsSwitchedOffOrWritersWait) {
   node_->expiry.set_on(false);
   EXPECT_FALSE(node_->expiry.sweep(10));
   node_->expiry.set_on(true);
-  node_->writers.hold(WriterHolds::kFailover, true);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, true);
   EXPECT_FALSE(node_->expiry.sweep(10));
   EXPECT_EQ(node_->keyspace.total_keys(), 2U);
-  node_->writers.hold(WriterHolds::kFailover, false);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, false);
   EXPECT_TRUE(node_->expiry.sweep(10));
   EXPECT_EQ(node_->keyspace.total_keys(), 1U);
 }

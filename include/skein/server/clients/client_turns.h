@@ -45,6 +45,8 @@ class ClientTurns final : public ClientHandler {
 
   // Runs calls that waited for what is over now.
   void resume(SuspendReason reason);
+  // Calls `resume` from the event loop, so that blocked commands do not run inside the current command.
+  void resume_later(SuspendReason reason);
   // Runs those whose keys have changed.
   void serve_waiting();
   // A write of its was answered later than it ran: the reply leaves in a turn of its own, if it may.

@@ -9,17 +9,18 @@
 #include <skein/base/time.h>
 #include <skein/command/flags.h>
 #include <skein/command/gates.h>
+#include <skein/command/node_facts.h>
 
 namespace skein {
-
-struct NodeFacts;
 
 enum class GateCause : std::uint8_t {
   kDebugGuarded,
   kInCluster,
-  kAllPaused,     // CLIENT PAUSE ALL is in effect.
-  kWritesPaused,  // CLIENT PAUSE WRITE is in effect.
-  kWritersHeld,   // FAILOVER, a takeover, the end
+  kAllPaused,       // CLIENT PAUSE ALL is in effect.
+  kWritesPaused,    // CLIENT PAUSE WRITE is in effect.
+  kFailover,        // The FAILOVER command has paused writes.
+  kManualFailover,  // A manual cluster failover has paused writes.
+  kShutdown,        // A shutdown has paused writes.
   kBeingPromoted,
   kLoading,
   // This primary has lost its data, so it refuses reads despite cluster-allow-reads-when-down.
@@ -48,6 +49,10 @@ class GateMask {
   [[nodiscard]] bool holds(GateCause cause) const { return causes_[static_cast<std::size_t>(cause)]; }
   // Returns true if any of the given gates is closed.
   [[nodiscard]] bool shuts(std::uint32_t gates) const { return (gates_ & gates) != 0; }
+  // Returns true if a failover or a shutdown has paused writes. CLIENT PAUSE does not count.
+  [[nodiscard]] bool holds_writers() const {
+    return holds(GateCause::kFailover) || holds(GateCause::kManualFailover) || holds(GateCause::kShutdown);
+  }
 
  private:
   void flip(GateCause cause);

@@ -79,7 +79,7 @@ TEST_F(TurnsOfClients, AClientThatHasGoneIsForgottenByTheChannels) {
 
 TEST_F(TurnsOfClients, AWriteIsAnsweredWhenTheFileHasItAndOthersMeanwhile) {
   ASSERT_TRUE(start());
-  SlowFile file(node_->front.turns);
+  SlowFile file(node_->turns);
   Caller& writer = connect();
   EXPECT_EQ(writer("SET a 1"), "");
   EXPECT_EQ(ask("PING"), "+PONG\r\n");
@@ -93,7 +93,7 @@ TEST_F(TurnsOfClients, ACallThatAChangeHasWokenWaitsForTheFileToo) {
   ASSERT_TRUE(start());
   Caller& waiter = connect();
   EXPECT_EQ(waiter("XREAD BLOCK 0 STREAMS s $"), "");
-  SlowFile file(node_->front.turns);
+  SlowFile file(node_->turns);
   ask("XADD s 1-1 a b");
   EXPECT_EQ(waiter.take(), "");
   file.commit(SlowFile::kEnd);
@@ -102,10 +102,10 @@ TEST_F(TurnsOfClients, ACallThatAChangeHasWokenWaitsForTheFileToo) {
 
 TEST_F(TurnsOfClients, AWriterThatTheFileNeverServesIsClosedWithoutAReply) {
   ASSERT_TRUE(start());
-  SlowFile file(node_->front.turns);
+  SlowFile file(node_->turns);
   Caller& writer = connect();
   EXPECT_EQ(writer("SET a 1"), "");
-  node_->front.turns.drop_uncommitted(read_boot_clock());
+  node_->turns.drop_uncommitted(read_boot_clock());
   EXPECT_EQ(writer.take(), "");
   EXPECT_TRUE(writer.is_closed());
 }

@@ -75,11 +75,11 @@ TEST_F(LoansOfAPipeline, LeaveBeforeAProtocolErrorClosesTheClient) {
 TEST_F(LoansOfAPipeline, WaitForNoFurtherBatchUnderAHardLimit) {
   const auto sends_for = [&](int reads) {
     Caller& client = connect();
-    const std::uint64_t before = node_->front.turns.net().writes;
+    const std::uint64_t before = node_->turns.net().writes;
     // One value in a batch is large: the socket takes all at once.
     client.send(times(reads / 16, times(15, request({"GET", "none"})) + get_));
     read(client, reads / 16 * (15 * 5 + bulk(value_).size()));
-    return node_->front.turns.net().writes - before;
+    return node_->turns.net().writes - before;
   };
   ASSERT_EQ(ask(request({"CONFIG", "SET", "client-output-buffer-limit", "normal 1mb 0 0"})), "+OK\r\n");
   EXPECT_GE(sends_for(64), 4U);

@@ -100,7 +100,7 @@ TEST_F(LoadingADump, AChangedByteEndsTheStartUnlessChecksumsAreSwitchedOff) {
 TEST_F(LoadingADump, BytesBehindItsEndArePassedOverAndStayOutOfTheFirstBase) {
   put("dump.rdb", dump_of("SET a 1") + "scraps");
   ASSERT_TRUE(start_appending());
-  EXPECT_TRUE(has_logged("dump.rdb has 6 bytes behind its end, which are passed over"));
+  EXPECT_TRUE(has_logged("dump.rdb has 6 bytes after the end of the RDB data. They were ignored"));
   EXPECT_FALSE(holds(read_file(kFirstBase), "scraps"));
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("a"), "1");

@@ -96,12 +96,12 @@ TEST_F(ReplacingData, ADumpThatWasPutBesideTheFilesIsNamedAndNotLoaded) {
   ASSERT_EQ(say("SET own 1"), kOk);
   ASSERT_TRUE(shut_down("SAVE"));
   ASSERT_TRUE(start_appending());
-  EXPECT_FALSE(has_logged("is not loaded")) << "the server has saved that one itself";
+  EXPECT_FALSE(has_logged("was not loaded")) << "the server has saved that one itself";
   stop();
   put("dump.rdb", backup);
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("own backup"), "1 -");
-  EXPECT_TRUE(has_logged("dump.rdb was put there, or saved by another server"));
+  EXPECT_TRUE(has_logged("dump.rdb was not loaded. It was copied here, or saved by another server"));
 }
 
 // The copy of a base and an increment has failed, as the increment was not there.

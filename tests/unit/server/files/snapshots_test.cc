@@ -224,7 +224,7 @@ TEST_F(SavingDumps, TheLogWarnsOfAnotherServerWithTheSameDump) {
   node_->snapshots.look_at_place();
   node_->snapshots.look_at_place();
   EXPECT_FALSE(has_logged("WARNING"));
-  Snapshots other(node_->loop, node_->config, node_->keyspace, node_->loading, log_, node_->snapshot_owner);
+  Snapshots other(node_->loop, node_->config, node_->keyspace, node_->loading, log_, *node_->snapshot_owner);
   other.look_at_place();
   EXPECT_TRUE(has_logged("WARNING: another server uses " + (folder_ / "dump.rdb").string() + ", too"));
 }

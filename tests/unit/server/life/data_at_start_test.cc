@@ -64,7 +64,7 @@ TEST_F(Starting, DataThatTheSettingsDoNotLeadToAreNamed) {
   ASSERT_EQ(ask("SET a 1\nSAVE"), "+OK\r\n+OK\r\n");
   ASSERT_TRUE(start({{"dbfilename", "other.rdb"}}));
   EXPECT_EQ(ask("DBSIZE"), ":0\r\n");
-  EXPECT_THAT(logged(), HasSubstr("This server starts without data"));
+  EXPECT_THAT(logged(), HasSubstr("Starting with an empty dataset"));
 }
 
 TEST_F(Starting, FunctionLibrariesGoWithTheDataAndOutliveAFlush) {
@@ -94,9 +94,9 @@ TEST_F(Stopping, ASaveThatFailsCallsTheEndOffAndWritersGoOn) {
   ASSERT_TRUE(start({{"save", "3600 1"}}));
   std::filesystem::create_directories(folder_ / "dump.rdb" / "in the way");
   ASSERT_EQ(ask("SET a 1"), "+OK\r\n");
-  EXPECT_THAT(ask("SHUTDOWN"), HasSubstr("The last snapshot could not be saved"));
+  EXPECT_THAT(ask("SHUTDOWN"), HasSubstr("The final RDB snapshot could not be saved"));
   EXPECT_FALSE(has_ended());
-  EXPECT_FALSE(node_->writers.are_held());
+  EXPECT_FALSE(node_->gates.holds_writers());
   EXPECT_TRUE(node_->condition.condition().end_refused_before.has_value());
   ask("SHUTDOWN FORCE");
   EXPECT_TRUE(has_ended());

@@ -1,4 +1,4 @@
-#include <life/last_replicas.h>
+#include "life/last_replicas.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -49,10 +49,11 @@ TEST(LastReplicas, ASentinelMayChooseWhenNoReplicaThatAnswersIsBehind) {
 }
 
 TEST(LastReplicas, EachThatLacksDataGetsALine) {
-  EXPECT_THAT(of_primary({at_offset(100), at_offset(60, 1), in_first_sync()}).warnings(),
-              testing::ElementsAre(
-                  "Lagging replica 10.0.0.1:1 reported offset 40 behind master, lag=1, state=online.",
-                  "Replica 10.0.0.2:2 has not got a whole data set, state=wait_bgsave: do not promote it."));
+  EXPECT_THAT(
+      of_primary({at_offset(100), at_offset(60, 1), in_first_sync()}).warnings(),
+      testing::ElementsAre(
+          "Lagging replica 10.0.0.1:1 reported offset 40 behind master, lag=1, state=online.",
+          "Replica 10.0.0.2:2 has not completed its full sync, state=wait_bgsave: do not promote it."));
 }
 
 }  // namespace

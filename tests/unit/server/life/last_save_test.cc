@@ -63,7 +63,7 @@ TEST_F(LastSaving, OneChangeSinceTheDumpKeepsItFromEnding) {
   ASSERT_TRUE(start_saving());
   obstruct_saves();
   ASSERT_EQ(say("SET b 2"), kOk);
-  EXPECT_TRUE(holds(say("SHUTDOWN"), "SHUTDOWN NOSAVE ends without that.\r\n"));
+  EXPECT_TRUE(holds(say("SHUTDOWN"), "SHUTDOWN NOSAVE exits and discards the unsaved data.\r\n"));
   EXPECT_EQ(values("a b"), "1 2");
   EXPECT_TRUE(shut_down("NOSAVE"));
 }
@@ -99,7 +99,7 @@ TEST_F(LastSaving, AcknowledgedWritesThatNoFileTakesKeepItFromEndingUntilThereIs
   start_with_unwritten_write();
   const std::string bytes = std::to_string(as_arrays("SET b 2").size());
   EXPECT_TRUE(holds(say("SHUTDOWN"), "The append-only file cannot be written (File too large) and lacks " +
-                                         bytes + " bytes that clients were told of."));
+                                         bytes + " bytes of acknowledged writes."));
   size_limit_.reset();
   ASSERT_TRUE(shut_down());
   ASSERT_TRUE(start_appending());
@@ -109,7 +109,7 @@ TEST_F(LastSaving, AcknowledgedWritesThatNoFileTakesKeepItFromEndingUntilThereIs
 TEST_F(LastSaving, ForceEndsWithoutThemAndLeavesFilesThatLoad) {
   start_with_unwritten_write();
   ASSERT_TRUE(shut_down("FORCE"));
-  EXPECT_TRUE(has_logged("bytes that clients were told of. Exit anyway."));
+  EXPECT_TRUE(has_logged("bytes of acknowledged writes. Exit anyway."));
   size_limit_.reset();
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(say("STRLEN ballast\nEXISTS b"), ":60000\r\n:0\r\n");

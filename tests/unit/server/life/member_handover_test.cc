@@ -95,7 +95,7 @@ TEST_F(HandingOverSlots, WhereTheEndFailsBehindTheHandoverTheNodeFollowsItsHeir)
   Caller& stopper = connect();
   ASSERT_EQ(stopper("SHUTDOWN SAVE"), "");
   run_both_until([&] { return node_->departure.refused_at.has_value(); });
-  EXPECT_TRUE(holds(stopper.take(), "The last snapshot could not be saved"));
+  EXPECT_TRUE(holds(stopper.take(), "The final RDB snapshot could not be saved"));
   run_both_until([&] { return node_->replication.is_link_up(); });
   EXPECT_EQ(say("SET foo 2"), "-MOVED 12182 " + heir_.address() + "\r\n");
 }
@@ -117,7 +117,7 @@ TEST_F(HandingOverSlots, WithAReplicaThatMayNotStandItEndsAsThePrimary) {
   run_both_until([&] { return static_cast<bool>(holds(ask("CLUSTER NODES"), "nofailover")); });
   ask("SHUTDOWN");
   run_both_until([&] { return has_ended(); });
-  EXPECT_TRUE(has_logged("No replica takes over: it has no replica that is eligible for failover"));
+  EXPECT_TRUE(has_logged("without a handover to a replica: it has no replica that is eligible for failover"));
   EXPECT_EQ(heir_.info("role"), "slave");
 }
 
@@ -126,7 +126,7 @@ TEST_F(HandingOverSlots, ItCanBeSwitchedOff) {
   ASSERT_EQ(say("CONFIG SET cluster-handover-on-shutdown no"), kOk);
   ask("SHUTDOWN");
   run_both_until([&] { return has_ended(); });
-  EXPECT_FALSE(has_logged("A replica is to take over"));
+  EXPECT_FALSE(has_logged("Handing over the primary role"));
   EXPECT_TRUE(holds(read_file("nodes.conf"), "myself,master"));
 }
 

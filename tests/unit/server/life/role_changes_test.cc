@@ -20,7 +20,7 @@ class TakingARole : public DrivenNode {
   bool takes_writes() { return say("SET probe 1") == kOk; }
   void judge_resignation(seconds later) {
     node_->turn.begin();
-    node_->front.facts.now.mono += later;
+    node_->facts.now.mono += later;
     node_->role_changes.judge_resignation();
   }
 };
@@ -70,10 +70,10 @@ TEST_F(TakingARole, AResignationRefusesWritesForThirtySecondsAndNoReads) {
   EXPECT_EQ(values("probe"), "-");
   const MonoTime until = node_->sentinels.resignation().refuses_until().value();
   EXPECT_LE(until, read_boot_clock() + seconds{30});
-  node_->front.facts.now.mono = until - milliseconds{1};
+  node_->facts.now.mono = until - milliseconds{1};
   node_->role_changes.judge_resignation();
   EXPECT_FALSE(takes_writes());
-  node_->front.facts.now.mono = until;
+  node_->facts.now.mono = until;
   node_->role_changes.judge_resignation();
   EXPECT_TRUE(takes_writes());
   EXPECT_FALSE(fs::exists(kResignation));
@@ -95,7 +95,7 @@ TEST_F(TakingARole, AResignationEndsWhenTheNodeIsMadeAReplica) {
   follow_primary();
   judge_resignation(seconds{0});
   EXPECT_FALSE(fs::exists(kResignation));
-  EXPECT_FALSE(has_logged("takes writes again"));
+  EXPECT_FALSE(has_logged("accepts writes again"));
 }
 
 TEST_F(TakingARole, AResignationDoesNotRunOutWhileTheNodeIsEnding) {

@@ -62,7 +62,7 @@ TEST_F(LeavingToAnHeir, ItEndsOnceTheSentinelNamesAnotherPrimaryAndTakesNoWriteM
   name_heir();
   await_end();
   EXPECT_EQ(writer.take(), "");
-  EXPECT_TRUE(has_logged("The Sentinel names 127.0.0.1:" + replica_.port() + " as the primary now."));
+  EXPECT_TRUE(has_logged("The Sentinel reports 127.0.0.1:" + replica_.port() + " as the new primary."));
   EXPECT_EQ(read_file(resignation()), replica_.port() + " 127.0.0.1\n");
 }
 
@@ -71,7 +71,7 @@ TEST_F(LeavingToAnHeir, ARefusalTakesTheGoodbyeBackAndTheNodeEndsAsAPrimary) {
   answer_up_to_failover("-NOGOODSLAVE No suitable replica to promote\r\n");
   await_end();
   EXPECT_EQ(listener_->take(), message("goodbye") + message("stay"));
-  EXPECT_TRUE(has_logged("No replica takes over: no Sentinel accepted the failover request"));
+  EXPECT_TRUE(has_logged("without a handover to a replica: no Sentinel accepted the failover request"));
   EXPECT_FALSE(fs::exists(resignation()));
 }
 
@@ -133,7 +133,7 @@ TEST_F(LeavingToAnHeir, WhereTheEndFailsAfterAllItFollowsItsHeir) {
   ASSERT_EQ(writer("SET b 2"), "");
   answer_up_to_failover(kOk);
   name_heir();
-  EXPECT_TRUE(holds(stopper.await(), "The last snapshot could not be saved"));
+  EXPECT_TRUE(holds(stopper.await(), "The final RDB snapshot could not be saved"));
   EXPECT_TRUE(holds(writer.await(), "-READONLY"));
   EXPECT_EQ(next_request(replica_), "PING");
   EXPECT_FALSE(fs::exists(resignation()));
@@ -145,7 +145,7 @@ TEST_F(LeavingToAnHeir, WhereItFailsWithTheFailoverInDoubtWritesAreRefused) {
   answer_up_to_failover(kOk);
   next_request(sentinel_);
   sentinel_.hang_up();
-  EXPECT_TRUE(holds(stopper_->await(), "The last snapshot could not be saved"));
+  EXPECT_TRUE(holds(stopper_->await(), "The final RDB snapshot could not be saved"));
   EXPECT_EQ(info("role"), "master");
   EXPECT_TRUE(holds(say("SET b 2"), "-READONLY"));
 }

@@ -70,7 +70,7 @@ TEST_F(ShuttingDown, TheTimeoutEndsTheWaitAndTheLogSaysHowMuchTheReplicaLacks) {
   const std::int64_t acknowledged = offset();
   ASSERT_EQ(say("CONFIG SET shutdown-timeout 2\nSET a 1"), "+OK\r\n+OK\r\n");
   const std::string lacks = std::to_string(offset() - acknowledged);
-  node_->front.facts.now.mono -= seconds{3};
+  node_->facts.now.mono -= seconds{3};
   ASSERT_TRUE(node_->shutdown.begin({}));
   run_ready();
   ASSERT_FALSE(has_ended());
@@ -95,7 +95,7 @@ TEST_F(ShuttingDown, AFullSyncThatWasPutOffBeginsAtOnce) {
   ASSERT_EQ(replica("PSYNC ? -1"), "");
   ASSERT_FALSE(shut_down());
   EXPECT_TRUE(holds(replica.take(), "+FULLRESYNC "));
-  EXPECT_TRUE(has_logged("1 of them have not got a whole data set yet"));
+  EXPECT_TRUE(has_logged("1 replicas have not completed a full sync"));
 }
 
 TEST_F(ShuttingDown, AfterAnAbortFullSyncsArePutOffAgain) {
@@ -197,7 +197,7 @@ TEST_F(ShuttingDown, ASaveThatFailsBehindTheWaitIsToldToTheCallerAndHeldWritesGo
   ASSERT_EQ(writer("SET b 2"), "");
   catch_up(replica);
   EXPECT_TRUE(
-      holds(stopper.take(), "-ERR Errors trying to SHUTDOWN. Check logs. The last snapshot could not"));
+      holds(stopper.take(), "-ERR Errors trying to SHUTDOWN. Check logs. The final RDB snapshot could not"));
   EXPECT_EQ(writer.take(), kOk);
   EXPECT_TRUE(holds(replica.take(), as_arrays("SET b 2")));
 }

@@ -14,7 +14,7 @@ class ConditionOfNode : public MemberTest {
  protected:
   NodeCondition condition() {
     node_->turn.begin();
-    return node_->actions.condition();
+    return node_->actions->condition();
   }
 };
 

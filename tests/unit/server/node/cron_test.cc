@@ -17,8 +17,8 @@ class RunningCron : public WiredTest {
   // Each round begins a turn, and nothing else does while no client speaks.
   void await_rounds(int count) {
     for (int i = 0; i < count; ++i) {
-      const MonoTime last = node_->front.facts.now.mono;
-      wait_for([&] { return node_->front.facts.now.mono != last; });
+      const MonoTime last = node_->facts.now.mono;
+      wait_for([&] { return node_->facts.now.mono != last; });
     }
   }
 };
@@ -53,7 +53,7 @@ TEST_F(RunningCron, ClosesAClientThatHasBeenIdleForTooLong) {
   boot({{"timeout", "1000"}});
   Wire& idle = client();
   ASSERT_EQ(idle.call("PING"), "+PONG");
-  for (Session* session : node_->front.sessions.all()) session->last_active -= seconds{2000};
+  for (Session* session : node_->sessions.all()) session->last_active -= seconds{2000};
   start_cron();
   EXPECT_TRUE(idle.ends());
   EXPECT_EQ(run("PING"), "+PONG");
@@ -116,9 +116,9 @@ TEST_F(AskingTheProcess, DebugSleepReturnsNoSoonerThanItWasTold) {
 
 TEST_F(AskingTheProcess, HandlersLogAtTheLevelTheyName) {
   boot({{"loglevel", "warning"}});
-  node_->actions.log_notice("a notice");
-  node_->actions.log_warning("a warning");
-  node_->actions.log_outsider("a cause", "of an outsider");
+  node_->actions->log_notice("a notice");
+  node_->actions->log_warning("a warning");
+  node_->actions->log_outsider("a cause", "of an outsider");
   EXPECT_FALSE(has_logged("a notice"));
   EXPECT_TRUE(has_logged("# a warning"));
   EXPECT_TRUE(has_logged("# of an outsider"));
@@ -128,7 +128,7 @@ TEST_F(AskingTheProcess, AHelloThatASentinelPublishesMakesItKnown) {
   boot();
   const std::string sentinel = "127.0.0.1," + primary_port_.text() + "," + std::string(40, 'c');
   ASSERT_EQ(run("PUBLISH __sentinel__:hello " + sentinel + ",0,shard,127.0.0.1,7001,0"), ":0");
-  const auto known = node_->sentinels.watchers().recent(node_->front.facts.now.mono);
+  const auto known = node_->sentinels.watchers().recent(node_->facts.now.mono);
   ASSERT_EQ(known.size(), 1U);
   EXPECT_EQ(known[0].port, primary_port_.number());
   EXPECT_EQ(known[0].shard, "shard");

@@ -177,7 +177,7 @@ TEST_F(ALongCall, KeepsExpirySnapshotsAndEvictionAway) {
   EXPECT_EQ(node_->keyspace.context().now, began);
   EXPECT_EQ(keys(), 2U);
   EXPECT_FALSE(node_->snapshots.may_fork());
-  EXPECT_FALSE(node_->memory_owner.may_evict());
+  EXPECT_FALSE(node_->memory_owner->may_evict());
   let_it_end();
   wait_for([&] { return keys() == 1; });
   EXPECT_TRUE(node_->snapshots.may_fork());
@@ -189,9 +189,9 @@ TEST_F(ALongCall, LetsAClientThatWaitsForAKeyBeServedOnlyAfterIt) {
   Wire& worker = begin_toil("TOIL k 0 killable");
   const std::string_view push[] = {"RPUSH", "list", "a"};
   Prepared request{.arguments = push};
-  node_->front.dispatcher.prepare(request, 0);
+  node_->dispatcher.prepare(request, 0);
   Session script(0, nullptr);
-  node_->front.dispatcher.apply(script, request);
+  node_->dispatcher.apply(script, request);
   EXPECT_EQ(run("HELLO 9"), "-NOPROTO unsupported protocol version");
   EXPECT_TRUE(waiter.is_quiet());
   let_it_end();

@@ -53,8 +53,7 @@ TEST_F(RoleOfNode, TheLogShowsEachChange) {
 
 TEST_F(RoleOfNode, ASentinelHasALetterOfItsOwn) {
   boot();
-  const std::unique_ptr<ClusterRunner> no_cluster;
-  const Role role(node_->replication, no_cluster, true);
+  const Role role(node_->replication, true);
   EXPECT_EQ(role.letter(), 'X');
   EXPECT_FALSE(role.is_replica());
   EXPECT_FALSE(role.is_in_cluster());

@@ -115,7 +115,7 @@ TEST_F(HoldingWriters, KeysThatExpiredBeforeTheHoldAreInTheOffsetAtWhichWritersS
   online_replica();
   node_->keyspace.context().now = read_wall_clock() + std::chrono::hours{1};
   ASSERT_TRUE(node_->expiry.sweep(1));
-  node_->writers.hold(WriterHolds::kTakeover, true);
+  node_->gatekeeper.pause_writes(GateCause::kManualFailover, true);
   EXPECT_EQ(offset(), size_of("SELECT 0; DEL a"));
 }
 
@@ -123,27 +123,27 @@ TEST_F(HoldingWriters, ReplicasAreNotPingedMeanwhile) {
   boot();
   Wire& replica = online_replica();
   ASSERT_EQ(run("CONFIG SET repl-ping-replica-period 1"), "+OK");
-  node_->writers.hold(WriterHolds::kEnding, true);
+  node_->gatekeeper.pause_writes(GateCause::kShutdown, true);
   pass(seconds{3});
   EXPECT_EQ(offset(), 0);
-  node_->writers.hold(WriterHolds::kEnding, false);
+  node_->gatekeeper.pause_writes(GateCause::kShutdown, false);
   pass(seconds{1});
   EXPECT_EQ(replica.next(), "PING");
 }
 
 TEST_F(HoldingWriters, ASecondTakeoverIsNotEndedByTheTimeOfTheFirst) {
   boot();
-  node_->writers.hold_for_takeover(read_boot_clock());
-  node_->writers.hold_for_takeover(read_boot_clock() + seconds{1000});
+  node_->gatekeeper.pause_for_manual_failover(read_boot_clock());
+  node_->gatekeeper.pause_for_manual_failover(read_boot_clock() + seconds{1000});
   waiting_client("SET a 1");
-  EXPECT_TRUE(node_->writers.are_held());
+  EXPECT_TRUE(node_->gates.holds_writers());
 }
 
 TEST_F(HoldingWriters, TheCallsOfAHeldClientRunInOrderAfterwards) {
   boot();
-  node_->writers.hold(WriterHolds::kFailover, true);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, true);
   Wire& writer = waiting_client("INCR n; GET n; INCR n");
-  node_->writers.hold(WriterHolds::kFailover, false);
+  node_->gatekeeper.pause_writes(GateCause::kFailover, false);
   EXPECT_EQ(writer.next(3), ":1; 1; :2");
 }
 
@@ -154,9 +154,9 @@ TEST_F(EndsOfATurn, TheBeginningGivesKeysAndCallsTheSameFreshTime) {
   node_->keyspace.context().now = {};
   const Now before = read_clocks();
   node_->turn.begin();
-  EXPECT_GE(node_->front.facts.now.mono, before.mono);
+  EXPECT_GE(node_->facts.now.mono, before.mono);
   EXPECT_GE(node_->keyspace.context().now.value, before.wall.value);
-  EXPECT_EQ(node_->keyspace.context().now.value, node_->front.facts.now.wall.value);
+  EXPECT_EQ(node_->keyspace.context().now.value, node_->facts.now.wall.value);
 }
 
 TEST_F(EndsOfATurn, ClientsThatTrackAPrefixHearOfAllItsKeysInOneMessage) {

@@ -145,7 +145,7 @@ TEST_F(Acknowledgements, AReplicaIsGoodUpToTheLastSecondOfTheLagThatIsAllowed) {
   Wire& replica = online_replica();
   acknowledge(replica, 0);
   MonoTime heard{};
-  for (const Session* session : node_->front.sessions.all()) {
+  for (const Session* session : node_->sessions.all()) {
     if (session->is_replica()) heard = session->replica->acknowledged_at;
   }
   EXPECT_TRUE(node_->replication.has_enough_replicas({heard + milliseconds{10'999}, {}}));

@@ -113,7 +113,7 @@ class MemberTest : public WiredTest {
     wait_for([&] { return serves(*node_) && serves(*neighbour_); });
   }
   static bool serves(Rooms& node) {
-    return node.cluster->node().state() == ClusterState::kOk && !node.front.gates.shuts(gate::kLease);
+    return node.cluster->node().state() == ClusterState::kOk && !node.gates.shuts(gate::kLease);
   }
 
   Seat ours_{std::string(40, '1')};

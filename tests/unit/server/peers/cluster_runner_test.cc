@@ -193,7 +193,7 @@ TEST_F(TwoMembers, AManualFailoverSwapsTheRolesWithoutAFullSyncOrALostWrite) {
   EXPECT_EQ(run("INCR a; WAIT 1 0"), ":2; :1");
   EXPECT_EQ(run_there("READONLY; GET a"), "+OK; 2");
   EXPECT_EQ(info("sync_full"), "0");
-  EXPECT_FALSE(neighbour_->writers.are_held());
+  EXPECT_FALSE(neighbour_->gates.holds_writers());
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ TEST_F(StreamToReplicas, ASecondPsyncOfAReplicaIsPassedOver) {
 
 TEST_F(StreamToReplicas, WritesOfTheTurnInWhichReplicationStopsStillLeave) {
   const std::string_view removal[] = {"DEL", "first"};
-  node_->front.dispatcher.tell(0, removal, nullptr);
+  node_->dispatcher.tell(0, removal, nullptr);
   node_->replication.stop();
   EXPECT_EQ(replica_->next(), "DEL first");
   EXPECT_TRUE(replica_->ends());

@@ -89,7 +89,7 @@ TEST_F(LimitsOfReplicas, TheSoftLimitCutsOnlyWhenItsTimeIsOver) {
   Wire& replica = online_replica();
   write(12);
   EXPECT_EQ(info("connected_slaves"), "1");
-  for (Session* session : node_->front.sessions.all()) {
+  for (Session* session : node_->sessions.all()) {
     if (session->is_replica()) session->above_soft_limit -= seconds{1001};
   }
   pass(seconds{1});

@@ -68,12 +68,12 @@ class WiredTest : public RoomsTest {
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, both), 0);
     const int room = 32 * 1024;
     ::setsockopt(both[0], SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
-    Client& adopted = node.front.turns.adopt(ByteStream(both[0]));
+    Client& adopted = node.turns.adopt(ByteStream(both[0]));
     adopted.session.address = "127.0.0.1:1";
     adopted.session.local = true;
     adopted.session.created = adopted.session.last_active = read_boot_clock();
-    node.front.access.admit(adopted.session);
-    node.front.turns.start(adopted);
+    node.access.admit(adopted.session);
+    node.turns.start(adopted);
     return wire(both[1]);
   }
   Wire& client() { return client_of(*node_); }

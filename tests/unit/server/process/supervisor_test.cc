@@ -101,7 +101,7 @@ TEST_F(Supervising, SystemdHearsWhyTheNodeDoesNotEndAndNotThatItStops) {
   obstruct_saves();
   ASSERT_FALSE(shut_down());
   const std::string messages = heard();
-  EXPECT_TRUE(holds(messages, "\nSTATUS=The last snapshot could not be saved ("));
+  EXPECT_TRUE(holds(messages, "\nSTATUS=The final RDB snapshot could not be saved ("));
   EXPECT_TRUE(messages.ends_with("), can't exit.\n")) << messages;
 }
 

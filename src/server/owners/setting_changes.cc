@@ -1,0 +1,56 @@
+// Passes changed settings on to the components that keep a copy of them or derive state from them.
+#include "rooms.h"
+
+namespace skein {
+
+void Rooms::apply_limits() {
+  const Settings& settings = config.settings();
+  facts.ticks_per_micro = tick_clock.per_micro();
+  // A threshold that is longer than the tick counter can tell is never met.
+  const auto ticks_of = [&](double micros) {
+    const double ticks = micros * facts.ticks_per_micro;
+    return ticks < 0x1p63 ? static_cast<std::uint64_t>(ticks) : UINT64_MAX;
+  };
+  const auto slow = settings.slowlog_log_slower_than.count();
+  facts.slow_ticks = slow < 0 ? UINT64_MAX : ticks_of(static_cast<double>(slow));
+  slowlog.set_limit(settings.slowlog_max_len);
+  const milliseconds threshold{settings.latency_monitor_threshold};
+  stats.events.set_threshold(threshold);
+  const double micros = std::chrono::duration<double, std::micro>(threshold).count();
+  facts.event_ticks = threshold.count() == 0 ? UINT64_MAX : ticks_of(micros);
+  turns.net().on_read = nullptr;
+  if (threshold.count() != 0 && settings.tls_port != 0) {
+    turns.net().on_read = [this](nanoseconds took) {
+      stats.events.add("tls-read", std::chrono::duration_cast<microseconds>(took), facts.now.wall);
+    };
+  }
+  front.listeners().set_keepalive(settings.tcp_keepalive);
+  key_notices.set(settings.notify_keyspace_events);
+  tracking.set_limit(settings.tracking_table_max_keys);
+  turns.memory().set_limit(client_memory_limit(settings));
+  role_changes.route_key_notices();
+  KeyspaceContext& context = keyspace.context();
+  if (const bool lfu = counts_frequency(settings.maxmemory_policy); lfu != context.rules.access.lfu) {
+    context.rules.access.lfu = lfu;
+    context.rules.access.lfu_changed = context.now;
+  }
+  context.rules.access.lfu_log_factor = settings.lfu_log_factor;
+  context.rules.access.lfu_decay_minutes = settings.lfu_decay_time;
+  context.rules.removal = {.expired = settings.lazyfree_lazy_expire ? "UNLINK" : "DEL",
+                           .evicted = settings.lazyfree_lazy_eviction ? "UNLINK" : "DEL"};
+  apply_value_rules(settings, context.rules.values);
+}
+
+void Rooms::on_settings_applied(const SettingsChange& change) {
+  apply_limits();
+  if (change.asks_for(SettingAction::kEnterDirectory) || change.asks_for(SettingAction::kLookAtDump))
+    snapshots.look_at_place();
+  snapshot_owner->on_save_status_changed();
+  gatekeeper.refresh();
+  if (role.is_in_cluster()) role.cluster().apply_settings();
+  replication.apply_settings();
+  memory_limit.apply_settings(dispatcher.is_nesting());
+  events.on_settings_changed(config.settings());
+}
+
+}  // namespace skein
