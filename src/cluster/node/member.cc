@@ -63,7 +63,6 @@ void Member::on_settings(NodeSettings settings, Now now) {
   const NodeSettings before = std::exchange(settings_, std::move(settings));
   own_address.on_settings(before.announce_ip);
   failback.apply_zone();
-  shared_.state_revision = 0;
   settle_input(now);
 }
 
@@ -83,8 +82,6 @@ void Member::on_tick(Now now) {
   caution.watch_caution(now);
   examination.watch_ports(now);
   messages.on_tick(now);
-  // While the cluster is down the state also depends on the time that passes.
-  if (shared_.state == ClusterState::kFail) shared_.state_revision = 0;
   settle_input(now);
 }
 

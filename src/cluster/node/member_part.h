@@ -124,7 +124,6 @@ struct Knowledge {
   DataAge data_age;
 
   ClusterState state = ClusterState::kFail;
-  std::uint64_t state_revision = 0;  // of the topology when the state was last judged; 0: judge it again
   bool has_served = false;           // the state was ok before
   MonoTime started{};
   MonoTime restarted{};  // of a member that has lived before

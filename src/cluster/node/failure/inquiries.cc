@@ -15,7 +15,6 @@ bool Inquiries::inquire(Now now) {
   if (inquiry_.judge(topology_, now.mono, settings_.node_timeout)) {
     lease_.on_unchallenged(inquiry_.begun_at());
     shared_.unchallenged_at = now.mono;
-    shared_.state_revision = 0;
     return true;
   }
   for (const NodeIndex index : inquiry_.whom_to_ask(topology_, now.mono)) {

@@ -48,7 +48,6 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   uses_.moves.open_inherited_slots(shown);
   drop_keys_of_others(told, holds_data_of_others);
   save_first();
-  shared_.state_revision = 0;
   uses_.service.refresh_state(now.mono);
   uses_.heartbeats.broadcast_pong(now);
 }

@@ -35,8 +35,6 @@ bool Service::waits_for_news(MonoTime now) const {
 }
 
 void Service::refresh_state(MonoTime now) {
-  if (shared_.state_revision == topology_.revision()) return;
-  shared_.state_revision = topology_.revision();
   const ClusterState next = judge_state(now);
   if (next == shared_.state) return;
   shared_.state = next;

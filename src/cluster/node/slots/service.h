@@ -16,7 +16,7 @@ class Service final : public Part {
   };
   Service(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // Recomputes the cluster state if the topology has changed or the cached state was invalidated.
+  // Recomputes the cluster state. This is cheap enough to follow every input, so nothing is cached.
   void refresh_state(MonoTime now);
   [[nodiscard]] bool is_starting(MonoTime now) const;
   // Returns whether this primary reaches a majority but still refuses clients, in case it learns that it was

@@ -39,7 +39,6 @@ void Caution::hold_back_without_data(Now now) {
   offered_to_ = {};
   copies_from_ = {};
   told_waiting_ = now.mono;
-  shared_.state_revision = 0;
 }
 
 // Returns whether the node may be the primary that this node replaced just before restarting. That node has
@@ -161,7 +160,6 @@ void Caution::end_caution(CautionVerdict verdict, Now now) {
   uses_.caution_state.start().end();
   uses_.caution_state.set_own_place(std::nullopt);
   copies_from_ = {};
-  shared_.state_revision = 0;
   if (was_silent) speak_again(now);
   const auto say = [&](EventLevel level, std::string text) {
     uses_.decisions.decide(level, name_of(verdict), std::move(text), now);

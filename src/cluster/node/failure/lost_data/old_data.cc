@@ -29,8 +29,6 @@ void Caution::compare_data(const DataPlace& place, Now now) {
   compared_at_ = now.mono;
   asked_at_ = {};
   told_.clear();
-  // Recompute the cluster state, which may have become ok while the data was loading.
-  shared_.state_revision = 0;
 }
 
 bool Caution::is_replica_ahead() const {
@@ -106,7 +104,6 @@ void Caution::hold_back_with_old_data(Now now) {
   offered_to_ = {};
   copies_from_ = {};
   spoke_at_ = told_waiting_ = now.mono;
-  shared_.state_revision = 0;
 }
 
 std::string Caution::served_old_data() const {

@@ -44,7 +44,6 @@ void Caution::learn_held_data(const Arrival& arrival) {
   if (!uses_.caution_state.is_holding_back() && !uses_.caution_state.has_own_place()) return;
   // Only an answer compares the two datasets. A replica's PING can still react to this node's previous run.
   if (!uses_.caution_state.is_holding_back() && arrival.packet.type != MessageType::kPong) return;
-  shared_.state_revision = 0;
   Told& told = told_by(sender);
   told.held = held;
   told.is_ahead = told.is_ahead || held->is_ahead;
