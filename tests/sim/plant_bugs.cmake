@@ -77,18 +77,18 @@ plant(cluster/node/outbox.cc
   [[  if (last_barrier_ <= saved_barrier_ ||]]
   [[  if (sim::waits_for_nothing || last_barrier_ <= saved_barrier_ ||]])
 
-plant(cluster/node/packets.cc
-  [[      known && !topology_.node(arrival.sender).in_handshake() && !health(arrival.sender).hearsay;
-]]
-  [[      known && !topology_.node(arrival.sender).in_handshake() && !health(arrival.sender).hearsay;
-  if (sim::planted.believe_unknown_sender && arrival.sender.is_none() && is_heartbeat(packet->type)) {
+plant(cluster/node/packet_handlers.cc
+  [[void Member::answer_ping(Arrival& arrival) {]]
+  [[void Member::answer_ping(Arrival& arrival) {
+  if (sim::planted.believe_unknown_sender && arrival.sender.is_none()) {
     Node stranger;
-    stranger.id = packet->sender;
+    stranger.id = arrival.packet.sender;
     stranger.address = arrival.sender_address(settings_);
     stranger.flags = NodeFlag::kPrimary;
-    if (const auto index = uses_.rows.add(std::move(stranger), now.mono)) {
+    if (const auto index = rows.add(std::move(stranger), arrival.now.mono)) {
       arrival.sender = *index;
       arrival.sender_is_settled = true;
+      epochs.learn_current_epoch(arrival.packet.current_epoch);
     }
   }
 ]])

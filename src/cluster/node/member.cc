@@ -36,6 +36,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
                Now now)
     : KnowledgeOwner{begin(std::move(settings), saved, random, keys)}, Part(owned) {
   shared_.started = now.mono;
+  register_packet_handlers();
   if (!saved) {
     log(EventLevel::kNotice, fmt::format("No cluster configuration found, I'm {}", self().id.view()));
     save_first();

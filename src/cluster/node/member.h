@@ -135,15 +135,15 @@ class Member final : private KnowledgeOwner, public Part {
                     {bans, decisions, epochs, following, forgetting, forming, hearsay, heartbeats, moves,
                      newcomers, owners, removal, roles, rows, views}};
   Watch watch{owned, {bus_links, heartbeats, newcomers, news, rows, write_lease}};
-  Packets packets{owned,
-                  {addresses, bus_links, caution,     caution_state, claims,     confirmations, decisions,
-                   elections, epochs,    forgetting,  forming,       hearsay,    heartbeats,    inquiries,
-                   messages,  moves,     name_search, newcomers,     open_slots, open_votes,    own_address,
-                   promotion, removal,   roles,       rows,          seeds,      spare_search,  takeover,
-                   takeovers, views,     votes,       watch,         write_lease}};
+  Packets packets{owned, {bus_links, decisions, epochs, hearsay, views, watch}};
 
  private:
   void resume(const SavedState& saved, MonoTime now);
+  void register_packet_handlers();
+  void answer_ping(Arrival& arrival);
+  bool on_answer_by_own_link(Arrival& arrival);
+  void on_gossip(const Arrival& arrival);
+  void on_vote_request(const Arrival& arrival);
 };
 
 }  // namespace skein::member

@@ -122,7 +122,8 @@ void Messages::forget(NodeIndex index) {
   std::erase_if(queues_, [&](const Queue& queue) { return queue.to == index; });
 }
 
-void Messages::on_message(const Arrival& arrival, const PublishBody& message) {
+void Messages::on_message(const Arrival& arrival) {
+  const auto& message = std::get<PublishBody>(arrival.packet.body);
   outbox_.push_at_once(MessageHeard{.channel = std::string(message.channel),
                                     .text = std::string(message.message),
                                     .to_shard = arrival.packet.type == MessageType::kPublishShard});

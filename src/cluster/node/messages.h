@@ -22,7 +22,7 @@ class Messages final : public Part {
   Messages(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void publish(const PublishBody& message, Audience audience);
-  void on_message(const Arrival& arrival, const PublishBody& message);
+  void on_message(const Arrival& arrival);
 
   // Returns whether another node has subscribers to keyspace notifications.
   [[nodiscard]] bool has_key_event_listeners() const { return has_key_event_listeners_; }

@@ -1,5 +1,7 @@
-// Validates each incoming cluster bus packet and passes it to its handlers in the required order.
+// Validates each incoming cluster bus packet and passes it to the registered handlers (packet_handlers.cc).
 #pragma once
+
+#include <map>
 
 #include <skein/base/log_pace.h>
 
@@ -8,93 +10,63 @@
 
 namespace skein::member {
 
-class Addresses;
-class Caution;
-class CautionState;
-class Claims;
-class Confirmations;
 class Decisions;
-class Elections;
 class Epochs;
-class Forgetting;
-class Forming;
 class Hearsay;
-class Heartbeats;
-class Inquiries;
 class Links;
-class Messages;
-class NameSearch;
-class Newcomers;
-class OpenSlots;
-class OpenVotes;
-class OwnAddress;
-class Promotion;
-class Removal;
-class Roles;
-class Rows;
-class Seeds;
-class SlotMoves;
-class SpareSearch;
-class TakeoverState;
-class Takeovers;
 class Views;
-class Votes;
 class Watch;
-class WriteLease;
 
 class Packets final : public Part {
  public:
   struct Uses {
-    Addresses& addresses;
     Links& bus_links;
-    Caution& caution;
-    const CautionState& caution_state;
-    Claims& claims;
-    Confirmations& confirmations;
     Decisions& decisions;
-    Elections& elections;
     Epochs& epochs;
-    Forgetting& forgetting;
-    Forming& forming;
     Hearsay& hearsay;
-    Heartbeats& heartbeats;
-    Inquiries& inquiries;
-    Messages& messages;
-    SlotMoves& moves;
-    NameSearch& name_search;
-    Newcomers& newcomers;
-    OpenSlots& open_slots;
-    OpenVotes& open_votes;
-    OwnAddress& own_address;
-    Promotion& promotion;
-    Removal& removal;
-    Roles& roles;
-    Rows& rows;
-    Seeds& seeds;
-    SpareSearch& spare_search;
-    TakeoverState& takeover;
-    Takeovers& takeovers;
     const Views& views;
-    Votes& votes;
-    Watch& watch;
-    WriteLease& write_lease;
+    const Watch& watch;
   };
+  // The stages through which a packet passes, in this order.
+  enum Stage : std::uint8_t {
+    kUnownedLink,        // The packet came on an outbound link that belongs to no node. It goes no further.
+    kHeartbeat,          // The packet is a PING, PONG or MEET from any sender.
+    kAnswer,             // The packet is a PONG that answers one of this node's pings.
+    kVerifiedHeartbeat,  // The heartbeat is from a known node that has completed its handshake.
+    kAfterPacket         // Every packet ends here, even if a handler has stopped an earlier stage.
+  };
+  // A MessageType selects packets from verified nodes that are not heartbeats.
+  using Trigger = std::variant<Stage, MessageType>;
+
   Packets(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
+  // Handlers run in the order in which they were added. If one returns false, the packet skips to
+  // kAfterPacket.
+  template <typename Handler>
+  void on(Trigger trigger, Handler handler) {
+    if constexpr (std::is_void_v<std::invoke_result_t<Handler, Arrival&>>) {
+      on(trigger, [handler](Arrival& arrival) { return handler(arrival), true; });
+    } else {
+      handlers_[trigger].emplace_back(std::move(handler));
+    }
+  }
+  template <typename Component, typename Method>
+  void on(Trigger trigger, Component& component, Method method) {
+    on(trigger, std::bind_front(method, &component));
+  }
+
   void on_packet(const PacketOrigin& origin, std::string_view bytes, Now now);
+  void note_drop(const PacketOrigin& origin, const NodeId& named, std::string_view reason, Now now);
   [[nodiscard]] std::uint64_t refused() const { return refused_packets_; }
 
  private:
   [[nodiscard]] std::string_view find_fault(const Packet& packet, LinkId link, NodeIndex sender,
                                             MonoTime now);
-  void note_drop(const PacketOrigin& origin, const NodeId& named, std::string_view reason, Now now);
-  void learn_epochs(const Arrival& arrival);
-  void on_vote_request(const Arrival& arrival);
-  void on_heartbeat(Arrival& arrival);
-  bool on_answer_by_own_link(Arrival& arrival);
-  void on_gossip(const Arrival& arrival);
+  void learn_header(const Arrival& arrival);
+  bool run(Trigger trigger, Arrival& arrival);
 
   const Uses uses_;
+  std::map<Trigger, std::vector<std::function<bool(Arrival&)>>> handlers_;
   MonoTime last_leap_{};
   PacketDrops drops_;
   LogPace strange_drop_pace_;

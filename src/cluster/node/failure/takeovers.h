@@ -47,6 +47,9 @@ class Takeovers final : public Part {
   void on_paused_primary(const Arrival& arrival);
   // Handles a PING without the PAUSED flag from this node's primary.
   void on_unpaused_primary(const Arrival& arrival);
+  void on_heartbeat(const Arrival& arrival) {
+    arrival.packet.paused ? on_paused_primary(arrival) : on_unpaused_primary(arrival);
+  }
 
  private:
   [[nodiscard]] bool is_primary_down() const;

@@ -164,7 +164,8 @@ void Watch::on_pong(const Arrival& arrival) {
   }
 }
 
-void Watch::on_fail(const Arrival& arrival, const FailBody& body) {
+void Watch::on_fail(const Arrival& arrival) {
+  const auto& body = std::get<FailBody>(arrival.packet.body);
   const NodeIndex failed = topology_.find(body.failed);
   if (failed == kSelf) {
     health(kSelf).failed_at = arrival.now.mono;

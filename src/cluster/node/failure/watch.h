@@ -35,7 +35,7 @@ class Watch final : public Part {
   // Returns whether the packet is a PONG that answers one of this node's pings.
   [[nodiscard]] bool is_answer(const Arrival& arrival) const;
   void on_pong(const Arrival& arrival);  // Handles a PONG for which `is_answer` is true.
-  void on_fail(const Arrival& arrival, const FailBody& body);
+  void on_fail(const Arrival& arrival);
   // Handles a gossip entry about the known node `index`.
   void on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeIndex index);
 

@@ -12,6 +12,17 @@
 
 namespace skein::member {
 
+bool Claims::on_heartbeat(const Arrival& arrival) {
+  if (predates_promotion(arrival)) return false;
+  learn_role_swap(arrival);
+  const NodeIndex former = topology_.node(arrival.sender).primary;
+  uses_.epochs.learn_config_epoch(arrival);
+  uses_.roles.learn_role(arrival);
+  learn_claim(arrival, former);
+  note_heir(former, arrival.sender, arrival.now.mono);
+  return true;
+}
+
 // When a primary announces a new config epoch, this unassigns the slots that it no longer claims. It lost
 // them without this node noticing. If they stayed, they would get the new epoch, and their real owner's claim
 // would look stale forever.

@@ -28,6 +28,9 @@ class Claims final : public Part {
   };
   Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
+  // Learns the sender's epoch, role and slots. Returns false if the heartbeat is outdated and must be
+  // ignored.
+  bool on_heartbeat(const Arrival& arrival);
   void learn_claim(const Arrival& arrival, NodeIndex former);
   // Returns whether the heartbeat dates from before its sender's promotion, which this node already knows of.
   [[nodiscard]] bool predates_promotion(const Arrival& arrival) const;
