@@ -5,7 +5,7 @@ namespace skein::append_only {
 void BaseInstall::on_step_done(const Result<void>& outcome) {
   if (!outcome && (step_ == Step::kRenameBase || step_ == Step::kWriteManifest)) {
     outcome_ = outcome;
-    step_ = Step::kRemoveUnnamedBase;
+    step_ = Step::kRemoveUnlistedBase;
     return;
   }
   if (step_ == Step::kRemoveHistory) manifest_.forget_history();
@@ -18,7 +18,7 @@ BaseInstall::Step BaseInstall::step_after_success() const {
     case Step::kWriteManifest:
       return keeps_history_ || manifest_.history().empty() ? Step::kDone : Step::kRemoveHistory;
     case Step::kRemoveHistory: return Step::kWriteWithoutHistory;
-    case Step::kRemoveUnnamedBase:
+    case Step::kRemoveUnlistedBase:
     case Step::kWriteWithoutHistory:
     case Step::kDone: break;
   }

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/append_only/seal.h>
+#include <skein/append_only/checksum_record.h>
 #include <skein/base/text.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
@@ -24,23 +24,23 @@ namespace skein::append_only {
 namespace {
 
 constexpr std::size_t kPiece = 64UL * 1024;
-constexpr std::uint64_t kSealEvery = 1024UL * 1024;
+constexpr std::uint64_t kChecksumInterval = 1024UL * 1024;
 constexpr std::uint64_t kProgressKeys = 1024;
 // A large collection is split into several commands, so that no single command takes long to load.
-constexpr std::size_t kElementsACommand = 64;
+constexpr std::size_t kElementsPerCommand = 64;
 
 // Encodes commands and writes them to a sink, inserting checksum records between them.
 class Commands {
  public:
   Commands(ByteSink& sink, const RdbFacts& facts, const std::string& secret)
       : sink_(sink), facts_(facts), secret_(secret) {
-    write(Seal::begin_line(secret));
+    write(ChecksumRecord::begin_line(secret));
   }
 
   void line(std::string_view line) { text_.append(line); }
   // Starts a command with this many arguments, including its name.
   void begin(std::size_t words) {
-    if (since_seal_ >= kSealEvery) seal();
+    if (block_size_ >= kChecksumInterval) seal();
     request_text::append_head(text_, '*', words);
   }
   void word(std::string_view word) {
@@ -73,7 +73,7 @@ class Commands {
   }
   void put(std::string_view bytes) {
     block_.add(bytes);
-    since_seal_ += bytes.size();
+    block_size_ += bytes.size();
     write(bytes);
   }
   void write(std::string_view bytes) {
@@ -82,9 +82,9 @@ class Commands {
   void seal() {
     flush();
     // If the dataset has no replication ID, the checksum record has "-" in its place.
-    const auto& stand = facts_.replication;
-    write(block_.seal(secret_, stand ? stand->id.view() : "-", stand ? stand->offset : ReplOffset{}));
-    since_seal_ = 0;
+    const auto& repl = facts_.replication;
+    write(block_.seal(secret_, repl ? repl->id.view() : "-", repl ? repl->offset : ReplOffset{}));
+    block_size_ = 0;
   }
 
   ByteSink& sink_;
@@ -92,7 +92,7 @@ class Commands {
   std::string text_;
   std::string secret_;
   Block block_;
-  std::uint64_t since_seal_ = 0;
+  std::uint64_t block_size_ = 0;
   Result<void> status_;
 };
 
@@ -105,7 +105,7 @@ class Elements {
 
   void add(std::initializer_list<std::string_view> words) {
     if (left_in_command_ == 0) {
-      left_in_command_ = std::min(left_, kElementsACommand);
+      left_in_command_ = std::min(left_, kElementsPerCommand);
       left_ -= left_in_command_;
       out_.begin(2 + left_in_command_ * words_each_);
       out_.word(name_);
@@ -163,7 +163,7 @@ void write_hash(Commands& out, const Entry& entry) {
 
 // Returns whether a consumer group has a pending entry that was deleted from the stream. XCLAIM cannot
 // recreate such an entry.
-bool waits_for_lost_entries(const Stream& stream) {
+bool has_deleted_pending(const Stream& stream) {
   return std::any_of(stream.groups().begin(), stream.groups().end(), [&](const auto& group) {
     bool has_lost = false;
     group.second.pending().walk({}, [&](const PendingEntry& entry) {
@@ -209,7 +209,7 @@ void write_group(Commands& out, std::string_view key, std::string_view name, con
 // set a stream's counters.
 void write_stream(Commands& out, const Entry& entry, RdbAudience audience) {
   const Stream& stream = stream_of(entry);
-  if (audience.age == PeerAge::kRedis62 || waits_for_lost_entries(stream)) {
+  if (audience.age == PeerAge::kRedis62 || has_deleted_pending(stream)) {
     ValueDumper dumper(false, audience);
     return out.whole({"RESTORE", entry.key(), "0", dumper.dump(entry)});
   }
@@ -235,7 +235,7 @@ void write_value(Commands& out, const Entry& entry, RdbAudience audience) {
 
 Result<void> write_base(const Keyspace& keyspace, const RdbFacts& facts, const BaseOptions& options,
                         ByteSink& sink) {
-  Commands out(sink, facts, Seal::make_secret());
+  Commands out(sink, facts, ChecksumRecord::make_secret());
   if (options.with_time) out.line(fmt::format("#TS:{}\r\n", facts.created.value / 1000));
   std::uint64_t written = 0;
   for (int i = 0; i < keyspace.count() && !out.failed(); ++i) {

@@ -19,7 +19,7 @@ void Edits::note_other_secret(std::uint64_t at, std::string_view secret) {
   add(at, fmt::format("secret {}", secret));
 }
 
-void Edits::note_seal(std::uint64_t end, std::uint64_t synced) {
+void Edits::note_record(std::uint64_t end, std::uint64_t synced) {
   while (!ends_.empty() && ends_.front() < synced) ends_.pop_front();
   if (synced > 0 && (ends_.empty() || ends_.front() != synced)) add(end, fmt::format("place {}", synced));
   ends_.push_back(end);

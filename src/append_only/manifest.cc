@@ -116,7 +116,7 @@ Result<Manifest> Manifest::parse(std::string name, std::string_view text) {
     return Error(fmt::format(
         "the {} line is missing (if you removed it on purpose, delete all lines that begin with #)", kSum));
   }
-  manifest.is_by_others_ = !is_whole;
+  manifest.lacks_checksum_ = !is_whole;
   return manifest;
 }
 
@@ -168,7 +168,7 @@ void Manifest::take_over(std::string file) {
   base_ = ListedFile{std::move(file), base_seq_, ListedFile::Kind::kBase};
 }
 
-const ListedFile& Manifest::add_increment() {
+const ListedFile& Manifest::add_incr_file() {
   closed_size_ = 0;
   std::string file = new_name(increment_seq_, "incr.aof");
   return increments_.emplace_back(ListedFile{std::move(file), increment_seq_, ListedFile::Kind::kIncrement});

@@ -11,10 +11,10 @@ using namespace rewrite_step;
 
 RewriteMachine::Status RewriteMachine::status() const {
   const bool has_failed = !trouble().empty() || tries_.count > 1 || (tries_.count == 1 && is_due());
-  const bool awaits_quiet = in_use_ && in_use_->awaits_quiet;
+  const bool awaits_idle = enabled_ && enabled_->awaits_idle;
   return {.phase = phase(),
-          .is_scheduled = is_scheduled_ || is_due() || awaits_quiet,
-          .awaits_quiet = awaits_quiet,
+          .is_scheduled = is_scheduled_ || is_due() || awaits_idle,
+          .awaits_idle = awaits_idle,
           .is_changing_files = is_changing_files(),
           .is_being_replaced = lacks_base() && !has_failed,
           .failures = pace_.failures()};
@@ -22,64 +22,64 @@ RewriteMachine::Status RewriteMachine::status() const {
 
 const std::string& RewriteMachine::trouble() const {
   static const std::string kNone;
-  return in_use_ ? in_use_->trouble : kNone;
+  return enabled_ ? enabled_->trouble : kNone;
 }
 
 bool RewriteMachine::is_changing_files() const {
   return std::holds_alternative<Switching>(work_) || std::holds_alternative<Persisting>(work_);
 }
 
-bool RewriteMachine::is_busy(const Facts& facts) const {
+bool RewriteMachine::is_busy(const Inputs& facts) const {
   return facts.has_child || facts.is_loading || is_changing_files();
 }
 
-bool RewriteMachine::has_grown(const Facts& facts) const {
+bool RewriteMachine::has_grown(const Inputs& facts) const {
   return phase() == Phase::kOn && RewritePace::has_grown(facts.growth, facts.size, facts.base_size);
 }
 
-RewritePlan RewriteMachine::resume(const rewrite_step::Step& step, const Findings& found,
-                                   const Facts& facts) {
-  return std::visit([&](const auto& one) { return go_on(one, found, facts); }, step);
+RewritePlan RewriteMachine::resume(const rewrite_step::Step& step, const Results& found,
+                                   const Inputs& facts) {
+  return std::visit([&](const auto& one) { return advance(one, found, facts); }, step);
 }
 
 void RewriteMachine::on_started() {
-  if (!in_use_) in_use_ = InUse{};
-  in_use_->phase = Phase::kOn;
-  in_use_->has_had_base = true;
+  if (!enabled_) enabled_ = Enabled{};
+  enabled_->phase = Phase::kOn;
+  enabled_->has_had_base = true;
 }
 
 RewritePlan RewriteMachine::turn_on() const {
-  SKEIN_ASSERT(!in_use_);
-  return {.effects = {TakeFolder{}, ReadManifest{.keeps_strange = true}}, .then = TakenToTurnOn{}};
+  SKEIN_ASSERT(!enabled_);
+  return {.effects = {LockDir{}, ReadManifest{.keeps_foreign = true}}, .then = LockedToEnable{}};
 }
 
-RewritePlan RewriteMachine::go_on(const TakenToTurnOn&, const Findings& found, const Facts& facts) {
+RewritePlan RewriteMachine::advance(const LockedToEnable&, const Results& found, const Inputs& facts) {
   if (!found.outcome)
     return {.effects = {cannot_write(found.outcome.error())}, .reply = refusal(found.outcome.error())};
-  in_use_ = InUse{};
+  enabled_ = Enabled{};
   // Do not fork inside a transaction, because its writes are already in the dataset but have not been
   // propagated yet.
   if (!is_busy(facts) && !facts.is_in_transaction) return try_first_base(true, facts);
-  in_use_->is_due = true;
-  return {.effects = {TellNothingKept{.has_file = true},
+  enabled_->is_due = true;
+  return {.effects = {ResetDurable{.has_file = true},
                       Say{Say::Level::kNotice,
                           "AOF enabled; an AOF background was scheduled to write the initial base file."}}};
 }
 
 // The phase changes only after the file is closed, because the final fsync may fail and trigger another
 // event.
-RewritePlan RewriteMachine::turn_off(const Facts& facts) const {
-  SKEIN_ASSERT(in_use_.has_value());
-  Plan plan{.effects = {KillChild{.spares_snapshot = true}}, .then = EndedToTurnOff{}};
+RewritePlan RewriteMachine::turn_off(const Inputs& facts) const {
+  SKEIN_ASSERT(enabled_.has_value());
+  Plan plan{.effects = {KillChild{.spares_snapshot = true}}, .then = ClosedToDisable{}};
   if (facts.stream.is_on) plan.effects.emplace_back(EndStream{.writes_out = phase() == Phase::kOn});
-  plan.effects.emplace_back(TellNothingKept{.has_file = false});
+  plan.effects.emplace_back(ResetDurable{.has_file = false});
   return plan;
 }
 
-RewritePlan RewriteMachine::go_on(const EndedToTurnOff&, const Findings&, const Facts&) {
-  Plan plan{.effects = {LeaveFolder{in_use_->has_had_base ? manifest_ : std::nullopt}}};
-  if (!in_use_->trouble.empty()) plan.effects.emplace_back(RefreshGates{});
-  in_use_.reset();
+RewritePlan RewriteMachine::advance(const ClosedToDisable&, const Results&, const Inputs&) {
+  Plan plan{.effects = {CloseDir{enabled_->has_had_base ? manifest_ : std::nullopt}}};
+  if (!enabled_->trouble.empty()) plan.effects.emplace_back(RefreshGates{});
+  enabled_.reset();
   manifest_.reset();
   is_scheduled_ = false;
   ++round_;
@@ -88,43 +88,43 @@ RewritePlan RewriteMachine::go_on(const EndedToTurnOff&, const Findings&, const 
   return plan;
 }
 
-RewritePlan RewriteMachine::on_stream_restarts(const Facts& facts) {
+RewritePlan RewriteMachine::on_stream_restarts(const Inputs& facts) {
   if (!facts.stream.is_on) return {};
   // Cancel a waiting rewrite, because the upcoming initial rewrite makes it redundant.
-  if (in_use_) in_use_->awaits_quiet = false;
+  if (enabled_) enabled_->awaits_idle = false;
   return {.effects = {EndStream{.writes_out = true}}};
 }
 
-RewritePlan RewriteMachine::before_new_data(const NewData& by, const Facts& facts) {
-  if (!in_use_) return {};
+RewritePlan RewriteMachine::before_new_data(const NewData& by, const Inputs& facts) {
+  if (!enabled_) return {};
   Plan plan = on_stream_restarts(facts);
-  plan.then = EndedForNewData{by};
+  plan.then = ClosedForSync{by};
   return plan;
 }
 
-RewritePlan RewriteMachine::go_on(const EndedForNewData& step, const Findings&, const Facts&) {
-  in_use_->phase = Phase::kAwaitingData;
-  in_use_->is_due = false;
-  Plan plan{.effects = {NoteReplaced{step.by}}, .then = ReplacedNoted{}};
+RewritePlan RewriteMachine::advance(const ClosedForSync& step, const Results&, const Inputs&) {
+  enabled_->phase = Phase::kAwaitingData;
+  enabled_->is_due = false;
+  Plan plan{.effects = {MarkOutdated{step.by}}, .then = OutdatedMarked{}};
   // If a base file of the old dataset is being installed, wait for it, so that it is the one marked as
   // outdated.
   return std::holds_alternative<Persisting>(work_) ? after(WaitForJobs{}, std::move(plan)) : plan;
 }
 
-RewritePlan RewriteMachine::go_on(const ReplacedNoted&, const Findings& found, const Facts&) {
+RewritePlan RewriteMachine::advance(const OutdatedMarked&, const Results& found, const Inputs&) {
   if (found.outcome) return {};
   return {.effects = {cannot_write(found.outcome.error())}};
 }
 
-RewritePlan RewriteMachine::begin_anew_later() {
-  if (!in_use_) return {};
-  in_use_->phase = Phase::kBeginning;
-  in_use_->is_due = true;
-  tries_.hurry();
+RewritePlan RewriteMachine::schedule_restart() {
+  if (!enabled_) return {};
+  enabled_->phase = Phase::kBeginning;
+  enabled_->is_due = true;
+  tries_.skip_backoff();
   return {.effects = {RefreshGates{}}};
 }
 
-bool RewriteMachine::may_forget_history(const Facts& facts) const {
+bool RewriteMachine::may_forget_history(const Inputs& facts) const {
   return phase() == Phase::kOn && !is_busy(facts) && !manifest_->history().empty() && !facts.keeps_history;
 }
 
@@ -134,30 +134,30 @@ RewritePlan RewriteMachine::forget_history() {
   return {.effects = {WriteManifest{*manifest_}, std::move(removal)}, .then = HistoryForgotten{}};
 }
 
-RewritePlan RewriteMachine::go_on(const HistoryForgotten&, const Findings& found, const Facts&) {
+RewritePlan RewriteMachine::advance(const HistoryForgotten&, const Results& found, const Inputs&) {
   if (found.outcome) return {};
   return {.reply = refusal(found.outcome.error())};
 }
 
-RewritePlan RewriteMachine::on_cron(MonoTime now, const Facts& facts) const {
+RewritePlan RewriteMachine::on_cron(MonoTime now, const Inputs& facts) const {
   Plan plan{.then = CronPrepared{now}};
-  if (in_use_ && phase() != Phase::kAwaitingData) plan.effects.emplace_back(NoteDump{});
+  if (enabled_ && phase() != Phase::kAwaitingData) plan.effects.emplace_back(NoteDump{});
   if (is_due() || is_scheduled_ || has_grown(facts)) plan.effects.emplace_back(EndStalledChild{});
   return plan;
 }
 
-RewritePlan RewriteMachine::go_on(const CronPrepared& step, const Findings&, const Facts& facts) {
-  if (is_busy(facts) || (in_use_ && in_use_->awaits_quiet)) return {};
+RewritePlan RewriteMachine::advance(const CronPrepared& step, const Results&, const Inputs& facts) {
+  if (is_busy(facts) || (enabled_ && enabled_->awaits_idle)) return {};
   if (phase() == Phase::kAwaitingData) {
     if (facts.follows_primary) return {};
     // The full sync did not load and this node is no longer a replica, so rebuild the AOF from the current
     // data.
-    Plan plan = begin_anew_later();
+    Plan plan = schedule_restart();
     plan.then = step;
     return plan;
   }
   if (is_due()) return retry_first_base(step.now, facts);
-  if (std::exchange(is_scheduled_, false)) return rewrite_when_quiet(facts);
+  if (std::exchange(is_scheduled_, false)) return rewrite_when_idle(facts);
   return has_grown(facts) ? rewrite_grown(step.now, facts) : Plan{};
 }
 
@@ -167,7 +167,7 @@ RewriteEffect RewriteMachine::begin_round(Work work) {
   return ForkBase{++round_};
 }
 
-RewritePlan RewriteMachine::on_base_ended(std::uint64_t round, const BaseOutcome& base, const Facts& facts) {
+RewritePlan RewriteMachine::on_base_ended(std::uint64_t round, const BaseOutcome& base, const Inputs& facts) {
   if (round != round_) return drop(base);
   if (auto* switching = std::get_if<Switching>(&work_)) {
     switching->ended = base;
@@ -175,21 +175,21 @@ RewritePlan RewriteMachine::on_base_ended(std::uint64_t round, const BaseOutcome
   }
   Work work = std::exchange(work_, Idle{});
   if (auto* first = std::get_if<WritingFirstBase>(&work))
-    return take_first_base(std::move(first->next), base, facts);
-  if (const auto* writing = std::get_if<WritingBase>(&work)) return take_base(*writing, base, facts);
-  if (const auto* escape = std::get_if<WritingEscape>(&work)) return take_escape(*escape, base, facts);
-  SKEIN_ASSERT(std::holds_alternative<WritingAlone>(work));
-  return take_alone(std::move(std::get<WritingAlone>(work).next), base, facts);
+    return on_first_base(std::move(first->next), base, facts);
+  if (const auto* writing = std::get_if<WritingBase>(&work)) return on_base(*writing, base, facts);
+  if (const auto* recovery = std::get_if<WritingRecovery>(&work)) return on_recovery(*recovery, base, facts);
+  SKEIN_ASSERT(std::holds_alternative<WritingOneOff>(work));
+  return on_one_off(std::move(std::get<WritingOneOff>(work).next), base, facts);
 }
 
 RewriteEffect RewriteMachine::persist(Manifest next, std::string base, bool is_first_base,
-                                      const Facts& facts) {
+                                      const Inputs& facts) {
   work_ = Persisting{.round = round_, .is_first_base = is_first_base};
   return Persist{.next = std::move(next), .base = std::move(base), .keeps_history = facts.keeps_history};
 }
 
 RewritePlan RewriteMachine::on_persisted(const Result<void>& outcome, const Manifest& written,
-                                         const Facts& facts) {
+                                         const Inputs& facts) {
   SKEIN_ASSERT(std::holds_alternative<Persisting>(work_));
   const Persisting persisting = std::get<Persisting>(std::exchange(work_, Idle{}));
   if (persisting.round != round_) return {};
@@ -198,13 +198,13 @@ RewritePlan RewriteMachine::on_persisted(const Result<void>& outcome, const Mani
     Plan plan =
         after(Say{Say::Level::kWarning, fmt::format("Can't rewrite the AOF: {}", outcome.error().message())},
               lacks_base() ? fail_first_base(outcome.error(), facts) : Plan{});
-    return in_use_ ? plan : after(ReleaseFolder{}, std::move(plan));
+    return enabled_ ? plan : after(UnlockDir{}, std::move(plan));
   }
   const Say success{Say::Level::kNotice, "Background AOF rewrite finished successfully"};
-  if (!in_use_) return {.effects = {ReleaseFolder{}, NoteOwnFiles{written}, success}};
+  if (!enabled_) return {.effects = {UnlockDir{}, NoteOwnFiles{written}, success}};
   manifest_ = written;
   Plan plan{.effects = {MeasureFiles{.has_new_base = true}, success}};
-  return persisting.is_first_base ? end_beginning(std::move(plan)) : plan;
+  return persisting.is_first_base ? finish_first_base(std::move(plan)) : plan;
 }
 
 RewritePlan RewriteMachine::drop(const BaseOutcome& base) {

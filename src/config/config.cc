@@ -76,7 +76,7 @@ Result<std::int64_t> read_memory_or_percent(const Directive& row, std::string_vi
     if (*percent > -row.lowest) return too_much;
     return -*percent;
   }
-  const auto bytes = parse_memory(text);
+  const auto bytes = parse_forming_state(text);
   if (!bytes) return Error("argument must be a memory or percent value");
   if (*bytes > row.highest) return too_much;
   return static_cast<std::int64_t>(*bytes);
@@ -114,7 +114,7 @@ Result<std::int64_t> read_number(const Directive& row, std::span<const std::stri
       return static_cast<std::int64_t>(*index);
     }
     case ValueKind::kMemory: {
-      const auto bytes = parse_memory(text);
+      const auto bytes = parse_forming_state(text);
       if (!bytes) return Error("argument must be a memory value");
       return in_range(row, *bytes);
     }

@@ -11,7 +11,7 @@
 
 namespace skein::doctor {
 
-struct Complaint {
+struct Problem {
   std::string text;
   std::string cure;
 };
@@ -19,7 +19,7 @@ struct Complaint {
 struct Check {
   std::string_view name;  // The name must match a heading in docs/reference/doctor.md.
   Severity severity;
-  std::optional<Complaint> (*look)(const NodeCondition&);
+  std::optional<Problem> (*run)(const NodeCondition&);
 };
 
 // Returns the checks for persistence and memory.

@@ -15,7 +15,7 @@ using Member = NodeCondition::BusSecret::Member;
 
 // Tools usually renew a certificate with a third of its lifetime left. If only a sixth is left, renewal has
 // probably failed.
-bool ends_soon(const Certificate& certificate) {
+bool expires_soon(const Certificate& certificate) {
   constexpr std::chrono::days kTimeEnough{30};
   return certificate.ends_in <
          std::min<seconds>(kTimeEnough, (certificate.ends_in - certificate.begins_in) / 6);
@@ -25,15 +25,15 @@ constexpr const char* kRenew =
     "replace the files with a valid certificate and key; they are reloaded within tls-auto-reload-interval, "
     "or immediately after kill -HUP";
 
-std::optional<Complaint> certificate_invalid(const NodeCondition& node) {
+std::optional<Problem> certificate_invalid(const NodeCondition& node) {
   for (const Certificate& certificate : node.certificates) {
     if (certificate.ends_in.count() < 0) {
-      return Complaint{fmt::format("the certificate in {} has expired, and new connections fail",
-                                   certificate.file),
-                       kRenew};
+      return Problem{fmt::format("the certificate in {} has expired, and new connections fail",
+                                 certificate.file),
+                     kRenew};
     }
     if (certificate.begins_in.count() > 0) {
-      return Complaint{
+      return Problem{
           fmt::format("the certificate in {} is not valid yet, for {} s more by this machine's clock",
                       certificate.file, certificate.begins_in.count()),
           kRenew};
@@ -42,43 +42,43 @@ std::optional<Complaint> certificate_invalid(const NodeCondition& node) {
   return std::nullopt;
 }
 
-std::optional<Complaint> certificate_ends(const NodeCondition& node) {
+std::optional<Problem> certificate_ends(const NodeCondition& node) {
   for (const Certificate& certificate : node.certificates) {
-    if (certificate.ends_in.count() < 0 || !ends_soon(certificate)) continue;
-    return Complaint{fmt::format("the certificate in {} expires in {} hours", certificate.file,
-                                 std::chrono::ceil<std::chrono::hours>(certificate.ends_in).count()),
-                     kRenew};
+    if (certificate.ends_in.count() < 0 || !expires_soon(certificate)) continue;
+    return Problem{fmt::format("the certificate in {} expires in {} hours", certificate.file,
+                               std::chrono::ceil<std::chrono::hours>(certificate.ends_in).count()),
+                   kRenew};
   }
   return std::nullopt;
 }
 
-std::optional<Complaint> certificate_cannot_call(const NodeCondition& node) {
-  if (node.certificate_not_for_calls.empty()) return std::nullopt;
-  return Complaint{
+std::optional<Problem> certificate_cannot_call(const NodeCondition& node) {
+  if (node.server_only_certificate.empty()) return std::nullopt;
+  return Problem{
       fmt::format(
           "the certificate in {} is not valid for TLS clients, but this node uses it to connect to others",
-          node.certificate_not_for_calls),
+          node.server_only_certificate),
       "CONFIG SET tls-client-cert-file and tls-client-key-file to one whose extended key usage has clientAuth"};
 }
 
-std::optional<Complaint> certificates_not_taken(const NodeCondition& node) {
-  if (node.certificate_trouble.empty()) return std::nullopt;
-  return Complaint{fmt::format("the TLS files on disk could not be reloaded, and a restart may fail: {}",
-                               node.certificate_trouble),
-                   "fix that file; the previous certificates stay in use until then"};
+std::optional<Problem> certificates_not_taken(const NodeCondition& node) {
+  if (node.tls_reload_error.empty()) return std::nullopt;
+  return Problem{fmt::format("the TLS files on disk could not be reloaded, and a restart may fail: {}",
+                             node.tls_reload_error),
+                 "fix that file; the previous certificates stay in use until then"};
 }
 
 // Lists the first few names and counts the rest. Returns an empty string if there are none.
-std::string name_some(std::span<const std::string> names) {
+std::string list_some(std::span<const std::string> names) {
   constexpr std::size_t kNamed = 5;
   const std::string first = fmt::format("{}", fmt::join(names.first(std::min(names.size(), kNamed)), ", "));
   return names.size() > kNamed ? fmt::format("{} and {} more", first, names.size() - kNamed) : first;
 }
 
-std::optional<Complaint> plain_bus_accepted(const NodeCondition& node) {
+std::optional<Problem> plain_bus_accepted(const NodeCondition& node) {
   if (!node.plain_bus) return std::nullopt;
   const auto& [links, away] = *node.plain_bus;
-  return Complaint{
+  return Problem{
       fmt::format("tls-cluster is yes, but the cluster bus still accepts links without TLS; it has {} now",
                   links),
       links != 0 ? "CONFIG SET tls-cluster yes on the other nodes, then tls-cluster-accept-plain no on all"
@@ -86,30 +86,30 @@ std::optional<Complaint> plain_bus_accepted(const NodeCondition& node) {
           ? "CONFIG SET tls-cluster-accept-plain no, which is safe now"
           : fmt::format(
                 "CONFIG SET tls-cluster-accept-plain no, but not before tls-cluster is yes on {} (currently unreachable)",
-                name_some(away))};
+                list_some(away))};
 }
 
 std::string name_refusals(const NodeCondition& node) {
   std::vector<std::string> each;
-  each.reserve(node.refused_calls.size());
-  for (const auto& [place, why] : node.refused_calls) each.push_back(fmt::format("{} ({})", place, why));
-  return name_some(each);
+  each.reserve(node.refused_links.size());
+  for (const auto& [place, why] : node.refused_links) each.push_back(fmt::format("{} ({})", place, why));
+  return list_some(each);
 }
 
-bool is_shut_out(const NodeCondition& node) { return 2 * node.refused_calls.size() > node.other_members; }
+bool is_shut_out(const NodeCondition& node) { return 2 * node.refused_links.size() > node.other_members; }
 
-std::optional<Complaint> shut_out(const NodeCondition& node) {
+std::optional<Problem> shut_out(const NodeCondition& node) {
   if (!is_shut_out(node)) return std::nullopt;
-  return Complaint{
+  return Problem{
       "most nodes are reachable but reject this node's cluster bus connections: " + name_refusals(node),
       "give this node the same cluster-secret, tls-cluster and CA as the others. Do this before following "
       "any advice about unreachable nodes"};
 }
 
-std::optional<Complaint> call_refused(const NodeCondition& node) {
-  if (node.refused_calls.empty() || is_shut_out(node)) return std::nullopt;
-  return Complaint{"these bus ports are reachable, but TLS or authentication fails: " + name_refusals(node),
-                   "give these nodes the same cluster-secret, tls-cluster and CA as the others"};
+std::optional<Problem> call_refused(const NodeCondition& node) {
+  if (node.refused_links.empty() || is_shut_out(node)) return std::nullopt;
+  return Problem{"these bus ports are reachable, but TLS or authentication fails: " + name_refusals(node),
+                 "give these nodes the same cluster-secret, tls-cluster and CA as the others"};
 }
 
 std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant)(const Member&)) {
@@ -117,24 +117,24 @@ std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant
   for (const Member& member : secret.members) {
     if (is_meant(member)) names.push_back(member.name);
   }
-  return name_some(names);
+  return list_some(names);
 }
 
 bool lacks_first(const Member& member) { return !member.has_first; }
 
-std::optional<Complaint> secret_not_shared(const NodeCondition& node) {
+std::optional<Problem> secret_not_shared(const NodeCondition& node) {
   const std::string names = node.bus_secret ? name_members(*node.bus_secret, lacks_first) : "";
   if (names.empty()) return std::nullopt;
-  return Complaint{
+  return Problem{
       fmt::format("the cluster secret is not known to be shared by {}{}", names,
                   node.bus_secret->is_required ? ", and unsigned packets are rejected" : ""),
       "set the same cluster-secret on each. A node that is down or does not run Skein cannot prove it"};
 }
 
-std::optional<Complaint> secret_not_required(const NodeCondition& node) {
+std::optional<Problem> secret_not_required(const NodeCondition& node) {
   if (!node.bus_secret || node.bus_secret->is_required) return std::nullopt;
   const bool is_safe = name_members(*node.bus_secret, lacks_first).empty();
-  return Complaint{
+  return Problem{
       "cluster-secret-mode is accept: nodes without the secret can still join; only nodes that sign their "
       "packets are protected from impersonation",
       is_safe ? "CONFIG SET cluster-secret-mode require, which is safe now"
@@ -142,13 +142,13 @@ std::optional<Complaint> secret_not_required(const NodeCondition& node) {
 }
 
 // A node cannot know which of its two secrets is the new one, so the advice covers both cases.
-std::optional<Complaint> secret_in_rotation(const NodeCondition& node) {
+std::optional<Problem> secret_in_rotation(const NodeCondition& node) {
   if (!node.bus_secret || !node.bus_secret->has_second) return std::nullopt;
   const auto verdict = [&](bool (*hinders)(const Member&), std::string_view until) {
     const std::string names = name_members(*node.bus_secret, hinders);
     return names.empty() ? "safe now" : fmt::format("not safe until {} {}", until, names);
   };
-  return Complaint{
+  return Problem{
       "two cluster secrets are configured, as during a rotation",
       fmt::format(
           "if the second is the new one, put it first, which is {}; if it is the old one, remove it, which is {}",

@@ -8,33 +8,33 @@ namespace skein::doctor {
 
 namespace {
 
-std::optional<Complaint> too_few_replicas(const NodeCondition& node) {
+std::optional<Problem> too_few_replicas(const NodeCondition& node) {
   if (node.replicas_wanted == 0) return std::nullopt;
-  return Complaint{
+  return Problem{
       fmt::format("writes are refused (NOREPLICAS): {} replicas are in sync, min-replicas-to-write needs {}",
                   node.replicas_in_sync, node.replicas_wanted),
       "start replicas, or check INFO replication and the logs for why they are not in sync; CONFIG SET "
       "min-replicas-to-write 0 allows writes meanwhile"};
 }
 
-std::optional<Complaint> resigned(const NodeCondition& node) {
+std::optional<Problem> resigned(const NodeCondition& node) {
   if (!node.resigned_for) return std::nullopt;
-  return Complaint{
+  return Problem{
       fmt::format(
           "writes are refused (READONLY) for {} ms at most: this primary has asked a Sentinel for a failover",
           node.resigned_for->count()),
       "none: Sentinel will demote it. If Sentinel still reports it as the primary, REPLICAOF NO ONE resumes writes"};
 }
 
-std::optional<Complaint> stale_reads_refused(const NodeCondition& node) {
+std::optional<Problem> stale_reads_refused(const NodeCondition& node) {
   if (!node.lost_primary || !node.lost_primary->refuses_reads) return std::nullopt;
-  return Complaint{fmt::format("clients are refused (MASTERDOWN): this replica has no link to its primary {}",
-                               node.lost_primary->address),
-                   "start the primary, or check INFO replication for why the link is down; CONFIG SET "
-                   "replica-serve-stale-data yes allows stale reads meanwhile"};
+  return Problem{fmt::format("clients are refused (MASTERDOWN): this replica has no link to its primary {}",
+                             node.lost_primary->address),
+                 "start the primary, or check INFO replication for why the link is down; CONFIG SET "
+                 "replica-serve-stale-data yes allows stale reads meanwhile"};
 }
 
-std::optional<Complaint> primary_lost(const NodeCondition& node) {
+std::optional<Problem> primary_lost(const NodeCondition& node) {
   if (node.in_cluster || !node.lost_primary) return std::nullopt;
   const auto& lost = *node.lost_primary;
   // A full sync in progress is normal, and is reported only if an earlier attempt failed.
@@ -54,12 +54,12 @@ std::optional<Complaint> primary_lost(const NodeCondition& node) {
     cure +=
         ". Only if the primary is stopped for good and no Sentinel manages it: REPLICAOF NO ONE, which loses the writes that this replica lacks";
   }
-  return Complaint{std::move(text), std::move(cure)};
+  return Problem{std::move(text), std::move(cure)};
 }
 
-std::optional<Complaint> writes_lacking(const NodeCondition& node) {
+std::optional<Problem> writes_lacking(const NodeCondition& node) {
   if (node.lacking_writes == 0) return std::nullopt;
-  return Complaint{
+  return Problem{
       fmt::format("this replica lacks {} of its primary's writes, which failed because the keys differ here",
                   node.lacking_writes),
       "the log lists them. Prevent promotion (replica-priority 0, cluster-replica-no-failover yes) until "
@@ -67,24 +67,24 @@ std::optional<Complaint> writes_lacking(const NodeCondition& node) {
       "replica-ignore-maxmemory yes here and on upstream replicas"};
 }
 
-std::optional<Complaint> replicas_not_in_sync(const NodeCondition& node) {
-  if (node.in_cluster || node.is_replica || node.replicas_in_sync + node.replicas_copying >= node.replicas)
+std::optional<Problem> replicas_not_in_sync(const NodeCondition& node) {
+  if (node.in_cluster || node.is_replica || node.replicas_in_sync + node.replicas_syncing >= node.replicas)
     return std::nullopt;
-  return Complaint{fmt::format("{} of {} replicas are in sync{}", node.replicas_in_sync, node.replicas,
-                               node.replicas_in_sync == 0 ? ", so new writes exist only on this node" : ""),
-                   "check their states in INFO replication, and their logs"};
+  return Problem{fmt::format("{} of {} replicas are in sync{}", node.replicas_in_sync, node.replicas,
+                             node.replicas_in_sync == 0 ? ", so new writes exist only on this node" : ""),
+                 "check their states in INFO replication, and their logs"};
 }
 
-std::optional<Complaint> replica_too_old(const NodeCondition& node) {
+std::optional<Problem> replica_too_old(const NodeCondition& node) {
   if (!node.refused_replica) return std::nullopt;
   const auto& refused = *node.refused_replica;
-  return Complaint{fmt::format("replica {} is refused: {}", refused.address, refused.reason), refused.cure};
+  return Problem{fmt::format("replica {} is refused: {}", refused.address, refused.reason), refused.cure};
 }
 
-std::optional<Complaint> oldest_peer_lowered(const NodeCondition& node) {
+std::optional<Problem> oldest_peer_lowered(const NodeCondition& node) {
   if (!node.lowered_peer) return std::nullopt;
   const auto& peer = *node.lowered_peer;
-  return Complaint{
+  return Problem{
       fmt::format(
           "oldest-peer was lowered to {0} for {1}: commands that create data unsupported by Redis {0} are refused; {2}",
           peer.version, peer.by,

@@ -8,69 +8,68 @@ namespace skein::doctor {
 
 namespace {
 
-std::string make_room(const NodeCondition& node) {
+std::string free_space_advice(const NodeCondition& node) {
   return fmt::format("free disk space in {}{}", node.folder,
                      node.kept_copies.empty() ? "" : " (backup copies use some of it, see kKeptCopies)");
 }
 
-std::optional<Complaint> append_only_fails(const NodeCondition& node) {
-  if (node.append_only_trouble.empty()) return std::nullopt;
+std::optional<Problem> append_only_fails(const NodeCondition& node) {
+  if (node.aof_error.empty()) return std::nullopt;
   const std::string lacks =
-      node.append_only_lacks == 0
+      node.aof_unwritten_bytes == 0
           ? ""
           : fmt::format(
                 "; it lacks {} bytes of acknowledged writes, which a kill would lose but SHUTDOWN will not",
-                node.append_only_lacks);
-  return Complaint{
-      fmt::format("the AOF cannot be written, and writes are refused (MISCONF): {}{}",
-                  node.append_only_trouble, lacks),
-      make_room(node) +
+                node.aof_unwritten_bytes);
+  return Problem{
+      fmt::format("the AOF cannot be written, and writes are refused (MISCONF): {}{}", node.aof_error, lacks),
+      free_space_advice(node) +
           ", or fix the reported error: writes resume automatically. CONFIG SET appendonly no allows writes "
           "without an AOF"};
 }
 
-std::optional<Complaint> snapshots_fail(const NodeCondition& node) {
+std::optional<Problem> snapshots_fail(const NodeCondition& node) {
   if (!node.refuses_for_snapshots) return std::nullopt;
-  return Complaint{
+  return Problem{
       "the last snapshot failed, and writes are refused (MISCONF)",
-      make_room(node) +
+      free_space_advice(node) +
           " or fix the error in the log, then run BGSAVE. CONFIG SET stop-writes-on-bgsave-error no allows "
           "writes meanwhile"};
 }
 
-std::optional<Complaint> last_snapshot_failed(const NodeCondition& node) {
+std::optional<Problem> last_snapshot_failed(const NodeCondition& node) {
   if (!node.last_snapshot_failed || node.refuses_for_snapshots) return std::nullopt;
-  return Complaint{"the last snapshot failed: the RDB file is out of date",
-                   make_room(node) + " or fix the error in the log, then run BGSAVE"};
+  return Problem{"the last snapshot failed: the RDB file is out of date",
+                 free_space_advice(node) + " or fix the error in the log, then run BGSAVE"};
 }
 
-std::optional<Complaint> memory_is_full(const NodeCondition& node) {
+std::optional<Problem> memory_is_full(const NodeCondition& node) {
   if (!node.memory_shortage) return std::nullopt;
   const auto& memory = *node.memory_shortage;
   const bool evicts = memory.policy != "noeviction";
-  return Complaint{fmt::format("maxmemory is reached, and commands that need memory are refused (OOM): {} "
-                               "of {} bytes are used, and {}",
-                               memory.used, memory.limit,
-                               evicts ? fmt::format("{} finds no key to evict", memory.policy)
-                                      : std::string("maxmemory-policy noeviction forbids eviction")),
-                   evicts ? "CONFIG SET maxmemory higher, delete keys, or CONFIG SET maxmemory-policy "
-                            "allkeys-lru"
-                          : "CONFIG SET maxmemory higher, delete keys, or CONFIG SET maxmemory-policy to one "
-                            "that evicts"};
+  return Problem{fmt::format("maxmemory is reached, and commands that need memory are refused (OOM): {} "
+                             "of {} bytes are used, and {}",
+                             memory.used, memory.limit,
+                             evicts ? fmt::format("{} finds no key to evict", memory.policy)
+                                    : std::string("maxmemory-policy noeviction forbids eviction")),
+                 evicts ? "CONFIG SET maxmemory higher, delete keys, or CONFIG SET maxmemory-policy "
+                          "allkeys-lru"
+                        : "CONFIG SET maxmemory higher, delete keys, or CONFIG SET maxmemory-policy to one "
+                          "that evicts"};
 }
 
-std::optional<Complaint> copies_are_kept(const NodeCondition& node) {
+std::optional<Problem> copies_are_kept(const NodeCondition& node) {
   if (node.kept_copies.empty()) return std::nullopt;
-  return Complaint{
+  return Problem{
       fmt::format("backups of replaced data were kept, and may be its only copy: {}",
                   fmt::join(node.kept_copies, ", ")),
       "inspect them with a separate server (point dbfilename, or appenddirname and appendfilename, at "
       "them), then move or delete them: a save or a full sync may need the disk space"};
 }
 
-std::optional<Complaint> cluster_state_unsaved(const NodeCondition& node) {
+std::optional<Problem> cluster_state_unsaved(const NodeCondition& node) {
   if (!node.cluster_state_unsaved) return std::nullopt;
-  return Complaint{
+  return Problem{
       "the cluster configuration cannot be saved: this node cannot vote or be promoted, and commands that "
       "change the cluster fail",
       fmt::format("free disk space in {}, or fix the cluster-config-file error in the log; the save is "

@@ -6,12 +6,12 @@
 
 namespace skein {
 
-std::vector<ToldFinding> examine(const NodeCondition& node) {
-  std::vector<ToldFinding> found;
+std::vector<Diagnosis> examine(const NodeCondition& node) {
+  std::vector<Diagnosis> found;
   for (const auto checks : {doctor::storage_checks(), doctor::client_checks(), doctor::replication_checks(),
                             doctor::encryption_checks()}) {
     for (const doctor::Check& check : checks) {
-      if (auto complaint = check.look(node)) {
+      if (auto complaint = check.run(node)) {
         found.push_back({std::string(check.name), check.severity, std::move(complaint->text),
                          std::move(complaint->cure)});
       }

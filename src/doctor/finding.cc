@@ -29,24 +29,24 @@ void FindingCounts::add(const FindingCounts& more) {
   warning += more.warning;
 }
 
-FindingCounts count_findings(std::span<const ToldFinding> findings) {
+FindingCounts count_findings(std::span<const Diagnosis> findings) {
   FindingCounts counts;
-  for (const ToldFinding& finding : findings) counts.add(finding.severity);
+  for (const Diagnosis& finding : findings) counts.add(finding.severity);
   return counts;
 }
 
-std::vector<ToldFinding> join_findings(std::vector<ToldFinding> first, std::vector<ToldFinding> then) {
+std::vector<Diagnosis> join_findings(std::vector<Diagnosis> first, std::vector<Diagnosis> then) {
   first.insert(first.end(), std::make_move_iterator(then.begin()), std::make_move_iterator(then.end()));
   std::stable_sort(first.begin(), first.end(),
-                   [](const ToldFinding& a, const ToldFinding& b) { return a.severity < b.severity; });
+                   [](const Diagnosis& a, const Diagnosis& b) { return a.severity < b.severity; });
   return first;
 }
 
-std::string format_findings(std::span<const ToldFinding> findings) {
+std::string format_findings(std::span<const Diagnosis> findings) {
   if (findings.empty()) return "\nNothing is wrong that this node could see.\n";
   std::string text;
   std::size_t number = 0;
-  for (const ToldFinding& finding : findings) {
+  for (const Diagnosis& finding : findings) {
     fmt::format_to(std::back_inserter(text), "\n{}. {}: {} [{}]\n   cure: {}\n", ++number,
                    severity_name(finding.severity), finding.text, finding.name, finding.cure);
   }

@@ -306,8 +306,8 @@ bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
   // Messages may have waited for this proof.
   if (guard_.has_challenge_due() || (verdict == GuardVerdict::kSigned && !others_.empty())) write_late();
   if (verdict == GuardVerdict::kSigned) {
-    bus_->signers_.on_signed(signer_, sender, guard_.peers_standing(), now);
-  } else if (verdict != GuardVerdict::kUnproven) {
+    bus_->signers_.on_signed(signer_, sender, guard_.peer_secrets(), now);
+  } else if (verdict != GuardVerdict::kUnverified) {
     ++bus_->packets_refused_;
     if (verdict == GuardVerdict::kDropped) return true;
     end_with(verdict == GuardVerdict::kUnsigned ? BusTrouble::kUnsigned : BusTrouble::kWrongSecret);

@@ -83,7 +83,7 @@ void Bus::accept(Accepted accepted) {
                   {.may_be_plain = settings_.takes_plain,
                    .alerts_plain = true,
                    .most_waiting = settings_.max_strangers},
-                  [this, running = running_, peer = std::move(accepted.address)](Shaken shaken) {
+                  [this, running = running_, peer = std::move(accepted.address)](HandshakeResult shaken) {
                     if (!*running) return;
                     if (!shaken.why.empty()) owner_.on_bus_handshake_failed(peer, shaken.why);
                     if (shaken.stream.is_open() && (settings_.takes_plain || !shaken.stream.is_plain()))
@@ -178,7 +178,7 @@ void Bus::trouble_later(BusKey key, std::string peer, BusTrouble trouble) {
 }
 
 void Bus::tls_was_asked(const std::string& place) {
-  if (settings_.may_call_with_tls && tls_only_.size() < BusRefusals::kMostPlaces) tls_only_.insert(place);
+  if (settings_.may_call_with_tls && tls_only_.size() < BusRefusals::kMaxAddresses) tls_only_.insert(place);
 }
 
 void Bus::name_was_unknown(const std::string& name, const std::string& why) {

@@ -40,7 +40,7 @@ class Probe {
         if (frame.kind != Frame::Kind::kComplete) break;
         received_.resize(frame.bytes);
         const GuardVerdict verdict = guard_.on_packet(received_, false, secrets_);
-        if (verdict != GuardVerdict::kSigned && verdict != GuardVerdict::kUnproven) break;
+        if (verdict != GuardVerdict::kSigned && verdict != GuardVerdict::kUnverified) break;
         return received_;
       }
     }

@@ -2,21 +2,21 @@
 
 namespace skein {
 
-void BusRefusals::on_refused(const std::string& place, std::string_view why, MonoTime now) {
-  if (places_.size() >= kMostPlaces)
-    std::erase_if(places_, [now](const auto& each) { return now - each.second.at > kRemembered; });
-  const auto known = places_.find(place);
-  if (known == places_.end() && places_.size() >= kMostPlaces) return;
-  const bool is_repeated = known != places_.end() && now - known->second.at <= kRemembered;
-  places_[place] = {std::string(why), now, is_repeated};
+void BusRefusals::on_refused(const std::string& address, std::string_view why, MonoTime now) {
+  if (addresses_.size() >= kMaxAddresses)
+    std::erase_if(addresses_, [now](const auto& each) { return now - each.second.at > kRetention; });
+  const auto known = addresses_.find(address);
+  if (known == addresses_.end() && addresses_.size() >= kMaxAddresses) return;
+  const bool is_repeated = known != addresses_.end() && now - known->second.at <= kRetention;
+  addresses_[address] = {std::string(why), now, is_repeated};
 }
 
-std::vector<BusRefusals::Told> BusRefusals::standing(MonoTime now) const {
-  std::vector<Told> told;
-  for (const auto& [place, last] : places_) {
-    if (last.is_repeated && now - last.at <= kRemembered) told.push_back({place, last.why});
+std::vector<BusRefusals::Refusal> BusRefusals::repeated(MonoTime now) const {
+  std::vector<Refusal> refusals;
+  for (const auto& [address, last] : addresses_) {
+    if (last.is_repeated && now - last.at <= kRetention) refusals.push_back({address, last.why});
   }
-  return told;
+  return refusals;
 }
 
 }  // namespace skein

@@ -231,7 +231,7 @@ ClientConnection::ReadResult ClientConnection::read() {
   if (left != 0) std::memcpy(window.data(), data_ + begin_, left);
   const std::size_t count = receive(window.subspan(left), {}, result);
   if (count != 0) adopt_window(window.data(), left + count);
-  sends_much_ = count >= SocketBatch::kRoom;
+  sends_much_ = count >= SocketBatch::kReadSize;
   return result;
 }
 

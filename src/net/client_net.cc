@@ -72,7 +72,7 @@ void ClientNet::receive_together(std::span<const epoll_event> events) {
           !connection.may_be_read_together())
         continue;
       connections[count] = &connection;
-      parts[count] = SocketBatch::part_of(connection.stream_, batch->room(count), SocketBatch::kRoom);
+      parts[count] = SocketBatch::part_of(connection.stream_, batch->buffer(count), SocketBatch::kReadSize);
       ++count;
     }
     if (count < kWorthABatch) return;
@@ -82,7 +82,7 @@ void ClientNet::receive_together(std::span<const epoll_event> events) {
       const auto size = static_cast<std::size_t>(parts[i].done);
       ++reads;
       bytes_in += size;
-      connections[i]->adopt_received({parts[i].data, size}, size == SocketBatch::kRoom);
+      connections[i]->adopt_received({parts[i].data, size}, size == SocketBatch::kReadSize);
       if (!connections[i]->listed_) ready_.push_back(connections[i]);
       connections[i]->listed_ = true;
     }
@@ -181,7 +181,7 @@ void ClientNet::receive_coded(std::span<ClientConnection*> connections) {
   std::size_t count = 0;
   for (ClientConnection*& connection : connections) {
     if (batch == nullptr || !connection->is_open() || !connection->may_be_read_together()) continue;
-    parts[count] = SocketBatch::part_of(connection->stream_, batch->room(count), SocketBatch::kRoom);
+    parts[count] = SocketBatch::part_of(connection->stream_, batch->buffer(count), SocketBatch::kReadSize);
     std::swap(connection, connections[count++]);
   }
   const bool may_go_on = count < kWorthABatch || batch->receive({parts.data(), count});
@@ -191,7 +191,7 @@ void ClientNet::receive_coded(std::span<ClientConnection*> connections) {
     ClientConnection& connection = *std::exchange(connections[i], nullptr);
     const auto size = static_cast<std::size_t>(parts[i].done);
     ++reads;
-    if (connection.adopt_coded({parts[i].data, size}, size == SocketBatch::kRoom)) {
+    if (connection.adopt_coded({parts[i].data, size}, size == SocketBatch::kReadSize)) {
       if (!connection.listed_) ready_.push_back(&connection);
       connection.listed_ = true;
     } else if (connection.stream_.has_hidden_bytes()) {

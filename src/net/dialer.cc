@@ -76,8 +76,9 @@ DialledNow dial_now(const asio::any_io_executor& executor, const std::string& ho
     DialledNow dialled = connect_now(there, way.source, deadline);
     if (dialled.end == DialEnd::kNoConnection) continue;
     if (dialled.end != DialEnd::kConnected || !way.uses_tls) return dialled;
-    Shaken shaken = Tls::of(executor).shake_hands_now(std::move(dialled.stream),
-                                                      way.tls_name.empty() ? host : way.tls_name, deadline);
+    HandshakeResult shaken =
+        Tls::of(executor).handshake_blocking(std::move(dialled.stream),
+                                             way.tls_name.empty() ? host : way.tls_name, deadline);
     if (!shaken.stream.is_open())
       Tls::of(executor).on_link_failed(LoopStream::End{host, port}.text(), shaken.why);
     return {shaken.stream.is_open() ? DialEnd::kConnected : DialEnd::kNoHandshake, std::move(shaken.stream)};
@@ -157,15 +158,16 @@ void Dialer::on_connected() {
   if (host_.empty()) host_ = there.address().to_string();
   ++tried_;  // the time of haste may have ended already
   // A Dialer's owner bounds the number of its calls itself.
-  const HandshakeTerms terms{.host = way_.tls_name.empty() ? host_ : way_.tls_name, .most_waiting = SIZE_MAX};
-  handshake_ =
-      Tls::of(executor_).shake_hands(Tls::Lane::kCalls, std::move(stream), terms,
-                                     [self = shared_from_this(), port = there.port()](Shaken shaken) {
-                                       self->on_shaken(std::move(shaken), port);
-                                     });
+  const HandshakeOptions options{.host = way_.tls_name.empty() ? host_ : way_.tls_name,
+                                 .most_waiting = SIZE_MAX};
+  handshake_ = Tls::of(executor_).shake_hands(Tls::Lane::kOutgoing, std::move(stream), options,
+                                              [self = shared_from_this(),
+                                               port = there.port()](HandshakeResult shaken) {
+                                                self->on_handshake(std::move(shaken), port);
+                                              });
 }
 
-void Dialer::on_shaken(Shaken shaken, std::uint16_t port) {
+void Dialer::on_handshake(HandshakeResult shaken, std::uint16_t port) {
   handshake_ = 0;
   if (!done_) return;
   if (shaken.stream.is_open()) return end_with(DialEnd::kConnected, {}, std::move(shaken.stream));
@@ -183,7 +185,7 @@ void Dialer::cancel() {
   done_ = nullptr;
   haste_.cancel();
   lookup_.cancel();
-  if (handshake_ != 0) Tls::of(executor_).cancel(Tls::Lane::kCalls, std::exchange(handshake_, 0));
+  if (handshake_ != 0) Tls::of(executor_).cancel(Tls::Lane::kOutgoing, std::exchange(handshake_, 0));
   asio::error_code ignored;
   socket_.close(ignored);
 }

@@ -9,7 +9,7 @@ namespace skein {
 namespace {
 
 // Returns whether io_uring supports recv and send. They were added in Linux 5.6, later than io_uring itself.
-bool knows_sockets(io_uring& ring) {
+bool supports_sockets(io_uring& ring) {
   io_uring_probe* const known = ::io_uring_get_probe_ring(&ring);
   const bool knows = known != nullptr && ::io_uring_opcode_supported(known, IORING_OP_RECV) != 0 &&
                      ::io_uring_opcode_supported(known, IORING_OP_SEND) != 0;
@@ -27,7 +27,7 @@ std::unique_ptr<SocketBatch> SocketBatch::make() {
   for (const unsigned flags : {kForOneThread, 0U}) {
     if (::io_uring_queue_init(kMost, &batch->ring_, flags) != 0) continue;
     batch->is_up_ = true;
-    if (!knows_sockets(batch->ring_)) return nullptr;
+    if (!supports_sockets(batch->ring_)) return nullptr;
     // Registering the ring saves a descriptor lookup per system call, on kernels that support it.
     ::io_uring_register_ring_fd(&batch->ring_);
     return batch;

@@ -22,7 +22,7 @@ class SocketBatch {
   static constexpr std::size_t kMost = 32;
   // The most bytes that a batch reads from one socket. A client that sends more is better read separately,
   // straight into its query buffer.
-  static constexpr std::size_t kRoom = 4096;
+  static constexpr std::size_t kReadSize = 4096;
 
   struct Part {
     int descriptor;
@@ -44,7 +44,7 @@ class SocketBatch {
   ~SocketBatch();
 
   // Returns the receive buffer for the socket at index `number`, which must be below kMost.
-  [[nodiscard]] char* room(std::size_t number) { return &rooms_[number * kStride]; }
+  [[nodiscard]] char* buffer(std::size_t number) { return &buffers_[number * kStride]; }
   // These run up to kMost operations. They return false if the ring has become unusable; operations that
   // completed before that still have their results.
   [[nodiscard]] bool receive(std::span<Part> parts);
@@ -53,14 +53,14 @@ class SocketBatch {
  private:
   // The buffers are not exactly a page apart, because their first bytes would then all map to the same CPU
   // cache set.
-  static constexpr std::size_t kStride = kRoom + 64;
+  static constexpr std::size_t kStride = kReadSize + 64;
 
   SocketBatch() = default;
   [[nodiscard]] bool run(std::span<Part> parts);
 
   io_uring ring_{};
   bool is_up_ = false;
-  std::array<char, kMost * kStride> rooms_;
+  std::array<char, kMost * kStride> buffers_;
 };
 
 }  // namespace skein

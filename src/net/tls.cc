@@ -27,7 +27,7 @@ Tls::~Tls() = default;
 // Destroying a pending callback may call cancel(), so `lanes_` is emptied before the threads are destroyed.
 void Tls::shutdown() { const auto ending = std::exchange(lanes_, {}); }
 
-std::uint64_t Tls::shake_hands(Lane lane, ByteStream stream, HandshakeTerms terms, Done done) {
+std::uint64_t Tls::shake_hands(Lane lane, ByteStream stream, HandshakeOptions options, Done done) {
   std::unique_ptr<HandshakeThread>& thread = lanes_.at(static_cast<std::size_t>(lane));
   if (thread == nullptr && context_ != nullptr) thread = HandshakeThread::start(executor_);
   if (thread == nullptr || context_ == nullptr) {
@@ -35,31 +35,31 @@ std::uint64_t Tls::shake_hands(Lane lane, ByteStream stream, HandshakeTerms term
     asio::post(executor_, [done = std::move(done), why] { done({.why = why}); });
     return 0;
   }
-  const std::size_t most = terms.most_waiting;
-  return thread->add(Handshake(std::move(stream), context_, std::move(terms)), most, std::move(done));
+  const std::size_t most = options.most_waiting;
+  return thread->add(Handshake(std::move(stream), context_, std::move(options)), most, std::move(done));
 }
 
 void Tls::cancel(Lane lane, std::uint64_t number) {
   if (const auto& thread = lanes_.at(static_cast<std::size_t>(lane))) thread->cancel(number);
 }
 
-Shaken Tls::shake_hands_now(ByteStream stream, const std::string& host, MonoTime deadline) const {
+HandshakeResult Tls::handshake_blocking(ByteStream stream, const std::string& host, MonoTime deadline) const {
   if (context_ == nullptr) return {.why = kNoCertificates};
   Handshake handshake(std::move(stream), context_, {.host = host});
   for (auto needs = handshake.step(); needs != Handshake::Needs::kNothing; needs = handshake.step()) {
     const ByteStream& socket = handshake.stream();
     if (needs == Handshake::Needs::kInput ? socket.wait_readable(deadline) : socket.wait_writable(deadline))
       continue;
-    handshake.break_off("timed out");
+    handshake.abort("timed out");
     break;
   }
   return handshake.take_outcome();
 }
 
-Tls::Figures Tls::figures() const {
-  Figures sum;
+Tls::Stats Tls::stats() const {
+  Stats sum;
   for (const auto& lane : lanes_) {
-    if (lane != nullptr) lane->add_figures(sum);
+    if (lane != nullptr) lane->add_stats(sum);
   }
   return sum;
 }

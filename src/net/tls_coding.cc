@@ -18,7 +18,7 @@ constexpr std::size_t kReceivedAtOnce = 64 * 1024;
 constexpr int kRecordsPerRead = 32;
 // This many bytes are encrypted per send. A larger value saves system calls, but the connection has to buffer
 // whatever the socket does not accept.
-constexpr std::size_t kSealedAtOnce = 4 * kRecordContent;
+constexpr std::size_t kEncryptBatch = 4 * kRecordContent;
 constexpr std::size_t kWrittenAtOnce = 1024 * 1024;
 // TLS records without data are rate limited. Most are key updates, which cost as much as twenty normal
 // records. Normal peers send one every few gigabytes, plus a few session tickets at the start. A peer may
@@ -30,7 +30,7 @@ constexpr std::size_t kBytesForEmptyRecord = 1024 * 1024;
 struct Scratch {
   std::array<char, kLongestRecord + kReceivedAtOnce> received;
   std::array<char, kRecordContent> gathered;
-  std::string sealed;
+  std::string ciphertext;
 };
 
 Scratch& scratch() {
@@ -41,21 +41,21 @@ Scratch& scratch() {
 void free_text(std::string& text) { std::string().swap(text); }
 
 // Splits and joins the caller's output buffers into the payloads of TLS records.
-class Contents {
+class RecordPayloads {
  public:
-  Contents(std::span<const std::string_view> pieces, std::size_t skipped) : pieces_(pieces) {
+  RecordPayloads(std::span<const std::string_view> pieces, std::size_t skipped) : pieces_(pieces) {
     while (skipped > 0) skipped -= take(skipped).size();
   }
 
   // Returns the next payload, or an empty view at the end. Small pieces are gathered in `buffer`; a piece
   // that fills a record, or is the last one, is not copied.
-  std::string_view next(std::span<char, kRecordContent> room) {
-    std::string_view piece = take(room.size());
-    if (piece.size() == room.size() || pieces_.empty()) return piece;
+  std::string_view next(std::span<char, kRecordContent> buffer) {
+    std::string_view piece = take(buffer.size());
+    if (piece.size() == buffer.size() || pieces_.empty()) return piece;
     std::size_t size = 0;
-    for (; !piece.empty(); piece = take(room.size() - size))
-      size += piece.copy(room.data() + size, piece.size());
-    return {room.data(), size};
+    for (; !piece.empty(); piece = take(buffer.size() - size))
+      size += piece.copy(buffer.data() + size, piece.size());
+    return {buffer.data(), size};
   }
 
  private:
@@ -82,16 +82,16 @@ bool TlsCoding::has_hidden_bytes() const {
 std::size_t TlsCoding::read(ByteStream& stream, std::span<char> into, asio::error_code& error) {
   std::size_t got = 0;
   if (has_hidden_bytes()) {
-    std::string_view sealed = kept();
-    got = open_records(sealed, into);
-    kept_from_ = kept_.size() - sealed.size();
+    std::string_view ciphertext = kept();
+    got = decrypt_records(ciphertext, into);
+    kept_from_ = kept_.size() - ciphertext.size();
   } else {
-    char* const room = scratch().received.data();
-    const std::size_t before = kept().copy(room, kLongestRecord);
+    char* const buffer = scratch().received.data();
+    const std::size_t before = kept().copy(buffer, kLongestRecord);
     const std::size_t wanted = std::clamp(into.size(), kLongestRecord, kReceivedAtOnce);
-    const std::size_t came = stream.read_plain({room + before, wanted}, {}, error);
+    const std::size_t came = stream.read_plain({buffer + before, wanted}, {}, error);
     if (came == 0) return 0;
-    got = decode({room, before + came}, into);
+    got = decode({buffer, before + came}, into);
   }
   if (kept_from_ != 0 && kept_from_ == kept_.size()) {
     free_text(kept_);
@@ -103,7 +103,7 @@ std::size_t TlsCoding::read(ByteStream& stream, std::span<char> into, asio::erro
 }
 
 std::size_t TlsCoding::decode(std::string_view received, std::span<char> into) {
-  const std::size_t got = open_records(received, into);
+  const std::size_t got = decrypt_records(received, into);
   if (!received.empty() || !kept_.empty()) std::string(received).swap(kept_);
   kept_from_ = 0;
   return got;
@@ -111,7 +111,7 @@ std::size_t TlsCoding::decode(std::string_view received, std::span<char> into) {
 
 bool TlsCoding::encode(std::string_view piece, std::string& coded) {
   if (piece.size() > kRecordContent || session_->seal(piece, coded)) return false;
-  sealed_ahead_ = piece.size();
+  unreported_ = piece.size();
   return true;
 }
 
@@ -120,23 +120,23 @@ std::size_t TlsCoding::on_sent(std::string_view coded, std::size_t sent) {
   return count_written(sent);
 }
 
-std::size_t TlsCoding::open_records(std::string_view& sealed, std::span<char> into) {
+std::size_t TlsCoding::decrypt_records(std::string_view& ciphertext, std::span<char> into) {
   std::size_t got = 0;
   for (int i = 0; i < kRecordsPerRead && got < into.size() && !has_ended_ && !failure_; ++i) {
-    const std::size_t size = session_->has_rest_of_record() ? 0 : whole_record(sealed);
+    const std::size_t size = session_->has_rest_of_record() ? 0 : whole_record(ciphertext);
     if (size == 0 && !session_->has_rest_of_record()) break;
-    const std::string_view record = sealed.substr(0, size);
+    const std::string_view record = ciphertext.substr(0, size);
     const TlsSession::Opened opened = session_->open(record, into.subspan(got), unsent_);
-    sealed.remove_prefix(size);
+    ciphertext.remove_prefix(size);
     got += opened.bytes;
-    opened_lately_ += opened.bytes;
+    recent_bytes_ += opened.bytes;
     if (opened.bytes != 0) [[likely]]
       continue;
     has_ended_ = opened.is_end;
     failure_ = opened.error;
     if (has_ended_ || failure_) break;
     // One empty fragment between two records with data does not count against the rate limit.
-    if (session_->is_empty_fragment(record) && std::exchange(opened_lately_, 0) > 0) continue;
+    if (session_->is_empty_fragment(record) && std::exchange(recent_bytes_, 0) > 0) continue;
     note_empty_record();
     break;
   }
@@ -146,11 +146,11 @@ std::size_t TlsCoding::open_records(std::string_view& sealed, std::span<char> in
 // Fails the connection if the peer sends too many records without data. This also limits the alerts that
 // OpenSSL queues in response.
 void TlsCoding::note_empty_record() {
-  if (std::exchange(opened_lately_, 0) >= kBytesForEmptyRecord) return;
+  if (std::exchange(recent_bytes_, 0) >= kBytesForEmptyRecord) return;
   const MonoTime now = read_boot_clock();
   empty_records_until_ = std::max(empty_records_until_, now) + seconds{1};
-  const bool is_owed_much = unsent_.size() > 2 * kSealedAtOnce;
-  if (empty_records_until_ - now > kEmptyRecordsAtOnce || is_owed_much)
+  const bool is_backlogged = unsent_.size() > 2 * kEncryptBatch;
+  if (empty_records_until_ - now > kEmptyRecordsAtOnce || is_backlogged)
     failure_ = std::make_error_code(std::errc::protocol_error);
 }
 
@@ -164,9 +164,9 @@ std::size_t TlsCoding::send_unsent(ByteStream& stream, asio::error_code& error) 
 // The last byte is not reported as written until the socket has accepted all ciphertext. Otherwise the caller
 // might close the stream too early.
 std::size_t TlsCoding::count_written(std::size_t most) {
-  const std::size_t held_back = unsent_.empty() || sealed_ahead_ == 0 ? 0 : 1;
-  const std::size_t written = std::min(most, sealed_ahead_ - held_back);
-  sealed_ahead_ -= written;
+  const std::size_t held_back = unsent_.empty() || unreported_ == 0 ? 0 : 1;
+  const std::size_t written = std::min(most, unreported_ - held_back);
+  unreported_ -= written;
   return written;
 }
 
@@ -177,21 +177,21 @@ std::size_t TlsCoding::write(ByteStream& stream, std::span<const std::string_vie
   error = kNoError;
   std::size_t sent = unsent_.empty() ? 0 : send_unsent(stream, error);
   std::size_t written = count_written(unsent_.empty() ? offered : std::min(offered, sent));
-  Contents contents(pieces, written);
+  RecordPayloads contents(pieces, written);
   Scratch& memory = scratch();
   while (unsent_.empty() && written < std::min(offered, kWrittenAtOnce)) {
-    memory.sealed.clear();
-    while (sealed_ahead_ < kSealedAtOnce && written + sealed_ahead_ < offered) {
+    memory.ciphertext.clear();
+    while (unreported_ < kEncryptBatch && written + unreported_ < offered) {
       const std::string_view content = contents.next(memory.gathered);
-      if (const std::error_code failed = session_->seal(content, memory.sealed)) {
+      if (const std::error_code failed = session_->seal(content, memory.ciphertext)) {
         error = failed;
         return 0;
       }
-      sealed_ahead_ += content.size();
+      unreported_ += content.size();
     }
-    const std::string_view sealed = memory.sealed;
-    sent = stream.write_plain({&sealed, 1}, error);
-    written += on_sent(sealed, sent);
+    const std::string_view ciphertext = memory.ciphertext;
+    sent = stream.write_plain({&ciphertext, 1}, error);
+    written += on_sent(ciphertext, sent);
   }
   if (error && !would_block(error)) return 0;
   error = written == 0 && offered != 0 ? asio::error::would_block : kNoError;
@@ -200,7 +200,7 @@ std::size_t TlsCoding::write(ByteStream& stream, std::span<const std::string_vie
 
 // Sends close_notify without blocking. Without it, clients treat the disconnect as a truncation attack.
 void TlsCoding::end(ByteStream& stream) {
-  if (sealed_ahead_ != 0) return;
+  if (unreported_ != 0) return;
   session_->say_end(unsent_);
   asio::error_code ignored;
   if (!unsent_.empty()) send_unsent(stream, ignored);

@@ -27,7 +27,7 @@ class TlsCoding final : public ByteStream::Coding {
     return (kept_.empty() ? 0 : kept_.capacity()) + (unsent_.empty() ? 0 : unsent_.capacity());
   }
   [[nodiscard]] bool is_idle() const override {
-    return memory() == 0 && sealed_ahead_ == 0 && !has_hidden_bytes();
+    return memory() == 0 && unreported_ == 0 && !has_hidden_bytes();
   }
   std::size_t decode(std::string_view received, std::span<char> into) override;
   bool encode(std::string_view piece, std::string& coded) override;
@@ -37,7 +37,7 @@ class TlsCoding final : public ByteStream::Coding {
  private:
   [[nodiscard]] std::string_view kept() const { return std::string_view(kept_).substr(kept_from_); }
   // Decrypts complete records into `into` and removes them from `ciphertext`. Returns the plaintext size.
-  std::size_t open_records(std::string_view& sealed, std::span<char> into);
+  std::size_t decrypt_records(std::string_view& ciphertext, std::span<char> into);
   void note_empty_record();
   // Writes `unsent_` to the socket and returns how many bytes the socket accepted.
   std::size_t send_unsent(ByteStream& stream, asio::error_code& error);
@@ -50,11 +50,11 @@ class TlsCoding final : public ByteStream::Coding {
   std::string unsent_;  // Ciphertext that the socket has not accepted yet.
   // The number of plaintext bytes that are encrypted but not yet reported as written. The caller passes them
   // again, so it waits for the socket and counts them against its output limits just as without TLS.
-  std::size_t sealed_ahead_ = 0;
+  std::size_t unreported_ = 0;
   // Each empty record advances this time by a second. The connection fails if it gets too far ahead of the
   // clock.
   MonoTime empty_records_until_{};
-  std::size_t opened_lately_ = 0;  // The number of bytes decrypted since the last empty record.
+  std::size_t recent_bytes_ = 0;  // The number of bytes decrypted since the last empty record.
   asio::error_code failure_;
   bool has_ended_ = false;
 };

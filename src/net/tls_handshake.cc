@@ -14,18 +14,18 @@ constexpr std::size_t kLongestHandshake = 64 * 1024;
 }  // namespace
 
 Handshake::Needs Handshake::step() {
-  const bool has_input = is_computed_ || (is_caller() && !has_begun()) || (is_greeted() && receive());
+  const bool has_input = is_computed_ || (is_outgoing() && !has_begun()) || (has_hello() && receive());
   if (has_input && !is_computed_) compute();
   if (!has_ended_ && send() && is_computed_) succeed();
   if (has_ended_) return Needs::kNothing;
-  return unsent_.empty() ? Needs::kInput : Needs::kRoom;
+  return unsent_.empty() ? Needs::kInput : Needs::kOutput;
 }
 
-bool Handshake::is_greeted() {
+bool Handshake::has_hello() {
   if (has_begun()) return true;
   const ByteStream::Glance glance = stream_.glance();
   if (glance.first && *glance.first != kHelloByte) {
-    terms_.may_be_plain ? succeed() : refuse_plain();
+    options_.may_be_plain ? succeed() : refuse_plain();
     return false;
   }
   // Under overload many clients disconnect while they are queued. Computing their handshakes would prolong
@@ -38,25 +38,25 @@ void Handshake::refuse_plain() {
   constexpr std::array<char, 7> kWrongProtocol{kAlertByte, 3, 3, 0, 2, 2, 70};
   // Read the input first: closing with unread bytes sends a TCP reset, and the peer might never see the
   // alert.
-  if (terms_.alerts_plain && receive()) unsent_.assign(kWrongProtocol.begin(), kWrongProtocol.end());
+  if (options_.alerts_plain && receive()) unsent_.assign(kWrongProtocol.begin(), kWrongProtocol.end());
   fail("received plaintext on a port that accepts only TLS");
 }
 
 bool Handshake::receive() {
-  std::array<char, kLongestRecord> room;
+  std::array<char, kLongestRecord> buffer;
   asio::error_code error;
-  const std::size_t came = stream_.read(room, error);
+  const std::size_t came = stream_.read(buffer, error);
   if (came == 0 && !would_block(error))
     fail(explained(error ? error.message() : "the other end has closed the connection"));
-  received_.append(room.data(), came);
+  received_.append(buffer.data(), came);
   received_in_all_ += came;
   return came != 0;
 }
 
 void Handshake::compute() {
   if (!has_begun())
-    session_ =
-        is_caller() ? TlsSession::call(*context_, terms_.host) : TlsSession::accept(*context_, terms_.proof);
+    session_ = is_outgoing() ? TlsSession::call(*context_, options_.host)
+                             : TlsSession::accept(*context_, options_.proof);
   if (!has_begun()) return fail("OpenSSL could not create a session");
   std::string_view rest = received_;
   const Result<bool> done = session_->shake_hands(rest, unsent_);
@@ -79,21 +79,21 @@ bool Handshake::send() {
 }
 
 std::string Handshake::explained(std::string_view why) const {
-  const bool is_unanswered = !why.empty() && is_caller() && has_begun() && received_in_all_ == 0;
+  const bool is_unanswered = !why.empty() && is_outgoing() && has_begun() && received_in_all_ == 0;
   return std::string(why) +
          (is_unanswered ? "; the peer did not answer the ClientHello, so check that its port uses TLS" : "");
 }
 
-void Handshake::break_off(std::string_view why) {
-  const bool is_plain = !has_begun() && terms_.may_be_plain && stream_.glance().first != kHelloByte;
+void Handshake::abort(std::string_view why) {
+  const bool is_plain = !has_begun() && options_.may_be_plain && stream_.glance().first != kHelloByte;
   is_plain ? succeed() : fail(explained(why));
 }
 
 void Handshake::fail(std::string why) {
   if (std::exchange(has_ended_, true)) return;
-  const std::string_view last_words = unsent_;
+  const std::string_view alert = unsent_;
   asio::error_code ignored;
-  if (!last_words.empty()) stream_.write({&last_words, 1}, ignored);
+  if (!alert.empty()) stream_.write({&alert, 1}, ignored);
   stream_.close();
   outcome_.why = std::move(why);
 }

@@ -11,27 +11,27 @@ namespace skein {
 
 class Handshake {
  public:
-  enum class Needs : std::uint8_t { kInput, kRoom, kNothing };
+  enum class Needs : std::uint8_t { kInput, kOutput, kNothing };
 
-  Handshake(ByteStream stream, std::shared_ptr<const TlsContext> context, HandshakeTerms terms)
-      : stream_(std::move(stream)), context_(std::move(context)), terms_(std::move(terms)) {}
+  Handshake(ByteStream stream, std::shared_ptr<const TlsContext> context, HandshakeOptions options)
+      : stream_(std::move(stream)), context_(std::move(context)), options_(std::move(options)) {}
 
   // Advances the handshake until the socket would block. Once it returns kNothing, take_outcome() has the
   // result.
   [[nodiscard]] Needs step();
   // Stops an unfinished handshake. If plaintext is allowed and the peer has sent nothing, the connection is
   // accepted as plaintext, because it is probably idle in a connection pool.
-  void break_off(std::string_view why);
-  [[nodiscard]] Shaken take_outcome() { return std::move(outcome_); }
+  void abort(std::string_view why);
+  [[nodiscard]] HandshakeResult take_outcome() { return std::move(outcome_); }
 
   // Returns true once the OpenSSL session is allocated and the expensive first step has run.
   [[nodiscard]] bool has_begun() const { return session_ != nullptr; }
-  [[nodiscard]] bool is_caller() const { return !terms_.host.empty(); }
+  [[nodiscard]] bool is_outgoing() const { return !options_.host.empty(); }
   [[nodiscard]] const ByteStream& stream() const { return stream_; }
 
  private:
   // These three return false if the handshake has ended or must wait for the socket.
-  [[nodiscard]] bool is_greeted();
+  [[nodiscard]] bool has_hello();
   [[nodiscard]] bool receive();
   [[nodiscard]] bool send();
   void compute();
@@ -42,14 +42,14 @@ class Handshake {
 
   ByteStream stream_;
   std::shared_ptr<const TlsContext> context_;
-  HandshakeTerms terms_;
+  HandshakeOptions options_;
   std::unique_ptr<TlsSession> session_;
   std::string received_;
   std::string unsent_;
   std::size_t received_in_all_ = 0;
   bool is_computed_ = false;  // True once OpenSSL has finished and only `unsent_` remains to be sent.
   bool has_ended_ = false;
-  Shaken outcome_;
+  HandshakeResult outcome_;
 };
 
 }  // namespace skein

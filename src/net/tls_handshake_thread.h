@@ -31,12 +31,12 @@ class HandshakeThread {
 
   std::uint64_t add(Handshake handshake, std::size_t most_waiting, Tls::Done done);
   void cancel(std::uint64_t number);
-  void add_figures(Tls::Figures& sum) const;
+  void add_stats(Tls::Stats& sum) const;
   void reset_statistics() { made_ = failed_ = 0; }
 
  private:
   using Number = HandshakeQueue::Number;
-  struct Given {
+  struct Job {
     Number number;
     Handshake handshake;
     std::size_t most_waiting;
@@ -47,35 +47,35 @@ class HandshakeThread {
   // The event loop wakes the handshake thread with wake(). deliver_later() schedules deliver(), which runs
   // the callbacks of finished handshakes on the event loop.
   void wake() const;
-  void tell_later();
-  void tell();
+  void deliver_later();
+  void deliver();
 
   // The functions from here on run on the handshake thread.
   void run();
   // Picks up new and cancelled handshakes from the event loop. Returns false if the thread should exit.
-  [[nodiscard]] bool take_given();
+  [[nodiscard]] bool take_jobs();
   void step(Number number);
   void watch(Number number, int operation, std::uint32_t events);
-  void break_off(Number number, std::string_view why);
+  void abort(Number number, std::string_view why);
   void finish(Number number);
 
   asio::any_io_executor executor_;
-  int set_;   // The epoll set that watches the sockets of pending handshakes.
-  int bell_;  // The eventfd that wakes the handshake thread.
+  int epoll_fd_;   // The epoll set that watches the sockets of pending handshakes.
+  int wakeup_fd_;  // The eventfd that wakes the handshake thread.
   std::thread thread_;
 
   // Only the event loop's thread uses these members.
-  std::unordered_map<Number, Tls::Done> told_;
+  std::unordered_map<Number, Tls::Done> callbacks_;
   Number last_number_ = 0;
   std::uint64_t made_ = 0;
   std::uint64_t failed_ = 0;
 
   // Both threads use these members. `mutex_` guards all but the atomic.
   std::mutex mutex_;
-  std::vector<Given> given_;
+  std::vector<Job> jobs_;
   std::vector<Number> cancelled_;
-  std::deque<std::pair<Number, Shaken>> finished_;
-  bool is_ending_ = false;
+  std::deque<std::pair<Number, HandshakeResult>> finished_;
+  bool is_stopping_ = false;
   std::atomic<std::size_t> begun_ = 0;
 
   // Only the handshake thread uses these members.

@@ -11,34 +11,34 @@ namespace skein {
 
 namespace {
 
-struct PeerSign {
+struct VersionMarker {
   std::string_view command;
   // The version of a server that knows this command but none of those listed before it.
   std::optional<RdbAudience> audience;
 };
-constexpr std::array kPeerSigns{
+constexpr std::array kVersionMarkers{
     // Only Valkey and Skein know DELIFEQ. As replicas they identify themselves, so another server has
     // answered.
-    PeerSign{"DELIFEQ", std::nullopt},
-    PeerSign{"XNACK", audience_of(RdbFormat::kRedis88)},
-    PeerSign{"HSETEX", RdbAudience{PeerAge::kCurrent}},
-    PeerSign{"HPEXPIREAT", RdbAudience{PeerAge::kRedis74}},
-    PeerSign{"PEXPIRETIME", RdbAudience{PeerAge::kRedis70}},
-    PeerSign{"GETEX", RdbAudience{PeerAge::kRedis62}},
+    VersionMarker{"DELIFEQ", std::nullopt},
+    VersionMarker{"XNACK", audience_of(RdbFormat::kRedis88)},
+    VersionMarker{"HSETEX", RdbAudience{PeerAge::kCurrent}},
+    VersionMarker{"HPEXPIREAT", RdbAudience{PeerAge::kRedis74}},
+    VersionMarker{"PEXPIRETIME", RdbAudience{PeerAge::kRedis70}},
+    VersionMarker{"GETEX", RdbAudience{PeerAge::kRedis62}},
 };
 
 }  // namespace
 
-std::string peer_question() {
+std::string encode_version_probe() {
   std::string bytes;
-  for (const PeerSign& sign : kPeerSigns) request_text::append(bytes, {sign.command});
+  for (const VersionMarker& marker : kVersionMarkers) request_text::append(bytes, {marker.command});
   request_text::append(bytes, {"QUIT"});
   return bytes;
 }
 
-std::optional<RdbAudience> judge_peer_answer(std::string_view answer) {
-  for (const PeerSign& sign : kPeerSigns) {
-    if (answer.starts_with("-ERR wrong number of arguments")) return sign.audience;
+std::optional<RdbAudience> parse_version_probe(std::string_view answer) {
+  for (const VersionMarker& marker : kVersionMarkers) {
+    if (answer.starts_with("-ERR wrong number of arguments")) return marker.audience;
     const std::size_t end = answer.find('\n');
     if (!answer.starts_with("-ERR unknown command") || end == std::string_view::npos) break;
     answer.remove_prefix(end + 1);
@@ -56,7 +56,7 @@ PeerAge presume_peer(PeerAge given, PeerAge found) {
   return std::max(given == PeerAge::kCurrent ? PeerAge::kRedis70 : given, found);
 }
 
-std::string data_beyond(PeerAge age, const NewerData& data) {
+std::string unsupported_data(PeerAge age, const NewerData& data) {
   if (data.expiring_hashes != 0 && !holds_field_expiries(age)) {
     return fmt::format("{} {} with fields that expire", data.expiring_hashes,
                        data.expiring_hashes == 1 ? "hash" : "hashes");

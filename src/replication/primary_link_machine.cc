@@ -29,12 +29,12 @@ bool says_unavailable(std::string_view reply) {
          reply.starts_with("-MASTERDOWN");
 }
 
-std::string_view advice(SyncTrouble trouble) {
+std::string_view advice(SyncFailure trouble) {
   switch (trouble) {
-    case SyncTrouble::kInterrupted: break;
-    case SyncTrouble::kDamaged: return "See the earlier log lines for where the RDB data is corrupt.";
-    case SyncTrouble::kCannotHold: return "Remove the data that this node does not support from the primary.";
-    case SyncTrouble::kStreamBroken:
+    case SyncFailure::kInterrupted: break;
+    case SyncFailure::kDamaged: return "See the earlier log lines for where the RDB data is corrupt.";
+    case SyncFailure::kCannotHold: return "Remove the data that this node does not support from the primary.";
+    case SyncFailure::kStreamBroken:
       return "Primary and replica need the same commands, under the same names (rename-command).";
   }
   return "";
@@ -78,7 +78,7 @@ void PrimaryLinkMachine::connect(bool again, MonoTime now, Effects& effects) {
   effects.emplace_back(Connect{});
 }
 
-void PrimaryLinkMachine::lose_sync(SyncTrouble trouble, std::string_view why, MonoTime now,
+void PrimaryLinkMachine::lose_sync(SyncFailure trouble, std::string_view why, MonoTime now,
                                    Effects& effects) {
   patience_.on_failed(trouble, why, now);
   const nanoseconds gap = patience_.gap(now);
@@ -95,7 +95,7 @@ void PrimaryLinkMachine::retry(MonoTime now, Effects& effects) {
   if (stage() == Stage::kSyncing) effects.emplace_back(AbandonFullSync{});
   effects.emplace_back(Close{});
   // A link that lived long enough is made again at once, but not where it is its primary's data that failed.
-  const MonoTime at = std::max(attempted_ + SyncPatience::kShortest, patience_.not_before());
+  const MonoTime at = std::max(attempted_ + SyncRetry::kShortest, patience_.not_before());
   if (at <= now) {
     connect(true, now, effects);
   } else {
@@ -107,7 +107,7 @@ void PrimaryLinkMachine::fail(std::string text, MonoTime now, Effects& effects) 
   const bool syncing = stage() == Stage::kSyncing;
   const std::string why = text;
   say(effects, Say::Level::kWarning, std::move(text));
-  if (syncing) lose_sync(SyncTrouble::kInterrupted, why, now, effects);
+  if (syncing) lose_sync(SyncFailure::kInterrupted, why, now, effects);
   retry(now, effects);
 }
 
@@ -204,7 +204,7 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_installed(MonoTime now) {
   return effects;
 }
 
-PrimaryLinkMachine::Effects PrimaryLinkMachine::on_sync_failed(SyncTrouble trouble, std::string_view why,
+PrimaryLinkMachine::Effects PrimaryLinkMachine::on_sync_failed(SyncFailure trouble, std::string_view why,
                                                                MonoTime now) {
   Effects effects;
   if (stage() != Stage::kSyncing) return effects;
@@ -217,13 +217,13 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_sync_failed(SyncTrouble troub
 PrimaryLinkMachine::Effects PrimaryLinkMachine::on_stream_broken(std::string_view why, MonoTime now) {
   Effects effects;
   if (!is_streaming()) return effects;
-  lose_sync(SyncTrouble::kStreamBroken, why, now, effects);
+  lose_sync(SyncFailure::kStreamBroken, why, now, effects);
   retry(now, effects);
   return effects;
 }
 
 void PrimaryLinkMachine::hurry() {
-  if (auto* waiting = std::get_if<Waiting>(&phase_)) waiting->until = attempted_ + SyncPatience::kShortest;
+  if (auto* waiting = std::get_if<Waiting>(&phase_)) waiting->until = attempted_ + SyncRetry::kShortest;
 }
 
 // Every second while the primary waits for us.

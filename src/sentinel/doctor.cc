@@ -12,26 +12,26 @@ namespace skein::sentinel {
 
 namespace {
 
-std::string place(const Address& address) { return fmt::format("{}:{}", address.host, address.port); }
+std::string endpoint(const Address& address) { return fmt::format("{}:{}", address.host, address.port); }
 
-std::string places(const Shard::Members& members) {
+std::string endpoints(const Shard::Members& members) {
   std::string text;
-  for (const auto& one : members) text += (text.empty() ? "" : ", ") + place(one->address);
+  for (const auto& one : members) text += (text.empty() ? "" : ", ") + endpoint(one->address);
   return text;
 }
 
-class Examination {
+class ShardDoctor {
  public:
-  Examination(const Shard& shard, const Periods& periods, MonoTime now)
+  ShardDoctor(const Shard& shard, const Periods& periods, MonoTime now)
       : shard_(shard), periods_(periods), now_(now) {}
 
   std::vector<Finding> run() {
-    look_for_refusals();
-    look_for_refused_commands();
-    look_at_promotions_by_hand();
-    if (look_at_primary()) {
-      look_at_sentinels();
-      look_at_replicas();
+    check_auth();
+    check_commands();
+    check_promotions();
+    if (check_primary()) {
+      check_sentinels();
+      check_replicas();
     }
     std::stable_partition(findings_.begin(), findings_.end(),
                           [](const Finding& one) { return one.is_critical; });
@@ -39,11 +39,11 @@ class Examination {
   }
 
  private:
-  void add(std::string_view name, bool is_critical, std::string text, std::string cure) {
-    findings_.push_back({name, is_critical, shard_.name + ": " + std::move(text), std::move(cure)});
+  void add(std::string_view name, bool is_critical, std::string text, std::string fix) {
+    findings_.push_back({name, is_critical, shard_.name + ": " + std::move(text), std::move(fix)});
   }
 
-  void look_for_refusals() {
+  void check_auth() {
     Shard::Members refusing;
     for (const auto* members : {&shard_.replicas, &shard_.sentinels}) {
       for (const auto& one : *members) {
@@ -53,7 +53,7 @@ class Examination {
     if (!shard_.primary->link->refusal.empty()) refusing.push_back(shard_.primary);
     for (const auto& one : refusing) {
       add("kRefused", one == shard_.primary,
-          fmt::format("{} is reachable but rejects this Sentinel: {}", place(one->address),
+          fmt::format("{} is reachable but rejects this Sentinel: {}", endpoint(one->address),
                       one->link->refusal),
           one->is_server()
               ? fmt::format("run SENTINEL SET {} auth-pass <password>, and set auth-user for an ACL user",
@@ -62,26 +62,26 @@ class Examination {
     }
   }
 
-  void look_for_refused_commands() {
+  void check_commands() {
     for (const auto& [command, refusal] : shard_.refusals) {
       // Skip the error if the operator has changed rename-command since it occurred.
-      if (refusal.sent_as != shard_.name_there(command)) continue;
+      if (refusal.sent_as != shard_.renamed(command)) continue;
       // A failover works without the other commands, although it may not rewrite a server's configuration
       // file or disconnect its clients.
       const bool is_needed = command == "SLAVEOF" || command == "INFO" || command == "PING";
       add("kCommandRefused", is_needed, describe_refusal(command, refusal),
-          cure_refusal(shard_, command, refusal));
+          advice_for_refusal(shard_, command, refusal));
     }
   }
 
-  void look_at_promotions_by_hand() {
+  void check_promotions() {
     for (const auto& replica : shard_.replicas) {
-      if (replica->rivalry == Rivalry::kBothWrote) add_undecided(*replica);
-      if (replica->rivalry == Rivalry::kHasAll) add_promoted_by_hand(*replica);
+      if (replica->conflict == Conflict::kDiverged) add_diverged(*replica);
+      if (replica->conflict == Conflict::kHasAll) add_manual_promotion(*replica);
     }
   }
 
-  void add_undecided(const Instance& replica) {
+  void add_diverged(const Instance& replica) {
     const Instance& primary = *shard_.primary;
     const auto offset = [](const Instance& one) { return one.history ? one.history->end : 0; };
     const auto follow = [](const Instance& one, const Instance& other) {
@@ -91,24 +91,24 @@ class Examination {
     add("kTwoPrimaries", true,
         fmt::format(
             "{} (offset {}) was promoted manually, and its data has diverged from {} (offset {}), which clients are still directed to",
-            place(replica.address), offset(replica), place(primary.address), offset(primary)),
+            endpoint(replica.address), offset(replica), endpoint(primary.address), offset(primary)),
         fmt::format(
             "back up the data that only one of them has; then {} keeps the data of {}, or {} keeps the data of {}",
-            follow(replica, primary), place(primary.address), follow(primary, replica),
-            place(replica.address)));
+            follow(replica, primary), endpoint(primary.address), follow(primary, replica),
+            endpoint(replica.address)));
   }
 
-  void add_promoted_by_hand(const Instance& replica) {
-    const std::string& refusal = shard_.handback.refusal;
+  void add_manual_promotion(const Instance& replica) {
+    const std::string& refusal = shard_.demotion.refusal;
     add("kPromotedByHand", true,
         fmt::format("{} was promoted manually, but clients are still directed to {}{}",
-                    place(replica.address), place(shard_.primary->address),
+                    endpoint(replica.address), endpoint(shard_.primary->address),
                     refusal.empty() ? "" : ", which could not be demoted: " + refusal),
         fmt::format("run SENTINEL FAILOVER {} to direct clients to the promoted server", shard_.name));
   }
 
   // Returns false if the primary's problem makes the remaining checks pointless.
-  bool look_at_primary() {
+  bool check_primary() {
     const Instance& primary = *shard_.primary;
     const Address& address = primary.address;
     if (address.ip.empty()) {
@@ -116,16 +116,18 @@ class Examination {
           fmt::format("run SENTINEL REMOVE {}, then SENTINEL MONITOR with the right name", shard_.name));
       return false;
     }
-    if (!primary.is_down || shard_.fails_over()) return true;
+    if (!primary.is_down || shard_.in_failover()) return true;
     if (primary.role == Role::kReplica && find_successor(shard_) == nullptr) {
       add("kIsReplica", true,
-          fmt::format("{} is a replica of {}:{}", place(address), primary.primary_host, primary.primary_port),
+          fmt::format("{} is a replica of {}:{}", endpoint(address), primary.primary_host,
+                      primary.primary_port),
           fmt::format("run SENTINEL REMOVE {}, then SENTINEL MONITOR {} with the address of its primary",
                       shard_.name, shard_.name));
       return false;
     }
     if (primary.link->refusal.empty()) {
-      add("kPrimaryDown", true, fmt::format("{} is down, and no replica has been promoted", place(address)),
+      add("kPrimaryDown", true,
+          fmt::format("{} is down, and no replica has been promoted", endpoint(address)),
           fmt::format(
               "fix the findings below; the failover is retried automatically. Only after checking on its host that the primary is stopped: SENTINEL FAILOVER {}, which loses the writes that the promoted replica lacks",
               shard_.name));
@@ -133,7 +135,7 @@ class Examination {
     return true;
   }
 
-  void look_at_sentinels() {
+  void check_sentinels() {
     const std::size_t all = shard_.voters();
     const std::size_t needed = shard_.votes_needed();
     Shard::Members silent;
@@ -144,7 +146,8 @@ class Examination {
       // at the address that it announces.
       if (!other->link->refusal.empty() || now_ - other->hello_heard > 3 * periods_.publish) continue;
       add("kSentinelUnreachable", false,
-          fmt::format("a Sentinel announces the address {}, but is unreachable there", place(other->address)),
+          fmt::format("a Sentinel announces the address {}, but is unreachable there",
+                      endpoint(other->address)),
           "run SENTINEL CONFIG SET announce-ip <reachable address> on that Sentinel, and open its port");
     }
     const std::size_t usable = all - silent.size();
@@ -161,7 +164,7 @@ class Examination {
       // be rediscovered through the primary.
       add("kTooFewUsable", true,
           fmt::format("{} of {} Sentinels are usable, but a failover needs {}. Not responding: {}", usable,
-                      all, needed, places(silent)),
+                      all, needed, endpoints(silent)),
           shard_.primary->is_down
               ? fmt::format(
                     "start the others or fix the network: the primary may still be serving on their side of a partition. "
@@ -171,7 +174,7 @@ class Examination {
                     "start the others or fix the network. Only after checking on their hosts that they are gone for good, because both sides of a partition could fail over afterwards: SENTINEL RESET {} on one Sentinel at a time",
                     shard_.name));
     } else if (!silent.empty()) {
-      add("kSentinelDown", false, "Sentinels are not responding: " + places(silent),
+      add("kSentinelDown", false, "Sentinels are not responding: " + endpoints(silent),
           fmt::format(
               "start them; if they are gone for good, run SENTINEL RESET {} on one Sentinel at a time, while the primary is up",
               shard_.name));
@@ -187,15 +190,15 @@ class Examination {
            now_ - shard_.primary->link->requests.since > 5 * periods_.publish;
   }
 
-  void look_at_replicas() {
+  void check_replicas() {
     Shard::Members down;
     Shard::Members cut_off;
-    bool has_heir = false;
-    bool is_undecided = false;  // If true, add_diverged() has already reported the problem.
+    bool has_candidate = false;
+    bool has_diverged = false;  // If true, add_diverged() has already reported the problem.
     for (const auto& replica : shard_.replicas) {
-      const Fitness fitness = judge_fitness(*replica, periods_, now_);
-      has_heir = has_heir || fitness == Fitness::kFit;
-      is_undecided = is_undecided || replica->rivalry == Rivalry::kBothWrote;
+      const Eligibility fitness = check_replica(*replica, periods_, now_);
+      has_candidate = has_candidate || fitness == Eligibility::kEligible;
+      has_diverged = has_diverged || replica->conflict == Conflict::kDiverged;
       if (replica->membership.verdict == MembershipVerdict::kUnrelated) {
         add("kUnrelatedServer", false, describe_unrelated(*replica), advice_for_unrelated(*replica));
       } else if (replica->is_down) {
@@ -209,23 +212,23 @@ class Examination {
           "add a replica by running REPLICAOF on another server");
       return;
     }
-    const std::string reasons = reasons_against(shard_, periods_, now_);
-    if (const auto until = data_awaited_until(shard_, periods_, now_)) {
+    const std::string reasons = describe_replicas(shard_, periods_, now_);
+    if (const auto until = data_wait_deadline(shard_, periods_, now_)) {
       add("kDataAwaited", true,
           fmt::format(
               "the failover is delayed because no eligible replica has the data of {}; unless that primary returns within {} s, a replica is promoted without the data: {}",
-              place(shard_.primary->address), std::chrono::ceil<seconds>(*until - now_).count(), reasons),
+              endpoint(shard_.primary->address), std::chrono::ceil<seconds>(*until - now_).count(), reasons),
           fmt::format(
               "start the primary; SENTINEL FAILOVER {} skips the wait, but the data is then lost unless the primary's RDB file or AOF has it",
               shard_.name));
-    } else if (!has_heir && !is_undecided) {
+    } else if (!has_candidate && !has_diverged) {
       add("kNoHeir", shard_.primary->is_down, "no replica can be promoted; " + reasons,
           "start the replicas; run CONFIG SET replica-priority 100 on those with priority 0");
     } else if (!down.empty()) {
-      add("kReplicaDown", false, "replicas are not responding: " + places(down), "start them");
+      add("kReplicaDown", false, "replicas are not responding: " + endpoints(down), "start them");
     }
     if (!cut_off.empty()) {
-      add("kReplicaCutOff", false, "replicas are disconnected from the primary: " + places(cut_off),
+      add("kReplicaCutOff", false, "replicas are disconnected from the primary: " + endpoints(cut_off),
           "check the logs of these replicas; masterauth may be missing");
     }
   }
@@ -238,26 +241,27 @@ class Examination {
 
 }  // namespace
 
-std::vector<Finding> examine(const OwnTrouble& own, bool tilts) {
+std::vector<Finding> examine(const LocalProblems& own, bool in_tilt) {
   std::vector<Finding> findings;
-  const std::string cure =
+  const std::string fix =
       "make the configuration file and its directory writable, then run SENTINEL FLUSHCONFIG";
   if (!own.storage.empty() && own.kept_in.empty()) {
     findings.push_back({"kNothingSaved", true,
-                        "this Sentinel cannot save its votes and state to disk: " + own.storage, cure});
+                        "this Sentinel cannot save its votes and state to disk: " + own.storage, fix});
   } else if (!own.storage.empty()) {
     findings.push_back(
         {"kConfigurationNotWritten", false,
          fmt::format("the configuration file cannot be written ({}), so the state is saved in {}",
                      own.storage, own.kept_in),
-         cure});
+         fix});
   }
-  if (!own.twin.empty()) {
-    findings.push_back({"kSameId", true,
-                        fmt::format("the Sentinel at {} has the same ID, so the two count as one", own.twin),
-                        "stop that Sentinel, delete `sentinel myid` from its configuration, and start it"});
+  if (!own.duplicate.empty()) {
+    findings.push_back(
+        {"kSameId", true,
+         fmt::format("the Sentinel at {} has the same ID, so the two count as one", own.duplicate),
+         "stop that Sentinel, delete `sentinel myid` from its configuration, and start it"});
   }
-  if (tilts) {
+  if (in_tilt) {
     findings.push_back({"kTilt", true,
                         "this Sentinel stalled and is in TILT mode, so it starts no failover for 30 s",
                         "wait for TILT to end; if it recurs, check whether the machine is overloaded"});
@@ -266,7 +270,7 @@ std::vector<Finding> examine(const OwnTrouble& own, bool tilts) {
 }
 
 std::vector<Finding> examine(const Shard& shard, const Periods& periods, MonoTime now) {
-  return Examination(shard, periods, now).run();
+  return ShardDoctor(shard, periods, now).run();
 }
 
 }  // namespace skein::sentinel

@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kGoodbye = "skein-goodbye,";
 constexpr std::string_view kStay = "skein-stay,";
 
-std::string_view behind(std::string_view word, std::string_view text) {
+std::string_view strip_prefix(std::string_view word, std::string_view text) {
   return text.starts_with(word) ? text.substr(word.size()) : std::string_view();
 }
 
@@ -36,11 +36,11 @@ std::string write_hello(const Hello& hello) {
 
 std::string write_goodbye(std::string_view run_id) { return fmt::format("{}{}", kGoodbye, run_id); }
 
-std::string_view read_goodbye(std::string_view text) { return behind(kGoodbye, text); }
+std::string_view read_goodbye(std::string_view text) { return strip_prefix(kGoodbye, text); }
 
 std::string write_stay(std::string_view run_id) { return fmt::format("{}{}", kStay, run_id); }
 
-std::string_view read_stay(std::string_view text) { return behind(kStay, text); }
+std::string_view read_stay(std::string_view text) { return strip_prefix(kStay, text); }
 
 std::optional<Hello> read_hello(std::string_view text) {
   std::array<std::string_view, 8> words;

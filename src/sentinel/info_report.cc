@@ -17,7 +17,7 @@ std::int64_t leading_number(std::string_view text) {
   return parse_int64(text.substr(0, end)).value_or(0);
 }
 
-std::string_view word_behind(std::string_view text, std::string_view name) {
+std::string_view value_after(std::string_view text, std::string_view name) {
   const std::size_t at = text.find(name);
   if (at == std::string_view::npos) return {};
   text.remove_prefix(at + name.size());
@@ -26,8 +26,8 @@ std::string_view word_behind(std::string_view text, std::string_view name) {
 
 // Parses a replica entry of the form "ip=10.0.0.1,port=6379,state=online,...".
 void read_replica(std::string_view value, InfoReport& report) {
-  const std::string_view host = word_behind(value, "ip=");
-  const std::string_view port = word_behind(value, "port=");
+  const std::string_view host = value_after(value, "ip=");
+  const std::string_view port = value_after(value, "port=");
   if (is_host_text(host) && !port.empty())
     report.replicas.push_back({std::string(host), static_cast<int>(leading_number(port))});
 }
@@ -56,21 +56,21 @@ bool is_replicas_name(std::string_view name) { return is_numbered(name, wire_wor
 bool is_database_name(std::string_view name) { return is_numbered(name, "db"); }
 
 void read_history(std::string_view name, std::string_view value, History& history) {
-  const auto place = [&] {
+  const auto offset = [&] {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(leading_number(value), 0));
   };
   if (name == "master_replid") {
     if (is_run_id(value)) history.id = value;
   } else if (name == "master_replid2") {
     const bool is_one = is_run_id(value) && value.find_first_not_of('0') != std::string_view::npos;
-    if (is_one) history.former_id = value;
+    if (is_one) history.previous_id = value;
   } else if (name == "master_repl_offset") {
-    history.end = place();
+    history.end = offset();
   } else if (name == "second_repl_offset") {
     // Subtract one, because second_repl_offset is the first offset after the previous replication history.
-    history.former_end = place() - (place() > 0 ? 1 : 0);
+    history.previous_end = offset() - (offset() > 0 ? 1 : 0);
   } else if (name == "repl_backlog_active") {
-    history.counts_writes = value == "1";
+    history.has_backlog = value == "1";
   }
 }
 
@@ -113,7 +113,7 @@ InfoReport read_info(std::string_view info) {
     if (line == "# Keyspace") report.has_keys = false;
     if (line == "loading:1") report.is_loading = true;
     if (line == "aof_last_write_status:err" || line == "rdb_last_bgsave_status:err") report.disk_fails = true;
-    if (line == "aof_enabled:1") report.logs_writes = true;
+    if (line == "aof_enabled:1") report.aof_enabled = true;
     if (line == "rdb_changes_since_last_save:0" || line == "rdb_saves:0") ++unwritten;
     if (const std::size_t colon = line.find(':'); colon != std::string_view::npos) {
       read_field(line.substr(0, colon), line.substr(colon + 1), report);
@@ -121,8 +121,8 @@ InfoReport read_info(std::string_view info) {
     }
   }
   if (report.is_loading) report.has_keys.reset();
-  if (report.logs_writes) report.end_of_data.reset();
-  report.restart_loses_id = report.restart_loses_id || report.logs_writes;
+  if (report.aof_enabled) report.end_of_data.reset();
+  report.restart_loses_id = report.restart_loses_id || report.aof_enabled;
   history.is_untouched = unwritten == 2;
   history.has_keys = report.has_keys.value_or(false);
   if (!history.id.empty() && report.has_keys) report.history = std::move(history);

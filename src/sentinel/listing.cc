@@ -35,9 +35,9 @@ std::string flags_of(const Instance& instance) {
   add(is_primary, wire_words::kPrimary);
   add(instance.kind == Kind::kReplica, wire_words::kReplica);
   add(instance.kind == Kind::kSentinel, "sentinel");
-  add(!instance.link->is_whole(), "disconnected");
+  add(!instance.link->is_open(), "disconnected");
   add(instance.says_down, "master_down");
-  add(is_primary && shard.fails_over(), "failover_in_progress");
+  add(is_primary && shard.in_failover(), "failover_in_progress");
   add(instance.is_promoted, "promoted");
   add(instance.reconfiguration == Reconfiguration::kSent, "reconf_sent");
   add(instance.reconfiguration == Reconfiguration::kUnderWay, "reconf_inprog");
@@ -56,7 +56,7 @@ std::string Sentinel::doctor_text(MonoTime now) const {
                   state_->shards.size() == 1 ? "one primary"
                                              : fmt::format("{} primaries", state_->shards.size()),
                   state_->current_epoch.value);
-  std::vector<Finding> findings = examine(state_->own, state_->tilts());
+  std::vector<Finding> findings = examine(state_->own, state_->in_tilt());
   for (const auto& shard : state_->shards) {
     const auto more = examine(*shard, state_->periods, now);
     findings.insert(findings.end(), more.begin(), more.end());
@@ -65,7 +65,7 @@ std::string Sentinel::doctor_text(MonoTime now) const {
   for (const Finding& finding : findings) {
     text +=
         fmt::format("\n{}. {}: {} [{}]\n   cure: {}\n", ++number,
-                    finding.is_critical ? "critical" : "warning", finding.text, finding.name, finding.cure);
+                    finding.is_critical ? "critical" : "warning", finding.text, finding.name, finding.fix);
   }
   if (number == 0) text += "\nNothing is wrong that this Sentinel could see.\n";
   text += "\nLast decisions, the newest at the end:\n";
@@ -74,9 +74,9 @@ std::string Sentinel::doctor_text(MonoTime now) const {
   return text;
 }
 
-std::optional<MonoTime> Sentinel::tilts_since() const { return state_->tilts_since; }
-void Sentinel::note_storage(std::string trouble, std::string kept_in) {
-  state_->own.storage = std::move(trouble);
+std::optional<MonoTime> Sentinel::tilt_since() const { return state_->tilt_since; }
+void Sentinel::set_save_error(std::string error, std::string kept_in) {
+  state_->own.storage = std::move(error);
   state_->own.kept_in = std::move(kept_in);
 }
 int Sentinel::simulated_crashes() const {
@@ -106,12 +106,12 @@ Sentinel::Fields Sentinel::fields_of(const Instance& instance, MonoTime now) con
              {"port", text_of(instance.address.port)},
              {"runid", instance.run_id},
              {"flags", flags_of(instance)},
-             {"link-pending-commands", text_of(link.requests.awaited.size())},
+             {"link-pending-commands", text_of(link.requests.pending.size())},
              {"link-refcount", text_of(instance.link.use_count())}};
   const auto add = [&](std::string_view name, std::string value) {
     all.emplace_back(name, std::move(value));
   };
-  if (is_primary && shard.fails_over()) add("failover-state", std::string(step_name(shard.step)));
+  if (is_primary && shard.in_failover()) add("failover-state", std::string(step_name(shard.step)));
   add("last-ping-sent", link.ping_since ? text_of(now - *link.ping_since) : "0");
   add("last-ok-ping-reply", text_of(now - link.last_good));
   add("last-ping-reply", text_of(now - link.last_answer));

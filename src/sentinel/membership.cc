@@ -12,7 +12,7 @@ namespace {
 
 bool replicates_from(const InfoReport& report, const Instance& server) {
   return report.primary_host && report.primary_port &&
-         server.address.is_same_place({*report.primary_host, *report.primary_host, *report.primary_port});
+         server.address.is_same_endpoint({*report.primary_host, *report.primary_host, *report.primary_port});
 }
 
 // A replica that restarts with a former primary in its configuration can be promoted before it has synced.
@@ -32,7 +32,7 @@ bool has_link_to_shard(const Instance& replica, const InfoReport& report) {
            (id == replica.membership.replication_id || std::ranges::count(shard.histories, id) > 0);
   };
   if (!report.run_id.empty() && report.run_id == replica.membership.run_id) return true;
-  if (report.history && (is_known(report.history->id) || is_known(report.history->former_id))) return true;
+  if (report.history && (is_known(report.history->id) || is_known(report.history->previous_id))) return true;
   return replicates_from(report, *shard.primary) || shard.primary->follows(replica.address);
 }
 
@@ -41,8 +41,7 @@ bool resembles_restarted_member(const Instance& replica, const InfoReport& repor
   const auto is_source = [&](const auto& other) {
     return !other->membership.is_excluded() && replicates_from(report, *other);
   };
-  if (replica.past.was_promoted_by_hand || std::ranges::any_of(replica.shard.replicas, is_source))
-    return true;
+  if (replica.past.promoted_manually || std::ranges::any_of(replica.shard.replicas, is_source)) return true;
   const Membership& member = replica.membership;
   if (member.is_vacated) return false;
   // A former primary restarts as a primary, and clients that remember its address may write to it.
@@ -68,7 +67,7 @@ MembershipVerdict check_membership(const Instance& replica, const InfoReport& re
 
 bool may_relay_hellos(const Instance& instance) {
   return instance.kind != Instance::Kind::kReplica ||
-         (instance.is_introduced() && instance.membership.verdict == MembershipVerdict::kConfirmed);
+         (instance.has_info() && instance.membership.verdict == MembershipVerdict::kConfirmed);
 }
 
 std::string describe_unrelated(const Instance& replica) {

@@ -18,7 +18,7 @@ milliseconds retry_delay(const Periods& periods, int tries) {
 
 void ScriptQueue::add(std::vector<std::string> words) {
   jobs_.push_back({.id = {++last_}, .words = std::move(words)});
-  if (jobs_.size() <= kMostKept) return;
+  if (jobs_.size() <= kMaxQueued) return;
   const auto oldest = std::find_if(jobs_.begin(), jobs_.end(), [](const Job& job) { return !job.runs; });
   if (oldest != jobs_.end()) jobs_.erase(oldest);
 }
@@ -40,7 +40,7 @@ void ScriptQueue::tick(const Periods& periods, MonoTime now, Effects& effects) {
           Event{Level::kWarning, "-script-timeout", fmt::format("{} {}", job.words[0], job.process)});
       effects.emplace_back(KillScript{job.id});
     }
-    if (job.runs || runs == kMostRunning || (job.tries > 0 && job.at > now)) continue;
+    if (job.runs || runs == kMaxRunning || (job.tries > 0 && job.at > now)) continue;
     job.runs = true;
     job.at = now;
     ++job.tries;
@@ -62,7 +62,7 @@ void ScriptQueue::on_failed(ScriptId script, Effects& effects) {
   job->runs = false;
   // Report signal 99 and exit code 0, as redis-sentinel does when fork fails.
   effects.emplace_back(Event{Level::kWarning, "-script-error", fmt::format("{} 99 0", job->words[0])});
-  if (job->tries == kMostTries) jobs_.erase(job);
+  if (job->tries == kMaxTries) jobs_.erase(job);
 }
 
 void ScriptQueue::on_ended(ScriptId script, End end, const Periods& periods, MonoTime now, Effects& effects) {
@@ -71,7 +71,7 @@ void ScriptQueue::on_ended(ScriptId script, End end, const Periods& periods, Mon
   effects.emplace_back(
       Event{Level::kDebug, "-script-child", fmt::format("{} {} {}", job->process, end.code, end.signal)});
   // Retry a script that was killed by a signal or exited with code 1.
-  if ((end.signal != 0 || end.code == 1) && job->tries < kMostTries) {
+  if ((end.signal != 0 || end.code == 1) && job->tries < kMaxTries) {
     job->runs = false;
     job->process = 0;
     job->at = now + retry_delay(periods, job->tries);

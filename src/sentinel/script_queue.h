@@ -16,9 +16,9 @@ namespace skein::sentinel {
 
 class ScriptQueue {
  public:
-  static constexpr std::size_t kMostRunning = 16;
-  static constexpr std::size_t kMostKept = 256;
-  static constexpr int kMostTries = 10;
+  static constexpr std::size_t kMaxRunning = 16;
+  static constexpr std::size_t kMaxQueued = 256;
+  static constexpr int kMaxTries = 10;
 
   struct Job {
     ScriptId id;

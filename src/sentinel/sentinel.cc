@@ -11,16 +11,16 @@
 #include <skein/sentinel/promotion.h>
 
 #include "parts/aliases.h"
+#include "parts/config_codec.h"
+#include "parts/conflict_resolver.h"
+#include "parts/down_detector.h"
 #include "parts/elections.h"
 #include "parts/failovers.h"
-#include "parts/greetings.h"
-#include "parts/judges.h"
+#include "parts/hello_handler.h"
+#include "parts/info_handler.h"
 #include "parts/links.h"
 #include "parts/members.h"
-#include "parts/reports.h"
-#include "parts/rivals.h"
 #include "parts/roles.h"
-#include "parts/statements.h"
 #include "state.h"
 
 namespace skein::sentinel {
@@ -32,24 +32,24 @@ struct Sentinel::Parts {
         members(state, links),
         aliases(state, links),
         elections(state),
-        judges(state, links),
+        detector(state, links),
         failovers(state, links, roles, members, elections),
-        rivals(state, links, failovers),
-        reports(state, members, aliases, failovers, rivals),
-        greetings(state, members, elections, failovers),
-        statements(state, members) {}
+        resolver(state, links, failovers),
+        reports(state, members, aliases, failovers, resolver),
+        hellos(state, members, elections, failovers),
+        config(state, members) {}
 
   Links links;
   Roles roles;
   Members members;
   Aliases aliases;
   Elections elections;
-  Judges judges;
+  DownDetector detector;
   Failovers failovers;
-  Rivals rivals;
-  Reports reports;
-  Greetings greetings;
-  Statements statements;
+  ConflictResolver resolver;
+  InfoHandler reports;
+  HelloHandler hellos;
+  ConfigCodec config;
 };
 
 Sentinel::Sentinel(Random random, Now now)
@@ -64,14 +64,14 @@ Shard* Sentinel::find(std::string_view name) { return parts_->members.find(name)
 Settings& Sentinel::settings() { return state_->settings; }
 Periods& Sentinel::periods() { return state_->periods; }
 
-int Sentinel::turn_of(const std::vector<std::string>& statement) { return Statements::turn_of(statement); }
-Result<void> Sentinel::read_statement(const std::vector<std::string>& statement,
-                                      const std::function<bool(const std::string&)>& can_run) {
-  return parts_->statements.read(statement, can_run);
+int Sentinel::load_pass(const std::vector<std::string>& statement) {
+  return ConfigCodec::load_pass(statement);
 }
-std::vector<std::vector<std::string>> Sentinel::write_statements() const {
-  return parts_->statements.write();
+Result<void> Sentinel::apply_line(const std::vector<std::string>& statement,
+                                  const std::function<bool(const std::string&)>& can_run) {
+  return parts_->config.read(statement, can_run);
 }
+std::vector<std::vector<std::string>> Sentinel::generate_lines() const { return parts_->config.write(); }
 
 Effects Sentinel::take_effects() { return std::exchange(state_->effects, {}); }
 
@@ -84,9 +84,9 @@ Effects Sentinel::start(int port, Now now) {
     state.run_id = state.random.hex(40);
     state.save();
   }
-  state.say("Sentinel ID is " + state.run_id);
+  state.warn("Sentinel ID is " + state.run_id);
   for (const auto& shard : state.shards)
-    state.tell(Level::kWarning, "+monitor", *shard->primary,
+    state.emit(Level::kWarning, "+monitor", *shard->primary,
                fmt::format("quorum {}", shard->settings.quorum));
   return take_effects();
 }
@@ -98,8 +98,8 @@ Effects Sentinel::tick(Now now) {
   State& state = *state_;
   state.now = now;
   if (now.mono - last_tick_ > state.periods.tilt_trigger) {
-    state.tilts_since = now.mono;
-    state.tell_of(Level::kWarning, "+tilt", nullptr, "#tilt mode entered");
+    state.tilt_since = now.mono;
+    state.emit_text(Level::kWarning, "+tilt", nullptr, "#tilt mode entered");
     for (const auto& shard : state.shards) parts_->failovers.on_tilt(*shard);
   }
   last_tick_ = now.mono;
@@ -112,42 +112,42 @@ Effects Sentinel::tick(Now now) {
   return take_effects();
 }
 
-bool Sentinel::judge_tilt() {
+bool Sentinel::update_tilt() {
   State& state = *state_;
-  if (!state.tilts()) return true;
-  if (state.since(*state.tilts_since) < state.periods.tilt) return false;
-  state.tilts_since.reset();
-  state.tell_of(Level::kWarning, "-tilt", nullptr, "#tilt mode exited");
+  if (!state.in_tilt()) return true;
+  if (state.since(*state.tilt_since) < state.periods.tilt) return false;
+  state.tilt_since.reset();
+  state.emit_text(Level::kWarning, "-tilt", nullptr, "#tilt mode exited");
   return true;
 }
 
 void Sentinel::watch(Instance& instance) {
-  parts_->links.tend(instance);
-  if (judge_tilt()) parts_->judges.judge(instance);
+  parts_->links.maintain(instance);
+  if (update_tilt()) parts_->detector.update(instance);
 }
 
 void Sentinel::watch(Shard& shard) {
   watch(*shard.primary);
-  if (!state_->tilts()) {
-    parts_->judges.judge_with_others(shard);
-    parts_->rivals.judge(shard);
-    if (!parts_->judges.leaves_it_to_primary(shard) &&
-        (parts_->failovers.begin_if_needed(shard) || parts_->rivals.begin_if_needed(shard)))
-      parts_->judges.ask_others(shard, true);
+  if (!state_->in_tilt()) {
+    parts_->detector.update_odown(shard);
+    parts_->resolver.update(shard);
+    if (!parts_->detector.awaits_handover(shard) &&
+        (parts_->failovers.begin_if_needed(shard) || parts_->resolver.begin_if_needed(shard)))
+      parts_->detector.ask_others(shard, true);
     // A forced failover runs as many steps as possible in one tick, because writes may be paused on the
     // primary.
     for (FailoverStep step = FailoverStep::kNone; step != shard.step;) {
       step = shard.step;
-      parts_->failovers.go_on(shard);
+      parts_->failovers.advance(shard);
       // Replica selection must wait for the INFO replies that were just requested.
       if (!shard.is_forced || shard.step == FailoverStep::kSelectReplica) break;
     }
-    parts_->rivals.go_on(shard);
-    parts_->judges.ask_others(shard, false);
-    parts_->judges.ask_for_leaders(shard);
+    parts_->resolver.advance(shard);
+    parts_->detector.ask_others(shard, false);
+    parts_->detector.ask_for_leaders(shard);
   }
   for (const auto& replica : shard.replicas) watch(*replica);
-  parts_->aliases.tend(shard);
+  parts_->aliases.maintain(shard);
   for (const auto& sentinel : shard.sentinels) watch(*sentinel);
 }
 
@@ -168,50 +168,50 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
     if (reply.kind == Reply::Kind::kList && parts.size() == 3 && parts[0].is_text("message") &&
         parts[2].kind == Reply::Kind::kText) {
       const std::string& text = parts[2].text;
-      if (const auto leaving = read_goodbye(text); !leaving.empty()) parts_->judges.on_goodbye(leaving);
-      if (const auto staying = read_stay(text); !staying.empty()) parts_->judges.on_stay(staying);
-      if (parts_->links.relays_hellos(*link)) parts_->greetings.on_hello(text);
-    } else if (auto& waiting = link->messages.awaited; !waiting.empty()) {
-      const Awaited awaited = std::move(waiting.front());
+      if (const auto leaving = read_goodbye(text); !leaving.empty()) parts_->detector.on_goodbye(leaving);
+      if (const auto staying = read_stay(text); !staying.empty()) parts_->detector.on_stay(staying);
+      if (parts_->links.relays_hellos(*link)) parts_->hellos.on_hello(text);
+    } else if (auto& waiting = link->messages.pending; !waiting.empty()) {
+      const PendingReply pending = std::move(waiting.front());
       waiting.pop_front();
-      if (const auto instance = awaited.asker.lock()) parts_->roles.note_refusal(*instance, awaited, reply);
+      if (const auto instance = pending.asker.lock()) parts_->roles.note_refusal(*instance, pending, reply);
       // Close the connection, because monitoring tools detect a wrong password by the "disconnected" flag.
-      if (awaited.command == "SUBSCRIBE" && reply.text.starts_with("NOAUTH"))
+      if (pending.command == "SUBSCRIBE" && reply.text.starts_with("NOAUTH"))
         parts_->links.close(*link, channel);
     }
     return take_effects();
   }
-  auto& waiting = link->requests.awaited;
+  auto& waiting = link->requests.pending;
   if (waiting.empty()) return {};
-  const Awaited awaited = std::move(waiting.front());
+  const PendingReply pending = std::move(waiting.front());
   waiting.pop_front();
   // Hold a reference, because handling the reply may remove the instance.
-  if (const auto instance = awaited.asker.lock(); instance != nullptr) on_answer(awaited, *instance, reply);
+  if (const auto instance = pending.asker.lock(); instance != nullptr) on_answer(pending, *instance, reply);
   return take_effects();
 }
 
-void Sentinel::on_answer(const Awaited& awaited, Instance& instance, const Reply& reply) {
+void Sentinel::on_answer(const PendingReply& pending, Instance& instance, const Reply& reply) {
   // A rejected FAILOVER command is not recorded as a problem, because the replica can be promoted directly.
-  if (awaited.use != AnswerUse::kHandover) parts_->roles.note_refusal(instance, awaited, reply);
-  switch (awaited.use) {
-    case AnswerUse::kNone: return;
-    case AnswerUse::kRole: return parts_->roles.on_role(instance, reply);
-    case AnswerUse::kExec: return parts_->roles.on_exec(instance, reply);
-    case AnswerUse::kPing: return on_ping_answered(instance, reply);
-    case AnswerUse::kInfo:
+  if (pending.use != ReplyUse::kHandover) parts_->roles.note_refusal(instance, pending, reply);
+  switch (pending.use) {
+    case ReplyUse::kNone: return;
+    case ReplyUse::kRole: return parts_->roles.on_role(instance, reply);
+    case ReplyUse::kExec: return parts_->roles.on_exec(instance, reply);
+    case ReplyUse::kPing: return on_ping_answered(instance, reply);
+    case ReplyUse::kInfo:
       if (reply.kind == Reply::Kind::kText) parts_->reports.on_info(instance, reply.text);
       return;
-    case AnswerUse::kHello:
+    case ReplyUse::kHello:
       if (reply.kind != Reply::Kind::kError) instance.hello_sent = state_->now.mono;
       return;
-    case AnswerUse::kIsDown: return parts_->judges.on_word(instance, reply);
-    case AnswerUse::kLeads: return parts_->judges.on_facts(instance, reply);
-    case AnswerUse::kPause: return parts_->rivals.on_paused(instance, reply);
-    case AnswerUse::kComparison:
+    case ReplyUse::kIsDown: return parts_->detector.on_down_reply(instance, reply);
+    case ReplyUse::kLeads: return parts_->detector.on_master_reply(instance, reply);
+    case ReplyUse::kPause: return parts_->resolver.on_paused(instance, reply);
+    case ReplyUse::kComparison:
       if (reply.kind != Reply::Kind::kText) return;
       parts_->reports.on_info(instance, reply.text);
-      return parts_->rivals.on_compared(instance);
-    case AnswerUse::kHandover:
+      return parts_->resolver.on_compared(instance);
+    case ReplyUse::kHandover:
       if (reply.kind == Reply::Kind::kError) parts_->failovers.on_not_handed_over(instance.shard, reply.text);
       return;
   }
@@ -226,15 +226,16 @@ void Sentinel::on_ping_answered(Instance& instance, const Reply& reply) {
     link.last_good = state_->now.mono;
     link.ping_since.reset();
     link.refusal.clear();
-    parts_->judges.on_pong(instance);
+    parts_->detector.on_pong(instance);
     if (word == "PONG") instance.restarted.reset();
   } else if (word == "BUSY" && instance.is_down && !instance.membership.is_excluded() &&
              !std::exchange(instance.has_killed_script, true)) {
-    parts_->links.ask(instance, AnswerUse::kNone, {"SCRIPT", "KILL"});
+    parts_->links.ask(instance, ReplyUse::kNone, {"SCRIPT", "KILL"});
   } else if (word != "BUSY" && link.refusal != word) {
     constexpr std::size_t kLongest = 32;
     link.refusal = word.size() <= kLongest && is_host_text(word) ? word : "ERR";
-    state_->say(fmt::format("{} rejects this Sentinel's PING: {}", state_->describe(instance), link.refusal));
+    state_->warn(
+        fmt::format("{} rejects this Sentinel's PING: {}", state_->describe(instance), link.refusal));
   }
 }
 
@@ -264,18 +265,18 @@ Effects Sentinel::on_script_ended(ScriptId script, int signal, int code, Now now
 
 Effects Sentinel::on_hello(std::string_view text, Now now) {
   state_->now = now;
-  parts_->greetings.on_hello(text);
+  parts_->hellos.on_hello(text);
   return take_effects();
 }
 
-Sentinel::Word Sentinel::ask(const Address& primary, Epoch epoch, const std::string& candidate, Now now,
-                             Effects& effects) {
+Sentinel::DownReply Sentinel::ask(const Address& primary, Epoch epoch, const std::string& candidate, Now now,
+                                  Effects& effects) {
   State& state = *state_;
   state.now = now;
-  Word word;
+  DownReply word;
   for (const auto& shard : state.shards) {
-    if (!shard->primary->address.is_same_place(primary)) continue;
-    word.is_down = !state.tilts() && shard->primary->is_down;
+    if (!shard->primary->address.is_same_endpoint(primary)) continue;
+    word.is_down = !state.in_tilt() && shard->primary->is_down;
     if (candidate != "*") {
       const auto vote = parts_->elections.vote(*shard, epoch, candidate);
       word.leader = vote.leader;
@@ -300,14 +301,14 @@ Result<void> Sentinel::monitor(const std::string& name, const std::string& host,
   // removed and added again.
   (*shard)->vote_epoch = state_->current_epoch;
   state_->save();
-  state_->tell(Level::kWarning, "+monitor", *(*shard)->primary, fmt::format("quorum {}", quorum));
+  state_->emit(Level::kWarning, "+monitor", *(*shard)->primary, fmt::format("quorum {}", quorum));
   effects = take_effects();
   return {};
 }
 
 void Sentinel::remove(Shard& shard, Now now, Effects& effects) {
   state_->now = now;
-  state_->tell(Level::kWarning, "-monitor", *shard.primary);
+  state_->emit(Level::kWarning, "-monitor", *shard.primary);
   parts_->members.remove(shard);
   state_->save();
   effects = take_effects();
@@ -319,7 +320,7 @@ std::size_t Sentinel::reset(std::string_view pattern, Now now, Effects& effects)
   for (const auto& shard : state_->shards) {
     if (!glob_match(pattern, shard->name)) continue;
     parts_->members.reset(*shard, true);
-    state_->tell(Level::kWarning, "+reset-master", *shard->primary);
+    state_->emit(Level::kWarning, "+reset-master", *shard->primary);
     ++count;
   }
   if (count != 0) state_->save();
@@ -331,39 +332,39 @@ Result<void> Sentinel::fail_over(Shard& shard, Now now, Effects& effects) {
   state_->now = now;
   // SENTINEL FAILOVER may replace an attempt that is still waiting for votes, because those may never arrive.
   const bool waits_for_votes = shard.step == FailoverStep::kWaitStart && !shard.is_forced;
-  if (shard.fails_over() && !waits_for_votes) return Error("INPROG Failover already in progress");
+  if (shard.in_failover() && !waits_for_votes) return Error("INPROG Failover already in progress");
   // Set this before selecting a replica: a forced failover does not wait for the primary's data, and accepts
   // a manually promoted replica that has diverged.
   shard.is_forced = true;
   if (choose_replica(shard, state_->periods, now.mono) == nullptr) {
     shard.is_forced = false;
-    const std::string reasons = reasons_against(shard, state_->periods, now.mono);
+    const std::string reasons = describe_replicas(shard, state_->periods, now.mono);
     return Error("NOGOODSLAVE No suitable replica to promote" + (reasons.empty() ? "" : ": " + reasons));
   }
-  state_->say(fmt::format("Executing user requested FAILOVER of '{}'", shard.name));
+  state_->warn(fmt::format("Executing user requested FAILOVER of '{}'", shard.name));
   parts_->failovers.begin(shard, true);
-  parts_->judges.ask_others(shard, true);
-  parts_->judges.ask_for_leaders(shard);
+  parts_->detector.ask_others(shard, true);
+  parts_->detector.ask_for_leaders(shard);
   effects = take_effects();
   return {};
 }
 
-void Sentinel::call_servers_anew(Shard& shard, Effects& effects) {
+void Sentinel::reconnect_servers(Shard& shard, Effects& effects) {
   parts_->links.close(*shard.primary->link);
   for (const auto& replica : shard.replicas) parts_->links.close(*replica->link);
   effects = take_effects();
 }
 
-void Sentinel::call_sentinels_anew(Effects& effects) {
+void Sentinel::reconnect_sentinels(Effects& effects) {
   for (const auto& shard : state_->shards) {
     for (const auto& sentinel : shard->sentinels) parts_->links.close(*sentinel->link);
   }
   effects = take_effects();
 }
 
-void Sentinel::tell_of_setting(const Shard& shard, std::string_view text, Now now, Effects& effects) {
+void Sentinel::emit_set_event(const Shard& shard, std::string_view text, Now now, Effects& effects) {
   state_->now = now;
-  state_->tell(Level::kWarning, "+set", *shard.primary, text);
+  state_->emit(Level::kWarning, "+set", *shard.primary, text);
   effects = take_effects();
 }
 

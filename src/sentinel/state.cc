@@ -36,20 +36,20 @@ std::string State::describe(const Instance& instance) const {
   return text;
 }
 
-void State::tell(Level level, std::string_view type, const Instance& instance, std::string_view more) {
+void State::emit(Level level, std::string_view type, const Instance& instance, std::string_view more) {
   std::string text = describe(instance);
   if (!more.empty()) text.append(" ").append(more);
-  tell_of(level, type, &instance.shard, std::move(text));
+  emit_text(level, type, &instance.shard, std::move(text));
 }
 
-void State::tell_of(Level level, std::string_view type, const Shard* shard, std::string text) {
+void State::emit_text(Level level, std::string_view type, const Shard* shard, std::string text) {
   if (level == Level::kWarning && shard != nullptr && !shard->settings.notification_script.empty())
     scripts.add({shard->settings.notification_script, std::string(type), text});
   if (level == Level::kWarning) remember(fmt::format("{} {}", type, text));
   effects.emplace_back(Event{level, std::string(type), std::move(text)});
 }
 
-void State::say(std::string text) {
+void State::warn(std::string text) {
   remember(text);
   effects.emplace_back(Say{Level::kWarning, std::move(text)});
 }

@@ -33,9 +33,9 @@ struct State {
   std::vector<std::unique_ptr<Shard>> shards;
   ScriptQueue scripts;
 
-  std::optional<MonoTime> tilts_since;  // When TILT mode was entered; unset outside TILT.
+  std::optional<MonoTime> tilt_since;  // When TILT mode was entered; unset outside TILT.
   bool is_save_due = false;
-  OwnTrouble own;
+  LocalProblems own;
   std::set<std::string> unresolved;  // Hostnames whose failed lookup has already been logged.
   bool crashes_when_elected = false;
   bool crashes_after_promotion = false;
@@ -44,13 +44,13 @@ struct State {
   Random random;
   Effects effects;
   std::deque<Decision> decisions;  // Recent warnings, for SENTINEL DOCTOR.
-  std::uint64_t last_number = 0;   // The last link ID that was assigned.
+  std::uint64_t last_link_id = 0;  // The last link ID that was assigned.
 
-  [[nodiscard]] bool tilts() const { return tilts_since.has_value(); }
+  [[nodiscard]] bool in_tilt() const { return tilt_since.has_value(); }
   [[nodiscard]] nanoseconds since(MonoTime then) const { return now.mono - then; }
   // Returns the current time plus up to a second of jitter, so that Sentinels do not retry together after a
   // split vote.
-  [[nodiscard]] MonoTime begins_about_now() { return now.mono + milliseconds(random.below(1000)); }
+  [[nodiscard]] MonoTime now_with_jitter() { return now.mono + milliseconds(random.below(1000)); }
   // Returns the hostname or IP address to announce to clients and other instances.
   [[nodiscard]] const std::string& shown(const Address& address) const {
     const bool by_name = settings.announce_hostnames && settings.resolve_hostnames;
@@ -63,12 +63,12 @@ struct State {
 
   // Emits an event whose text is the description of `instance` followed by `more`. A warning also runs the
   // shard's notification script.
-  void tell(Level level, std::string_view type, const Instance& instance, std::string_view more = {});
+  void emit(Level level, std::string_view type, const Instance& instance, std::string_view more = {});
   // Emits an event with exactly this text.
-  void tell_of(Level level, std::string_view type, const Shard* shard, std::string text);
+  void emit_text(Level level, std::string_view type, const Shard* shard, std::string text);
   void remember(std::string text);
   // Logs a warning and keeps it for SENTINEL DOCTOR.
-  void say(std::string text);
+  void warn(std::string text);
   // Saves the state to disk before any later effect is performed.
   void save() { effects.emplace_back(Save{}); }
   // Saves the state on the next tick, so that a flood of incoming messages cannot keep the disk busy.

@@ -22,7 +22,7 @@ namespace skein {
 
 namespace {
 
-constexpr seconds kPatience{10};
+constexpr seconds kCheckTimeout{10};
 // The reply limits are high enough for a SCAN reply with very long keys.
 constexpr std::size_t kLargestReply = std::size_t{256} << 20;
 constexpr std::size_t kMostReplyParts = std::size_t{1} << 20;
@@ -49,7 +49,7 @@ std::vector<std::string> warnings_of(const CheckedConfig& checked) {
 }
 
 // A blocking connection to the server that --check-takeover inspects.
-class AskedServer {
+class CheckedServer {
  public:
   // Connects and authenticates. TLS is used if a replica with these settings would use it.
   Result<void> connect(const ServerAddress& address, std::string_view user, const Settings& settings) {
@@ -62,7 +62,7 @@ class AskedServer {
       if (!certificates) return certificates.error();
       Tls::of(loop_.get_executor()).use(std::move(*certificates));
     }
-    const MonoTime deadline = read_boot_clock() + kPatience;
+    const MonoTime deadline = read_boot_clock() + kCheckTimeout;
     if (client_.connect_blocking(address.host, address.port, {.uses_tls = uses_tls}, deadline))
       return log_in(user, settings);
     if (client_.failure() == RespClient::Failure::kResolve) return Error("cannot resolve the host name");
@@ -72,7 +72,7 @@ class AskedServer {
 
   Result<std::vector<Reply>> ask(const std::vector<AskedWords>& requests) {
     const Error silent("the connection was lost or timed out; check whether that port requires TLS");
-    const MonoTime deadline = read_boot_clock() + kPatience;
+    const MonoTime deadline = read_boot_clock() + kCheckTimeout;
     std::string bytes;
     for (const AskedWords& words : requests) {
       request_text::append_head(bytes, '*', words.size());
@@ -115,13 +115,13 @@ class AskedServer {
   ReplyReader reader_{kLargestReply, kMostReplyParts};
 };
 
-Result<TakeoverFindings> ask_server(const std::string& named, const Settings& settings) {
+Result<TakeoverReport> ask_server(const std::string& named, const Settings& settings) {
   // Only an @ before the first colon ends a user name. A later one introduces the cluster bus port.
   const std::size_t at = std::string_view(named).substr(0, named.find(':')).find('@');
   const std::string user = at != std::string::npos ? named.substr(0, at) : "";
   const auto address = parse_server_address(at != std::string::npos ? named.substr(at + 1) : named);
   if (!address) return address.error();
-  AskedServer server;
+  CheckedServer server;
   if (auto connected = server.connect(*address, user, settings); !connected) return connected.error();
   return check_takeover([&](const std::vector<AskedWords>& requests) { return server.ask(requests); });
 }

@@ -40,69 +40,68 @@ void leave_data([[maybe_unused]] Keyspace& keyspace) {
 
 }  // namespace
 
-Daemon::Daemon(LoadedConfig loaded, const ProcessFacts& process, ProcessEvents& events, Log& log)
-    : rooms_(std::move(loaded), process, events, log, commands_of(process.command_line)),
-      signals_({rooms_.loop, rooms_.config, log, rooms_.turn, rooms_.shutdown, rooms_.departure,
-                rooms_.settings_effects, rooms_.role, rooms_.status}) {}
+Daemon::Daemon(LoadedConfig loaded, const ProcessInfo& process, ProcessEvents& events, Log& log)
+    : node_(std::move(loaded), process, events, log, commands_of(process.command_line)),
+      signals_({node_.loop, node_.config, log, node_.turn, node_.shutdown, node_.stopping,
+                node_.settings_effects, node_.role, node_.status}) {}
 
 Result<void> Daemon::start() {
-  const Settings& settings = rooms_.config.settings();
-  const bool is_sentinel = rooms_.role.is_sentinel();
-  rooms_.turn.begin();
-  rooms_.tuning.start();
+  const Settings& settings = node_.config.settings();
+  const bool is_sentinel = node_.role.is_sentinel();
+  node_.turn.begin();
+  node_.tuning.start();
   Result<void> started = signals_.start();
   if (started) {
-    started = rooms_.certificates.load();
+    started = node_.certificates.load();
     if (!started) return started.error().within("Failed to configure TLS");
   }
-  if (started) started = rooms_.front.listen();
-  if (started && settings.cluster_enabled) started = rooms_.add_cluster_member();
-  if (started && is_sentinel) started = rooms_.add_sentinel();
+  if (started) started = node_.acceptor.listen();
+  if (started && settings.cluster_enabled) started = node_.add_cluster_member();
+  if (started && is_sentinel) started = node_.add_sentinel();
   if (!started) return started;
-  for (const auto& missing : rooms_.front.listeners().passed_over())
-    rooms_.log.warning("Warning: " + missing);
+  for (const auto& missing : node_.acceptor.listeners().passed_over())
+    node_.log.warning("Warning: " + missing);
   introduce(settings,
             is_sentinel                ? "sentinel"
             : settings.cluster_enabled ? "cluster"
                                        : "standalone",
-            rooms_.log);
-  if (const auto created = rooms_.status.create_readiness_file(); !created)
-    rooms_.log.notice("Cannot publish readiness, so skein-healthcheck will fail: " +
-                      created.error().message());
-  rooms_.cron.start();
-  rooms_.log.notice("Server initialized");
-  if (!rooms_.process.config_file.empty()) remove_unfinished_replacements(rooms_.process.config_file);
-  rooms_.data_at_start.prepare();
-  rooms_.process.startup_memory = allocated_bytes();  // with all tables, and no data yet
+            node_.log);
+  if (const auto created = node_.status.create_readiness_file(); !created)
+    node_.log.notice("Cannot publish readiness, so skein-healthcheck will fail: " +
+                     created.error().message());
+  node_.cron.start();
+  node_.log.notice("Server initialized");
+  if (!node_.process.config_file.empty()) remove_unfinished_replacements(node_.process.config_file);
+  node_.loader.prepare();
+  node_.process.startup_memory = allocated_bytes();  // with all tables, and no data yet
   return {};
 }
 
 int Daemon::run() {
-  rooms_.turn.begin();
-  rooms_.data_at_start.load(
+  node_.turn.begin();
+  node_.loader.load(
       [this](const Result<void>& loaded) { loaded ? become_ready() : give_up(loaded.error().message()); });
-  rooms_.loop.run();
-  leave_data(rooms_.keyspace);
+  node_.loop.run();
+  leave_data(node_.keyspace);
   return exit_code_;
 }
 
 void Daemon::become_ready() {
-  const Settings& settings = rooms_.config.settings();
-  if (settings.main_port() != 0 && !settings.bind.empty()) rooms_.log.notice("Ready to accept connections");
+  const Settings& settings = node_.config.settings();
+  if (settings.main_port() != 0 && !settings.bind.empty()) node_.log.notice("Ready to accept connections");
   if (!settings.unixsocket.empty())
-    rooms_.log.notice(
-        fmt::format("The server is now ready to accept connections at {}", settings.unixsocket));
-  notify_supervisor(rooms_.process.supervised, "STATUS=Ready to accept connections\nREADY=1\n");
-  rooms_.events.on_ready();
-  rooms_.role_changes.begin();
-  rooms_.status.refresh();
+    node_.log.notice(fmt::format("The server is now ready to accept connections at {}", settings.unixsocket));
+  notify_supervisor(node_.process.supervised, "STATUS=Ready to accept connections\nREADY=1\n");
+  node_.events.on_ready();
+  node_.role_changes.begin();
+  node_.status.refresh();
 }
 
 void Daemon::give_up(std::string_view why) {
-  rooms_.log.warning(why);
-  rooms_.events.on_given_up(why);
+  node_.log.warning(why);
+  node_.events.on_startup_failed(why);
   exit_code_ = 1;
-  rooms_.shutdown.stop_serving();
+  node_.shutdown.stop_serving();
 }
 
 }  // namespace skein

@@ -59,8 +59,8 @@ Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_li
 }
 
 Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings) {
-  Certificates::Found found = Certificates::look(tls_options(settings), {});
-  if (found.context == nullptr) return Error(found.trouble);
+  Certificates::Loaded found = Certificates::read_files(tls_options(settings), {});
+  if (found.context == nullptr) return Error(found.error);
   return std::move(found.context);
 }
 

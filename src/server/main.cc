@@ -82,7 +82,7 @@ int try_memory(std::size_t megabytes) {
                           fault->word * sizeof(std::uint64_t), fault->wrote, fault->read));
 }
 
-std::string title_of(const Settings& settings, const ProcessFacts& process) {
+std::string title_of(const Settings& settings, const ProcessInfo& process) {
   TitleFacts facts;
   facts.title = process.program;
   const std::string address = settings.bind.empty() ? "*" : settings.bind.front();
@@ -117,7 +117,7 @@ void announce(Log& log, const LoadedConfig& loaded, bool configured) {
 }
 
 // Everything the words of the command line lead to. Enters the directory of `dir`.
-Result<LoadedConfig> load(const ProcessFacts& process) {
+Result<LoadedConfig> load(const ProcessInfo& process) {
   DiskConfigFiles files;
   auto loaded = load_config(process.command_line, process.standard_input, files);
   if (loaded) {
@@ -178,31 +178,31 @@ void tell_what_is_missing(Log& log, const Settings& settings, std::string_view s
 // The title of the process, and the process that waits for its start.
 class Outside final : public ProcessEvents {
  public:
-  Outside(const ProcessFacts& process, Starter& starter, bool is_titled)
+  Outside(const ProcessInfo& process, Starter& starter, bool is_titled)
       : process_(process), starter_(starter), is_titled_(is_titled) {}
 
   void on_settings_changed(const Settings& settings) override {
     if (is_titled_) set_title(title_of(settings, process_));
   }
   void on_ready() override { starter_.tell_ready(); }
-  void on_given_up(std::string_view why) override {
+  void on_startup_failed(std::string_view why) override {
     starter_.tell_failure(why);
     notify_supervisor(process_.supervised, fmt::format("STATUS={}\n", why.substr(0, why.find('\n'))));
   }
 
  private:
-  const ProcessFacts& process_;
+  const ProcessInfo& process_;
   Starter& starter_;
   bool is_titled_;
 };
 
 // The last steps before it serves: whatever fails is told to the log and to whoever waits for the start.
-int run_daemon(LoadedConfig loaded, const ProcessFacts& process, bool background, Starter starter, Log& log) {
+int run_daemon(LoadedConfig loaded, const ProcessInfo& process, bool background, Starter starter, Log& log) {
   const bool titled = loaded.config->set_proc_title;
   Outside outside(process, starter, titled);
   const auto give_up = [&](const Error& error) {
     log.warning(error.message());
-    outside.on_given_up(error.message());
+    outside.on_startup_failed(error.message());
     return 1;
   };
   if (auto room = make_room_for_clients(loaded.config, log); !room) return give_up(room.error());
@@ -219,7 +219,7 @@ int run_daemon(LoadedConfig loaded, const ProcessFacts& process, bool background
   std::_Exit(code);
 }
 
-int serve(CommandLine command_line, ProcessFacts process) {
+int serve(CommandLine command_line, ProcessInfo process) {
   // Before `dir` changes what a relative path means.
   process.start_directory = DiskConfigFiles().directory();
   if (!command_line.config_file.empty()) {
@@ -278,7 +278,7 @@ int run_server(int argc, char** argv) {
   auto command_line = parse_command_line(words);
   if (!command_line) return fail(command_line.error().message());
   if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
-  ProcessFacts process;
+  ProcessInfo process;
   if (command_line->config_from_stdin) {
     auto text = read_config_text(STDIN_FILENO, "");
     if (!text) return fail(text.error().within("standard input").message());

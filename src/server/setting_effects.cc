@@ -23,13 +23,13 @@
 #include <skein/server/replication/replication.h>
 #include <skein/stats/command_stats.h>
 
+#include "client_acceptor.h"
 #include "config_files.h"
-#include "front.h"
 #include "node/certificates.h"
 #include "node/memory_limit.h"
 #include "node/process_tuning.h"
 #include "node/role.h"
-#include "process_facts.h"
+#include "process_info.h"
 
 namespace skein {
 
@@ -79,11 +79,11 @@ void SettingEffects::warn_of_memory_limit() {
 
 // If one CONFIG SET changes both `bind` and ports, the listeners are reopened only once, for the first of
 // those directives.
-Result<void> SettingEffects::listen_anew(const Directive& directive, const SettingsChange& change) {
+Result<void> SettingEffects::reopen_ports(const Directive& directive, const SettingsChange& change) {
   const auto changed = change.changed();
   const auto first = std::find_if(changed.begin(), changed.end(),
                                   [](const Directive* d) { return d->action == SettingAction::kListen; });
-  if (*first != &directive || parts_.front.listen_anew(change.before())) return {};
+  if (*first != &directive || parts_.acceptor.reopen_ports(change.before())) return {};
   const bool is_port = directive.kind != ValueKind::kSpecial;
   return Error(is_port ? "Unable to listen on this port. Check server logs."
                        : "Failed to bind to specified addresses.");
@@ -103,7 +103,7 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
     case SettingAction::kNone:
     case SettingAction::kCertificates:       // `apply_config` applies all TLS directives together.
     case SettingAction::kLookAtDump: break;  // The RDB path is checked once, after all directives.
-    case SettingAction::kListen: return listen_anew(directive, change);
+    case SettingAction::kListen: return reopen_ports(directive, change);
     case SettingAction::kEnterDirectory: {
       auto done = apply_directory();
       return done ? parts_.append_only.apply_settings() : done;
@@ -142,7 +142,7 @@ ConfigActions::ApplyFailure SettingEffects::refuse_certificates(const SettingsCh
                       fmt::format("Unable to update TLS configuration. Check server logs. ({})", why)};
 }
 
-void SettingEffects::read_files_again() {
+void SettingEffects::reload_secrets() {
   parts_.certificates.on_hangup();
   if (!parts_.role.is_in_cluster() || parts_.config->cluster_secret_file.empty()) return;
   if (auto read = parts_.role.cluster().read_secrets(); !read)
@@ -154,15 +154,15 @@ void SettingEffects::read_files_again() {
 std::optional<ConfigActions::ApplyFailure> SettingEffects::apply_config(const SettingsChange& change) {
   // New certificates are loaded first but activated last, because a rollback could not reload the old ones if
   // their files are gone.
-  const bool is_taken_back = std::exchange(has_failed_, true);
-  const bool turns_tls = parts_.config->uses_tls() != (parts_.certificates.context() != nullptr);
-  std::optional<Certificates::Found> certificates;
-  if (!is_taken_back && (turns_tls || change.asks_for(SettingAction::kCertificates))) {
+  const bool is_rollback = std::exchange(has_failed_, true);
+  const bool toggles_tls = parts_.config->uses_tls() != (parts_.certificates.context() != nullptr);
+  std::optional<Certificates::Loaded> certificates;
+  if (!is_rollback && (toggles_tls || change.asks_for(SettingAction::kCertificates))) {
     auto found = parts_.certificates.prepare();
     if (!found) return refuse_certificates(change, found.error().message());
     certificates = std::move(*found);
   }
-  has_failed_ = !is_taken_back;
+  has_failed_ = !is_rollback;
   for (const Directive* directive : change.changed()) {
     if (auto result = apply(*directive, change); !result)
       return ApplyFailure{directive, result.error().message()};
@@ -184,7 +184,7 @@ Result<void> SettingEffects::write_user_file(std::string_view text) {
 std::string SettingEffects::with_users(std::string_view text) const {
   std::string bare = without_user_lines(text);
   if (!parts_.config->aclfile.empty()) return bare;
-  const ProcessFacts& process = parts_.process;
+  const ProcessInfo& process = parts_.process;
   ConfigFilesFrom files(process.start_directory);
   const auto next = load_config(bare, process.command_line, process.standard_input, files);
   return rewrite_user_lines(text, parts_.access.users().present(),

@@ -13,7 +13,7 @@ class AppendOnly;
 class Certificates;
 class CommandStats;
 class CommandTable;
-class Front;
+class ClientAcceptor;
 class Log;
 class MemoryLimit;
 class ProcessTuning;
@@ -21,7 +21,7 @@ class Replication;
 class Role;
 class SessionRegistry;
 struct NodeFacts;
-struct ProcessFacts;
+struct ProcessInfo;
 struct ValueRules;
 
 // Copies the encoding limits, such as hash-max-listpack-entries, into `rules`. It does not change the hash
@@ -33,9 +33,9 @@ class SettingEffects final : public ConfigActions {
   struct Parts {
     Config& config;
     Log& log;
-    const ProcessFacts& process;
+    const ProcessInfo& process;
     const Role& role;
-    Front& front;
+    ClientAcceptor& acceptor;
     CommandTable& commands;
     CommandStats& stats;
     SessionRegistry& sessions;
@@ -62,11 +62,11 @@ class SettingEffects final : public ConfigActions {
   [[nodiscard]] std::string with_users(std::string_view text) const;
   // Reloads the TLS certificates and the cluster bus secrets on SIGHUP. If a file is invalid, the error is
   // logged and the previous values stay in use.
-  void read_files_again();
+  void reload_secrets();
 
  private:
   [[nodiscard]] Result<void> apply(const Directive& directive, const SettingsChange& change);
-  [[nodiscard]] Result<void> listen_anew(const Directive& directive, const SettingsChange& change);
+  [[nodiscard]] Result<void> reopen_ports(const Directive& directive, const SettingsChange& change);
   [[nodiscard]] ApplyFailure refuse_certificates(const SettingsChange& change, const std::string& why);
   [[nodiscard]] Result<void> apply_directory();
   [[nodiscard]] Result<void> apply_client_limit();
@@ -74,7 +74,7 @@ class SettingEffects final : public ConfigActions {
   // Loads the configuration as the next start would.
   [[nodiscard]] Result<LoadedConfig> load_files() const;
   void log_edits(const RewritePlan& plan);
-  [[nodiscard]] Result<ReloadReport> take_files(bool may_set_protected);
+  [[nodiscard]] Result<ReloadReport> apply_files(bool may_set_protected);
 
   Parts parts_;
   ConfigAsRead as_read_;

@@ -7,13 +7,13 @@
 #include <skein/server/log/log.h>
 
 #include "config_files.h"
-#include "process_facts.h"
+#include "process_info.h"
 #include "setting_effects.h"
 
 namespace skein {
 
 Result<ReloadReport> SettingEffects::reload_config(bool may_set_protected, Session* caller) {
-  auto report = take_files(may_set_protected);
+  auto report = apply_files(may_set_protected);
   if (!report) {
     parts_.log.warning("CONFIG RELOAD failed and changed nothing: " + report.error().message());
     return report;
@@ -34,8 +34,8 @@ Result<LoadedConfig> SettingEffects::load_files() const {
 }
 
 // Every step that can fail runs before any ACL user is changed, because user changes cannot be rolled back.
-Result<ReloadReport> SettingEffects::take_files(bool may_set_protected) {
-  const ProcessFacts& process = parts_.process;
+Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
+  const ProcessInfo& process = parts_.process;
   if (process.config_file.empty() && parts_.config->aclfile.empty())
     return Error("The server is running without a config file");
   auto loaded = load_files();

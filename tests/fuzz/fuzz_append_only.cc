@@ -1,6 +1,6 @@
 // An append-only file gives the same commands however it comes, and ends with whole units; a manifest that is
 // read says the same when it is written.
-#include <skein/append_only/log_reader.h>
+#include <skein/append_only/aof_parser.h>
 #include <skein/append_only/manifest.h>
 
 #include <algorithm>
@@ -13,13 +13,13 @@ namespace skein::fuzz {
 
 namespace {
 
-using append_only::LogReader;
+using append_only::AofParser;
 using append_only::Manifest;
 
 struct Content {
   std::vector<std::vector<std::string>> commands;
   std::uint64_t offset = 0;
-  std::uint64_t whole_until = 0;
+  std::uint64_t valid_until = 0;
   std::string trouble;
   std::string rest;
   friend bool operator==(const Content&, const Content&) = default;
@@ -27,7 +27,7 @@ struct Content {
 
 Content read(std::string_view file, std::size_t piece) {
   Content content;
-  LogReader reader;
+  AofParser reader;
   std::string held;
   for (std::size_t at = 0; at < file.size() && !reader.is_broken(); at += piece) {
     held += file.substr(at, piece);
@@ -39,10 +39,10 @@ Content read(std::string_view file, std::size_t piece) {
     expect(used <= held.size(), "no more is used than came");
     held.erase(0, used);
   }
-  expect(reader.whole_until() <= reader.offset(), "units are whole within what was read");
+  expect(reader.valid_until() <= reader.offset(), "units are whole within what was read");
   expect(reader.offset() + held.size() <= file.size(), "every byte is read once");
   content.offset = reader.offset();
-  content.whole_until = reader.whole_until();
+  content.valid_until = reader.valid_until();
   content.trouble = reader.trouble();
   if (!reader.is_broken()) content.rest = held;
   (void)reader.is_damaged(held);
@@ -51,9 +51,9 @@ Content read(std::string_view file, std::size_t piece) {
 
 // What is left after a cut loads whole.
 void check_cut(std::string_view file, const Content& content) {
-  const Content kept = read(file.substr(0, content.whole_until), 1 << 20);
+  const Content kept = read(file.substr(0, content.valid_until), 1 << 20);
   expect(kept.trouble.empty() && kept.rest.empty(), "what stays after a cut is whole");
-  expect(kept.whole_until == content.whole_until, "and ends with a unit");
+  expect(kept.valid_until == content.valid_until, "and ends with a unit");
 }
 
 void check_manifest(std::string_view text) {

@@ -55,7 +55,7 @@ class Replica {
     for (int i = 0; i < 200 && link_.stage() != Stage::kConnecting; ++i) {
       now_ += milliseconds{100};
       take(link_.on_tick(now_));
-      if (link_.is_installing()) take(link_.on_sync_failed(SyncTrouble::kDamaged, "over", now_));
+      if (link_.is_installing()) take(link_.on_sync_failed(SyncFailure::kDamaged, "over", now_));
     }
     expect(link_.stage() == Stage::kConnecting, "a failed link is made again");
   }
@@ -111,7 +111,7 @@ class Replica {
   void fail_sync() {
     note("failed at", 0);
     failed_ = true;
-    const auto effects = link_.on_sync_failed(SyncTrouble::kDamaged, "damaged", now_);
+    const auto effects = link_.on_sync_failed(SyncFailure::kDamaged, "damaged", now_);
     failed_ = false;
     take(effects);
     failed_ = true;

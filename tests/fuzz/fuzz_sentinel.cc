@@ -28,7 +28,7 @@ class Talk {
       words.emplace_back(line.substr(0, end));
       line.remove_prefix(std::min(end + 1, line.size()));
     }
-    if (words.size() > 1) (void)sentinel_.read_statement(words, can_run);
+    if (words.size() > 1) (void)sentinel_.apply_line(words, can_run);
   }
 
   void start() { take(sentinel_.start(26379, now_)); }
@@ -47,19 +47,19 @@ class Talk {
   }
 
   void check_written() const {
-    const auto lines = sentinel_.write_statements();
+    const auto lines = sentinel_.generate_lines();
     const auto read = merge_sentinel_state(write_sentinel_state({}, lines), {});
     expect(read && *read == lines, "the file says what was to be written");
     sentinel::Sentinel again(Random(2), now_);
     auto sorted = lines;
     std::stable_sort(sorted.begin(), sorted.end(), [](const Words& a, const Words& b) {
-      return sentinel::Sentinel::turn_of(a) < sentinel::Sentinel::turn_of(b);
+      return sentinel::Sentinel::load_pass(a) < sentinel::Sentinel::load_pass(b);
     });
     for (const Words& words : sorted) {
-      const auto taken = again.read_statement(words, can_run);
+      const auto taken = again.apply_line(words, can_run);
       if (!taken) throw Finding("written and not readable: " + words[0] + ": " + taken.error().message());
     }
-    expect(again.write_statements() == lines, "written again it is the same");
+    expect(again.generate_lines() == lines, "written again it is the same");
   }
 
  private:

@@ -59,7 +59,7 @@ class TappedLink {
     std::vector<char> packet(held_.begin(), held_.end());
     const bool is_next = believed_ < sealed_.size() && held_ == sealed_[believed_];
     const GuardVerdict verdict = called_.on_packet(packet, false, secrets_);
-    expect(verdict != GuardVerdict::kUnproven, "nothing is taken without proof");
+    expect(verdict != GuardVerdict::kUnverified, "nothing is taken without proof");
     expect((verdict == GuardVerdict::kSigned) == is_next, "the next packet is believed, and no other");
     if (!is_next) return verdict == GuardVerdict::kDropped;
     expect(std::string_view(packet.data(), packet.size()) == *plain_[believed_++], "it arrives as it was");

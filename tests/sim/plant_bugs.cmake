@@ -2,7 +2,7 @@
 set(header planted_bugs.h)
 include(${CMAKE_CURRENT_LIST_DIR}/plant.cmake)
 
-plant(cluster/failover/heir_inquiry.cc
+plant(cluster/failover/role_check.cc
   [[if (!std::all_of(replicas.begin(), replicas.end(), answered)) return false;]]
   [[if (!sim::planted.trust_the_silent && !std::all_of(replicas.begin(), replicas.end(), answered)) return false;]])
 
@@ -14,9 +14,9 @@ plant(cluster/failover/cautious_start.cc
   [[if (!situation.has_majority || has_heirs)]]
   [[if (!sim::planted.empty_primary_tires && (!situation.has_majority || has_heirs))]])
 
-plant(cluster/node/failure/lost_data/caution.cc
-  [[if (!has_something_to_lose || uses_.caution_state.is_holding_back()]]
-  [[if (sim::planted.empty_primary_serves || !has_something_to_lose || uses_.caution_state.is_holding_back()]])
+plant(cluster/node/failure/lost_data/restart_guard.cc
+  [[if (!has_something_to_lose || uses_.guard_state.is_active()]]
+  [[if (sim::planted.empty_primary_serves || !has_something_to_lose || uses_.guard_state.is_active()]])
 
 plant(cluster/node/slots/roles.cc
   [[successor == Successor::kHeir ?]]
@@ -62,7 +62,7 @@ plant(cluster/node/slots/epochs.cc
   [[edited_voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};]]
   [[if (!sim::planted.reuse_election_epoch) edited_voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};]])
 
-plant(cluster/node/slots/service.cc
+plant(cluster/node/slots/state_tracker.cc
   [[all.reachable_voters < all.voters / 2 + 1;]]
   [[all.reachable_voters < all.voters / 2 + 1 && !sim::planted.serve_in_minority;]])
 
@@ -95,7 +95,7 @@ plant(cluster/node/packet_handlers.cc
 plant(cluster/node/slots/claims.cc
   [[if (about.is_none() || about == kSelf || health(about).hearsay) return;]]
   [[if (about.is_none() || about == kSelf || health(about).hearsay || sim::planted.ignore_update) return;]])
-plant(cluster/node/failure/watch.cc
+plant(cluster/node/failure/failure_detector.cc
   [[  heard.named_at = now;
 ]]
   [[  if (sim::planted.lease_by_gossip && !failing && index != kSelf) lease_.on_answer(index, links(index).out.value());
@@ -122,7 +122,7 @@ plant(cluster/node/failure/votes.cc
   [[if (!ask.forced &&]]
   [[if (!sim::planted.forget_open_votes && !ask.forced &&]])
 
-plant(cluster/node/failure/watch.cc
+plant(cluster/node/failure/failure_detector.cc
   [[if (!may_clear_fail(]]
   [[if (sim::planted.fail_is_forever || !may_clear_fail(]])
 
@@ -138,8 +138,8 @@ plant(cluster/failover/takeover.cc
   [[processed < offset_]]
   [[(processed < offset_ && !sim::planted.skip_catch_up)]])
 plant(cluster/node/failure/lost_data/old_data.cc
-  [[if (!self().is_voter() || uses_.caution_state.is_holding_back()) return;]]
-  [[if (sim::planted.skip_data_comparison || !self().is_voter() || uses_.caution_state.is_holding_back()) return;]])
+  [[if (!self().is_voter() || uses_.guard_state.is_active()) return;]]
+  [[if (sim::planted.skip_data_comparison || !self().is_voter() || uses_.guard_state.is_active()) return;]])
 plant(cluster/node/failure/promotion.cc
   [[  if (others.empty()) return;]]
   [[  if (sim::planted.drop_keys_on_promotion) topology_.slots_of(kSelf).for_each([&](Slot slot) { others.push_back(slot); });
@@ -147,10 +147,10 @@ plant(cluster/node/failure/promotion.cc
 plant(cluster/node/slots/claims.cc
   [[if (!was_just_assigned(about,]]
   [[if (!sim::planted.update_keeps_old_slots && !was_just_assigned(about,]])
-plant(cluster/node/failure/lost_data/caution.cc
+plant(cluster/node/failure/lost_data/restart_guard.cc
   [[if (may_be_of_shard(index))]]
   [[if (sim::planted.ignore_former_siblings ? node.primary == kSelf || may_be_predecessor(index) : may_be_of_shard(index))]])
-plant(cluster/node/failure/lost_data/caution.cc
+plant(cluster/node/failure/lost_data/restart_guard.cc
   [[.has_left = ]]
   [[.has_left = (sim::planted.ignore_sub_replicas && !node.primary.is_none() && was_heard(node.primary)) || ]])
 

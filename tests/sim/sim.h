@@ -49,7 +49,7 @@ struct ClusterShape {
   bool elections = true;     // replicas stand for election
   bool gives_epochs = true;  // SET-CONFIG-EPOCH, as redis-cli does; else the clash rule has work
   bool marks_packets = true;
-  forming::Wish wish{};
+  forming::ClusterSpec wish{};
   // With zones, primary i is in zone i, and its replicas are in the zones after that one.
   std::uint32_t zones = 0;
   FailbackMode failback = FailbackMode::kRestart;

@@ -17,7 +17,7 @@ class BaseInstall {
     kRenameBase,     // Rename the child's temporary file to its name in manifest().
     kWriteManifest,  // Write the manifest, which commits the new base file.
     // After a failure, delete the new base file unless the manifest on disk lists it.
-    kRemoveUnnamedBase,
+    kRemoveUnlistedBase,
     kRemoveHistory,  // Delete the obsolete (history) files that manifest() lists.
     // Write the manifest without the history entries. A failure is harmless, because history files need not
     // exist.

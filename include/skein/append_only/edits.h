@@ -31,7 +31,7 @@ class Edits {
   void note_other_secret(std::uint64_t at, std::string_view secret);
   // Records a checksum record that ends at offset `end`. Its fsynced length, `synced`, must be the end of an
   // earlier record; otherwise the file was edited.
-  void note_seal(std::uint64_t end, std::uint64_t synced);
+  void note_record(std::uint64_t end, std::uint64_t synced);
   // Examines an annotation line. A matching #edited line means that the edits so far were already handled by
   // changing the replication ID.
   void note_line(std::string_view line);

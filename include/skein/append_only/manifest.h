@@ -40,7 +40,7 @@ class Manifest {
   [[nodiscard]] std::string text() const;
   [[nodiscard]] bool empty() const { return !base_ && increments_.empty(); }
   // Returns whether the #sum line is missing, because Redis wrote the manifest or an operator edited it.
-  [[nodiscard]] bool is_by_others() const { return is_by_others_; }
+  [[nodiscard]] bool lacks_checksum() const { return lacks_checksum_; }
   // Returns the machine's boot ID at the time the files were written, or an empty string if it is unknown.
   [[nodiscard]] const std::string& boot() const { return boot_; }
   void set_boot(std::string id) { boot_ = std::move(id); }
@@ -58,7 +58,7 @@ class Manifest {
   // Adopts a single-file AOF from before Redis 7 as the base file.
   void take_over(std::string file);
   // Adds an incremental file, which receives all later writes.
-  const ListedFile& add_increment();
+  const ListedFile& add_incr_file();
   // Adds the base file of a rewrite. The old base and all but the last `kept` incremental files become
   // history.
   const ListedFile& replace_base(bool is_rdb, std::size_t kept);
@@ -73,7 +73,7 @@ class Manifest {
   [[nodiscard]] std::string new_name(std::int64_t& seq, std::string_view end) const;
 
   std::string name_;
-  bool is_by_others_ = false;
+  bool lacks_checksum_ = false;
   std::string boot_;
   std::uint64_t closed_size_ = 0;
   std::optional<ListedFile> base_;

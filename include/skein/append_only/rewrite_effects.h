@@ -19,12 +19,12 @@ namespace skein::append_only {
 
 // The server's state at the time of an event. Anything that needs a system call is requested by an effect
 // instead.
-struct RewriteFacts {
+struct RewriteInputs {
   // The state of the AOF writer, which appends the stream of writes to the last incremental file.
   struct Stream {
     bool is_on = false;
-    bool is_at_work = false;   // A background thread is writing or fsyncing.
-    bool has_trouble = false;  // Writes to the incremental file are failing.
+    bool is_writing = false;  // A background thread is writing or fsyncing.
+    bool has_error = false;   // Writes to the incremental file are failing.
     ReplOffset end;
     int db = 0;  // The database that is selected at offset `end`.
   };
@@ -32,9 +32,9 @@ struct RewriteFacts {
   MonoTime now{};
   std::string_view file_name;  // The value of appendfilename.
   RewritePace::Rule growth;
-  bool keeps_history = false;    // The value of aof-disable-auto-gc.
-  bool base_is_snapshot = true;  // A new base file would use the RDB format rather than commands.
-  bool has_child = false;        // A child process of any kind is running. Only one can run at a time.
+  bool keeps_history = false;  // The value of aof-disable-auto-gc.
+  bool base_is_rdb = true;     // A new base file would use the RDB format rather than commands.
+  bool has_child = false;      // A child process of any kind is running. Only one can run at a time.
   bool is_loading = false;
   bool is_in_transaction = false;
   bool follows_primary = false;
@@ -59,12 +59,12 @@ struct BaseOutcome {
 namespace rewrite_effect {
 
 // Effects on the AOF directory. If an effect marked "May fail" fails, the rest of its list is skipped.
-struct TakeFolder {};     // Creates and locks the directory. May fail.
-struct RestoreFolder {};  // Recreates and locks the directory if it has been deleted.
-struct ReleaseFolder {};
+struct LockDir {};     // Creates and locks the directory. May fail.
+struct RestoreDir {};  // Recreates and locks the directory if it has been deleted.
+struct UnlockDir {};
 // Unlocks the directory when the AOF is disabled. Remembers that this process wrote the files in `written`,
 // so that they need no backup copy if the AOF is enabled again.
-struct LeaveFolder {
+struct CloseDir {
   std::optional<Manifest> written;
 };
 // Remembers that this process wrote these files, in a rewrite with the AOF disabled.
@@ -73,27 +73,27 @@ struct NoteOwnFiles {
 };
 // Reads the manifest into RewriteResults::manifest. May fail.
 struct ReadManifest {
-  bool keeps_strange = false;  // Keep a copy of any files that this process neither wrote nor loaded.
+  bool keeps_foreign = false;  // Keep a copy of any files that this process neither wrote nor loaded.
 };
 // Writes the manifest to disk. May fail.
 struct WriteManifest {
   Manifest manifest;
 };
 // Keeps a copy of any files that an operator has put in place of the open AOF files.
-struct KeepPutThere {};
+struct KeepForeignFiles {};
 struct LookForOldFiles {};  // Sets RewriteResults::old_files_are_gone.
-struct MeasureRoom {};      // Reports the free disk space in RewriteResults.
+struct MeasureSpace {};     // Reports the free disk space in RewriteResults.
 // Recomputes the size of the AOF after the manifest has changed.
 struct MeasureFiles {
   bool has_new_base = false;
 };
 // Creates the empty incremental file for the next BeginStream or StartOver. May fail.
-struct MakeIncrement {
+struct CreateIncrFile {
   ListedFile file;
   int db = 0;
 };
 // Deletes the file, unless the manifest on disk lists it.
-struct RemoveUnnamed {
+struct RemoveUnlisted {
   ListedFile file;
 };
 // Deletes obsolete AOF files on the background thread.
@@ -104,10 +104,10 @@ struct RemoveHistory {
 // Effects on the metadata in the AOF directory's lock file.
 struct NoteDump {};  // Records which RDB file this server saved last.
 // Marks the AOF on disk as outdated, because a full sync replaces the dataset. May fail.
-struct NoteReplaced {
+struct MarkOutdated {
   NewData by;
 };
-struct ForgetReplaced {};
+struct ClearOutdated {};
 
 // Effects on the child process. ForkBase may fail. If it succeeds, the event loop calls on_base_ended() when
 // the child exits.
@@ -135,10 +135,10 @@ struct WriteOut {
   std::optional<ReplOffset> mark;
 };
 // Requests a call to on_idle() once no background write or fsync is running. EndStream cancels the request.
-struct AwaitQuiet {};
+struct AwaitIdle {};
 // On a background thread, fsyncs the current incremental file, creates the last one in `next`, and writes
 // `next` as the manifest. The caller then calls on_switched().
-struct SwitchIncrement {
+struct SwitchIncrFile {
   Manifest next;
   int db = 0;
 };
@@ -146,7 +146,7 @@ struct EndStream {
   bool writes_out = false;  // Try to write and fsync the buffered data before closing the file.
 };
 // Notifies WAITAOF that no write is durable in the AOF.
-struct TellNothingKept {
+struct ResetDurable {
   bool has_file = false;
 };
 
@@ -168,18 +168,18 @@ struct Say {
 };
 
 using Effect =
-    std::variant<TakeFolder, RestoreFolder, ReleaseFolder, LeaveFolder, NoteOwnFiles, ReadManifest,
-                 WriteManifest, KeepPutThere, LookForOldFiles, MeasureRoom, MeasureFiles, MakeIncrement,
-                 RemoveUnnamed, RemoveHistory, NoteDump, NoteReplaced, ForgetReplaced, ForkBase, KillChild,
-                 EndStalledChild, DropBase, BeginStream, StartOver, TrustStream, WriteOut, AwaitQuiet,
-                 SwitchIncrement, EndStream, TellNothingKept, Persist, WaitForJobs, RefreshGates, Say>;
+    std::variant<LockDir, RestoreDir, UnlockDir, CloseDir, NoteOwnFiles, ReadManifest, WriteManifest,
+                 KeepForeignFiles, LookForOldFiles, MeasureSpace, MeasureFiles, CreateIncrFile,
+                 RemoveUnlisted, RemoveHistory, NoteDump, MarkOutdated, ClearOutdated, ForkBase, KillChild,
+                 EndStalledChild, DropBase, BeginStream, StartOver, TrustStream, WriteOut, AwaitIdle,
+                 SwitchIncrFile, EndStream, ResetDurable, Persist, WaitForJobs, RefreshGates, Say>;
 
 }  // namespace rewrite_effect
 
 using RewriteEffect = rewrite_effect::Effect;
 
 // The results of one list of effects.
-struct RewriteFindings {
+struct RewriteResults {
   Result<void> outcome;              // The error of the effect that failed, if any.
   std::optional<Manifest> manifest;  // Unset if the directory has never held a complete AOF.
   bool old_files_are_gone = false;   // The old AOF files were deleted and not replaced.

@@ -37,8 +37,8 @@ namespace skein::append_only {
 class RewriteMachine {
  public:
   using Plan = RewritePlan;
-  using Facts = RewriteFacts;
-  using Findings = RewriteFindings;
+  using Inputs = RewriteInputs;
+  using Results = RewriteResults;
 
   enum class Phase : std::uint8_t {
     kOff,
@@ -49,7 +49,7 @@ class RewriteMachine {
   struct Status {
     Phase phase = Phase::kOff;
     bool is_scheduled = false;
-    bool awaits_quiet = false;  // A scheduled rewrite is waiting only for a background write or fsync.
+    bool awaits_idle = false;  // A scheduled rewrite is waiting only for a background write or fsync.
     // A background thread is changing the files, so the manifest on disk may be newer than manifest().
     bool is_changing_files = false;
     // An initial rewrite is running or pending, and no attempt has failed.
@@ -58,47 +58,47 @@ class RewriteMachine {
   };
 
   // Sets the manifest that the caller itself read or wrote, at startup or shutdown.
-  void know_manifest(Manifest manifest) { manifest_ = std::move(manifest); }
+  void set_manifest(Manifest manifest) { manifest_ = std::move(manifest); }
   // Called when startup is complete and writes are being appended to the last incremental file of manifest().
   void on_started();
   [[nodiscard]] Plan turn_on() const;
-  [[nodiscard]] Plan turn_off(const Facts& facts) const;
+  [[nodiscard]] Plan turn_off(const Inputs& facts) const;
   // Handles BGREWRITEAOF. If `later` is set, the rewrite is only scheduled, and starts after the current
   // command.
-  [[nodiscard]] Plan ask_rewrite(bool later, bool child_writes_base, const Facts& facts);
+  [[nodiscard]] Plan ask_rewrite(bool later, bool child_writes_base, const Inputs& facts);
   // Removes the history entries from the manifest, and then deletes their files.
   [[nodiscard]] Plan forget_history();
-  [[nodiscard]] Plan on_cron(MonoTime now, const Facts& facts) const;
+  [[nodiscard]] Plan on_cron(MonoTime now, const Inputs& facts) const;
 
-  [[nodiscard]] Plan before_new_data(const NewData& by, const Facts& facts);
-  [[nodiscard]] Plan on_stream_restarts(const Facts& facts);
+  [[nodiscard]] Plan before_new_data(const NewData& by, const Inputs& facts);
+  [[nodiscard]] Plan on_stream_restarts(const Inputs& facts);
   // Schedules an initial rewrite because the current files cannot be appended to: the dataset was replaced,
   // or the incremental file was lost.
-  [[nodiscard]] Plan begin_anew_later();
+  [[nodiscard]] Plan schedule_restart();
 
-  [[nodiscard]] Plan on_quiet(const Facts& facts);
-  [[nodiscard]] Plan on_base_ended(std::uint64_t round, const BaseOutcome& base, const Facts& facts);
-  [[nodiscard]] Plan on_switched(const Result<void>& switched, const Facts& facts);
-  [[nodiscard]] Plan on_persisted(const Result<void>& outcome, const Manifest& written, const Facts& facts);
+  [[nodiscard]] Plan on_idle(const Inputs& facts);
+  [[nodiscard]] Plan on_base_ended(std::uint64_t round, const BaseOutcome& base, const Inputs& facts);
+  [[nodiscard]] Plan on_switched(const Result<void>& switched, const Inputs& facts);
+  [[nodiscard]] Plan on_persisted(const Result<void>& outcome, const Manifest& written, const Inputs& facts);
   // Continues after the caller has performed a plan's effects, up to the first that failed.
-  [[nodiscard]] Plan resume(const rewrite_step::Step& step, const Findings& found, const Facts& facts);
+  [[nodiscard]] Plan resume(const rewrite_step::Step& step, const Results& found, const Inputs& facts);
 
   [[nodiscard]] Status status() const;
   [[nodiscard]] const std::optional<Manifest>& manifest() const { return manifest_; }
   // Returns the error that prevents a required initial rewrite, or an empty string.
   [[nodiscard]] const std::string& trouble() const;
-  [[nodiscard]] bool may_forget_history(const Facts& facts) const;
+  [[nodiscard]] bool may_forget_history(const Inputs& facts) const;
 
  private:
   // The state that exists only while the AOF is enabled.
-  struct InUse {
+  struct Enabled {
     Phase phase = Phase::kBeginning;
     // An initial rewrite still has to be started. In phase kOn, this is set only if the AOF was enabled while
     // the server was loading at startup.
     bool is_due = false;
     // The AOF has been complete at least once, so clients rely on its durability.
     bool has_had_base = false;
-    bool awaits_quiet = false;  // A rewrite is waiting for a background write or fsync.
+    bool awaits_idle = false;  // A rewrite is waiting for a background write or fsync.
     // The incremental file of the last attempt, which no manifest lists yet.
     std::optional<ListedFile> tried;
     std::string trouble;
@@ -111,7 +111,7 @@ class RewriteMachine {
     MonoTime failed_at{};
     std::uint64_t room = 0;  // The free disk space at the last failure.
 
-    void hurry() { not_before = failed_at = {}; }
+    void skip_backoff() { not_before = failed_at = {}; }
   };
 
   struct Idle {};
@@ -129,74 +129,74 @@ class RewriteMachine {
     // Set if the child exited before the switch to the new incremental file finished.
     std::optional<BaseOutcome> ended;
   };
-  using WritingEscape = rewrite_step::Escape;
-  struct WritingAlone {
+  using WritingRecovery = rewrite_step::Recovery;
+  struct WritingOneOff {
     Manifest next;
   };
   struct Persisting {
     std::uint64_t round;
     bool is_first_base;
   };
-  using Work =
-      std::variant<Idle, WritingFirstBase, WritingBase, Switching, WritingEscape, WritingAlone, Persisting>;
+  using Work = std::variant<Idle, WritingFirstBase, WritingBase, Switching, WritingRecovery, WritingOneOff,
+                            Persisting>;
 
   // Defined in rewrite_machine.cc: phase changes, periodic work, and the steps that all rewrites share.
-  [[nodiscard]] Phase phase() const { return in_use_ ? in_use_->phase : Phase::kOff; }
-  [[nodiscard]] bool lacks_base() const { return in_use_ && in_use_->phase != Phase::kOn; }
-  [[nodiscard]] bool is_due() const { return in_use_ && in_use_->is_due; }
+  [[nodiscard]] Phase phase() const { return enabled_ ? enabled_->phase : Phase::kOff; }
+  [[nodiscard]] bool lacks_base() const { return enabled_ && enabled_->phase != Phase::kOn; }
+  [[nodiscard]] bool is_due() const { return enabled_ && enabled_->is_due; }
   [[nodiscard]] bool is_changing_files() const;
-  [[nodiscard]] bool is_busy(const Facts& facts) const;
-  [[nodiscard]] bool has_grown(const Facts& facts) const;
+  [[nodiscard]] bool is_busy(const Inputs& facts) const;
+  [[nodiscard]] bool has_grown(const Inputs& facts) const;
   [[nodiscard]] RewriteEffect begin_round(Work work);
   [[nodiscard]] RewriteEffect persist(Manifest next, std::string base, bool is_first_base,
-                                      const Facts& facts);
+                                      const Inputs& facts);
   [[nodiscard]] static Plan drop(const BaseOutcome& base);
   [[nodiscard]] static Plan after(RewriteEffect first, Plan plan);
   [[nodiscard]] static RewriteEffect cannot_write(const Error& error);
   [[nodiscard]] static RewriteReply refusal(const Error& error);
-  Plan go_on(const rewrite_step::TakenToTurnOn& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::EndedToTurnOff& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::EndedForNewData& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::ReplacedNoted& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::HistoryForgotten& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::CronPrepared& step, const Findings& found, const Facts& facts);
+  Plan advance(const rewrite_step::LockedToEnable& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::ClosedToDisable& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::ClosedForSync& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::OutdatedMarked& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::HistoryForgotten& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::CronPrepared& step, const Results& found, const Inputs& facts);
 
   // Defined in rewrite_first_base.cc: the initial rewrite.
-  [[nodiscard]] Plan retry_first_base(MonoTime now, const Facts& facts) const;
-  [[nodiscard]] static Plan try_first_base(bool turns_on, const Facts& facts);
-  [[nodiscard]] Plan make_first_increment(bool turns_on, const Facts& facts);
-  [[nodiscard]] Plan end_try(bool turns_on, const Result<void>& outcome, const Facts& facts);
-  [[nodiscard]] Plan take_first_base(Manifest next, const BaseOutcome& base, const Facts& facts);
-  [[nodiscard]] Plan fail_first_base(const Error& error, const Facts& facts);
-  [[nodiscard]] Plan end_beginning(Plan plan);
-  [[nodiscard]] Plan note_trouble(std::string trouble);
-  Plan go_on(const rewrite_step::RoomMeasuredForRetry& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::FirstFolderRead& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::FirstManifestWritten& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::FirstIncrementMade& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::FirstForked& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::RoomMeasuredAtFailure& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::StreamTrusted& step, const Findings& found, const Facts& facts);
+  [[nodiscard]] Plan retry_first_base(MonoTime now, const Inputs& facts) const;
+  [[nodiscard]] static Plan try_first_base(bool turns_on, const Inputs& facts);
+  [[nodiscard]] Plan make_first_increment(bool turns_on, const Inputs& facts);
+  [[nodiscard]] Plan end_try(bool turns_on, const Result<void>& outcome, const Inputs& facts);
+  [[nodiscard]] Plan on_first_base(Manifest next, const BaseOutcome& base, const Inputs& facts);
+  [[nodiscard]] Plan fail_first_base(const Error& error, const Inputs& facts);
+  [[nodiscard]] Plan finish_first_base(Plan plan);
+  [[nodiscard]] Plan set_error(std::string trouble);
+  Plan advance(const rewrite_step::SpaceReadForRetry& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::FirstDirRead& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::FirstManifestWritten& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::FirstIncrCreated& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::FirstForked& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::SpaceReadAtFailure& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::StreamTrusted& step, const Results& found, const Inputs& facts);
 
   // Defined in rewrite_rounds.cc: rewrites started by BGREWRITEAOF or by AOF growth.
-  [[nodiscard]] Plan rewrite_grown(MonoTime now, const Facts& facts);
-  [[nodiscard]] Plan rewrite_when_quiet(const Facts& facts);
-  [[nodiscard]] Plan start_rewrite(const Facts& facts);
-  [[nodiscard]] Plan take_base(WritingBase writing, const BaseOutcome& base, const Facts& facts);
-  [[nodiscard]] Plan take_escape(WritingEscape escape, const BaseOutcome& base, const Facts& facts);
-  [[nodiscard]] Plan fork_alone(Manifest next, const Facts& facts);
-  [[nodiscard]] Plan take_alone(Manifest next, const BaseOutcome& base, const Facts& facts);
+  [[nodiscard]] Plan rewrite_grown(MonoTime now, const Inputs& facts);
+  [[nodiscard]] Plan rewrite_when_idle(const Inputs& facts);
+  [[nodiscard]] Plan start_rewrite(const Inputs& facts);
+  [[nodiscard]] Plan on_base(WritingBase writing, const BaseOutcome& base, const Inputs& facts);
+  [[nodiscard]] Plan on_recovery(WritingRecovery recovery, const BaseOutcome& base, const Inputs& facts);
+  [[nodiscard]] Plan fork_one_off(Manifest next, const Inputs& facts);
+  [[nodiscard]] Plan on_one_off(Manifest next, const BaseOutcome& base, const Inputs& facts);
   [[nodiscard]] Plan fail_fork(const Error& error);
-  Plan go_on(const rewrite_step::WrittenOut& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::Forked& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::EscapeForked& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::OldFileTried& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::EscapeIncrementMade& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::AloneFolderRead& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::AloneManifestWritten& step, const Findings& found, const Facts& facts);
-  Plan go_on(const rewrite_step::AloneForked& step, const Findings& found, const Facts& facts);
+  Plan advance(const rewrite_step::WrittenOut& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::Forked& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::RecoveryForked& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::OldFileTried& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::RecoveryFileCreated& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::OneOffDirRead& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::OneOffManifestWritten& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::OneOffForked& step, const Results& found, const Inputs& facts);
 
-  std::optional<InUse> in_use_;
+  std::optional<Enabled> enabled_;
   Work work_;
   // The number of the current attempt. Results of earlier attempts are discarded.
   std::uint64_t round_ = 0;
@@ -204,7 +204,7 @@ class RewriteMachine {
   bool is_scheduled_ = false;  // A rewrite is scheduled, which is also possible with the AOF disabled.
   Tries tries_;
   RewritePace pace_;
-  std::uint64_t told_failures_ = 0;  // The failure count for which the backoff was last logged.
+  std::uint64_t logged_failures_ = 0;  // The failure count for which the backoff was last logged.
 };
 
 // Executes `plan` and the plans that follow from it. `owner` supplies the current RewriteInputs and performs
@@ -214,7 +214,7 @@ RewriteReply run_plan(RewriteMachine& machine, RewritePlan plan, Owner& owner) {
   RewriteReply reply;
   for (;;) {
     if (plan.reply) reply = *plan.reply;
-    RewriteFindings found;
+    RewriteResults found;
     for (const RewriteEffect& effect : plan.effects) {
       owner.carry_out(effect, found);
       if (!found.outcome) break;

@@ -16,12 +16,12 @@ namespace skein::append_only {
 // Each step is named after the action that has just been attempted.
 namespace rewrite_step {
 
-struct TakenToTurnOn {};
-struct EndedToTurnOff {};
-struct EndedForNewData {
+struct LockedToEnable {};
+struct ClosedToDisable {};
+struct ClosedForSync {
   NewData by;
 };
-struct ReplacedNoted {};
+struct OutdatedMarked {};
 struct HistoryForgotten {};
 struct CronPrepared {
   MonoTime now;
@@ -29,23 +29,23 @@ struct CronPrepared {
 
 // The steps of an initial rewrite. If `turns_on` is set, CONFIG SET appendonly yes is waiting for the attempt
 // to start, and a failure disables the AOF again.
-struct RoomMeasuredForRetry {
+struct SpaceReadForRetry {
   MonoTime now;
 };
-struct FirstFolderRead {
+struct FirstDirRead {
   bool turns_on;
 };
 struct FirstManifestWritten {
   bool turns_on;
 };
-struct FirstIncrementMade {
+struct FirstIncrCreated {
   bool turns_on;
   Manifest next;
 };
 struct FirstForked {
   bool turns_on;
 };
-struct RoomMeasuredAtFailure {
+struct SpaceReadAtFailure {
   std::string why;
 };
 struct StreamTrusted {};
@@ -55,32 +55,32 @@ struct WrittenOut {};
 struct Forked {};
 
 // The steps of a recovery rewrite, which runs while writes to the incremental file are failing.
-struct Escape {
+struct Recovery {
   ReplOffset from;  // The replication offset at the time of the fork.
   int db;
   bool is_snapshot;
 };
-struct EscapeForked {};
+struct RecoveryForked {};
 struct OldFileTried {
-  Escape escape;
+  Recovery recovery;
   std::string base;
 };
-struct EscapeIncrementMade {
-  Escape escape;
+struct RecoveryFileCreated {
+  Recovery recovery;
   std::string base;
   Manifest next;
 };
 
 // The steps of a one-off rewrite: BGREWRITEAOF with the AOF disabled.
-struct AloneFolderRead {};
-struct AloneManifestWritten {};
-struct AloneForked {};
+struct OneOffDirRead {};
+struct OneOffManifestWritten {};
+struct OneOffForked {};
 
-using Step = std::variant<TakenToTurnOn, EndedToTurnOff, EndedForNewData, ReplacedNoted, HistoryForgotten,
-                          CronPrepared, RoomMeasuredForRetry, FirstFolderRead, FirstManifestWritten,
-                          FirstIncrementMade, FirstForked, RoomMeasuredAtFailure, StreamTrusted, WrittenOut,
-                          Forked, EscapeForked, OldFileTried, EscapeIncrementMade, AloneFolderRead,
-                          AloneManifestWritten, AloneForked>;
+using Step =
+    std::variant<LockedToEnable, ClosedToDisable, ClosedForSync, OutdatedMarked, HistoryForgotten,
+                 CronPrepared, SpaceReadForRetry, FirstDirRead, FirstManifestWritten, FirstIncrCreated,
+                 FirstForked, SpaceReadAtFailure, StreamTrusted, WrittenOut, Forked, RecoveryForked,
+                 OldFileTried, RecoveryFileCreated, OneOffDirRead, OneOffManifestWritten, OneOffForked>;
 
 }  // namespace rewrite_step
 

@@ -25,11 +25,11 @@ struct NodeCondition {
   std::size_t replicas = 0;  // The number of connected replicas.
 
   // The state of persistence.
-  std::string folder;                   // The value of the `dir` directive.
-  std::string append_only_trouble;      // Why the AOF cannot be written, or empty if it can.
-  std::uint64_t append_only_lacks = 0;  // Bytes of acknowledged writes not yet in the AOF.
-  bool last_snapshot_failed = false;    // True if rdb_last_bgsave_status is err.
-  bool refuses_for_snapshots = false;   // Writes are refused by stop-writes-on-bgsave-error.
+  std::string folder;                     // The value of the `dir` directive.
+  std::string aof_error;                  // Why the AOF cannot be written, or empty if it can.
+  std::uint64_t aof_unwritten_bytes = 0;  // Bytes of acknowledged writes not yet in the AOF.
+  bool last_snapshot_failed = false;      // True if rdb_last_bgsave_status is err.
+  bool refuses_for_snapshots = false;     // Writes are refused by stop-writes-on-bgsave-error.
 
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
 
@@ -61,13 +61,13 @@ struct NodeCondition {
   std::size_t max_clients = 0;          // The value of maxclients if it is reached, otherwise 0.
   std::uint64_t strangers_refused = 0;  // Connections refused by protected mode, if still active.
   // requirepass is set, but the default user does not have that password.
-  bool is_requirepass_idle = false;
-  std::optional<milliseconds> ends_within;         // How much longer a shutdown will wait for replicas.
-  std::optional<milliseconds> end_refused_before;  // The time since a shutdown was refused.
+  bool is_requirepass_unused = false;
+  std::optional<milliseconds> shutdown_in;           // How much longer a shutdown will wait for replicas.
+  std::optional<milliseconds> shutdown_refused_ago;  // The time since a shutdown was refused.
 
   // The state of this primary's replicas.
   std::uint64_t replicas_in_sync = 0;  // Replicas that are fully synced and have responded recently.
-  std::uint64_t replicas_copying = 0;  // Replicas with a full sync in progress.
+  std::uint64_t replicas_syncing = 0;  // Replicas with a full sync in progress.
   std::uint64_t replicas_wanted = 0;   // The value of min-replicas-to-write while it is not met, otherwise 0.
 
   // Compatibility with replicas that run older Redis versions.
@@ -106,8 +106,8 @@ struct NodeCondition {
   };
   std::vector<Certificate> certificates;
   // The path of a certificate that is used for outgoing connections but is not valid for TLS clients.
-  std::string certificate_not_for_calls;
-  std::string certificate_trouble;  // Why the TLS files on disk could not be reloaded.
+  std::string server_only_certificate;
+  std::string tls_reload_error;  // Why the TLS files on disk could not be reloaded.
   struct PlainBus {
     std::size_t links = 0;
     std::vector<std::string> members_away;
@@ -115,11 +115,11 @@ struct NodeCondition {
   std::optional<PlainBus> plain_bus;  // Set while the bus accepts non-TLS links despite tls-cluster.
 
   // An outgoing bus connection that failed because of TLS or the cluster secret.
-  struct RefusedCall {
+  struct RefusedLink {
     std::string place;
     std::string why;
   };
-  std::vector<RefusedCall> refused_calls;
+  std::vector<RefusedLink> refused_links;
   std::size_t other_members = 0;
 
   // Shows which nodes share this node's cluster secrets. A node that does not sign packets counts as having
@@ -140,7 +140,7 @@ struct NodeCondition {
   bool cluster_state_unsaved = false;  // The cluster-config-file cannot be written.
 };
 
-[[nodiscard]] std::vector<ToldFinding> examine(const NodeCondition& node);
+[[nodiscard]] std::vector<Diagnosis> examine(const NodeCondition& node);
 
 // Returns the text reply to CLUSTER DOCTOR for a server that is not in cluster mode.
 [[nodiscard]] std::string format_report(const NodeCondition& node);

@@ -16,7 +16,7 @@ namespace skein {
 enum class Severity { kCritical, kWarning, kNotice };
 [[nodiscard]] std::string_view severity_name(Severity severity);
 
-struct ToldFinding {
+struct Diagnosis {
   std::string name;  // The name must match a heading in docs/reference/doctor.md.
   Severity severity = Severity::kWarning;
   std::string text;
@@ -32,12 +32,11 @@ struct FindingCounts {
   void add(Severity severity);
   void add(const FindingCounts& more);
 };
-[[nodiscard]] FindingCounts count_findings(std::span<const ToldFinding> findings);
+[[nodiscard]] FindingCounts count_findings(std::span<const Diagnosis> findings);
 
 // Merges two lists, most severe first. At equal severity, findings from `first` precede those from `then`.
-[[nodiscard]] std::vector<ToldFinding> join_findings(std::vector<ToldFinding> first,
-                                                     std::vector<ToldFinding> then);
+[[nodiscard]] std::vector<Diagnosis> join_findings(std::vector<Diagnosis> first, std::vector<Diagnosis> then);
 // Formats each finding as a numbered paragraph, or says that nothing is wrong.
-[[nodiscard]] std::string format_findings(std::span<const ToldFinding> findings);
+[[nodiscard]] std::string format_findings(std::span<const Diagnosis> findings);
 
 }  // namespace skein

@@ -17,22 +17,22 @@ namespace skein {
 class BusRefusals {
  public:
   // The table is bounded because gossip from other nodes can name any number of addresses.
-  static constexpr std::size_t kMostPlaces = 1024;
+  static constexpr std::size_t kMaxAddresses = 1024;
   // A refusal is remembered for this long, because connection attempts stop when a CLUSTER MEET times out and
   // the operator runs CLUSTER DOCTOR later.
-  static constexpr seconds kRemembered{60};
+  static constexpr seconds kRetention{60};
 
   // Records that the node at `address` ("host:port") rejected a connection.
-  void on_refused(const std::string& place, std::string_view why, MonoTime now);
-  void on_answered(const std::string& place) { places_.erase(place); }
+  void on_refused(const std::string& address, std::string_view why, MonoTime now);
+  void on_answered(const std::string& address) { addresses_.erase(address); }
 
-  struct Told {
-    std::string place;
+  struct Refusal {
+    std::string address;
     std::string why;
   };
   // Returns the addresses that have recently rejected more than one connection. A single closed connection
   // proves nothing, because a process that exits also closes its connections.
-  [[nodiscard]] std::vector<Told> standing(MonoTime now) const;
+  [[nodiscard]] std::vector<Refusal> repeated(MonoTime now) const;
 
  private:
   struct Last {
@@ -40,7 +40,7 @@ class BusRefusals {
     MonoTime at{};
     bool is_repeated = false;
   };
-  std::map<std::string, Last> places_;
+  std::map<std::string, Last> addresses_;
 };
 
 }  // namespace skein

@@ -21,7 +21,7 @@
 
 namespace skein {
 
-struct Shaken;
+struct HandshakeResult;
 
 struct DialWay {
   // The addresses to call from; empty: the system's choice. The second one within this machine.
@@ -55,7 +55,7 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   // False when the socket cannot even begin.
   bool prepare(const asio::ip::tcp::endpoint& there, asio::error_code& error);
   void on_connected();
-  void on_shaken(Shaken shaken, std::uint16_t port);
+  void on_handshake(HandshakeResult shaken, std::uint16_t port);
   void end_with(DialEnd end, const std::string& why, ByteStream stream = {});
 
   asio::any_io_executor executor_;

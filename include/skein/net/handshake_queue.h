@@ -19,13 +19,13 @@ class HandshakeQueue {
  public:
   using Number = std::uint64_t;  // Identifies a handshake. Newer connections have higher numbers.
 
-  static constexpr seconds kPatience{10};
+  static constexpr seconds kTimeout{10};
   // The queue counts as overloaded once a ClientHello has waited this long.
-  static constexpr milliseconds kCrowdedAfter{200};
+  static constexpr milliseconds kOverloadedAfter{200};
   // Each started handshake holds about 56 KiB. At this limit, one that has been running for kOverloadTimeout
   // is dropped so that a waiting one can start.
-  static constexpr std::size_t kMostBegun = 512;
-  static constexpr seconds kPatienceInCrowd{1};
+  static constexpr std::size_t kMaxStarted = 512;
+  static constexpr seconds kOverloadTimeout{1};
 
   void add(Number number, MonoTime now) { all_.emplace(number, Times{.added = now}); }
   void on_hello(Number number, MonoTime now) { hellos_.emplace(number, now); }
@@ -36,10 +36,10 @@ class HandshakeQueue {
   [[nodiscard]] std::optional<Number> choose_hello(MonoTime now);
   // These return a handshake to drop: one that has timed out, or the oldest if `most` are pending. They keep
   // returning the same one until the caller removes it.
-  [[nodiscard]] std::optional<Number> choose_late(MonoTime now) const;
-  [[nodiscard]] std::optional<Number> choose_crowded_out(std::size_t most) const;
+  [[nodiscard]] std::optional<Number> choose_expired(MonoTime now) const;
+  [[nodiscard]] std::optional<Number> choose_evicted(std::size_t most) const;
   // Returns how long the caller may sleep if no event arrives. Nullopt means indefinitely.
-  [[nodiscard]] std::optional<milliseconds> rest(MonoTime now) const;
+  [[nodiscard]] std::optional<milliseconds> idle_time(MonoTime now) const;
   [[nodiscard]] std::size_t begun() const { return begun_.size(); }
 
  private:
@@ -47,7 +47,7 @@ class HandshakeQueue {
     MonoTime added;
     std::optional<MonoTime> begun;
   };
-  [[nodiscard]] bool lacks_room() const { return !hellos_.empty() && begun_.size() >= kMostBegun; }
+  [[nodiscard]] bool is_full() const { return !hellos_.empty() && begun_.size() >= kMaxStarted; }
 
   std::map<Number, Times> all_;
   std::map<Number, MonoTime> hellos_;

@@ -21,7 +21,7 @@
 
 namespace skein {
 
-struct HandshakeTerms {
+struct HandshakeOptions {
   std::string host;  // The server name of an outgoing connection. It is empty for an incoming one.
   // Whether the peer of an incoming connection must present a client certificate.
   ClientProof proof = ClientProof::kRequired;
@@ -32,7 +32,7 @@ struct HandshakeTerms {
   std::size_t most_waiting = 1024;
 };
 
-struct Shaken {
+struct HandshakeResult {
   ByteStream stream;  // The stream is closed if the handshake failed.
   // The reason for a failure. It is empty if the peer disconnected without sending a ClientHello, as TCP
   // health checks do.
@@ -45,8 +45,8 @@ class Tls final : public asio::execution_context::service {
  public:
   // Each kind of connection has its own handshake thread, so that a flood on one port does not delay the
   // others.
-  enum class Lane : std::uint8_t { kClients, kBus, kCalls };
-  using Done = std::function<void(Shaken)>;
+  enum class Lane : std::uint8_t { kClients, kBus, kOutgoing };
+  using Done = std::function<void(HandshakeResult)>;
 
   // Returns the loop's instance, which is created on first use and destroyed with the loop.
   [[nodiscard]] static Tls& of(const asio::any_io_executor& executor);
@@ -61,21 +61,22 @@ class Tls final : public asio::execution_context::service {
 
   // Starts a handshake and calls `done` from the event loop within ten seconds, unless the loop stops.
   // Returns an ID for cancel(), which makes the handshake fail soon, as if the peer had disconnected.
-  std::uint64_t shake_hands(Lane lane, ByteStream stream, HandshakeTerms terms, Done done);
+  std::uint64_t shake_hands(Lane lane, ByteStream stream, HandshakeOptions options, Done done);
   void cancel(Lane lane, std::uint64_t number);
   // Runs the handshake of an outgoing connection on the calling thread, blocking until `deadline` at most.
-  [[nodiscard]] Shaken shake_hands_now(ByteStream stream, const std::string& host, MonoTime deadline) const;
+  [[nodiscard]] HandshakeResult handshake_blocking(ByteStream stream, const std::string& host,
+                                                   MonoTime deadline) const;
 
   // This callback receives the reason when a connection to another server fails with a TLS error.
   std::function<void(std::string_view peer, std::string_view why)> on_link_failed = [](auto, auto) {};
 
-  struct Figures {
+  struct Stats {
     std::uint64_t waiting = 0;
     std::uint64_t made = 0;
     std::uint64_t failed = 0;
     std::uint64_t memory = 0;  // The estimated number of bytes held by unfinished handshakes.
   };
-  [[nodiscard]] Figures figures() const;
+  [[nodiscard]] Stats stats() const;
   void reset_statistics();
 
  private:

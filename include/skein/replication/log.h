@@ -15,7 +15,7 @@
 
 #include <skein/base/assert.h>
 #include <skein/base/ids.h>
-#include <skein/replication/log_asides.h>
+#include <skein/replication/replica_only_ranges.h>
 
 namespace skein {
 
@@ -73,8 +73,8 @@ class ReplicationLog {
   [[nodiscard]] std::size_t readers() const { return readers_.size(); }
 
   // Where to note what of the stream is for replicas alone; null: nobody asks.
-  void note_asides_in(LogAsides* asides) { asides_ = asides; }
-  [[nodiscard]] LogAsides* asides() const { return asides_; }
+  void note_asides_in(ReplicaOnlyRanges* asides) { asides_ = asides; }
+  [[nodiscard]] ReplicaOnlyRanges* asides() const { return asides_; }
 
   // Records that the stream changes no data between these offsets. Ranges must be given in order.
   void note_no_writes(ReplOffset begin, ReplOffset end);
@@ -122,7 +122,7 @@ class ReplicationLog {
   ReplOffset no_writes_until_;
   std::deque<Block> blocks_;
   std::vector<Reader*> readers_;
-  LogAsides* asides_ = nullptr;
+  ReplicaOnlyRanges* asides_ = nullptr;
 };
 
 }  // namespace skein

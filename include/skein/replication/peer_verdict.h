@@ -16,10 +16,10 @@ namespace skein {
 // Returns the probe: several commands without their arguments, then QUIT. The commands are never executed,
 // and no password is needed, because Redis reports an unknown command or wrong arity before it checks
 // authentication.
-[[nodiscard]] std::string peer_question();
+[[nodiscard]] std::string encode_version_probe();
 // Derives the version from `answer`, which is everything the probed server sent. Returns nullopt unless it
 // looks like Redis 6.2 or later; in that case another server answered, or the version is unsupported.
-[[nodiscard]] std::optional<RdbAudience> judge_peer_answer(std::string_view answer);
+[[nodiscard]] std::optional<RdbAudience> parse_version_probe(std::string_view answer);
 
 [[nodiscard]] RdbAudience audience_of_valkey(int major, int minor);
 // Returns the version to assume for a replica that could not be identified. `given` is the configured
@@ -33,7 +33,7 @@ struct NewerData {
 };
 // Describes the data that a server of version `age` cannot store, such as "2 function libraries". Returns an
 // empty string if it can store everything.
-[[nodiscard]] std::string data_beyond(PeerAge age, const NewerData& data);
+[[nodiscard]] std::string unsupported_data(PeerAge age, const NewerData& data);
 
 // Returns whether `reader` is certain to accept an RDB file or DUMP payload of this RDB version.
 [[nodiscard]] bool reads_version(RdbAudience reader, int version);

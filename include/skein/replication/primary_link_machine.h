@@ -15,7 +15,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/replication/sync_patience.h>
+#include <skein/replication/sync_retry.h>
 
 namespace skein {
 
@@ -101,7 +101,7 @@ class PrimaryLinkMachine {
   // The new data set is in place.
   [[nodiscard]] Effects on_installed(MonoTime now);
   // The data set that was received cannot be used.
-  [[nodiscard]] Effects on_sync_failed(SyncTrouble trouble, std::string_view why, MonoTime now);
+  [[nodiscard]] Effects on_sync_failed(SyncFailure trouble, std::string_view why, MonoTime now);
   // The stream cannot be followed any further: nothing but a full sync is left.
   [[nodiscard]] Effects on_stream_broken(std::string_view why, MonoTime now);
   [[nodiscard]] Effects on_tick(MonoTime now);
@@ -126,7 +126,7 @@ class PrimaryLinkMachine {
   [[nodiscard]] std::int64_t payload_received() const;
 
   // Full syncs that were in vain, or gave a stream that could not be followed, since the last good one.
-  [[nodiscard]] const SyncPatience& patience() const { return patience_; }
+  [[nodiscard]] const SyncRetry& patience() const { return patience_; }
   // When it is tried again; nothing: it is being tried, or works.
   [[nodiscard]] std::optional<MonoTime> next_attempt() const;
 
@@ -172,7 +172,7 @@ class PrimaryLinkMachine {
   void retry(MonoTime now, Effects& effects);
   void fail(std::string text, MonoTime now, Effects& effects);
   // The full sync under way has failed.
-  void lose_sync(SyncTrouble trouble, std::string_view why, MonoTime now, Effects& effects);
+  void lose_sync(SyncFailure trouble, std::string_view why, MonoTime now, Effects& effects);
 
   // Takes a line out of `bytes`; nothing while it is incomplete. A line too long ends the link.
   [[nodiscard]] std::optional<std::string> take_line(std::string_view& bytes, MonoTime now, Effects& effects);
@@ -200,7 +200,7 @@ class PrimaryLinkMachine {
   MonoTime heard_{};
   MonoTime attempted_{};
   MonoTime said_newline_{};
-  SyncPatience patience_;
+  SyncRetry patience_;
   bool primary_was_down_ = false;  // at the last contact or attempt
   bool taking_over_ = false;
   bool old_protocol_ = false;

@@ -14,7 +14,7 @@ struct Address {
   int port = 0;      // 0 if the port is unknown.
 
   // Returns whether the ports match, and either the resolved IPs or the hostnames match.
-  [[nodiscard]] bool is_same_place(const Address& other) const {
+  [[nodiscard]] bool is_same_endpoint(const Address& other) const {
     return port == other.port && ((!ip.empty() && ip == other.ip) || equals_ignore_case(host, other.host));
   }
 };

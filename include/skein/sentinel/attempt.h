@@ -29,28 +29,29 @@ enum class NextAttempt : std::uint8_t {
   kPrimaryIsBack,
   kTooSoon,
   kAnotherMayLead,
-  kNoHeir,      // A retry would fail because no replica can be promoted.
-  kNoMajority,  // A retry would fail because too few Sentinels are reachable.
+  kNoCandidate,  // A retry would fail because no replica can be promoted.
+  kNoMajority,   // A retry would fail because too few Sentinels are reachable.
 };
 // Decides whether a failover may start now. Call it while the primary is down.
-[[nodiscard]] NextAttempt judge_next_attempt(const Shard& shard, const Periods& periods, MonoTime now);
+[[nodiscard]] NextAttempt check_next_attempt(const Shard& shard, const Periods& periods, MonoTime now);
 
 // If two Sentinels receive SENTINEL FAILOVER at the same time, only one may proceed. A forced failover needs
 // no votes, so each Sentinel asks the others whether they are leading one.
-enum class ByHand : std::uint8_t {
+enum class ForcedVerdict : std::uint8_t {
   kLead,
-  kWait,     // A reachable Sentinel has not replied yet, or a competing one has not yielded yet.
-  kGiveWay,  // Another Sentinel is leading a failover.
+  kWait,   // A reachable Sentinel has not replied yet, or a competing one has not yielded yet.
+  kYield,  // Another Sentinel is leading a failover.
 };
-[[nodiscard]] ByHand judge_failover_by_hand(const Shard& shard, const std::string& own_id, MonoTime now);
+[[nodiscard]] ForcedVerdict check_forced_failover(const Shard& shard, const std::string& own_id,
+                                                  MonoTime now);
 // Returns how many epochs a forced failover skips. A Sentinel that has not replied may also be leading, and
 // two configurations with the same epoch never converge. In that case the failover skips one epoch for each
 // Sentinel with a lower ID.
-[[nodiscard]] std::uint64_t epochs_to_leave(const Shard& shard, const std::string& own_id);
+[[nodiscard]] std::uint64_t epochs_to_skip(const Shard& shard, const std::string& own_id);
 
 // Both delays count from the start of the last failover attempt. After the minimum delay the Sentinel retries
 // if the failover can succeed; after the maximum delay it retries unconditionally.
-[[nodiscard]] milliseconds shortest_pause(const ShardSettings& settings, const Periods& periods);
-[[nodiscard]] milliseconds longest_pause(const ShardSettings& settings);
+[[nodiscard]] milliseconds min_retry_delay(const ShardSettings& settings, const Periods& periods);
+[[nodiscard]] milliseconds max_retry_delay(const ShardSettings& settings);
 
 }  // namespace skein::sentinel

@@ -18,7 +18,7 @@ struct Finding {
       // True if a failover would not work now. Otherwise it would stop working after one more failure.
       false;
   std::string text;
-  std::string cure;
+  std::string fix;
 };
 
 // A recent warning from the Sentinel's log.
@@ -28,12 +28,12 @@ struct Decision {
 };
 
 // Problems of the Sentinel itself, rather than of the servers that it monitors.
-struct OwnTrouble {
-  std::string storage;  // The error from the last write of the configuration file, if it failed.
-  std::string kept_in;  // The fallback file that holds the state instead, if there is one.
-  std::string twin;     // The address of another Sentinel with the same ID.
+struct LocalProblems {
+  std::string storage;    // The error from the last write of the configuration file, if it failed.
+  std::string kept_in;    // The fallback file that holds the state instead, if there is one.
+  std::string duplicate;  // The address of another Sentinel with the same ID.
 };
-[[nodiscard]] std::vector<Finding> examine(const OwnTrouble& own, bool tilts);
+[[nodiscard]] std::vector<Finding> examine(const LocalProblems& own, bool in_tilt);
 // Returns the findings for one monitored primary, critical ones first.
 [[nodiscard]] std::vector<Finding> examine(const Shard& shard, const Periods& periods, MonoTime now);
 

@@ -8,26 +8,26 @@ namespace skein::sentinel {
 
 struct History {
   std::string id;
-  std::uint64_t end = 0;         // The current replication offset (master_repl_offset).
-  std::string former_id;         // The previous replication ID (master_replid2), or empty.
-  std::uint64_t former_end = 0;  // The last offset under the previous replication ID.
+  std::uint64_t end = 0;           // The current replication offset (master_repl_offset).
+  std::string previous_id;         // The previous replication ID (master_replid2), or empty.
+  std::uint64_t previous_end = 0;  // The last offset under the previous replication ID.
   // False if the server has no replication backlog, in which case writes do not advance its offset.
-  bool counts_writes = false;
+  bool has_backlog = false;
   bool is_untouched = false;  // No client has written since the process started.
   bool has_keys = false;
 
   // Returns whether the server may have accepted writes under its current replication ID. False positives are
   // possible, because PINGs to replicas also advance the offset.
   [[nodiscard]] bool has_grown() const {
-    return former_id.empty() || (!is_untouched && (!counts_writes || end > former_end));
+    return previous_id.empty() || (!is_untouched && (!has_backlog || end > previous_end));
   }
   // Returns whether the server started empty and still has no keys.
-  [[nodiscard]] bool is_blank() const { return !has_keys && former_id.empty(); }
+  [[nodiscard]] bool is_blank() const { return !has_keys && previous_id.empty(); }
   // Returns whether this server has every write that `other` has.
   [[nodiscard]] bool holds(const History& other) const;
 
  private:
-  [[nodiscard]] bool reaches(const std::string& history, std::uint64_t place) const;
+  [[nodiscard]] bool reaches(const std::string& history, std::uint64_t offset) const;
 };
 
 }  // namespace skein::sentinel

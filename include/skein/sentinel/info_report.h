@@ -29,7 +29,7 @@ struct InfoReport {
   std::optional<std::uint64_t> end_of_data;
   std::optional<History> history;  // Unset if INFO has no replication ID or the server is loading.
   bool is_loading = false;
-  bool logs_writes = false;
+  bool aof_enabled = false;
   // A restart may restore the server's keys without their replication ID, because it uses an AOF or is older
   // than 7.0.
   bool restart_loses_id = false;

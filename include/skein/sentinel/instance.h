@@ -11,17 +11,17 @@
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/sentinel/address.h>
+#include <skein/sentinel/conflict_state.h>
 #include <skein/sentinel/effects.h>
 #include <skein/sentinel/info_report.h>
 #include <skein/sentinel/membership.h>
-#include <skein/sentinel/rival_state.h>
 
 namespace skein::sentinel {
 
 struct Instance;
 struct Shard;
 
-enum class AnswerUse : std::uint8_t {
+enum class ReplyUse : std::uint8_t {
   kNone,
   kPing,
   kInfo,
@@ -34,8 +34,8 @@ enum class AnswerUse : std::uint8_t {
   kRole,
   kExec
 };
-struct Awaited {
-  AnswerUse use = AnswerUse::kNone;
+struct PendingReply {
+  ReplyUse use = ReplyUse::kNone;
   std::weak_ptr<Instance> asker;  // The instance may be removed before the reply arrives.
   std::string command{};          // The command's name before rename-command is applied.
 };
@@ -44,14 +44,14 @@ struct Awaited {
 // objects share one Link, and so one connection and one PING.
 struct Link {
   struct Connection {
-    bool is_there = false;  // Also true while the connection is being established.
+    bool is_active = false;  // Also true while the connection is being established.
     MonoTime since{};
-    std::deque<Awaited> awaited;
+    std::deque<PendingReply> pending;
   };
   LinkId id;
   Connection requests;
   Connection messages;  // The Pub/Sub connection, which is opened only to servers.
-  bool listens = false;
+  bool has_pubsub = false;
   MonoTime last_message{};
   MonoTime last_try{};
   std::optional<MonoTime> ping_since;  // When the oldest unanswered PING was sent.
@@ -60,7 +60,7 @@ struct Link {
   MonoTime last_answer{};  // When any reply to PING last arrived.
   MonoTime last_good{};    // When PING last returned PONG, LOADING or MASTERDOWN.
 
-  [[nodiscard]] bool is_whole() const { return requests.is_there && (!listens || messages.is_there); }
+  [[nodiscard]] bool is_open() const { return requests.is_active && (!has_pubsub || messages.is_active); }
 };
 
 struct Instance : std::enable_shared_from_this<Instance> {
@@ -89,7 +89,7 @@ struct Instance : std::enable_shared_from_this<Instance> {
   // When a restart of the primary was detected. The next PONG clears it.
   std::optional<MonoTime> restarted;
   bool has_keys = false;
-  bool has_come_back = false;  // The server has restarted and has not reported its keyspace yet.
+  bool awaits_keyspace = false;  // The server has restarted and has not reported its keyspace yet.
   // This Sentinel has seen neither a restart of this server nor a failover to it.
   bool is_first_seen = true;
   std::optional<std::uint64_t> end_of_data;  // A primary's replication offset; see InfoReport.
@@ -120,17 +120,17 @@ struct Instance : std::enable_shared_from_this<Instance> {
   Membership membership;
 
   // The last role change (the SLAVEOF transaction) that was sent to this server.
-  struct RoleOrder {
+  struct RoleChange {
     std::vector<std::string> slaveof;  // Empty if the server has already changed its role by itself.
     MonoTime sent{};
     bool is_refused = false;  // The server rejected the SLAVEOF command itself.
   };
-  RoleOrder order;
+  RoleChange order;
   bool lacks_exec = false;
 
   // These fields are used to decide whether a replica that reports the primary role was promoted manually.
-  ReplicaPast past;
-  Rivalry rivalry = Rivalry::kNone;
+  RoleHistory past;
+  Conflict conflict = Conflict::kNone;
 
   // These fields track a replica's progress during a failover.
   enum class Reconfiguration : std::uint8_t { kNone, kSent, kUnderWay, kDone };
@@ -140,9 +140,9 @@ struct Instance : std::enable_shared_from_this<Instance> {
 
   // The remaining fields apply to other Sentinels.
   MonoTime hello_heard{};
-  bool says_down = false;  // That Sentinel reports the primary as down.
-  MonoTime last_word{};    // When that Sentinel last replied to IS-MASTER-DOWN-BY-ADDR.
-  std::string vote;        // The run ID of the leader that it voted for, or empty.
+  bool says_down = false;      // That Sentinel reports the primary as down.
+  MonoTime last_down_reply{};  // When that Sentinel last replied to IS-MASTER-DOWN-BY-ADDR.
+  std::string vote;            // The run ID of the leader that it voted for, or empty.
   Epoch vote_epoch;
   // The stage of the failover that the other Sentinel is leading, according to its SENTINEL MASTER reply.
   enum class Leading : std::uint8_t { kNothing, kToElection, kToPromotion, kPromoted };
@@ -158,7 +158,7 @@ struct Instance : std::enable_shared_from_this<Instance> {
   }
   // Returns whether the server has replied to INFO on the current connection. An older reply may have come
   // from a different process.
-  [[nodiscard]] bool is_introduced() const { return info_at && *info_at >= link->requests.since; }
+  [[nodiscard]] bool has_info() const { return info_at && *info_at >= link->requests.since; }
   [[nodiscard]] bool is_server() const { return kind != Kind::kSentinel; }
 };
 

@@ -13,25 +13,25 @@
 
 namespace skein::sentinel {
 
-enum class Fitness : std::uint8_t {
-  kFit,
+enum class Eligibility : std::uint8_t {
+  kEligible,
   kUnrelated,  // An unrelated server now has the replica's address.
   kDown,
   kDisconnected,
-  kSilent,         // The replica has not answered the last five PINGs.
-  kNeverPromoted,  // Its replica-priority is 0.
+  kSilent,        // The replica has not answered the last five PINGs.
+  kPriorityZero,  // Its replica-priority is 0.
   kInfoTooOld,
-  kCutOffTooLong,  // Its replication link broke long before the primary went down.
+  kLinkDownTooLong,  // Its replication link broke long before the primary went down.
   kLoading,
   kLacksData,  // It has no complete copy of its primary's dataset.
   kUndecided,  // It was promoted manually, and another server has writes that it lacks.
 };
-[[nodiscard]] std::string_view fitness_text(Fitness fitness);
+[[nodiscard]] std::string_view eligibility_text(Eligibility fitness);
 
-[[nodiscard]] Fitness judge_fitness(const Instance& replica, const Periods& periods, MonoTime now);
+[[nodiscard]] Eligibility check_replica(const Instance& replica, const Periods& periods, MonoTime now);
 // Describes each replica's eligibility, as in "10.0.0.2:6379 is down; 10.0.0.3:6379 ...". Returns an empty
 // string if there are no replicas.
-[[nodiscard]] std::string reasons_against(const Shard& shard, const Periods& periods, MonoTime now);
+[[nodiscard]] std::string describe_replicas(const Shard& shard, const Periods& periods, MonoTime now);
 
 // Returns the replica that has swapped roles with the primary in a failover that has not been announced yet,
 // or null.
@@ -39,7 +39,7 @@ enum class Fitness : std::uint8_t {
 
 // If the only eligible replicas lack the primary's data, returns the deadline until which the failover waits
 // for the primary to return. Returns nullopt otherwise, after the deadline, and for a forced failover.
-[[nodiscard]] std::optional<MonoTime> data_awaited_until(const Shard& shard, const Periods& periods,
+[[nodiscard]] std::optional<MonoTime> data_wait_deadline(const Shard& shard, const Periods& periods,
                                                          MonoTime now);
 
 // Returns the replica to promote, or null. A manually promoted replica comes first, then one that has already

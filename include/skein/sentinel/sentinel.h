@@ -34,14 +34,14 @@ class Sentinel {
 
   // Given the arguments of a `sentinel ...` configuration line, returns the pass in which to apply it, lowest
   // first. This lets the file have its lines in any order.
-  [[nodiscard]] static int turn_of(const std::vector<std::string>& statement);
+  [[nodiscard]] static int load_pass(const std::vector<std::string>& statement);
   // Applies one configuration line. `can_run` returns whether a script path is executable. The error message
   // is suitable for showing to the operator.
-  Result<void> read_statement(const std::vector<std::string>& statement,
-                              const std::function<bool(const std::string&)>& can_run);
+  Result<void> apply_line(const std::vector<std::string>& statement,
+                          const std::function<bool(const std::string&)>& can_run);
   // Returns the configuration lines that a Save effect writes, including all state that must survive a
   // restart.
-  [[nodiscard]] std::vector<std::vector<std::string>> write_statements() const;
+  [[nodiscard]] std::vector<std::vector<std::string>> generate_lines() const;
 
   // Starts monitoring. Call it after the configuration is loaded, with the port that this Sentinel listens
   // on.
@@ -63,13 +63,13 @@ class Sentinel {
   Effects on_hello(std::string_view text, Now now);
   // The reply to SENTINEL IS-MASTER-DOWN-BY-ADDR. The caller must perform the effects, which save the vote,
   // before sending it.
-  struct Word {
+  struct DownReply {
     bool is_down = false;
     // The run ID that this Sentinel voted for. Empty if no vote was requested or cast.
     std::string leader;
     Epoch epoch;
   };
-  Word ask(const Address& primary, Epoch epoch, const std::string& candidate, Now now, Effects& effects);
+  DownReply ask(const Address& primary, Epoch epoch, const std::string& candidate, Now now, Effects& effects);
 
   // These functions implement SENTINEL MONITOR, REMOVE, RESET and FAILOVER. Their errors are sent to the
   // client.
@@ -80,8 +80,8 @@ class Sentinel {
   Result<void> fail_over(Shard& shard, Now now, Effects& effects);
   // These functions close the connections to the servers or to the other Sentinels, so that they are reopened
   // with changed credentials.
-  void call_servers_anew(Shard& shard, Effects& effects);
-  void call_sentinels_anew(Effects& effects);
+  void reconnect_servers(Shard& shard, Effects& effects);
+  void reconnect_sentinels(Effects& effects);
   void simulate_crash(bool when_elected, bool after_promotion);
 
   [[nodiscard]] const std::string& run_id() const;
@@ -95,7 +95,7 @@ class Sentinel {
   using Fields = std::vector<std::pair<std::string_view, std::string>>;
   [[nodiscard]] Fields fields_of(const Instance& instance, MonoTime now) const;
   // Returns when this Sentinel entered TILT mode, or nullopt if it is not in TILT.
-  [[nodiscard]] std::optional<MonoTime> tilts_since() const;
+  [[nodiscard]] std::optional<MonoTime> tilt_since() const;
   struct Script {
     std::vector<std::string> words;
     bool runs = false;
@@ -108,11 +108,11 @@ class Sentinel {
   [[nodiscard]] std::string doctor_text(MonoTime now) const;
   // Records the error from the last write of the configuration file, and the fallback file that holds the
   // state instead. Either may be empty.
-  void note_storage(std::string trouble, std::string kept_in);
+  void set_save_error(std::string error, std::string kept_in);
   // Returns the SIMULATE-FAILURE flags: 1 for crash-after-election, 2 for crash-after-promotion.
   [[nodiscard]] int simulated_crashes() const;
   // Emits the +set event after SENTINEL SET has changed a setting.
-  void tell_of_setting(const Shard& shard, std::string_view text, Now now, Effects& effects);
+  void emit_set_event(const Shard& shard, std::string_view text, Now now, Effects& effects);
 
  private:
   struct Parts;
@@ -121,9 +121,9 @@ class Sentinel {
   void watch(Instance& instance);
   void watch(Shard& shard);
   // Leaves TILT mode if its period has passed. Returns false while TILT is still active.
-  bool judge_tilt();
+  bool update_tilt();
   void on_ping_answered(Instance& instance, const Reply& reply);
-  void on_answer(const Awaited& awaited, Instance& instance, const Reply& reply);
+  void on_answer(const PendingReply& pending, Instance& instance, const Reply& reply);
 
   std::unique_ptr<State> state_;
   std::unique_ptr<Parts> parts_;

@@ -22,7 +22,7 @@ struct Periods {
   milliseconds tilt_trigger{2000};
   milliseconds tilt{30'000};
   milliseconds replica_reconfiguration{10'000};
-  milliseconds least_between_reconnects{15'000};
+  milliseconds min_reconnect{15'000};
   milliseconds election{10'000};
   milliseconds script_runtime{60'000};
   milliseconds script_retry{30'000};
@@ -43,7 +43,7 @@ inline constexpr std::array kPeriodNames{
     PeriodName{"TILT-TRIGGER", &Periods::tilt_trigger},
     PeriodName{"TILT-PERIOD", &Periods::tilt},
     PeriodName{"SLAVE-RECONF-TIMEOUT", &Periods::replica_reconfiguration},
-    PeriodName{"MIN-LINK-RECONNECT-PERIOD", &Periods::least_between_reconnects},
+    PeriodName{"MIN-LINK-RECONNECT-PERIOD", &Periods::min_reconnect},
     PeriodName{"ELECTION-TIMEOUT", &Periods::election},
     PeriodName{"SCRIPT-MAX-RUNTIME", &Periods::script_runtime},
     PeriodName{"SCRIPT-RETRY-DELAY", &Periods::script_retry},

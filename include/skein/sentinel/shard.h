@@ -22,7 +22,7 @@ enum class FailoverStep : std::uint8_t {
   kSelectReplica,
   kSendPromotion,
   kWaitPromotion,
-  kTurnPrimary,  // The running primary is being demoted in favour of a manually promoted replica.
+  kDemotePrimary,  // The running primary is being demoted in favour of a manually promoted replica.
   kReconfigureReplicas,
   kUpdateConfig,  // This Sentinel is about to monitor the promoted replica as the primary.
 };
@@ -62,22 +62,22 @@ struct Shard {
   MonoTime step_since{};
   // The start of the last failover attempt that this Sentinel made or voted for.
   std::optional<MonoTime> last_attempt;
-  std::optional<MonoTime> told_to_wait;  // The attempt for which "Next failover delay" was last logged.
+  std::optional<MonoTime> logged_delay;  // The attempt for which "Next failover delay" was last logged.
   // The last logged deadline for the primary to return with its data.
-  std::optional<MonoTime> told_of_lack;
+  std::optional<MonoTime> logged_deadline;
   bool is_forced = false;
   bool is_handed_over = false;  // The primary was sent FAILOVER and performs the role swap itself.
   std::shared_ptr<Instance> promoted;
-  Handback handback;
+  Demotion demotion;
 
-  [[nodiscard]] bool fails_over() const { return step != FailoverStep::kNone; }
+  [[nodiscard]] bool in_failover() const { return step != FailoverStep::kNone; }
   // Returns the primary's address for clients. It changes as soon as the promotion is confirmed.
   [[nodiscard]] const Address& current_address() const {
     return promoted != nullptr && step >= FailoverStep::kReconfigureReplicas ? promoted->address
                                                                              : primary->address;
   }
   // Returns the name under which the shard's servers know `command` (rename-command).
-  [[nodiscard]] std::string name_there(const std::string& command) const {
+  [[nodiscard]] std::string renamed(const std::string& command) const {
     const auto other = settings.renamed_commands.find(command);
     return other != settings.renamed_commands.end() ? other->second : command;
   }

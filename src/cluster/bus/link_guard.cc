@@ -20,7 +20,7 @@ static_assert(sizeof(wire::Challenge) == kChallengeBytes);
 constexpr std::size_t kKeptUrgent = 64 * 1024;
 constexpr std::size_t kKeptMessages = 4 * 1024 * 1024;
 // Larger packets do not carry the offer to sign, because setting that flag copies the packet.
-constexpr std::size_t kLongestOffer = 1024 * 1024;
+constexpr std::size_t kMaxOfferBytes = 1024 * 1024;
 
 wire::Header& header_in(std::span<char> packet) { return *reinterpret_cast<wire::Header*>(packet.data()); }
 
@@ -28,12 +28,12 @@ bool is_marked(std::string_view packet) {
   return wire::text(wire::view<wire::Header>(packet).mark) == wire::kSkeinMark;
 }
 
-std::uint16_t number_of(const Hmac& key) {
+std::uint16_t fingerprint(const Hmac& key) {
   const Hmac::Sum sum = key.of({"number"});
   return std::max<std::uint16_t>(static_cast<std::uint16_t>(wire::number(wire::Bytes<2>{sum[0], sum[1]})), 1);
 }
 
-SecretStanding standing_in(const wire::Seal& seal) {
+SecretInfo info_in(const wire::Seal& seal) {
   return {.numbers = {static_cast<std::uint16_t>(wire::number(seal.secrets[0])),
                       static_cast<std::uint16_t>(wire::number(seal.secrets[1]))},
           .is_required = (wire::number(seal.flags) & wire::kRequiresSecret) != 0};
@@ -42,10 +42,10 @@ SecretStanding standing_in(const wire::Seal& seal) {
 }  // namespace
 
 BusSecrets::BusSecrets(std::span<const std::string> secrets, bool is_required) {
-  SKEIN_ASSERT(secrets.size() <= standing_.numbers.size());
+  SKEIN_ASSERT(secrets.size() <= info_.numbers.size());
   for (std::size_t i = 0; i < secrets.size(); ++i)
-    standing_.numbers[i] = number_of(keys_.emplace_back(secrets[i]));
-  standing_.is_required = is_required && !secrets.empty();
+    info_.numbers[i] = fingerprint(keys_.emplace_back(secrets[i]));
+  info_.is_required = is_required && !secrets.empty();
 }
 
 bool begins_challenge(std::string_view received) {
@@ -59,7 +59,7 @@ void LinkGuard::want_challenge(bool drops_unsigned) {
 }
 
 std::optional<std::string> LinkGuard::take_challenge(const BusSecrets& secrets) {
-  if (secrets.standing().is_required) want_challenge(true);
+  if (secrets.info().is_required) want_challenge(true);
   if (challenge_ != Challenge::kDue) return std::nullopt;
   challenge_ = Challenge::kSent;
   wire::Challenge challenge{.nonce = own_nonce_};
@@ -68,15 +68,15 @@ std::optional<std::string> LinkGuard::take_challenge(const BusSecrets& secrets) 
   return std::string(reinterpret_cast<const char*>(&challenge), sizeof challenge);
 }
 
-void LinkGuard::Kept::add(std::uint32_t count, const Bytes& packet, std::size_t most_bytes) {
+void LinkGuard::ResendBuffer::add(std::uint32_t count, const Bytes& packet, std::size_t max_bytes) {
   packets.emplace_back(count, packet);
-  for (bytes += packet->size(); bytes > most_bytes; packets.pop_front())
+  for (bytes += packet->size(); bytes > max_bytes; packets.pop_front())
     bytes -= packets.front().second->size();
 }
 
-std::vector<LinkGuard::Bytes> LinkGuard::Kept::take_from(std::uint64_t first) {
+std::vector<LinkGuard::Bytes> LinkGuard::ResendBuffer::take_from(std::uint64_t first) {
   std::vector<Bytes> taken;
-  Kept all = std::exchange(*this, {});
+  ResendBuffer all = std::exchange(*this, {});
   for (auto& [count, packet] : all.packets) {
     if (count >= first) taken.push_back(std::move(packet));
   }
@@ -100,7 +100,7 @@ Hmac::Sum LinkGuard::tag_of(const Hmac& key, bool is_own, std::uint64_t count, s
   wire::set_number(count_bytes, count);
   const Nonce& receivers = is_own ? *peers_nonce_ : own_nonce_;
   const Nonce& senders = is_own ? own_nonce_ : *peers_nonce_;
-  return key.of({is_own == has_called_ ? "caller" : "called", wire::text(receivers), wire::text(senders),
+  return key.of({is_own == is_outbound_ ? "caller" : "called", wire::text(receivers), wire::text(senders),
                  wire::text(count_bytes), header, body});
 }
 
@@ -119,7 +119,7 @@ std::string LinkGuard::seal(const Bytes& packet, bool is_urgent, const BusSecret
   }
   std::string header = packet->substr(0, kHeaderBytes);
   wire::Seal& seal = header_in(header).seal;
-  const SecretStanding& own = secrets.standing();
+  const SecretInfo& own = secrets.info();
   wire::set_number(seal.flags, wire::kIsSigned | (own.is_required ? wire::kRequiresSecret : 0));
   for (std::size_t i = 0; i < own.numbers.size(); ++i) wire::set_number(seal.secrets[i], own.numbers[i]);
   const Hmac::Sum sum = tag_of(secrets.keys_.front(), true, signed_sent_++, header,
@@ -132,7 +132,7 @@ std::string LinkGuard::seal(const Bytes& packet, bool is_urgent, const BusSecret
 // empty string if no offer is due. A peer without a secret ignores the flag.
 std::string LinkGuard::offer(const std::string& packet) {
   const bool is_due = peer_is_skein_.value_or(false) && !has_offered_ && challenge_ == Challenge::kNone;
-  if (!is_due || packet.size() > kLongestOffer || !is_marked(packet)) return {};
+  if (!is_due || packet.size() > kMaxOfferBytes || !is_marked(packet)) return {};
   has_offered_ = true;
   std::string copy = packet;
   wire::Header& header = header_in(copy);
@@ -144,34 +144,34 @@ std::string LinkGuard::offer(const std::string& packet) {
 
 GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, const BusSecrets& secrets) {
   const std::string_view bytes(packet.data(), packet.size());
-  must_be_signed = must_be_signed || is_proven_ || secrets.standing().is_required;
+  must_be_signed = must_be_signed || is_proven_ || secrets.info().is_required;
   wire::Seal& seal = header_in(packet).seal;
   // Ignore the signature fields unless the peer has sent a challenge, because other servers may one day use
   // those header bytes for something else.
-  if (!peer_signs()) return judge_unsigned(bytes, must_be_signed, secrets);
+  if (!peer_signs()) return check_unsigned(bytes, must_be_signed, secrets);
   if ((wire::number(seal.flags) & wire::kIsSigned) == 0) {
     // The peer sent its challenge first, and cannot sign until it receives ours.
-    return is_proven_ ? GuardVerdict::kUnsigned : judge_unsigned(bytes, must_be_signed, secrets);
+    return is_proven_ ? GuardVerdict::kUnsigned : check_unsigned(bytes, must_be_signed, secrets);
   }
-  const SecretStanding standing = standing_in(seal);
+  const SecretInfo info = info_in(seal);
   const auto tag = std::exchange(seal.tag, {});
-  bool is_right = false;
-  for (std::size_t i = 0; i < secrets.keys_.size() && !is_right; ++i) {
-    if (secrets.standing().numbers[i] != standing.numbers[0]) continue;
+  bool is_valid = false;
+  for (std::size_t i = 0; i < secrets.keys_.size() && !is_valid; ++i) {
+    if (secrets.info().numbers[i] != info.numbers[0]) continue;
     const Hmac::Sum sum = tag_of(secrets.keys_[i], false, signed_received_, bytes, {});
-    is_right = is_same_secret({sum.data(), tag.size()}, wire::text(tag));
+    is_valid = is_same_secret({sum.data(), tag.size()}, wire::text(tag));
   }
   ++signed_received_;
   seal = {};
   // If unsigned packets are accepted, rejecting a bad signature gains nothing: an attacker would simply omit
   // it.
-  if (!is_right) return must_be_signed ? GuardVerdict::kWrongSecret : GuardVerdict::kUnproven;
+  if (!is_valid) return must_be_signed ? GuardVerdict::kWrongSecret : GuardVerdict::kUnverified;
   is_proven_ = true;
-  peers_standing_ = standing;
+  peer_secrets_ = info;
   return GuardVerdict::kSigned;
 }
 
-GuardVerdict LinkGuard::judge_unsigned(std::string_view packet, bool must_be_signed,
+GuardVerdict LinkGuard::check_unsigned(std::string_view packet, bool must_be_signed,
                                        const BusSecrets& secrets) {
   if (must_be_signed) want_challenge(true);
   if (is_dropping_) return GuardVerdict::kDropped;
@@ -181,7 +181,7 @@ GuardVerdict LinkGuard::judge_unsigned(std::string_view packet, bool must_be_sig
   if (!*peer_is_skein_) kept_urgent_ = kept_messages_ = {};
   const bool offers = (wire::number(wire::view<wire::Header>(packet).own_flags) & wire::kOffersToSign) != 0;
   if (*peer_is_skein_ && offers && !secrets.empty()) want_challenge(false);
-  return GuardVerdict::kUnproven;
+  return GuardVerdict::kUnverified;
 }
 
 }  // namespace skein

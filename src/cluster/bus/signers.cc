@@ -2,7 +2,7 @@
 
 namespace skein {
 
-void Signers::on_signed(NodeId& on_link, const NodeId& sender, const SecretStanding& standing, MonoTime now) {
+void Signers::on_signed(NodeId& on_link, const NodeId& sender, const SecretInfo& info, MonoTime now) {
   if (sender.is_none()) return;
   if (on_link != sender) {
     on_link_closed(on_link);
@@ -11,7 +11,7 @@ void Signers::on_signed(NodeId& on_link, const NodeId& sender, const SecretStand
   }
   Signer& signer = nodes_.at(sender);
   signer.last = now;
-  signer.standing = standing;
+  signer.info = info;
 }
 
 void Signers::on_link_closed(NodeId& on_link) {
@@ -25,9 +25,9 @@ bool Signers::must_sign(const NodeId& node, MonoTime now, milliseconds silence) 
   return at != nodes_.end() && now - at->second.since >= kGrace && now - at->second.last <= silence;
 }
 
-const SecretStanding* Signers::standing_of(const NodeId& node) const {
+const SecretInfo* Signers::info_of(const NodeId& node) const {
   const auto at = nodes_.find(node);
-  return at != nodes_.end() ? &at->second.standing : nullptr;
+  return at != nodes_.end() ? &at->second.info : nullptr;
 }
 
 }  // namespace skein

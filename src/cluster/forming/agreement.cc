@@ -7,19 +7,19 @@ namespace skein::forming {
 namespace {
 
 // Limits how far one request can raise the round, so that an unknown peer cannot exhaust the round numbers.
-constexpr std::uint64_t kLongestLeap = std::uint64_t{1} << 16;
+constexpr std::uint64_t kMaxRoundStep = std::uint64_t{1} << 16;
 
 }  // namespace
 
-bool take_question(Memory& memory, const Question& question) {
+bool apply_question(FormingState& memory, const Question& question) {
   const Ballot& ballot = question.ballot;
   if (ballot == Ballot{} || ballot < memory.promised) return false;
-  if (ballot.round - memory.promised.round > kLongestLeap) {
+  if (ballot.round - memory.promised.round > kMaxRoundStep) {
     // A node whose round is far too low catches up over several requests.
-    memory.promised = {memory.promised.round + kLongestLeap, ballot.planner};
+    memory.promised = {memory.promised.round + kMaxRoundStep, ballot.planner};
     return true;
   }
-  const bool accepts = !question.plan.places.empty() && memory.accepted != ballot;
+  const bool accepts = !question.plan.nodes.empty() && memory.accepted != ballot;
   if (accepts) {
     memory.accepted = ballot;
     memory.plan = question.plan;
@@ -27,13 +27,14 @@ bool take_question(Memory& memory, const Question& question) {
   return std::exchange(memory.promised, ballot) != ballot || accepts;
 }
 
-Planner::Step Planner::on_survey(std::span<const SeedView> survey, const Surveyor& us, const Memory& own) {
+Planner::Step Planner::on_survey(std::span<const SeedView> survey, const LocalNode& us,
+                                 const FormingState& own) {
   Ballot latest = own.promised;
   bool have_promised = true;
   bool have_accepted = true;
   for (const SeedView& view : survey) {
-    if (!view.heard) continue;
-    const Memory& its = view.heard->answer->memory;
+    if (!view.reply) continue;
+    const FormingState& its = view.reply->answer->memory;
     latest = std::max(latest, its.promised);
     have_promised = have_promised && its.promised == question_.ballot;
     have_accepted = have_accepted && its.accepted == question_.ballot;
@@ -44,9 +45,9 @@ Planner::Step Planner::on_survey(std::span<const SeedView> survey, const Surveyo
   }
   if (latest > question_.ballot) {
     stop();
-    return Step::kOutbid;
+    return Step::kPreempted;
   }
-  if (!question_.plan.places.empty()) return have_accepted ? Step::kAgreed : Step::kWait;
+  if (!question_.plan.nodes.empty()) return have_accepted ? Step::kAgreed : Step::kWait;
   if (!have_promised) return Step::kWait;
   question_.plan = plan_for(survey, us.wish);
   return Step::kAsk;

@@ -11,14 +11,14 @@ namespace skein::forming {
 namespace {
 
 // With fewer than three primaries, losing one leaves no majority for a failover.
-constexpr std::size_t kFewestShards = 3;
+constexpr std::size_t kMinShards = 3;
 
 // Orders the nodes round-robin by host: the first node of each host, then the second of each, and so on.
-std::vector<Place> deal_by_host(std::vector<Place> nodes) {
-  std::ranges::sort(nodes, [](const Place& a, const Place& b) { return a.address < b.address; });
+std::vector<PlanNode> interleave_hosts(std::vector<PlanNode> nodes) {
+  std::ranges::sort(nodes, [](const PlanNode& a, const PlanNode& b) { return a.address < b.address; });
   std::map<std::string, std::size_t> dealt;
-  std::multimap<std::size_t, Place> by_turn;
-  for (Place& node : nodes) {
+  std::multimap<std::size_t, PlanNode> by_turn;
+  for (PlanNode& node : nodes) {
     const std::size_t turn = dealt[node.address.host]++;
     by_turn.emplace(turn, std::move(node));
   }
@@ -29,15 +29,14 @@ std::vector<Place> deal_by_host(std::vector<Place> nodes) {
 
 // Scores how many nodes of each shard share a host. Sharing a host with the primary costs more than sharing
 // it with any number of replicas.
-class Crowding {
+class Colocation {
  public:
-  explicit Crowding(const Plan& plan) {
-    for (std::size_t i = 0; i < plan.places.size(); ++i)
-      add(plan.places[i], i < plan.shards ? kMostSeeds : 1);
+  explicit Colocation(const Plan& plan) {
+    for (std::size_t i = 0; i < plan.nodes.size(); ++i) add(plan.nodes[i], i < plan.shards ? kMostSeeds : 1);
   }
 
   // Swaps the shards of two replicas if that puts fewer nodes of the same shard on the same host.
-  bool swap_if_better(Place& a, Place& b) {
+  bool swap_if_better(PlanNode& a, PlanNode& b) {
     if (a.shard == b.shard || a.address.host == b.address.host) return false;
     const std::size_t now = weight(a, a.shard) - 1 + weight(b, b.shard) - 1;
     if (weight(a, b.shard) + weight(b, a.shard) >= now) return false;
@@ -50,8 +49,8 @@ class Crowding {
   }
 
  private:
-  std::size_t& weight(const Place& node, std::size_t shard) { return weights_[node.address.host][shard]; }
-  void add(const Place& node, std::size_t more) { weight(node, node.shard) += more; }
+  std::size_t& weight(const PlanNode& node, std::size_t shard) { return weights_[node.address.host][shard]; }
+  void add(const PlanNode& node, std::size_t more) { weight(node, node.shard) += more; }
 
   std::map<std::string, std::map<std::size_t, std::size_t>> weights_;
 };
@@ -60,15 +59,15 @@ bool is_up(const Node& node) { return !node.flags.has_any(NodeFlag::kFail | Node
 
 }  // namespace
 
-std::size_t Wish::shards_for(std::size_t nodes) const {
+std::size_t ClusterSpec::shards_for(std::size_t nodes) const {
   if (shards != 0) return shards;
-  return std::max(std::min(kFewestShards, nodes), nodes / (1 + replicas));
+  return std::max(std::min(kMinShards, nodes), nodes / (1 + replicas));
 }
 
-std::optional<std::size_t> Plan::place_of(const NodeId& id) const {
-  const auto found = std::ranges::find(places, id, &Place::id);
-  if (found == places.end()) return std::nullopt;
-  return static_cast<std::size_t>(found - places.begin());
+std::optional<std::size_t> Plan::index_of(const NodeId& id) const {
+  const auto found = std::ranges::find(nodes, id, &PlanNode::id);
+  if (found == nodes.end()) return std::nullopt;
+  return static_cast<std::size_t>(found - nodes.begin());
 }
 
 // Rounds like redis-cli, so that three shards get the familiar slot ranges.
@@ -81,11 +80,11 @@ std::pair<Slot, Slot> Plan::slots_of(std::size_t shard) const {
 std::string Plan::describe() const {
   std::string text;
   for (std::size_t shard = 0; shard < shards; ++shard) {
-    const Place& primary = places[shard];
+    const PlanNode& primary = nodes[shard];
     const auto [first, last] = slots_of(shard);
     text +=
         fmt::format("{} is the primary of slots {}-{}\n", primary.address.text(), first.value, last.value);
-    for (const Place& replica : std::span(places).subspan(shards)) {
+    for (const PlanNode& replica : std::span(nodes).subspan(shards)) {
       if (replica.shard != shard) continue;
       text += fmt::format("  {} is its replica{}\n", replica.address.text(),
                           replica.address.host == primary.address.host ? ", on the same host" : "");
@@ -94,16 +93,16 @@ std::string Plan::describe() const {
   return text;
 }
 
-Plan choose_plan(std::vector<Place> nodes, std::size_t shards, Epoch first_epoch) {
+Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch) {
   SKEIN_ASSERT(shards > 0 && shards <= nodes.size());
-  Plan plan{deal_by_host(std::move(nodes)), shards, first_epoch};
-  for (std::size_t i = 0; i < plan.places.size(); ++i) plan.places[i].shard = i % shards;
+  Plan plan{interleave_hosts(std::move(nodes)), shards, first_epoch};
+  for (std::size_t i = 0; i < plan.nodes.size(); ++i) plan.nodes[i].shard = i % shards;
   // The loop terminates because every swap lowers the penalty for nodes of a shard that share a host.
-  Crowding crowding(plan);
+  Colocation crowding(plan);
   for (bool has_swapped = true; std::exchange(has_swapped, false);) {
-    for (std::size_t a = shards; a < plan.places.size(); ++a) {
-      for (std::size_t b = a + 1; b < plan.places.size(); ++b)
-        has_swapped = crowding.swap_if_better(plan.places[a], plan.places[b]) || has_swapped;
+    for (std::size_t a = shards; a < plan.nodes.size(); ++a) {
+      for (std::size_t b = a + 1; b < plan.nodes.size(); ++b)
+        has_swapped = crowding.swap_if_better(plan.nodes[a], plan.nodes[b]) || has_swapped;
     }
   }
   return plan;

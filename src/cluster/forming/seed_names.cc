@@ -24,9 +24,9 @@ std::vector<SeedView> choose_one_address_per_node(std::vector<SeedView> addresse
   std::set<std::string> ips_of_answering_machines;
   int ipv6_lead = 0;
   for (const SeedView& view : addresses) {
-    if (!view.heard) continue;
+    if (!view.reply) continue;
     ipv6_lead += is_ipv6(view) ? 1 : -1;
-    if (const auto& answer = view.heard->answer)
+    if (const auto& answer = view.reply->answer)
       ips_of_answering_machines.insert(answer->machine_ips.begin(), answer->machine_ips.end());
   }
   const bool prefers_ipv6 = ipv6_lead == 0 ? is_ipv6(addresses.front()) : ipv6_lead > 0;
@@ -36,8 +36,8 @@ std::vector<SeedView> choose_one_address_per_node(std::vector<SeedView> addresse
   std::vector<SeedView> nodes;
   std::set<NodeId> ids;
   for (SeedView& view : addresses) {
-    const bool is_another_node = view.heard
-                                     ? ids.insert(view.heard->id).second
+    const bool is_another_node = view.reply
+                                     ? ids.insert(view.reply->id).second
                                      : is_preferred(view) && !ips_of_answering_machines.contains(view.ip);
     if (is_another_node) nodes.push_back(std::move(view));
   }

@@ -21,10 +21,10 @@ std::string describe_seed(const SeedView& view) {
 }
 
 // Counts the seeds that match a predicate, and lists them for use in a message.
-class Named {
+class SeedList {
  public:
   template <typename Wanted>
-  Named(std::span<const SeedView> survey, Wanted&& wanted) {
+  SeedList(std::span<const SeedView> survey, Wanted&& wanted) {
     constexpr std::size_t kShown = 6;
     for (std::size_t i = 0; i < survey.size(); ++i) {
       if (!wanted(survey[i])) continue;
@@ -41,13 +41,13 @@ class Named {
 };
 
 template <typename Wanted>
-Named whose_answer(std::span<const SeedView> survey, Wanted&& wanted) {
+SeedList whose_answer(std::span<const SeedView> survey, Wanted&& wanted) {
   return {survey, [&](const SeedView& view) {
-            return view.heard && view.heard->answer && wanted(*view.heard->answer);
+            return view.reply && view.reply->answer && wanted(*view.reply->answer);
           }};
 }
 
-bool is_on_its_way(const Answer& answer) {
+bool is_forming(const Answer& answer) {
   return answer.memory.stage == Stage::kPlanned ||
          (answer.memory.stage == Stage::kJoining && answer.members > 1);
 }
@@ -55,12 +55,12 @@ bool is_on_its_way(const Answer& answer) {
 // Returns whether the seed belongs to an existing cluster. A lone node with slots normally does not, because
 // it only claimed them for keys loaded at startup. It does count if it is the only seed, or formed a one-node
 // cluster.
-bool is_of_a_cluster(const SeedView& view, std::size_t seeds) {
-  if (!view.heard) return false;
-  const std::optional<Answer>& answer = view.heard->answer;
-  if (!answer) return view.heard->serves;
-  const bool has_formed_alone = answer->seeds == 1 && view.heard->current_epoch != Epoch{};
-  return !is_on_its_way(*answer) && !answer->cluster.is_none() &&
+bool is_in_cluster(const SeedView& view, std::size_t seeds) {
+  if (!view.reply) return false;
+  const std::optional<Answer>& answer = view.reply->answer;
+  if (!answer) return view.reply->serves;
+  const bool has_formed_alone = answer->seeds == 1 && view.reply->current_epoch != Epoch{};
+  return !is_forming(*answer) && !answer->cluster.is_none() &&
          (answer->members > 1 || seeds == 1 || has_formed_alone);
 }
 
@@ -79,23 +79,23 @@ bool includes_seeds_of(const Answer& member, std::span<const ServerAddress> ours
 
 // Decides whether to join a cluster that some seeds belong to. One such seed is not always enough, because a
 // typo in cluster-seeds could point at an unrelated cluster.
-std::optional<SurveyFinding> judge_members(std::span<const SeedView> survey, const Surveyor& us) {
-  const auto is_member = [&](const SeedView& view) { return is_of_a_cluster(view, survey.size()); };
-  const Named members(survey, is_member);
+std::optional<SurveyFinding> check_members(std::span<const SeedView> survey, const LocalNode& us) {
+  const auto is_member = [&](const SeedView& view) { return is_in_cluster(view, survey.size()); };
+  const SeedList members(survey, is_member);
   if (!members) return std::nullopt;
   std::set<NodeId> clusters;
   bool names_same_seeds = false;
   for (const SeedView& view : survey) {
-    if (!is_member(view) || !view.heard->answer) continue;
-    clusters.insert(view.heard->answer->cluster);
+    if (!is_member(view) || !view.reply->answer) continue;
+    clusters.insert(view.reply->answer->cluster);
     names_same_seeds =
-        names_same_seeds || includes_seeds_of(*view.heard->answer, us.wish.seeds, members.count);
+        names_same_seeds || includes_seeds_of(*view.reply->answer, us.wish.seeds, members.count);
   }
   if (clusters.size() > 1) {
     return SurveyFinding{Verdict::kOtherCluster, "the seeds belong to different clusters: " + members.text,
                          "compare their CLUSTER NODES, and list only one cluster in cluster-seeds"};
   }
-  const Named own(survey, [&](const SeedView& view) { return view.heard && view.heard->id == us.id; });
+  const SeedList own(survey, [&](const SeedView& view) { return view.reply && view.reply->id == us.id; });
   if (names_same_seeds || 2 * members.count > survey.size() - own.count)
     return SurveyFinding{Verdict::kJoin, "the cluster of " + members.text,
                          "open the bus ports between them and this node", members.first};
@@ -103,49 +103,50 @@ std::optional<SurveyFinding> judge_members(std::span<const SeedView> survey, con
                        "remove those from cluster-seeds; or, to join that cluster, list only its nodes"};
 }
 
-std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
-  if (const Named seeds = whose_answer(survey, is_on_its_way))
-    return SurveyFinding{Verdict::kUnderWay, "a cluster is forming at " + seeds.text,
+std::optional<SurveyFinding> check_eligible(std::span<const SeedView> survey) {
+  if (const SeedList seeds = whose_answer(survey, is_forming))
+    return SurveyFinding{Verdict::kInProgress, "a cluster is forming at " + seeds.text,
                          "run CLUSTER DOCTOR there to see what it is waiting for"};
-  if (const Named seeds = whose_answer(survey, [](const Answer& its) { return its.is_loading; }))
+  if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return its.is_loading; }))
     return SurveyFinding{Verdict::kLoading, "the dataset is still loading at " + seeds.text,
                          "none: wait for loading to finish"};
-  if (const Named seeds = whose_answer(survey, [](const Answer& its) { return its.has_keys; })) {
+  if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return its.has_keys; })) {
     return SurveyFinding{
         Verdict::kHasData, "there are keys at " + seeds.text,
         "remove those nodes from cluster-seeds; or, to delete their keys, run FLUSHALL and CLUSTER RESET there"};
   }
-  if (const Named seeds = whose_answer(survey, [](const Answer& its) { return !its.is_free(); })) {
+  if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return !its.is_free(); })) {
     return SurveyFinding{
         Verdict::kOtherCluster, "these seeds already have slots or know other nodes: " + seeds.text,
         "remove them from cluster-seeds; or, if their CLUSTER NODES shows no cluster in use, run CLUSTER RESET there"};
   }
-  if (const Named seeds(survey, [](const SeedView& view) { return view.heard && !view.heard->answer; });
+  if (const SeedList seeds(survey, [](const SeedView& view) { return view.reply && !view.reply->answer; });
       seeds) {
-    return SurveyFinding{Verdict::kNoSkein,
+    return SurveyFinding{Verdict::kUnsupported,
                          "these seeds do not support automatic cluster forming: " + seeds.text,
                          "redis-cli --cluster create with all nodes"};
   }
   std::map<NodeId, std::size_t> seen;
   for (const SeedView& view : survey) {
-    if (view.heard) ++seen[view.heard->id];
+    if (view.reply) ++seen[view.reply->id];
   }
-  if (const Named seeds(survey, [&](const SeedView& view) { return view.heard && seen[view.heard->id] > 1; });
+  if (const SeedList seeds(survey,
+                           [&](const SeedView& view) { return view.reply && seen[view.reply->id] > 1; });
       seeds) {
     return SurveyFinding{Verdict::kSameNode, "the same node id answers at " + seeds.text,
                          "list each node once; if nodes.conf was copied, CLUSTER RESET HARD on the copy"};
   }
-  const auto place_of = [](const Heard& heard) {
-    return std::pair(heard.address.ip, heard.address.bus_port);
+  const auto index_of = [](const SeedReply& reply) {
+    return std::pair(reply.address.ip, reply.address.bus_port);
   };
   std::map<std::pair<std::string, std::uint16_t>, std::size_t> announced;
   for (const SeedView& view : survey) {
-    if (view.heard) ++announced[place_of(*view.heard)];
+    if (view.reply) ++announced[index_of(*view.reply)];
   }
-  if (const Named seeds(survey,
-                        [&](const SeedView& view) {
-                          return view.heard && announced[place_of(*view.heard)] > 1;
-                        });
+  if (const SeedList seeds(survey,
+                           [&](const SeedView& view) {
+                             return view.reply && announced[index_of(*view.reply)] > 1;
+                           });
       seeds) {
     return SurveyFinding{Verdict::kSameNode, "the same address is announced by " + seeds.text,
                          "give each its own cluster-announce-ip, -port and -bus-port"};
@@ -156,19 +157,19 @@ std::optional<SurveyFinding> find_unfit(std::span<const SeedView> survey) {
 // Returns whether a seed's DNS name resolves to several nodes, or may do so later. The length of the seed
 // list then does not give the cluster size. For the first node of a service, the service name resolves only
 // to itself.
-bool has_shared_name(std::span<const SeedView> survey, const Surveyor& us) {
+bool has_shared_name(std::span<const SeedView> survey, const LocalNode& us) {
   const std::vector<ServerAddress>& seeds = us.wish.seeds;
   if (survey.size() > seeds.size()) return true;
   const bool may_grow = std::ranges::any_of(seeds, [&](const ServerAddress& seed) {
     return !is_ip_address(seed.host) && !names_this_machine(seed.host, us.own_names);
   });
-  const bool is_only_seed = survey.size() == 1 && survey[0].heard && survey[0].heard->id == us.id;
-  return may_grow && (us.wish.shards > seeds.size() || (is_only_seed && !us.is_ordered));
+  const bool is_only_seed = survey.size() == 1 && survey[0].reply && survey[0].reply->id == us.id;
+  return may_grow && (us.wish.shards > seeds.size() || (is_only_seed && !us.is_manual));
 }
 
 // Nodes may see different parts of a growing DNS answer. Quorums are therefore counted against the configured
 // size, so that any two of them overlap.
-std::optional<SurveyFinding> check_size(std::span<const SeedView> survey, const Surveyor& us,
+std::optional<SurveyFinding> check_size(std::span<const SeedView> survey, const LocalNode& us,
                                         std::size_t present) {
   if (!has_shared_name(survey, us)) return std::nullopt;
   if (survey.size() > kMostSeeds) {
@@ -176,7 +177,7 @@ std::optional<SurveyFinding> check_size(std::span<const SeedView> survey, const 
                          fmt::format("the seeds resolve to more than {} nodes", kMostSeeds),
                          "form the cluster with fewer nodes, and start the others afterwards"};
   }
-  if (us.wish.shards == 0 && !us.is_ordered) {
+  if (us.wish.shards == 0 && !us.is_manual) {
     return SurveyFinding{
         Verdict::kSizeUnknown,
         fmt::format("the size of the cluster is unknown, because a seed name can stand for any number of "
@@ -196,12 +197,12 @@ std::optional<SurveyFinding> check_size(std::span<const SeedView> survey, const 
       "start the other nodes and have DNS list them before they are ready, or lower these settings"};
 }
 
-std::optional<SurveyFinding> find_lack(std::span<const SeedView> survey, const Surveyor& us) {
-  const Named silent(survey, [](const SeedView& view) { return !view.heard; });
+std::optional<SurveyFinding> check_quorum(std::span<const SeedView> survey, const LocalNode& us) {
+  const SeedList silent(survey, [](const SeedView& view) { return !view.reply; });
   const std::size_t present = survey.size() - silent.count;
   const bool is_majority = 2 * present > survey.size();
   const bool lacks_quorum = silent && (us.quorum == Quorum::kAll || !is_majority);
-  const Named unresolved(survey, [](const SeedView& view) { return !view.lookup_error.empty(); });
+  const SeedList unresolved(survey, [](const SeedView& view) { return !view.lookup_error.empty(); });
   if (unresolved && lacks_quorum) {
     return SurveyFinding{Verdict::kUnresolved,
                          fmt::format("the names of these seeds cannot be resolved: {} ({})", unresolved.text,
@@ -210,12 +211,12 @@ std::optional<SurveyFinding> find_lack(std::span<const SeedView> survey, const S
                          "usually resolves only while it runs"};
   }
   if (auto finding = check_size(survey, us, present)) return finding;
-  const Named others = whose_answer(survey, [&](const Answer& its) {
+  const SeedList others = whose_answer(survey, [&](const Answer& its) {
     return its.seeds != 0 && (its.seeds != us.wish.seeds.size() ||
                               its.shards != us.wish.shards_or_default() || its.replicas != us.wish.replicas);
   });
-  if (others && !us.is_ordered) {
-    return SurveyFinding{Verdict::kOtherWish,
+  if (others && !us.is_manual) {
+    return SurveyFinding{Verdict::kSpecMismatch,
                          "a different number of seeds, shards or replicas is configured at " + others.text,
                          "use the same cluster-seeds, cluster-shards and cluster-replicas on all nodes"};
   }
@@ -238,34 +239,34 @@ std::optional<SurveyFinding> find_lack(std::span<const SeedView> survey, const S
 
 }  // namespace
 
-SurveyFinding judge_survey(std::span<const SeedView> survey, const Surveyor& us) {
-  if (auto finding = judge_members(survey, us)) return std::move(*finding);
-  if (auto finding = find_unfit(survey)) return std::move(*finding);
-  if (auto finding = find_lack(survey, us)) return std::move(*finding);
-  if (!Named(survey, [&](const SeedView& view) { return view.heard && view.heard->id == us.id; })) {
+SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us) {
+  if (auto finding = check_members(survey, us)) return std::move(*finding);
+  if (auto finding = check_eligible(survey)) return std::move(*finding);
+  if (auto finding = check_quorum(survey, us)) return std::move(*finding);
+  if (!SeedList(survey, [&](const SeedView& view) { return view.reply && view.reply->id == us.id; })) {
     return {Verdict::kNotASeed, "this node is not a seed, and the seeds have not formed a cluster yet",
             "run CLUSTER DOCTOR on a seed to see why, or CLUSTER BOOTSTRAP there to form it"};
   }
-  const Named lower(survey, [&](const SeedView& view) {
-    return view.heard && view.heard->answer->would_plan && view.heard->id < us.id;
+  const SeedList lower(survey, [&](const SeedView& view) {
+    return view.reply && view.reply->answer->would_plan && view.reply->id < us.id;
   });
-  if (lower && !us.is_ordered)
+  if (lower && !us.is_manual)
     return {Verdict::kAnotherPlans, "waiting for a plan from the lowest node ID among " + lower.text,
             "run CLUSTER DOCTOR there to see what it is waiting for"};
   return {Verdict::kPlan, "not all seeds have accepted this node's cluster plan yet",
           "check their logs for errors writing nodes.conf"};
 }
 
-Plan plan_for(std::span<const SeedView> survey, const Wish& wish) {
-  std::vector<Place> nodes;
+Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish) {
+  std::vector<PlanNode> nodes;
   Epoch newest;
-  const Memory* latest = nullptr;
+  const FormingState* latest = nullptr;
   for (const SeedView& view : survey) {
-    if (!view.heard) continue;
-    const Heard& heard = *view.heard;
-    nodes.push_back({heard.id, {heard.address.ip, heard.address.port, heard.address.bus_port}, 0});
-    newest = std::max(newest, heard.current_epoch);
-    const Memory& memory = heard.answer->memory;
+    if (!view.reply) continue;
+    const SeedReply& reply = *view.reply;
+    nodes.push_back({reply.id, {reply.address.ip, reply.address.port, reply.address.bus_port}, 0});
+    newest = std::max(newest, reply.current_epoch);
+    const FormingState& memory = reply.answer->memory;
     if (memory.accepted > (latest != nullptr ? latest->accepted : Ballot{})) latest = &memory;
   }
   if (latest != nullptr) return latest->plan;

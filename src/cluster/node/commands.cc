@@ -10,20 +10,20 @@
 #include "commands.h"
 #include "heartbeats.h"
 #include "members/bans.h"
+#include "members/discovery.h"
 #include "members/forgetting.h"
 #include "members/forming.h"
-#include "members/hearsay.h"
-#include "members/newcomers.h"
+#include "members/node_editor.h"
 #include "members/removal.h"
-#include "members/rows.h"
+#include "members/unverified_nodes.h"
 #include "shown/decisions.h"
 #include "shown/node_lines.h"
 #include "shown/views.h"
 #include "slots/epochs.h"
-#include "slots/following.h"
 #include "slots/owners.h"
 #include "slots/roles.h"
 #include "slots/slot_moves.h"
+#include "slots/sync_source.h"
 
 namespace skein::member {
 
@@ -74,7 +74,7 @@ Result<void> Commands::meet(Args args, Now now) {
   if (!is_ip_address(args[0]) || !is_port(*port) || !is_port(bus_port)) {
     return refusal("Invalid node address specified: {}:{}", args[0], args[1]);
   }
-  uses_.newcomers.meet({std::string(args[0]), static_cast<std::uint16_t>(*port), 0,
+  uses_.discovery.meet({std::string(args[0]), static_cast<std::uint16_t>(*port), 0,
                         static_cast<std::uint16_t>(bus_port)},
                        now.mono);
   return {};
@@ -189,7 +189,7 @@ Result<void> Commands::set_slot_migrating(Slot slot, std::string_view id) {
   const auto to = find_named(id, "I don't know about node");
   if (!to) return to.error();
   if (!topology_.node(*to).is_primary()) return refusal("Target node is not a master");
-  uses_.hearsay.end_hearsay(*to);
+  uses_.hearsay.mark_verified(*to);
   uses_.decisions.note_slot("kMigrating", slot, kSelf, *to);
   uses_.owners.set_migrating(slot, *to);
   save_lazily();
@@ -201,7 +201,7 @@ Result<void> Commands::set_slot_importing(Slot slot, std::string_view id) {
   const auto from = find_named(id, "I don't know about node");
   if (!from) return from.error();
   if (!topology_.node(*from).is_primary()) return refusal("Target node is not a master");
-  uses_.hearsay.end_hearsay(*from);
+  uses_.hearsay.mark_verified(*from);
   uses_.decisions.note_slot("kImporting", slot, *from, kSelf);
   uses_.owners.set_importing(slot, *from);
   save_lazily();

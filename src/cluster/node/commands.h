@@ -1,4 +1,4 @@
-// The operator's commands, with redis's refusals. Taking over is failure/takeovers.h's.
+// The operator's commands, with redis's refusals. Taking over is failure/manual_failover.h's.
 #pragma once
 
 #include "member_part.h"
@@ -8,16 +8,16 @@ namespace skein::member {
 
 class Decisions;
 class Epochs;
-class Following;
+class SyncSource;
 class Forgetting;
 class Forming;
-class Hearsay;
+class UnverifiedNodes;
 class Heartbeats;
-class Newcomers;
+class Discovery;
 class Owners;
 class Removal;
 class Roles;
-class Rows;
+class NodeEditor;
 class SlotMoves;
 class Views;
 
@@ -27,17 +27,17 @@ class Commands final : public Part {
     Bans& bans;
     Decisions& decisions;
     Epochs& epochs;
-    Following& following;
+    SyncSource& following;
     Forgetting& forgetting;
     Forming& forming;
-    Hearsay& hearsay;
+    UnverifiedNodes& hearsay;
     Heartbeats& heartbeats;
     SlotMoves& moves;
-    Newcomers& newcomers;
+    Discovery& discovery;
     Owners& owners;
     Removal& removal;
     Roles& roles;
-    Rows& rows;
+    NodeEditor& rows;
     const Views& views;
   };
   Commands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}

@@ -3,9 +3,9 @@
 #include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/node/twin_probe.h>
 
-#include "failure/lost_data/caution_state.h"
+#include "failure/lost_data/guard_state.h"
+#include "failure/manual_failover_state.h"
 #include "failure/open_votes.h"
-#include "failure/takeover_state.h"
 #include "heartbeats.h"
 #include "members/bans.h"
 #include "members/own_address.h"
@@ -25,7 +25,7 @@ void Heartbeats::ping(NodeIndex index, Now now) {
   send_heartbeat(MessageType::kPing, links(index).sending(), index, now);
 }
 
-void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Talk& talk) {
+void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Extras& extras) {
   const auto has_link = [&](NodeIndex index) { return !links(index).out.is_none(); };
   const auto chosen = choose_gossip(topology_, health_, has_link, ++gossip_round_, random_);
 
@@ -40,14 +40,14 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now
   // Redis 7.0 is not sent the forgotten-nodes extension, because it would log a warning for each packet.
   const bool understands = !to.is_none() && (health(to).marks_packets || !health(to).shard.is_none());
   send_heartbeat(type, link, to, gossip,
-                 understands ? uses_.bans.to_tell(now.mono) : std::vector<ForgottenNode>{}, now, talk);
+                 understands ? uses_.bans.to_tell(now.mono) : std::vector<ForgottenNode>{}, now, extras);
 }
 
 // Builds and sends a heartbeat with the given gossip entries.
 void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                 std::span<const GossipEntry> gossip, std::span<const ForgottenNode> forgotten,
-                                Now now, const Talk& talk) {
-  if (uses_.caution_state.is_silent()) return ask_as_nobody(type, link, to, now);
+                                Now now, const Extras& extras) {
+  if (uses_.guard_state.is_silent()) return ping_anonymously(type, link, to, now);
   if (type != MessageType::kPong && !to.is_none()) note_ping(to, link, now.mono);
   // Keep the time of the oldest unanswered ping, or the node timeout would never be reached.
   if (type == MessageType::kPing && !to.is_none() && !health(to).ping_pending())
@@ -56,7 +56,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   header.understands_extensions = true;
   // Only the replica that is taking over gets the PAUSED flag. Any other would take it for an offer to fail
   // over.
-  header.paused = uses_.takeover.is_paused_towards(to);
+  header.paused = uses_.mf_state.is_paused_towards(to);
   const bool shows_slots = uses_.open_slots.shows_open_slots_to(to);
   const std::vector<ShownSlot> open_slots =
       shows_slots ? uses_.open_slots.open_slots_to_show() : uses_.open_slots.open_slots_for(to);
@@ -67,10 +67,10 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
     header.slots = uses_.open_slots.saved_claims().slots.wire();
   }
   // The receiver counts any PONG on the link that it opened as an answer, even an unsolicited one.
-  const bool is_answer = type == MessageType::kPong && (link.is_inbound() || talk.answers_ping);
+  const bool is_answer = type == MessageType::kPong && (link.is_inbound() || extras.answers_ping);
   header.answers_ping = is_answer && !link.is_inbound() && settings_.mark_packets;
   // A replica's answer describes its data only if the ping asked, because its primary may have restarted.
-  const bool is_replica_answer = talk.answers_ping && self().is_replica();
+  const bool is_replica_answer = extras.answers_ping && self().is_replica();
   // The hostname is sent to every node, as Redis 7.0 does. A Redis 7.0 node without a hostname of its own
   // understands extensions, although it never says so.
   auto bytes =
@@ -78,18 +78,18 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                        {.hostname = self().hostname,
                         .forgotten = forgotten,
                         .open_slots = open_slots,
-                        .held_data = is_replica_answer ? talk.held : uses_.caution_state.held_data_for(to),
-                        .data_place = uses_.caution_state.data_place_for(to),
-                        .heir_question = talk.question,
-                        .heir_answer = talk.answer,
+                        .held_data = is_replica_answer ? extras.held : uses_.guard_state.held_data_for(to),
+                        .data_place = uses_.guard_state.position_for(to),
+                        .heir_question = extras.question,
+                        .heir_answer = extras.answer,
                         .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
                         .shard = shard_id_for(to),
-                        .forming = talk.forming,
+                        .forming = extras.forming,
                         .placement = placement_for(to)},
                        settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
-          : send(link, type, std::move(shared), worth_until(now.mono));
+          : send(link, type, std::move(shared), send_deadline(now.mono));
 }
 
 // Redis logs a warning for this extension. After a reconnect the member may be a Redis that has replaced
@@ -115,7 +115,7 @@ NodeId Heartbeats::shard_id_for(NodeIndex to) const {
 
 // While the restart guard keeps this node silent, pings on outbound links are sent under a random node ID,
 // and all other heartbeats are dropped.
-void Heartbeats::ask_as_nobody(MessageType type, LinkId link, NodeIndex to, Now now) {
+void Heartbeats::ping_anonymously(MessageType type, LinkId link, NodeIndex to, Now now) {
   if (type == MessageType::kPong || to.is_none() || links(to).out != link || !links(to).out_is_up) return;
   if (!health(to).ping_pending()) health(to).ping_sent = now.mono;
   auto bytes = std::make_shared<const std::string>(encode_ping_of_nobody(random_, settings_));
@@ -142,7 +142,7 @@ GossipEntry Heartbeats::gossip_about(NodeIndex index, Now now) const {
 }
 
 // Sends a heartbeat whose gossip section lists only the given nodes.
-void Heartbeats::tell_about(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now) {
+void Heartbeats::send_gossip(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now) {
   std::vector<GossipEntry> gossip;
   gossip.reserve(about.size());
   for (const NodeIndex index : about) gossip.push_back(gossip_about(index, now));
@@ -187,20 +187,20 @@ PacketHeader Heartbeats::own_header(MessageType type) {
 }
 
 // Returns when a packet that is waiting for a save of nodes.conf becomes too old to send.
-MonoTime Heartbeats::worth_until(MonoTime now) const {
+MonoTime Heartbeats::send_deadline(MonoTime now) const {
   return now + std::max(settings_.node_timeout, kLongestSave);
 }
 
 void Heartbeats::send(LinkId link, MessageType type, PacketBytes bytes, MonoTime deadline) {
-  if (may_speak_by(link)) outbox_.push(SendPacket{link, type, std::move(bytes)}, deadline);
+  if (may_send_on(link)) outbox_.push(SendPacket{link, type, std::move(bytes)}, deadline);
 }
 
 void Heartbeats::send_at_once(LinkId link, MessageType type, PacketBytes bytes) {
-  if (may_speak_by(link)) outbox_.push_at_once(SendPacket{link, type, std::move(bytes)});
+  if (may_send_on(link)) outbox_.push_at_once(SendPacket{link, type, std::move(bytes)});
 }
 
-bool Heartbeats::may_speak_by(LinkId link) const {
-  return !link.is_none() && !uses_.caution_state.is_silent() && uses_.takeover.gone_to().is_none();
+bool Heartbeats::may_send_on(LinkId link) const {
+  return !link.is_none() && !uses_.guard_state.is_silent() && uses_.mf_state.successor().is_none();
 }
 
 void Heartbeats::send_bare(MessageType type, NodeIndex to, MonoTime deadline) {
@@ -215,7 +215,7 @@ void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now) {
   auto bytes = encode_update(own_header(MessageType::kUpdate), {node.id, node.config_epoch, slots.wire()},
                              settings_.mark_packets);
   send(links(to).sending(), MessageType::kUpdate, std::make_shared<const std::string>(std::move(bytes)),
-       worth_until(now));
+       send_deadline(now));
 }
 
 void Heartbeats::broadcast_fail(NodeIndex failed, MonoTime now) {
@@ -223,7 +223,7 @@ void Heartbeats::broadcast_fail(NodeIndex failed, MonoTime now) {
       encode_fail(own_header(MessageType::kFail), topology_.node(failed).id, settings_.mark_packets));
   each_other([&](NodeIndex index) {
     if (links(index).can_send() && !topology_.node(index).in_handshake()) {
-      send(links(index).sending(), MessageType::kFail, bytes, worth_until(now));
+      send(links(index).sending(), MessageType::kFail, bytes, send_deadline(now));
     }
   });
 }
@@ -241,15 +241,15 @@ void Heartbeats::broadcast_pong(Now now) {
     if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
     const bool knows_less = !open_slots.empty() && !health(index).marks_packets;
     if (knows_less || links(index).sends_inbound() || uses_.open_slots.shows_open_slots_to(index))
-      return tell_about(MessageType::kPong, index, {}, now);
-    send(links(index).sending(), MessageType::kPong, bytes, worth_until(now.mono));
+      return send_gossip(MessageType::kPong, index, {}, now);
+    send(links(index).sending(), MessageType::kPong, bytes, send_deadline(now.mono));
   });
 }
 
 void Heartbeats::show_open_slots(Now now) {
   each_other([&](NodeIndex index) {
     if (!uses_.open_slots.shows_open_slots_to(index) || !links(index).can_send()) return;
-    tell_about(MessageType::kPong, index, {}, now);
+    send_gossip(MessageType::kPong, index, {}, now);
   });
 }
 

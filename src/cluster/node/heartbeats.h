@@ -6,14 +6,14 @@
 
 namespace skein::member {
 
-class CautionState;
+class GuardState;
 class OpenSlots;
 class OpenVotes;
 class OwnAddress;
-class TakeoverState;
+class ManualFailoverState;
 
 // Optional questions and answers to attach to one heartbeat.
-struct Talk {
+struct Extras {
   std::optional<HeirQuestion> question{};  // A primary asks with this whether it has been replaced.
   std::optional<HeirAnswer> answer{};
   std::optional<HeldData> held{};  // A replica's answer to a restarted primary that asked about its data.
@@ -25,20 +25,20 @@ class Heartbeats final : public Part {
  public:
   struct Uses {
     const Bans& bans;
-    const CautionState& caution_state;
+    const GuardState& guard_state;
     const OpenSlots& open_slots;
     const OpenVotes& open_votes;
     const OwnAddress& own_address;
-    const TakeoverState& takeover;
+    const ManualFailoverState& mf_state;
   };
   Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void ping(NodeIndex index, Now now);
-  void send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Talk& talk = {});
+  void send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Extras& extras = {});
   // Sends a heartbeat with exactly the given gossip and forgotten-node entries.
   void send_heartbeat(MessageType type, LinkId link, NodeIndex to, std::span<const GossipEntry> gossip,
-                      std::span<const ForgottenNode> forgotten, Now now, const Talk& talk = {});
-  void tell_about(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now);
+                      std::span<const ForgottenNode> forgotten, Now now, const Extras& extras = {});
+  void send_gossip(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now);
   void send_bare(MessageType type, NodeIndex to, MonoTime deadline);
   void send_update(NodeIndex to, NodeIndex about, MonoTime now);
   void broadcast_fail(NodeIndex failed, MonoTime now);
@@ -56,13 +56,13 @@ class Heartbeats final : public Part {
 
  private:
   [[nodiscard]] NodeId shard_id_for(NodeIndex to) const;
-  void ask_as_nobody(MessageType type, LinkId link, NodeIndex to, Now now);
+  void ping_anonymously(MessageType type, LinkId link, NodeIndex to, Now now);
   // Records an outgoing PING or MEET for the write lease.
   void note_ping(NodeIndex to, LinkId link, MonoTime now);
   [[nodiscard]] std::optional<Placement> placement_for(NodeIndex to) const;
   [[nodiscard]] GossipEntry gossip_about(NodeIndex index, Now now) const;
-  [[nodiscard]] bool may_speak_by(LinkId link) const;
-  [[nodiscard]] MonoTime worth_until(MonoTime now) const;
+  [[nodiscard]] bool may_send_on(LinkId link) const;
+  [[nodiscard]] MonoTime send_deadline(MonoTime now) const;
   [[nodiscard]] std::uint32_t wire_seconds(MonoTime time, Now now) const;
 
   const Uses uses_;

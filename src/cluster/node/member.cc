@@ -43,7 +43,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
   }
   rows.start(now.mono);
   if (saved) resume(*saved, now.mono);
-  inquiries.remember_electorate();
+  role_checker.remember_electorate();
   own_address.start();
   failback.apply_zone();
   settle_input(now);
@@ -69,18 +69,18 @@ void Member::on_settings(NodeSettings settings, Now now) {
 
 void Member::on_tick(Now now) {
   ++shared_.ticks;
-  watch.forgive_own_standstill(now.mono);
-  news.repeat_suspicions();
-  watch.ping_members(now);
+  detector.detect_own_stall(now.mono);
+  news.repeat_pfails();
+  detector.ping_members(now);
   name_search.on_tick(now.mono);
   forming.advance(now);
   spare_search.on_tick(now);
-  write_lease.keep_lease(now);
-  takeovers.run_takeover(now);
+  write_lease.renew_lease(now);
+  manual_failover.update(now);
   elections.run_election(now);
   migration.follow_orphan(now);
   failback.on_tick(now);
-  caution.watch_caution(now);
+  guard.update(now);
   examination.watch_ports(now);
   messages.on_tick(now);
   settle_input(now);
@@ -94,14 +94,14 @@ void Member::on_wake(Now now) {
 void Member::on_link_up(LinkId link, Now now) {
   name_search.on_link_up(link);
   seeds.on_link_up(link);
-  watch.on_link_up(link, now);
+  detector.on_link_up(link, now);
   settle_input(now);
 }
 
 void Member::on_link_down(LinkId link, Now now) {
   name_search.on_link_down(link);
   seeds.on_link_down(link);
-  watch.on_link_down(link, now);
+  detector.on_link_down(link, now);
   settle_input(now);
 }
 
@@ -110,15 +110,15 @@ void Member::on_packet(const PacketOrigin& origin, std::string_view bytes, Now n
   settle_input(now);
 }
 
-void Member::on_data(DataFacts facts, Now now) {
-  const bool wanted = takeovers.wants_data();
-  const bool has_got_copy = data_.is_awaiting_copy && facts.primary_link_up && self().is_replica();
+void Member::on_data(DataStatus facts, Now now) {
+  const bool wanted = manual_failover.wants_data();
+  const bool has_got_copy = data_.awaits_full_sync && facts.primary_link_up && self().is_replica();
   data_ = std::move(facts);
   following.note_data(now.mono);
   // Else the others take this replica for empty, or far behind, until its next heartbeat.
-  if (has_got_copy && !data_.is_awaiting_copy) heartbeats.broadcast_pong(now);
+  if (has_got_copy && !data_.awaits_full_sync) heartbeats.broadcast_pong(now);
   if (!wanted) return;
-  takeovers.on_data(now);
+  manual_failover.on_data(now);
   settle_input(now);
 }
 
@@ -136,11 +136,11 @@ void Member::on_saved(SaveTicket ticket, Now now) {
 
 void Member::settle_input(Now now) {
   forgetting.finish_deferred(now.mono);
-  news.tell_suspicions(now);
-  news.tell_new_primary(now);
+  news.send_pfails(now);
+  news.announce_primary(now);
   open_votes.close_decided();
-  write_lease.judge_lease(now);
-  open_votes.tell_wait(now);
+  write_lease.update_lease(now);
+  open_votes.log_wait(now);
   service.refresh_state(now.mono);
   following.refresh_replication();
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
@@ -158,7 +158,7 @@ UnsavedState Member::unsaved_state(Now now) const {
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (!node.in_handshake() && !hearsay.is_only_said(index))
+    if (!node.in_handshake() && !hearsay.is_evictable(index))
       unsaved.lines[index.value] = views.line_facts(index, now);
   });
   // A node that is not written must not be named as a primary either.
@@ -167,8 +167,9 @@ UnsavedState Member::unsaved_state(Now now) const {
     unsaved.state.topology.edit(index, [](Node& edited) { edited.primary = kNoNode; });
   });
   // After a handover this node still shows a primary, but comes back as the replica it has become.
-  const NodeId& gone_to = takeover.gone_to();
-  if (const NodeIndex primary = gone_to.is_none() ? kNoNode : topology_.find(gone_to); !primary.is_none()) {
+  const NodeId& successor = mf_state.successor();
+  if (const NodeIndex primary = successor.is_none() ? kNoNode : topology_.find(successor);
+      !primary.is_none()) {
     unsaved.state.topology.edit(kSelf, [&](Node& node) {
       node.flags.clear(NodeFlag::kPrimary | NodeFlag::kMigrateTo).set(NodeFlag::kReplica);
       node.primary = primary;

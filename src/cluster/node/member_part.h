@@ -120,11 +120,11 @@ struct Knowledge {
   HealthTable health;
   std::vector<NodeLinks> links;
   Lease lease;
-  DataFacts data;
+  DataStatus data;
   DataAge data_age;
 
   ClusterState state = ClusterState::kFail;
-  bool has_served = false;           // the state was ok before
+  bool has_served = false;  // the state was ok before
   MonoTime started{};
   MonoTime restarted{};  // of a member that has lived before
   MonoTime promoted{};   // of a replica that has taken over
@@ -197,16 +197,16 @@ class Part {
   HealthTable& health_;
   const Voter& voter_;
   Lease& lease_;
-  DataFacts& data_;
+  DataStatus& data_;
   DataAge& data_age_;
 };
 
 // A part that may change the topology and the epochs. Only these four can be one; all others ask them.
 class Editor : public Part {
-  friend class Rows;    // members, their addresses and their failure flags
-  friend class Owners;  // owners of slots, and open slots
-  friend class Roles;   // primaries, replicas, and who follows whom
-  friend class Epochs;  // config epochs, the current epoch, and votes given
+  friend class NodeEditor;  // members, their addresses and their failure flags
+  friend class Owners;      // owners of slots, and open slots
+  friend class Roles;       // primaries, replicas, and who follows whom
+  friend class Epochs;      // config epochs, the current epoch, and votes given
 
   explicit Editor(Knowledge& shared)
       : Part(shared), edited_topology_(shared.topology_), edited_voter_(shared.voter_) {}

@@ -34,7 +34,7 @@ void ClusterNode::on_saved(SaveTicket ticket, Now now) { member_->on_saved(ticke
 void ClusterNode::on_settings(NodeSettings settings, Now now) {
   member_->on_settings(std::move(settings), now);
 }
-void ClusterNode::on_data(DataFacts facts, Now now) { member_->on_data(std::move(facts), now); }
+void ClusterNode::on_data(DataStatus facts, Now now) { member_->on_data(std::move(facts), now); }
 void ClusterNode::publish(std::string_view channel, std::string_view message, Audience audience) {
   member_->messages.publish({channel, message}, audience);
 }
@@ -42,7 +42,7 @@ void ClusterNode::set_hears_key_events(bool on) { member_->heartbeats.set_hears_
 bool ClusterNode::primary_tells_key_events() const { return member_->messages.primary_tells_key_events(); }
 std::uint64_t ClusterNode::messages_dropped() const { return member_->messages.dropped(); }
 bool ClusterNode::has_key_event_listeners() const { return member_->messages.has_key_event_listeners(); }
-bool ClusterNode::wants_data() const { return member_->takeovers.wants_data(); }
+bool ClusterNode::wants_data() const { return member_->manual_failover.wants_data(); }
 Effects ClusterNode::take_effects() { return member_->take_effects(); }
 
 Result<void> ClusterNode::meet(Args args, Now now) {
@@ -68,7 +68,7 @@ Result<void> ClusterNode::set_slot(Args args, Now now) {
   return settled(*member_, now, member_->commands.set_slot(args, now));
 }
 void ClusterNode::follow_set_slot(Args args) { member_->commands.follow_set_slot(args); }
-void ClusterNode::follow_move(const WholeMove& move) { member_->moves.note_told_move(move); }
+void ClusterNode::follow_move(const AtomicMove& move) { member_->moves.note_told_move(move); }
 void ClusterNode::forget_followed_moves() { member_->moves.forget_told_slots(); }
 bool ClusterNode::replicas_want_set_slot() const { return member_->commands.replicas_want_set_slot(); }
 Result<void> ClusterNode::replicate(std::string_view id, Now now) {
@@ -87,33 +87,33 @@ Result<std::string> ClusterNode::bump_epoch(Now now) {
   return settled(*member_, now, member_->commands.bump_epoch());
 }
 Result<void> ClusterNode::failover(Args options, Now now) {
-  return settled(*member_, now, member_->takeovers.failover(options, now));
+  return settled(*member_, now, member_->manual_failover.failover(options, now));
 }
 bool ClusterNode::has_joined() const { return member_->forming.has_joined(); }
 bool ClusterNode::expects_replica(MonoTime now) const { return member_->spare_search.expects_replica(now); }
 void ClusterNode::start_spare_search(Now now) { member_->spare_search.start(now); }
 void ClusterNode::stop_spare_search() { member_->spare_search.stop(); }
-BootstrapOutcome ClusterNode::bootstrap(const BootstrapOrder& order, Now now) {
+BootstrapOutcome ClusterNode::bootstrap(const BootstrapRequest& order, Now now) {
   return settled(*member_, now, member_->forming.bootstrap(order, now));
 }
 void ClusterNode::begin_handover(Now now, std::span<const AcknowledgedOffset> replicas) {
-  member_->takeovers.begin_handover(now, replicas);
+  member_->manual_failover.begin_handover(now, replicas);
   member_->settle_input(now);
 }
 void ClusterNode::abandon_handover(Now now) {
-  member_->takeovers.abandon_handover(now);
+  member_->manual_failover.abandon_handover(now);
   member_->settle_input(now);
 }
 void ClusterNode::hold_back_without_data(Now now) {
-  member_->caution.hold_back_without_data(now);
+  member_->guard.on_empty_start(now);
   member_->settle_input(now);
 }
 void ClusterNode::compare_data(const DataPlace& place, Now now) {
-  member_->caution.compare_data(place, now);
+  member_->guard.compare_data(place, now);
   member_->settle_input(now);
 }
-bool ClusterNode::refuses_replicas() const { return member_->caution.refuses_replicas(); }
-bool ClusterNode::is_yielding() const { return member_->takeover.is_yielding(); }
+bool ClusterNode::refuses_replicas() const { return member_->guard.refuses_replicas(); }
+bool ClusterNode::is_yielding() const { return member_->mf_state.is_yielding(); }
 bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {
   return member_->write_lease.may_assign_slots(holds_lease, now);
 }
@@ -125,8 +125,8 @@ std::size_t ClusterNode::count_inbound_only_peers() const {
       std::ranges::count_if(member_->knowledge().links, &member::NodeLinks::sends_inbound));
 }
 std::uint64_t ClusterNode::lease_renewals() const { return member_->knowledge().lease.renewals(); }
-bool ClusterNode::is_holding_back() const { return member_->caution_state.is_holding_back(); }
-bool ClusterNode::gives_data_to_primary() const { return member_->caution_state.gives_data_to_primary(); }
+bool ClusterNode::is_holding_back() const { return member_->guard_state.is_active(); }
+bool ClusterNode::gives_data_to_primary() const { return member_->guard_state.gives_data_to_primary(); }
 DoctorReport ClusterNode::doctor_report(Now now) const {
   return member_->examination.doctor_report(now.mono);
 }

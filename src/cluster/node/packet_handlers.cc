@@ -30,7 +30,7 @@ void Member::register_packet_handlers() {
 
   packets.on(kHeartbeat, [this](const Arrival& arrival) { return !confirmations.is_overruled(arrival); });
   packets.on(kHeartbeat, *this, &Member::answer_ping);
-  packets.on(kHeartbeat, *this, &Member::on_answer_by_own_link);
+  packets.on(kHeartbeat, *this, &Member::on_outbound_reply);
   packets.on(kHeartbeat, spare_search, &SpareSearch::on_heartbeat);
   packets.on(kHeartbeat, [this](const Arrival& arrival) {
     if (!arrival.link_node.is_none()) addresses.note_answer(arrival.link_node);
@@ -41,41 +41,41 @@ void Member::register_packet_handlers() {
 
   packets.on(kAnswer, write_lease, &WriteLease::note_answer);
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
-  packets.on(kAnswer, inquiries, &Inquiries::on_answer);
-  packets.on(kAnswer, watch, &Watch::on_pong);
+  packets.on(kAnswer, role_checker, &RoleChecker::on_answer);
+  packets.on(kAnswer, detector, &FailureDetector::on_pong);
 
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {
     health(arrival.sender).shard = arrival.packet.shard;
     health(arrival.sender).is_valkey = arrival.packet.is_of_valkey;
     learn_placement(health(arrival.sender), arrival.packet);
   });
-  packets.on(kVerifiedHeartbeat, caution, &Caution::learn_held_data);
-  packets.on(kVerifiedHeartbeat, takeovers, &Takeovers::on_heartbeat);
-  packets.on(kVerifiedHeartbeat, messages, &Messages::on_heartbeat);
+  packets.on(kVerifiedHeartbeat, guard, &RestartGuard::learn_held_data);
+  packets.on(kVerifiedHeartbeat, manual_failover, &ManualFailover::on_heartbeat);
+  packets.on(kVerifiedHeartbeat, messages, &PubSubRelay::on_heartbeat);
   packets.on(kVerifiedHeartbeat, claims, &Claims::on_heartbeat);
   packets.on(kVerifiedHeartbeat, moves, &SlotMoves::learn_open_slots);
   packets.on(kVerifiedHeartbeat, open_slots, &OpenSlots::note_open_elsewhere);
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {
-    epochs.leave_shared_epoch(arrival.sender, arrival.packet.config_epoch);
+    epochs.resolve_collision(arrival.sender, arrival.packet.config_epoch);
     on_gossip(arrival);
     rows.set_hostname(arrival.sender, arrival.packet.hostname);
   });
   packets.on(kVerifiedHeartbeat, forgetting, &Forgetting::on_forgotten);
 
-  packets.on(MessageType::kFail, watch, &Watch::on_fail);
+  packets.on(MessageType::kFail, detector, &FailureDetector::on_fail);
   packets.on(MessageType::kUpdate, [this](const Arrival& arrival) {
     claims.on_update(arrival, std::get<UpdateBody>(arrival.packet.body));
   });
-  packets.on(MessageType::kPublish, messages, &Messages::on_message);
-  packets.on(MessageType::kPublishShard, messages, &Messages::on_message);
+  packets.on(MessageType::kPublish, messages, &PubSubRelay::on_message);
+  packets.on(MessageType::kPublishShard, messages, &PubSubRelay::on_message);
   packets.on(MessageType::kAuthRequest, *this, &Member::on_vote_request);
   packets.on(MessageType::kAuthRequest, elections, &Elections::on_rival);
   packets.on(MessageType::kAuthAck, promotion, &Promotion::on_vote);
-  packets.on(MessageType::kMfStart, takeovers, &Takeovers::on_takeover_wish);
+  packets.on(MessageType::kMfStart, manual_failover, &ManualFailover::on_mfstart);
 
   packets.on(kAfterPacket, [this](const Arrival& arrival) {
     if (elections.is_election_due(arrival)) elections.run_election(arrival.now);
-    caution.watch_caution(arrival.now);
+    guard.update(arrival.now);
   });
 }
 
@@ -83,31 +83,31 @@ void Member::answer_ping(Arrival& arrival) {
   const MessageType type = arrival.packet.type;
   if (type == MessageType::kPong) return;
   if (arrival.origin.link.is_inbound()) own_address.learn_own_ip(arrival);
-  if (type == MessageType::kMeet && arrival.sender.is_none()) newcomers.start_handshake_with_sender(arrival);
-  if (arrival.sender.is_none()) forgetting.learn_again(arrival);
+  if (type == MessageType::kMeet && arrival.sender.is_none()) discovery.start_handshake_with_sender(arrival);
+  if (arrival.sender.is_none()) forgetting.rediscover(arrival);
   heartbeats.send_heartbeat(MessageType::kPong, arrival.origin.link,
                             arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
-                            {.answer = inquiries.answer_to(arrival),
-                             .held = caution_state.answer_about_data(arrival),
+                            {.answer = role_checker.answer_to(arrival),
+                             .held = guard_state.answer_about_data(arrival),
                              .forming = forming.answer_to(arrival),
                              .answers_ping = true});
 }
 
 // A vote request comes from a replica that wants to be elected, or a primary that wants its role confirmed.
 void Member::on_vote_request(const Arrival& arrival) {
-  takeover.on_asked(arrival.sender);
+  mf_state.on_asked(arrival.sender);
   // Do not use up this epoch's vote if it cannot be sent to the candidate.
-  if (!is_reachable_candidate(shared_, arrival.sender) || caution_state.is_silent()) return;
+  if (!is_reachable_candidate(shared_, arrival.sender) || guard_state.is_silent()) return;
   const bool is_primary = arrival.packet.replica_of.is_none() && topology_.node(arrival.sender).is_primary();
   is_primary ? confirmations.on_confirmation_request(arrival) : votes.on_vote_request(arrival);
 }
 
 // Checks that a packet on an outbound link comes from the expected node. If this returns false, the caller
 // stops processing the packet.
-bool Member::on_answer_by_own_link(Arrival& arrival) {
+bool Member::on_outbound_reply(Arrival& arrival) {
   if (arrival.link_node.is_none()) return true;
   const Node& node = topology_.node(arrival.link_node);
-  if (node.in_handshake()) return newcomers.finish_handshake(arrival);
+  if (node.in_handshake()) return discovery.finish_handshake(arrival);
   if (node.id == arrival.packet.sender) return true;
   // If the node is known only from gossip and a different node answers at its address, remove it.
   if (health(arrival.link_node).hearsay) {
@@ -139,9 +139,9 @@ void Member::on_gossip(const Arrival& arrival) {
     if (index.is_none()) {
       // Once there is no capacity for new nodes, skip the remaining unknown ones: trying thousands would be
       // slow.
-      if (has_capacity) has_capacity = newcomers.on_gossip_about_unknown(arrival, entry);
+      if (has_capacity) has_capacity = discovery.on_gossip_about_unknown(arrival, entry);
     } else {
-      watch.on_gossip(arrival, entry, index);
+      detector.on_gossip(arrival, entry, index);
       // If the sender can reach a node that is failing or has no address here, adopt the address that it
       // reports.
       addresses.learn_address_from(entry, index, arrival.now.mono);

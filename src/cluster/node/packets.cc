@@ -6,9 +6,9 @@
 #include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/node/doctor.h>
 
-#include "failure/watch.h"
-#include "members/hearsay.h"
+#include "failure/failure_detector.h"
 #include "members/links.h"
+#include "members/unverified_nodes.h"
 #include "packets.h"
 #include "shown/decisions.h"
 #include "shown/views.h"
@@ -23,11 +23,11 @@ namespace {
 constexpr std::uint64_t kMaxEpochLead = std::uint64_t{1} << 32;
 // Epoch jumps larger than this are rate-limited, so that forged packets cannot exhaust the epoch range. An
 // election adds only one, so real jumps are rare: a node was down for long, or an operator set the epoch.
-constexpr std::uint64_t kGreatLeap = std::uint64_t{1} << 16;
-constexpr seconds kBetweenLeaps{1};
+constexpr std::uint64_t kLargeEpochJump = std::uint64_t{1} << 16;
+constexpr seconds kEpochJumpInterval{1};
 // If a link has carried packets with Skein's checksum, a packet without it is dropped as corrupt, until this
 // many arrive in a row.
-constexpr std::uint8_t kUnmarkedUntilBelieved = 3;
+constexpr std::uint8_t kUnmarkedLimit = 3;
 
 }  // namespace
 
@@ -56,7 +56,7 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   outbox_.count_received(packet->type);
   const bool known = !arrival.sender.is_none() && arrival.sender != kSelf;
   // A reply on the outbound link verifies a node that was known only from gossip.
-  if (known && link_node == arrival.sender) uses_.hearsay.end_hearsay(arrival.sender);
+  if (known && link_node == arrival.sender) uses_.hearsay.mark_verified(arrival.sender);
   arrival.sender_is_settled =
       known && !topology_.node(arrival.sender).in_handshake() && !health(arrival.sender).hearsay;
 
@@ -68,7 +68,7 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   if (!is_heartbeat(packet->type)) {
     if (arrival.sender_is_settled) run(packet->type, arrival);
   } else if (run(kHeartbeat, arrival)) {
-    if (uses_.watch.is_answer(arrival)) run(kAnswer, arrival);
+    if (uses_.detector.is_answer(arrival)) run(kAnswer, arrival);
     if (arrival.sender_is_settled) run(kVerifiedHeartbeat, arrival);
   }
   run(kAfterPacket, arrival);
@@ -95,14 +95,14 @@ std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeInde
   } else if (heard.marks_packets) {
     // On a new link a missing checksum is accepted at once, because the node may have been restarted as
     // Redis.
-    if (link == marked_link && ++heard.unmarked_in_a_row < kUnmarkedUntilBelieved)
+    if (link == marked_link && ++heard.unmarked_in_a_row < kUnmarkedLimit)
       return "it has no checksum, unlike earlier packets on the same link";
     heard.marks_packets = false;
   }
-  if (lead > kGreatLeap && !topology_.node(sender).in_handshake() && !heard.hearsay) {
-    if (last_leap_ != MonoTime{} && now - last_leap_ < kBetweenLeaps)
+  if (lead > kLargeEpochJump && !topology_.node(sender).in_handshake() && !heard.hearsay) {
+    if (last_jump_ != MonoTime{} && now - last_jump_ < kEpochJumpInterval)
       return "it has the second large epoch jump within a second";
-    last_leap_ = now;
+    last_jump_ = now;
   }
   return {};
 }
@@ -125,7 +125,7 @@ void Packets::note_drop(const PacketOrigin& origin, const NodeId& named, std::st
                     name_node(topology_.node(peer)), reason),
         now);
   }
-  if (strange_drop_pace_.next(now.mono)) {
+  if (unknown_drop_pace_.next(now.mono)) {
     log(EventLevel::kNotice, fmt::format("A cluster bus packet from an unknown peer at {} was dropped: {}",
                                          origin.remote_ip, reason));
   }
@@ -137,7 +137,7 @@ void Packets::learn_header(const Arrival& arrival) {
   health(arrival.sender).offset = packet.offset;
   if (!packet.replica_of.is_none()) {
     links(arrival.sender).offset_as_replica =
-        packet.offset > DataFacts::kPlaceless ? std::optional(packet.offset) : std::nullopt;
+        packet.offset > DataStatus::kUnknownOffset ? std::optional(packet.offset) : std::nullopt;
   }
   health(arrival.sender).has_functions = packet.has_functions;
   health(arrival.sender).disk_fails = packet.disk_fails;

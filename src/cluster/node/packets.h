@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include <skein/base/log_pace.h>
+#include <skein/base/log_limiter.h>
 
 #include "member_part.h"
 #include "packet_drops.h"
@@ -12,10 +12,10 @@ namespace skein::member {
 
 class Decisions;
 class Epochs;
-class Hearsay;
+class UnverifiedNodes;
 class Links;
 class Views;
-class Watch;
+class FailureDetector;
 
 class Packets final : public Part {
  public:
@@ -23,9 +23,9 @@ class Packets final : public Part {
     Links& bus_links;
     Decisions& decisions;
     Epochs& epochs;
-    Hearsay& hearsay;
+    UnverifiedNodes& hearsay;
     const Views& views;
-    const Watch& watch;
+    const FailureDetector& detector;
   };
   // The stages through which a packet passes, in this order.
   enum Stage : std::uint8_t {
@@ -67,9 +67,9 @@ class Packets final : public Part {
 
   const Uses uses_;
   std::map<Trigger, std::vector<std::function<bool(Arrival&)>>> handlers_;
-  MonoTime last_leap_{};
+  MonoTime last_jump_{};
   PacketDrops drops_;
-  LogPace strange_drop_pace_;
+  LogLimiter unknown_drop_pace_;
   std::uint64_t refused_packets_ = 0;
 };
 

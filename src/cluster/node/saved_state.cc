@@ -179,7 +179,7 @@ struct Vars {
   Epoch current_epoch;
   Epoch last_vote_epoch;
   std::optional<Epoch> sure_epoch;
-  forming::Memory forming;
+  forming::FormingState forming;
   NodeId handed_over_to;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
 };
@@ -196,7 +196,8 @@ std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) 
 Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
   Vars vars;
   if (fields.size() % 2 == 0) return Error("a variable without a value");
-  auto forming = forming::parse_memory(fmt::format("{}", fmt::join(fields.begin() + 1, fields.end(), " ")));
+  auto forming =
+      forming::parse_forming_state(fmt::format("{}", fmt::join(fields.begin() + 1, fields.end(), " ")));
   if (!forming) return Error("malformed formStage, formPromised, formAccepted or formPlan");
   vars.forming = std::move(*forming);
   for (std::size_t i = 1; i < fields.size(); i += 2) {

@@ -15,8 +15,8 @@ Result<std::size_t> count_at(const Call& call, std::size_t at, std::uint64_t lea
       fmt::format("ERR {} needs a number from {} to {}", to_upper(call.arg(at - 1)), least, kMostSeeds));
 }
 
-Result<BootstrapOrder> read_order(const Call& call) {
-  BootstrapOrder order;
+Result<BootstrapRequest> parse_bootstrap(const Call& call) {
+  BootstrapRequest order;
   bool is_dry = false;
   for (std::size_t at = 2; at < call.size(); ++at) {
     const bool is_shards = call.is_word(at, "shards");
@@ -48,7 +48,7 @@ Result<BootstrapOrder> read_order(const Call& call) {
 }
 
 void bootstrap(Call& call, ClusterNode& member) {
-  const auto order = read_order(call);
+  const auto order = parse_bootstrap(call);
   if (!order) return call.reply.error(order.error().message());
   if (call.origin != CallOrigin::kClient)
     return call.reply.error(

@@ -11,9 +11,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json list_findings(std::span<const ToldFinding> told) {
+Json list_findings(std::span<const Diagnosis> told) {
   Json findings = Json::array();
-  for (const ToldFinding& finding : told) {
+  for (const Diagnosis& finding : told) {
     findings.push_back({{"name", finding.name},
                         {"severity", severity_name(finding.severity)},
                         {"text", finding.text},

@@ -10,7 +10,7 @@ namespace skein {
 void write_sentinel_section(const InfoSource& from, InfoText& to) {
   const sentinel::Sentinel& sentinel = from.services.sentinel->sentinel();
   const MonoTime now = from.call.now.mono;
-  const auto since = sentinel.tilts_since();
+  const auto since = sentinel.tilt_since();
   const auto scripts = sentinel.scripts(now);
   to.field("sentinel_masters", sentinel.shards().size());
   to.field("sentinel_tilt", since.has_value());

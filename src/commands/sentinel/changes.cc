@@ -178,7 +178,7 @@ class Setter {
     has_changed_ = true;
     if (option.calls_anew) {
       sentinel::Effects effects;
-      sentinel_of(call_).call_servers_anew(shard_, effects);
+      sentinel_of(call_).reconnect_servers(shard_, effects);
       actions_of(call_).carry_out(std::move(effects));
     }
     return 2;
@@ -222,7 +222,7 @@ class Setter {
       text.append(" ").append(is_secret_ ? std::string_view("******") : call_.arg(at + i));
     is_secret_ = false;
     sentinel::Effects effects;
-    sentinel_of(call_).tell_of_setting(shard_, text, call_.now, effects);
+    sentinel_of(call_).emit_set_event(shard_, text, call_.now, effects);
     actions_of(call_).carry_out(std::move(effects));
   }
 
@@ -308,7 +308,7 @@ void set_global(Call& call) {
     }
     reply_saved(call);
     sentinel::Effects effects;
-    if (option.calls_anew) sentinel_of(call).call_sentinels_anew(effects);
+    if (option.calls_anew) sentinel_of(call).reconnect_sentinels(effects);
     actions_of(call).carry_out(std::move(effects));
     return;
   }

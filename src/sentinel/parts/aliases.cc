@@ -44,7 +44,7 @@ bool Aliases::merge_by_run_id(Instance& server, const std::string& run_id) {
   const bool is_fixed = known == shard.primary || known == shard.promoted;
   if (self == shard.primary || self == shard.promoted || (!is_fixed && is_better(server, *known))) {
     if (known == shard.primary) return false;
-    set_aside(known, server);
+    make_alias(known, server);
     if (is_alias) {
       std::erase(shard.aliases, self);
       shard.replicas.push_back(self);
@@ -52,15 +52,15 @@ bool Aliases::merge_by_run_id(Instance& server, const std::string& run_id) {
     return false;
   }
   server.run_id = run_id;
-  if (!is_alias) set_aside(self, *known);
+  if (!is_alias) make_alias(self, *known);
   return true;
 }
 
-void Aliases::set_aside(const std::shared_ptr<Instance>& one, const Instance& known) {
+void Aliases::make_alias(const std::shared_ptr<Instance>& one, const Instance& known) {
   Shard& shard = one->shard;
-  state_.say(fmt::format("{} is the same server as {} {}:{}, so it is counted once", state_.describe(*one),
-                         known.kind == Kind::kPrimary ? "the primary" : "the replica",
-                         state_.shown(known.address), known.address.port));
+  state_.warn(fmt::format("{} is the same server as {} {}:{}, so it is counted once", state_.describe(*one),
+                          known.kind == Kind::kPrimary ? "the primary" : "the replica",
+                          state_.shown(known.address), known.address.port));
   std::erase(shard.replicas, one);
   one->reconfiguration = Instance::Reconfiguration::kNone;
   one->is_down = false;
@@ -73,10 +73,10 @@ void Aliases::forget(const std::shared_ptr<Instance>& alias) {
   std::erase(alias->shard.aliases, alias);
 }
 
-void Aliases::tend(Shard& shard) {
+void Aliases::maintain(Shard& shard) {
   const Shard::Members aliases = shard.aliases;
   for (const auto& alias : aliases) {
-    links_.tend(*alias);
+    links_.maintain(*alias);
     links_.close_if_silent(*alias);
     const bool is_silent = state_.since(alias->link->last_good) > shard.settings.down_after;
     // Keep an alias that the primary still lists, because its next INFO would add the address again.

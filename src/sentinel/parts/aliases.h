@@ -20,10 +20,10 @@ class Aliases {
   // in which case the caller must ignore its INFO reply.
   bool merge_by_run_id(Instance& server, const std::string& run_id);
   // Keeps the aliases connected, and removes those that no longer respond.
-  void tend(Shard& shard);
+  void maintain(Shard& shard);
 
  private:
-  void set_aside(const std::shared_ptr<Instance>& one, const Instance& known);
+  void make_alias(const std::shared_ptr<Instance>& one, const Instance& known);
   void forget(const std::shared_ptr<Instance>& alias);
 
   State& state_;

@@ -28,26 +28,27 @@ void Elections::learn_epoch(Epoch epoch, const Shard& shard) {
   if (epoch <= state_.current_epoch) return;
   state_.current_epoch = epoch;
   state_.save_soon();
-  state_.tell_of(Level::kWarning, "+new-epoch", &shard, fmt::format("{}", epoch.value));
+  state_.emit_text(Level::kWarning, "+new-epoch", &shard, fmt::format("{}", epoch.value));
 }
 
 Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& candidate) {
   if (!is_credible(epoch) || !is_run_id(candidate)) return {};
   learn_epoch(epoch, shard);
   const bool is_own = equals_ignore_case(candidate, state_.run_id);
-  if (!is_own && (leads_another(shard, candidate) || would_lose_data(shard)))
+  if (!is_own && (has_other_leader(shard, candidate) || would_lose_data(shard)))
     return {shard.vote, shard.vote_epoch};
   // A vote for itself could also elect a second leader. `vote` is empty once the primary has been replaced.
-  if (is_own && !shard.vote.empty() && leads_another(shard, candidate)) return {shard.vote, shard.vote_epoch};
+  if (is_own && !shard.vote.empty() && has_other_leader(shard, candidate))
+    return {shard.vote, shard.vote_epoch};
   if (shard.vote_epoch < epoch && state_.current_epoch <= epoch) {
     shard.vote = candidate;
     shard.vote_epoch = state_.current_epoch;
     state_.save();
-    state_.tell_of(Level::kWarning, "+vote-for-leader", &shard,
-                   fmt::format("{} {}", shard.vote, shard.vote_epoch.value));
+    state_.emit_text(Level::kWarning, "+vote-for-leader", &shard,
+                     fmt::format("{} {}", shard.vote, shard.vote_epoch.value));
     // Give the other Sentinel time to finish its failover before this one starts an attempt.
     if (!is_own) {
-      shard.last_attempt = state_.begins_about_now();
+      shard.last_attempt = state_.now_with_jitter();
       shard.voted_at = state_.now.mono;
     }
   }
@@ -56,8 +57,8 @@ Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& ca
 
 // Returns whether this Sentinel, or another one that it recently voted for, is about to promote a replica.
 // Voting for `candidate` in a newer epoch could then elect a second leader.
-bool Elections::leads_another(const Shard& shard, const std::string& candidate) const {
-  if (shard.fails_over() && shard.step != FailoverStep::kWaitStart) return true;
+bool Elections::has_other_leader(const Shard& shard, const std::string& candidate) const {
+  if (shard.in_failover() && shard.step != FailoverStep::kWaitStart) return true;
   return shard.voted_at && state_.since(*shard.voted_at) < state_.periods.election / 2 &&
          !equals_ignore_case(shard.vote, candidate);
 }
@@ -73,7 +74,7 @@ bool Elections::would_lose_data(const Shard& shard) const {
   if (!shard.primary->is_down) return true;
   // Start granting votes shortly before the wait for the primary ends, because the other Sentinels' deadlines
   // differ slightly from ours.
-  const auto until = data_awaited_until(shard, state_.periods, state_.now.mono);
+  const auto until = data_wait_deadline(shard, state_.periods, state_.now.mono);
   return until && *until - state_.now.mono > state_.periods.election / 2;
 }
 

@@ -31,7 +31,7 @@ class Elections {
   void learn_epoch(Epoch epoch, const Shard& shard);
 
  private:
-  [[nodiscard]] bool leads_another(const Shard& shard, const std::string& candidate) const;
+  [[nodiscard]] bool has_other_leader(const Shard& shard, const std::string& candidate) const;
   [[nodiscard]] bool would_lose_data(const Shard& shard) const;
 
   State& state_;

@@ -7,8 +7,8 @@
 
 #include <skein/base/text.h>
 #include <skein/sentinel/attempt.h>
+#include <skein/sentinel/conflict.h>
 #include <skein/sentinel/promotion.h>
-#include <skein/sentinel/rivalry.h>
 
 namespace skein::sentinel {
 
@@ -26,18 +26,18 @@ milliseconds handover_time(const Shard& shard) {
 }
 
 // Returns whether `replica` is the promoted replica, possibly under another hostname.
-bool is_heir(const Instance& replica) {
+bool is_selected(const Instance& replica) {
   const auto& promoted = replica.shard.promoted;
-  return replica.is_promoted || (promoted != nullptr && replica.address.is_same_place(promoted->address));
+  return replica.is_promoted || (promoted != nullptr && replica.address.is_same_endpoint(promoted->address));
 }
 
-bool is_on_its_way(const Instance& replica) {
+bool is_reconfiguring(const Instance& replica) {
   return replica.reconfiguration == Reconfiguration::kSent ||
          replica.reconfiguration == Reconfiguration::kUnderWay;
 }
 
 bool can_be_reconfigured(const Instance& replica) {
-  return replica.link->is_whole() && replica.is_introduced() && !replica.membership.is_excluded();
+  return replica.link->is_open() && replica.has_info() && !replica.membership.is_excluded();
 }
 
 }  // namespace
@@ -49,7 +49,7 @@ std::string_view step_name(FailoverStep step) {
     case FailoverStep::kSelectReplica: return "select_slave";
     case FailoverStep::kSendPromotion: return "send_slaveof_noone";
     case FailoverStep::kWaitPromotion: return "wait_promotion";
-    case FailoverStep::kTurnPrimary: return "turn_master";
+    case FailoverStep::kDemotePrimary: return "turn_master";
     case FailoverStep::kReconfigureReplicas: return "reconf_slaves";
     case FailoverStep::kUpdateConfig: return "update_config";
   }
@@ -64,57 +64,57 @@ void Failovers::enter(Shard& shard, FailoverStep step) {
 bool Failovers::begin_if_needed(Shard& shard) {
   const MonoTime now = state_.now.mono;
   if (is_attempt_forgotten(shard, state_.periods, now)) shard.last_attempt.reset();
-  if (!shard.is_objectively_down || shard.fails_over()) return false;
-  const NextAttempt next = judge_next_attempt(shard, state_.periods, now);
+  if (!shard.is_objectively_down || shard.in_failover()) return false;
+  const NextAttempt next = check_next_attempt(shard, state_.periods, now);
   if (next == NextAttempt::kNow) {
     begin(shard, false);
     return true;
   }
   if (next == NextAttempt::kNoData) {
-    tell_of_lack(shard);
+    log_data_wait(shard);
   } else if (next != NextAttempt::kPrimaryIsBack) {
-    tell_to_wait(shard);
+    log_retry_delay(shard);
   }
   return false;
 }
 
-void Failovers::tell_of_lack(Shard& shard) {
-  const auto until = data_awaited_until(shard, state_.periods, state_.now.mono);
+void Failovers::log_data_wait(Shard& shard) {
+  const auto until = data_wait_deadline(shard, state_.periods, state_.now.mono);
   // Wait for fresh INFO replies before logging, because the last ones may predate the primary's failure.
-  constexpr seconds kToHearThem{2};
-  if (!until || until == shard.told_of_lack || state_.since(shard.objectively_down_since) < kToHearThem)
+  constexpr seconds kInfoWait{2};
+  if (!until || until == shard.logged_deadline || state_.since(shard.objectively_down_since) < kInfoWait)
     return;
-  shard.told_of_lack = until;
+  shard.logged_deadline = until;
   const auto left = std::chrono::duration_cast<milliseconds>(*until - state_.now.mono);
-  state_.say(fmt::format(
+  state_.warn(fmt::format(
       "Delaying the failover of '{}' because no eligible replica has the primary's data. Unless the primary returns by {}, a replica is promoted without the data. SENTINEL FAILOVER {} does that immediately ({})",
       shard.name, local_time(state_.now.wall + left), shard.name,
-      reasons_against(shard, state_.periods, state_.now.mono)));
+      describe_replicas(shard, state_.periods, state_.now.mono)));
 }
 
-void Failovers::tell_to_wait(Shard& shard) {
-  if (shard.told_to_wait == shard.last_attempt) return;
-  shard.told_to_wait = shard.last_attempt;
+void Failovers::log_retry_delay(Shard& shard) {
+  if (shard.logged_delay == shard.last_attempt) return;
+  shard.logged_delay = shard.last_attempt;
   const auto when = [&](milliseconds pause) {
     const auto left = *shard.last_attempt + pause - state_.now.mono;
     return local_time(state_.now.wall + std::chrono::duration_cast<milliseconds>(left));
   };
-  state_.say(fmt::format(
+  state_.warn(fmt::format(
       "Next failover delay: I will not start a failover before {}. Until {}, a retry also requires an eligible replica and that no other Sentinel is leading a failover",
-      when(shortest_pause(shard.settings, state_.periods)), when(longest_pause(shard.settings))));
+      when(min_retry_delay(shard.settings, state_.periods)), when(max_retry_delay(shard.settings))));
 }
 
 void Failovers::begin(Shard& shard, bool is_forced) {
   shard.is_forced = is_forced;
   shard.failover_epoch = state_.current_epoch = state_.current_epoch.next();
-  state_.tell_of(Level::kWarning, "+new-epoch", &shard, fmt::format("{}", state_.current_epoch.value));
-  state_.tell(Level::kWarning, "+try-failover", *shard.primary);
+  state_.emit_text(Level::kWarning, "+new-epoch", &shard, fmt::format("{}", state_.current_epoch.value));
+  state_.emit(Level::kWarning, "+try-failover", *shard.primary);
   enter(shard, FailoverStep::kWaitStart);
-  shard.last_attempt = state_.begins_about_now();
+  shard.last_attempt = state_.now_with_jitter();
 }
 
-void Failovers::give_up(Shard& shard, std::string_view event) {
-  state_.tell(Level::kWarning, event, *shard.primary);
+void Failovers::cancel(Shard& shard, std::string_view event) {
+  state_.emit(Level::kWarning, event, *shard.primary);
   enter(shard, FailoverStep::kNone);
   shard.is_forced = shard.is_handed_over = false;
   if (shard.promoted != nullptr) shard.promoted->is_promoted = false;
@@ -122,24 +122,24 @@ void Failovers::give_up(Shard& shard, std::string_view event) {
 }
 
 void Failovers::on_tilt(Shard& shard) {
-  if (!shard.fails_over() || shard.is_forced || shard.step > FailoverStep::kSendPromotion) return;
-  state_.say(fmt::format(
+  if (!shard.in_failover() || shard.is_forced || shard.step > FailoverStep::kSendPromotion) return;
+  state_.warn(fmt::format(
       "Aborting the failover of '{}' because this Sentinel stalled and its votes expire during TILT. Another "
       "Sentinel can fail over meanwhile; otherwise this one retries when TILT ends",
       shard.name));
-  give_up(shard, "-failover-abort-not-elected");
+  cancel(shard, "-failover-abort-not-elected");
 }
 
-void Failovers::go_on(Shard& shard) {
+void Failovers::advance(Shard& shard) {
   switch (shard.step) {
     case FailoverStep::kNone:
-    case FailoverStep::kTurnPrimary:  // ConflictResolver performs this step.
+    case FailoverStep::kDemotePrimary:  // ConflictResolver performs this step.
     case FailoverStep::kUpdateConfig: return;
     case FailoverStep::kWaitStart: return wait_for_votes(shard);
     case FailoverStep::kSelectReplica: return choose(shard);
     case FailoverStep::kSendPromotion: return promote(shard);
     case FailoverStep::kWaitPromotion: return wait_for_promotion(shard);
-    case FailoverStep::kReconfigureReplicas: return lead_replicas(shard);
+    case FailoverStep::kReconfigureReplicas: return reconfigure_replicas(shard);
   }
 }
 
@@ -148,99 +148,99 @@ void Failovers::wait_for_votes(Shard& shard) {
   if (!shard.is_forced) shard.failover_epoch = state_.current_epoch;
   const auto leader = elections_.leader(shard, shard.failover_epoch);
   if (!shard.is_forced && !(leader && equals_ignore_case(*leader, state_.run_id))) {
-    const milliseconds patience = std::min(state_.periods.election, shard.settings.failover_timeout);
-    if (state_.since(*shard.last_attempt) > patience) give_up(shard, "-failover-abort-not-elected");
+    const milliseconds timeout = std::min(state_.periods.election, shard.settings.failover_timeout);
+    if (state_.since(*shard.last_attempt) > timeout) cancel(shard, "-failover-abort-not-elected");
     return;
   }
   if (shard.is_forced) {
-    const ByHand verdict = judge_failover_by_hand(shard, state_.run_id, state_.now.mono);
-    if (verdict == ByHand::kGiveWay) {
-      state_.say(fmt::format("Aborting: another Sentinel is already failing over '{}'", shard.name));
-      give_up(shard, "-failover-abort-not-elected");
+    const ForcedVerdict verdict = check_forced_failover(shard, state_.run_id, state_.now.mono);
+    if (verdict == ForcedVerdict::kYield) {
+      state_.warn(fmt::format("Aborting: another Sentinel is already failing over '{}'", shard.name));
+      cancel(shard, "-failover-abort-not-elected");
     }
-    if (verdict != ByHand::kLead) return;
-    if (const std::uint64_t left = epochs_to_leave(shard, state_.run_id); left > 0) {
+    if (verdict != ForcedVerdict::kLead) return;
+    if (const std::uint64_t left = epochs_to_skip(shard, state_.run_id); left > 0) {
       shard.failover_epoch = {shard.failover_epoch.value + left};
       elections_.learn_epoch(shard.failover_epoch, shard);
     }
   }
-  state_.tell(Level::kWarning, "+elected-leader", *shard.primary);
+  state_.emit(Level::kWarning, "+elected-leader", *shard.primary);
   if (state_.crashes_when_elected) state_.effects.emplace_back(Crash{});
   start_selection(shard);
 }
 
 void Failovers::start_selection(Shard& shard) {
   enter(shard, FailoverStep::kSelectReplica);
-  state_.tell(Level::kWarning, "+failover-state-select-slave", *shard.primary);
+  state_.emit(Level::kWarning, "+failover-state-select-slave", *shard.primary);
   for (const auto& replica : shard.replicas) {
-    if (replica->link->is_whole()) links_.ask(*replica, AnswerUse::kInfo, {"INFO"});
+    if (replica->link->is_open()) links_.ask(*replica, ReplyUse::kInfo, {"INFO"});
   }
 }
 
 void Failovers::choose(Shard& shard) {
   const auto replica = choose_replica(shard, state_.periods, state_.now.mono);
-  const bool is_by_hand = replica != nullptr && replica == find_heir_by_hand(shard);
+  const bool is_manual = replica != nullptr && replica == find_manual_primary(shard);
   const bool is_late = state_.since(shard.step_since) > 3 * state_.periods.ping;
   // If the replica that was selected before is the only candidate, it gets time to reconnect.
   if (replica == nullptr && shard.promoted != nullptr && !is_late) return;
-  if (replica == nullptr || (shard.handback.is_reason && !is_by_hand)) {
-    state_.say(fmt::format("Aborting the failover of '{}' because no replica is eligible: {}", shard.name,
-                           reasons_against(shard, state_.periods, state_.now.mono)));
-    return give_up(shard, "-failover-abort-no-good-slave");
+  if (replica == nullptr || (shard.demotion.is_active && !is_manual)) {
+    state_.warn(fmt::format("Aborting the failover of '{}' because no replica is eligible: {}", shard.name,
+                            describe_replicas(shard, state_.periods, state_.now.mono)));
+    return cancel(shard, "-failover-abort-no-good-slave");
   }
   // Require a fresh INFO reply. Otherwise a replica that became unreachable together with its primary could
   // be promoted needlessly when both return.
-  if (!replica->is_introduced() || (shard.primary->is_down && replica->info_at <= shard.step_since)) {
-    if (is_late) give_up(shard, "-failover-abort-no-good-slave");
+  if (!replica->has_info() || (shard.primary->is_down && replica->info_at <= shard.step_since)) {
+    if (is_late) cancel(shard, "-failover-abort-no-good-slave");
     return;
   }
-  state_.tell(Level::kWarning, "+selected-slave", *replica);
+  state_.emit(Level::kWarning, "+selected-slave", *replica);
   replica->is_promoted = true;
   shard.promoted = replica;
   const Instance& primary = *shard.primary;
-  if (is_by_hand && !primary.is_down && primary.role == Role::kPrimary)
-    return enter(shard, FailoverStep::kTurnPrimary);
+  if (is_manual && !primary.is_down && primary.role == Role::kPrimary)
+    return enter(shard, FailoverStep::kDemotePrimary);
   enter(shard, FailoverStep::kSendPromotion);
-  state_.tell(Level::kNotice, "+failover-state-send-slaveof-noone", *replica);
+  state_.emit(Level::kNotice, "+failover-state-send-slaveof-noone", *replica);
 }
 
 void Failovers::promote(Shard& shard) {
   const Instance& primary = *shard.primary;
-  const bool answers = !primary.is_down && primary.role == Role::kPrimary && primary.link->is_whole();
+  const bool answers = !primary.is_down && primary.role == Role::kPrimary && primary.link->is_open();
   // Abort if the primary is back, because a failover would lose the writes that it has accepted since.
-  if (answers && !shard.is_forced) return give_up(shard, "-failover-abort-master-is-back");
+  if (answers && !shard.is_forced) return cancel(shard, "-failover-abort-master-is-back");
   // The selection holds only for the process that answered INFO. A new connection may lead to one that has
   // restarted without its data.
   const Link::Connection& connection = shard.promoted->link->requests;
-  if (!connection.is_there || connection.since > shard.step_since) {
-    state_.say(fmt::format("Lost the connection to {} before promoting it: selecting a replica again",
-                           state_.describe(*shard.promoted)));
+  if (!connection.is_active || connection.since > shard.step_since) {
+    state_.warn(fmt::format("Lost the connection to {} before promoting it: selecting a replica again",
+                            state_.describe(*shard.promoted)));
     shard.promoted->is_promoted = false;
     return start_selection(shard);
   }
   // Do not promote a replica without data while the primary is only briefly unreachable, because the primary
   // may have the only copy.
   const bool is_unclear = shard.promoted->lacks_data && !primary.is_down && !answers;
-  if (is_unclear || !shard.promoted->link->is_whole()) return wait_for_promotion(shard);
+  if (is_unclear || !shard.promoted->link->is_open()) return wait_for_promotion(shard);
   shard.is_handed_over = shard.is_forced && answers;
   if (shard.promoted->lacks_data && !answers) {
-    state_.say(fmt::format(
+    state_.warn(fmt::format(
         "WARNING: promoting {} without the primary's data. The primary is down and has the only copy",
         state_.describe(*shard.promoted)));
   }
   shard.is_handed_over ? ask_to_hand_over(shard) : send_role(*shard.promoted, nullptr);
   // Request INFO now, because clients are directed to the replica only once it reports the primary role.
-  if (!shard.is_handed_over) links_.ask(*shard.promoted, AnswerUse::kInfo, {"INFO"});
-  state_.tell(Level::kNotice, "+failover-state-wait-promotion", *shard.promoted);
+  if (!shard.is_handed_over) links_.ask(*shard.promoted, ReplyUse::kInfo, {"INFO"});
+  state_.emit(Level::kNotice, "+failover-state-wait-promotion", *shard.promoted);
   enter(shard, FailoverStep::kWaitPromotion);
 }
 
 // Sends FAILOVER to the primary, which pauses writes until the replica has caught up, so that no acknowledged
 // write is lost.
 void Failovers::ask_to_hand_over(Shard& shard) {
-  const Address& heir = shard.promoted->address;
-  links_.ask(*shard.primary, AnswerUse::kHandover,
-             {"FAILOVER", "TO", state_.shown(heir), fmt::format("{}", heir.port), "TIMEOUT",
+  const Address& target = shard.promoted->address;
+  links_.ask(*shard.primary, ReplyUse::kHandover,
+             {"FAILOVER", "TO", state_.shown(target), fmt::format("{}", target.port), "TIMEOUT",
               fmt::format("{}", handover_time(shard).count())});
 }
 
@@ -251,14 +251,14 @@ void Failovers::on_not_handed_over(Shard& shard, std::string_view why) {
   if (shard.step != FailoverStep::kWaitPromotion || !std::exchange(shard.is_handed_over, false)) return;
   const bool can_be_asked = !why.starts_with("NOPERM") && !is_unknown_command(why);
   if (!can_be_asked && !shard.promoted->lacks_data) {
-    state_.say(fmt::format(
+    state_.warn(fmt::format(
         "The primary of '{}' does not accept the FAILOVER command ({}). Promoting the replica directly, which loses any writes that it has not received",
         shard.name, why));
     return send_role(*shard.promoted, nullptr);
   }
-  state_.say(
+  state_.warn(
       fmt::format("Failover of '{}' aborted because the primary did not hand over: {}", shard.name, why));
-  give_up(shard, "-failover-abort-slave-timeout");
+  cancel(shard, "-failover-abort-slave-timeout");
 }
 
 void Failovers::wait_for_promotion(Shard& shard) {
@@ -266,8 +266,8 @@ void Failovers::wait_for_promotion(Shard& shard) {
   // could restart empty and its replicas would resync from it.
   if (shard.is_handed_over && shard.primary->is_down && !shard.promoted->lacks_data) {
     shard.is_handed_over = false;
-    state_.say(fmt::format("The primary of '{}' went down during the handover: promoting {} directly",
-                           shard.name, state_.describe(*shard.promoted)));
+    state_.warn(fmt::format("The primary of '{}' went down during the handover: promoting {} directly",
+                            shard.name, state_.describe(*shard.promoted)));
     return send_role(*shard.promoted, nullptr);
   }
   // If the primary still replies after the FAILOVER timeout, it has cancelled the handover. If it is silent,
@@ -275,10 +275,10 @@ void Failovers::wait_for_promotion(Shard& shard) {
   const MonoTime called_off = shard.step_since + handover_time(shard);
   if (shard.primary->link->last_answer > called_off && state_.since(called_off) > kHandoverEnd) {
     on_not_handed_over(shard, "the replica did not catch up in time");
-    if (!shard.fails_over()) return;
+    if (!shard.in_failover()) return;
   }
   if (state_.since(shard.step_since) > shard.settings.failover_timeout)
-    give_up(shard, "-failover-abort-slave-timeout");
+    cancel(shard, "-failover-abort-slave-timeout");
 }
 
 void Failovers::on_promoted(Instance& replica) {
@@ -291,37 +291,37 @@ void Failovers::on_promoted(Instance& replica) {
   shard.config_epoch = shard.failover_epoch;
   enter(shard, FailoverStep::kReconfigureReplicas);
   state_.save();
-  state_.tell(Level::kWarning, "+promoted-slave", replica);
+  state_.emit(Level::kWarning, "+promoted-slave", replica);
   if (state_.crashes_after_promotion) state_.effects.emplace_back(Crash{});
-  state_.tell(Level::kWarning, "+failover-state-reconf-slaves", *shard.primary);
-  call_clients_script(shard, "leader", shard.primary->address, replica.address);
-  links_.greet_soon(shard);
+  state_.emit(Level::kWarning, "+failover-state-reconf-slaves", *shard.primary);
+  run_reconfig_script(shard, "leader", shard.primary->address, replica.address);
+  links_.schedule_hellos(shard);
 }
 
-void Failovers::lead_replicas(Shard& shard) {
+void Failovers::reconfigure_replicas(Shard& shard) {
   auto under_way = std::count_if(shard.replicas.begin(), shard.replicas.end(),
-                                 [](const auto& replica) { return is_on_its_way(*replica); });
+                                 [](const auto& replica) { return is_reconfiguring(*replica); });
   for (const auto& replica : shard.replicas) {
     if (under_way >= shard.settings.parallel_syncs) break;
-    if (is_heir(*replica) || replica->reconfiguration == Reconfiguration::kDone) continue;
+    if (is_selected(*replica) || replica->reconfiguration == Reconfiguration::kDone) continue;
     // Do not reconfigure a manually promoted replica; the operator decides what happens to its data.
-    if (replica->rivalry != Rivalry::kNone) {
+    if (replica->conflict != Conflict::kNone) {
       replica->reconfiguration = Reconfiguration::kDone;
       continue;
     }
     if (replica->reconfiguration == Reconfiguration::kSent &&
         state_.since(replica->reconfiguration_sent) > state_.periods.replica_reconfiguration) {
-      state_.tell(Level::kNotice, "-slave-reconf-sent-timeout", *replica);
+      state_.emit(Level::kNotice, "-slave-reconf-sent-timeout", *replica);
       // A later INFO reply will show that the replica has the wrong primary, and +fix-slave-config corrects
       // it.
       replica->reconfiguration = Reconfiguration::kDone;
       continue;
     }
-    if (is_on_its_way(*replica) || !can_be_reconfigured(*replica)) continue;
+    if (is_reconfiguring(*replica) || !can_be_reconfigured(*replica)) continue;
     send_role(*replica, &shard.promoted->address);
     replica->reconfiguration = Reconfiguration::kSent;
     replica->reconfiguration_sent = state_.now.mono;
-    state_.tell(Level::kNotice, "+slave-reconf-sent", *replica);
+    state_.emit(Level::kNotice, "+slave-reconf-sent", *replica);
     ++under_way;
   }
   end_if_done(shard);
@@ -332,35 +332,35 @@ void Failovers::end_if_done(Shard& shard) {
   // If the promoted replica stays down, end this failover at the timeout so that another one can replace it.
   if (shard.promoted->is_down && !is_late) return;
   const bool is_done = std::all_of(shard.replicas.begin(), shard.replicas.end(), [](const auto& replica) {
-    return is_heir(*replica) || replica->is_down || replica->reconfiguration == Reconfiguration::kDone;
+    return is_selected(*replica) || replica->is_down || replica->reconfiguration == Reconfiguration::kDone;
   });
-  if (is_late) state_.tell(Level::kWarning, "+failover-end-for-timeout", *shard.primary);
+  if (is_late) state_.emit(Level::kWarning, "+failover-end-for-timeout", *shard.primary);
   if (!is_late && !is_done) return;
-  state_.tell(Level::kWarning, "+failover-end", *shard.primary);
+  state_.emit(Level::kWarning, "+failover-end", *shard.primary);
   enter(shard, FailoverStep::kUpdateConfig);
   if (!is_late) return;
   for (const auto& replica : shard.replicas) {
-    if (is_heir(*replica) || replica->reconfiguration == Reconfiguration::kDone ||
+    if (is_selected(*replica) || replica->reconfiguration == Reconfiguration::kDone ||
         replica->reconfiguration == Reconfiguration::kSent || !can_be_reconfigured(*replica))
       continue;
     send_role(*replica, &shard.promoted->address);
     replica->reconfiguration = Reconfiguration::kSent;
-    state_.tell(Level::kNotice, "+slave-reconf-sent-be", *replica);
+    state_.emit(Level::kNotice, "+slave-reconf-sent-be", *replica);
   }
 }
 
 void Failovers::end(Shard& shard) {
   const Address& from = shard.primary->address;
   const Address& to = shard.current_address();
-  state_.tell_of(Level::kWarning, "+switch-master", &shard,
-                 fmt::format("{} {} {} {} {}", shard.name, state_.shown(from), from.port, state_.shown(to),
-                             to.port));
+  state_.emit_text(Level::kWarning, "+switch-master", &shard,
+                   fmt::format("{} {} {} {} {}", shard.name, state_.shown(from), from.port, state_.shown(to),
+                               to.port));
   members_.switch_primary(shard, to);
 }
 
 void Failovers::send_role(Instance& server, const Address* primary) { roles_.send(server, primary); }
 
-void Failovers::call_clients_script(const Shard& shard, std::string_view role, const Address& from,
+void Failovers::run_reconfig_script(const Shard& shard, std::string_view role, const Address& from,
                                     const Address& to) {
   const std::string& script = shard.settings.client_reconfig_script;
   if (script.empty()) return;

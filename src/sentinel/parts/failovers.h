@@ -20,7 +20,7 @@ class Failovers {
   bool begin_if_needed(Shard& shard);
   // Starts a failover. A forced one (SENTINEL FAILOVER) needs no votes.
   void begin(Shard& shard, bool is_forced);
-  void go_on(Shard& shard);
+  void advance(Shard& shard);
   // Aborts an automatic failover that has not sent its promotion yet. TILT lasts longer than the voters wait,
   // so another leader may have promoted another replica by the time it ends.
   void on_tilt(Shard& shard);
@@ -33,13 +33,13 @@ class Failovers {
 
   // Makes `server` a replica of `primary`, or promotes it if `primary` is null.
   void send_role(Instance& server, const Address* primary);
-  void call_clients_script(const Shard& shard, std::string_view role, const Address& from, const Address& to);
+  void run_reconfig_script(const Shard& shard, std::string_view role, const Address& from, const Address& to);
 
-  void give_up(Shard& shard, std::string_view event);
+  void cancel(Shard& shard, std::string_view event);
 
  private:
-  void tell_to_wait(Shard& shard);
-  void tell_of_lack(Shard& shard);
+  void log_retry_delay(Shard& shard);
+  void log_data_wait(Shard& shard);
   void enter(Shard& shard, FailoverStep step);
   void wait_for_votes(Shard& shard);
   void start_selection(Shard& shard);
@@ -47,7 +47,7 @@ class Failovers {
   void promote(Shard& shard);
   void ask_to_hand_over(Shard& shard);
   void wait_for_promotion(Shard& shard);
-  void lead_replicas(Shard& shard);
+  void reconfigure_replicas(Shard& shard);
   void end_if_done(Shard& shard);
 
   State& state_;

@@ -13,22 +13,22 @@ namespace skein::sentinel {
 namespace {
 
 // Periodic commands are not sent on a link that has this many pending replies.
-constexpr std::size_t kMostAwaited = 100;
+constexpr std::size_t kMaxPending = 100;
 
 Link::Connection& connection_of(Link& link, Channel channel) {
   return channel == Channel::kRequests ? link.requests : link.messages;
 }
 
-bool awaits(const Instance& instance, AnswerUse use) {
-  const auto& awaited = instance.link->requests.awaited;
-  return std::any_of(awaited.begin(), awaited.end(), [&](const Awaited& one) {
+bool awaits(const Instance& instance, ReplyUse use) {
+  const auto& pending = instance.link->requests.pending;
+  return std::any_of(pending.begin(), pending.end(), [&](const PendingReply& one) {
     return one.use == use && one.asker.lock().get() == &instance;
   });
 }
 
 }  // namespace
 
-void Links::give(Instance& instance) {
+void Links::attach(Instance& instance) {
   if (instance.kind == Instance::Kind::kSentinel) {
     for (const auto& shard : state_.shards) {
       if (shard.get() == &instance.shard) continue;
@@ -42,8 +42,8 @@ void Links::give(Instance& instance) {
   }
   const MonoTime now = state_.now.mono;
   instance.link = std::make_shared<Link>();
-  instance.link->id = {++state_.last_number};
-  instance.link->listens = instance.is_server();
+  instance.link->id = {++state_.last_link_id};
+  instance.link->has_pubsub = instance.is_server();
   // Act as if a PING were pending, so that an instance that is never reachable is also marked down.
   instance.link->ping_since = now;
   instance.link->last_answer = instance.link->last_good = now;
@@ -57,7 +57,7 @@ void Links::release(Instance& instance) {
 
 void Links::close(Link& link, Channel channel) {
   Link::Connection& connection = connection_of(link, channel);
-  if (!connection.is_there) return;
+  if (!connection.is_active) return;
   connection = {};
   state_.effects.emplace_back(Close{link.id, channel});
 }
@@ -88,31 +88,31 @@ bool Links::relays_hellos(const Link& link) const {
   return true;
 }
 
-void Links::tend(Instance& instance) {
+void Links::maintain(Instance& instance) {
   Link& link = *instance.link;
-  if (!link.is_whole() && instance.address.port != 0 && state_.since(link.last_try) >= state_.periods.ping) {
+  if (!link.is_open() && instance.address.port != 0 && state_.since(link.last_try) >= state_.periods.ping) {
     link.last_try = state_.now.mono;
     if (state_.settings.resolve_hostnames) state_.effects.emplace_back(Resolve{instance.address.host});
-    if (!link.requests.is_there) {
+    if (!link.requests.is_active) {
       open(instance, Channel::kRequests);
       send_ping(instance);
     }
-    if (link.listens && !link.messages.is_there) {
+    if (link.has_pubsub && !link.messages.is_active) {
       open(instance, Channel::kMessages);
-      send(instance, Channel::kMessages, AnswerUse::kNone, {"SUBSCRIBE", std::string(kHelloChannel)});
+      send(instance, Channel::kMessages, ReplyUse::kNone, {"SUBSCRIBE", std::string(kHelloChannel)});
     }
   }
-  if (link.is_whole()) send_due(instance);
+  if (link.is_open()) send_due(instance);
 }
 
 void Links::open(Instance& instance, Channel channel) {
   Link::Connection& connection = connection_of(*instance.link, channel);
-  connection = {.is_there = true, .since = state_.now.mono, .awaited = {}};
+  connection = {.is_active = true, .since = state_.now.mono, .pending = {}};
   state_.effects.emplace_back(Open{instance.link->id, channel, instance.address});
-  introduce(instance, channel);
+  send_handshake(instance, channel);
 }
 
-void Links::introduce(Instance& instance, Channel channel) {
+void Links::send_handshake(Instance& instance, Channel channel) {
   const bool is_server = instance.is_server();
   const std::string& user = is_server ? instance.shard.settings.user : state_.settings.user;
   const std::string& own =
@@ -122,27 +122,27 @@ void Links::introduce(Instance& instance, Channel channel) {
     std::vector<std::string> words{"AUTH"};
     if (!user.empty()) words.push_back(user);
     words.push_back(password);
-    send(instance, channel, AnswerUse::kNone, std::move(words));
+    send(instance, channel, ReplyUse::kNone, std::move(words));
   }
-  send(instance, channel, AnswerUse::kNone,
+  send(instance, channel, ReplyUse::kNone,
        {"CLIENT", "SETNAME",
         fmt::format("sentinel-{}-{}", state_.run_id.substr(0, 8),
                     channel == Channel::kRequests ? "cmd" : "pubsub")});
 }
 
-void Links::send(Instance& instance, Channel channel, AnswerUse use, std::vector<std::string> words) {
-  connection_of(*instance.link, channel).awaited.push_back({use, instance.weak_from_this(), words[0]});
-  if (instance.is_server()) words[0] = instance.shard.name_there(words[0]);
+void Links::send(Instance& instance, Channel channel, ReplyUse use, std::vector<std::string> words) {
+  connection_of(*instance.link, channel).pending.push_back({use, instance.weak_from_this(), words[0]});
+  if (instance.is_server()) words[0] = instance.shard.renamed(words[0]);
   state_.effects.emplace_back(Send{instance.link->id, channel, std::move(words)});
 }
 
-void Links::ask(Instance& instance, AnswerUse use, std::vector<std::string> words) {
+void Links::ask(Instance& instance, ReplyUse use, std::vector<std::string> words) {
   send(instance, Channel::kRequests, use, std::move(words));
 }
 
 void Links::send_ping(Instance& instance) {
   Link& link = *instance.link;
-  ask(instance, AnswerUse::kPing, {"PING"});
+  ask(instance, ReplyUse::kPing, {"PING"});
   link.last_ping = state_.now.mono;
   if (!link.ping_since) link.ping_since = link.last_ping;
 }
@@ -150,13 +150,13 @@ void Links::send_ping(Instance& instance) {
 void Links::send_due(Instance& instance) {
   Link& link = *instance.link;
   const Shard& shard = instance.shard;
-  if (link.requests.awaited.size() >= kMostAwaited * static_cast<std::size_t>(instance.link.use_count()))
+  if (link.requests.pending.size() >= kMaxPending * static_cast<std::size_t>(instance.link.use_count()))
     return;
 
   // Poll a replica's INFO every second while it may have to be promoted, or has been promoted externally. Do
   // the same for a loading primary, because its replicas will resync from it seconds after it finishes.
   const bool closely = instance.kind == Instance::Kind::kReplica
-                           ? shard.is_objectively_down || shard.fails_over() ||
+                           ? shard.is_objectively_down || shard.in_failover() ||
                                  instance.link_down.count() != 0 || instance.lacks_data ||
                                  instance.membership.is_excluded() || instance.role == Role::kPrimary
                            : instance.is_loading;
@@ -165,9 +165,9 @@ void Links::send_due(Instance& instance) {
   const milliseconds info_period = shard.is_handed_over ? milliseconds{100}
                                    : closely            ? milliseconds{1000}
                                                         : state_.periods.info;
-  const bool is_due = !instance.is_introduced() || state_.since(*instance.info_at) > info_period;
-  if (instance.is_server() && is_due && !awaits(instance, AnswerUse::kInfo))
-    ask(instance, AnswerUse::kInfo, {"INFO"});
+  const bool is_due = !instance.has_info() || state_.since(*instance.info_at) > info_period;
+  if (instance.is_server() && is_due && !awaits(instance, ReplyUse::kInfo))
+    ask(instance, ReplyUse::kInfo, {"INFO"});
 
   const milliseconds ping_period = std::min(shard.settings.down_after, state_.periods.ping);
   if (state_.since(link.last_answer) > ping_period && state_.since(link.last_ping) > ping_period / 2)
@@ -175,17 +175,17 @@ void Links::send_due(Instance& instance) {
 
   // Send no hello message during CLIENT PAUSE WRITE, because redis-server would block the PUBLISH and every
   // command after it on this connection.
-  const bool is_paused = instance.kind == Instance::Kind::kPrimary && shard.handback.holds_writers();
+  const bool is_paused = instance.kind == Instance::Kind::kPrimary && shard.demotion.pauses_writes();
   if (state_.since(instance.hello_sent) > state_.periods.publish && !is_paused &&
-      may_relay_hellos(instance) && !awaits(instance, AnswerUse::kHello))
-    greet(instance);
+      may_relay_hellos(instance) && !awaits(instance, ReplyUse::kHello))
+    send_hello(instance);
 }
 
-void Links::greet(Instance& instance) {
+void Links::send_hello(Instance& instance) {
   const Shard& shard = instance.shard;
   const Address& primary = shard.current_address();
   const Settings& settings = state_.settings;
-  ask(instance, AnswerUse::kHello,
+  ask(instance, ReplyUse::kHello,
       {"PUBLISH", std::string(kHelloChannel),
        write_hello({.host = settings.announce_ip.empty() ? kOwnIp : settings.announce_ip,
                     .port = state_.own_port(),
@@ -197,7 +197,7 @@ void Links::greet(Instance& instance) {
                     .config_epoch = shard.config_epoch})});
 }
 
-void Links::greet_soon(Shard& shard) {
+void Links::schedule_hellos(Shard& shard) {
   shard.primary->hello_sent = {};
   for (const auto* members : {&shard.replicas, &shard.sentinels}) {
     for (const auto& member : *members) member->hello_sent = {};
@@ -207,13 +207,12 @@ void Links::greet_soon(Shard& shard) {
 void Links::close_if_silent(Instance& instance) {
   Link& link = *instance.link;
   const Periods& periods = state_.periods;
-  const milliseconds patience = instance.shard.settings.down_after / 2;
-  if (link.requests.is_there && state_.since(link.requests.since) > periods.least_between_reconnects &&
-      link.ping_since && state_.since(*link.ping_since) > patience &&
-      state_.since(link.last_answer) > patience)
+  const milliseconds timeout = instance.shard.settings.down_after / 2;
+  if (link.requests.is_active && state_.since(link.requests.since) > periods.min_reconnect &&
+      link.ping_since && state_.since(*link.ping_since) > timeout && state_.since(link.last_answer) > timeout)
     close(link, Channel::kRequests);
   // A working Pub/Sub connection receives at least this Sentinel's own hello messages.
-  if (link.messages.is_there && state_.since(link.messages.since) > periods.least_between_reconnects &&
+  if (link.messages.is_active && state_.since(link.messages.since) > periods.min_reconnect &&
       state_.since(link.last_message) > 3 * periods.publish)
     close(link, Channel::kMessages);
 }

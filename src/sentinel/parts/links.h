@@ -15,22 +15,22 @@ class Links {
 
   // Gives a new instance its link. A Sentinel that is already known through another primary shares its
   // existing link.
-  void give(Instance& instance);
+  void attach(Instance& instance);
   // Detaches the instance from its link, and closes the link unless another instance shares it.
   void release(Instance& instance);
   void close(Link& link, Channel channel);
   void close(Link& link);
 
   // Opens any missing connections and sends the periodic commands that are due.
-  void tend(Instance& instance);
+  void maintain(Instance& instance);
   // Closes a connection that has received nothing for too long, so that it is reopened.
   void close_if_silent(Instance& instance);
 
   // Sends a command on the command connection, applying rename-command to its name.
-  void ask(Instance& instance, AnswerUse use, std::vector<std::string> words);
+  void ask(Instance& instance, ReplyUse use, std::vector<std::string> words);
   void send_ping(Instance& instance);
   // Schedules a hello message to every instance of the shard for the next tick.
-  void greet_soon(Shard& shard);
+  void schedule_hellos(Shard& shard);
 
   [[nodiscard]] Link* find(LinkId id);
   // Returns whether hello messages that arrive on `link` are accepted.
@@ -38,10 +38,10 @@ class Links {
 
  private:
   void open(Instance& instance, Channel channel);
-  void introduce(Instance& instance, Channel channel);
-  void send(Instance& instance, Channel channel, AnswerUse use, std::vector<std::string> words);
+  void send_handshake(Instance& instance, Channel channel);
+  void send(Instance& instance, Channel channel, ReplyUse use, std::vector<std::string> words);
   void send_due(Instance& instance);
-  void greet(Instance& instance);
+  void send_hello(Instance& instance);
 
   State& state_;
 };

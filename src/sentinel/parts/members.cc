@@ -14,8 +14,8 @@ namespace {
 
 // These limits exceed any real deployment. Without them, a client that can publish on a monitored server
 // could announce an unlimited number of fake instances.
-constexpr std::size_t kMostReplicas = 250;
-constexpr std::size_t kMostSentinels = 250;
+constexpr std::size_t kMaxReplicas = 250;
+constexpr std::size_t kMaxSentinels = 250;
 
 }  // namespace
 
@@ -43,11 +43,11 @@ std::optional<Address> Members::read_address(const std::string& host, int port) 
 }
 
 void Members::on_resolved(const std::string& host, const std::string& ip) {
-  constexpr std::size_t kMostUnresolved = 100;
+  constexpr std::size_t kMaxUnresolved = 100;
   if (ip.empty()) {
-    if (state_.unresolved.size() >= kMostUnresolved) state_.unresolved.clear();
+    if (state_.unresolved.size() >= kMaxUnresolved) state_.unresolved.clear();
     if (state_.unresolved.insert(host).second)
-      state_.say(host + " cannot be resolved. Check the hostname and this machine's DNS settings");
+      state_.warn(host + " cannot be resolved. Check the hostname and this machine's DNS settings");
     return;
   }
   state_.unresolved.erase(host);
@@ -59,34 +59,34 @@ void Members::on_resolved(const std::string& host, const std::string& ip) {
     for (const auto* members : {&shard->replicas, &shard->sentinels}) {
       for (const auto& member : *members) learn(*member);
     }
-    drop_doubles(*shard);
+    drop_duplicates(*shard);
   }
 }
 
 // Removes replicas whose hostnames have resolved to the address of another known server.
-void Members::drop_doubles(Shard& shard) {
+void Members::drop_duplicates(Shard& shard) {
   auto& replicas = shard.replicas;
   for (std::size_t i = replicas.size(); i-- > 0;) {
     const auto one = replicas[i];
     const auto is_known = [&](const auto& other) {
-      return other != one && other->address.is_same_place(one->address);
+      return other != one && other->address.is_same_endpoint(one->address);
     };
     const auto before = replicas.begin() + static_cast<std::ptrdiff_t>(i);
-    const bool is_double = one->address.is_same_place(shard.primary->address) ||
-                           std::any_of(replicas.begin(), before, is_known) ||
-                           (shard.promoted != nullptr && is_known(shard.promoted));
-    if (!is_double || one == shard.promoted) continue;
+    const bool is_duplicate = one->address.is_same_endpoint(shard.primary->address) ||
+                              std::any_of(replicas.begin(), before, is_known) ||
+                              (shard.promoted != nullptr && is_known(shard.promoted));
+    if (!is_duplicate || one == shard.promoted) continue;
     links_.release(*one);
     replicas.erase(before);
   }
 }
 
-void Members::give_primary(Shard& shard, Address address) {
+void Members::set_primary(Shard& shard, Address address) {
   if (shard.primary != nullptr) links_.release(*shard.primary);
   shard.primary = std::make_shared<Instance>(shard, Instance::Kind::kPrimary, shard.name, std::move(address));
   shard.primary->role_since = state_.now.mono;
   shard.primary->hello_sent = state_.now.mono;
-  links_.give(*shard.primary);
+  links_.attach(*shard.primary);
 }
 
 Result<Shard*> Members::add_shard(std::string name, Address address, unsigned quorum) {
@@ -97,7 +97,7 @@ Result<Shard*> Members::add_shard(std::string name, Address address, unsigned qu
   shard.settings.quorum = quorum;
   shard.settings.down_after = state_.periods.default_down_after;
   shard.settings.failover_timeout = state_.periods.default_failover_timeout;
-  give_primary(shard, std::move(address));
+  set_primary(shard, std::move(address));
   return &shard;
 }
 
@@ -117,14 +117,14 @@ void Members::release(Shard::Members& members) {
 std::shared_ptr<Instance> Members::find_replica(const Shard& shard, const Address& address) const {
   for (const auto* members : {&shard.replicas, &shard.aliases}) {
     for (const auto& replica : *members) {
-      if (replica->address.is_same_place(address)) return replica;
+      if (replica->address.is_same_endpoint(address)) return replica;
     }
   }
   return nullptr;
 }
 
 std::string Members::run_id_at(const Shard& shard, const Address& address) const {
-  if (shard.primary->address.is_same_place(address)) return shard.primary->run_id;
+  if (shard.primary->address.is_same_endpoint(address)) return shard.primary->run_id;
   const auto replica = find_replica(shard, address);
   return replica == nullptr ? "" : replica->run_id;
 }
@@ -132,7 +132,7 @@ std::string Members::run_id_at(const Shard& shard, const Address& address) const
 Instance* Members::add_replica(Shard& shard, const Address& address) {
   // A primary lists a client that only fetches its data, such as redis-cli --rdb, as a replica at port 0.
   if (address.port <= 0 || address.port > 65535 || find_replica(shard, address) != nullptr) return nullptr;
-  if (shard.replicas.size() + shard.aliases.size() >= kMostReplicas) return nullptr;
+  if (shard.replicas.size() + shard.aliases.size() >= kMaxReplicas) return nullptr;
   const std::string& host = state_.shown(address);
   const bool is_v6 = host.find(':') != std::string::npos;
   auto replica = std::make_shared<Instance>(shard, Instance::Kind::kReplica,
@@ -141,7 +141,7 @@ Instance* Members::add_replica(Shard& shard, const Address& address) {
                                             address);
   replica->role = Role::kReplica;
   replica->role_since = replica->primary_since = replica->hello_sent = state_.now.mono;
-  links_.give(*replica);
+  links_.attach(*replica);
   return shard.replicas.emplace_back(std::move(replica)).get();
 }
 
@@ -149,11 +149,11 @@ Instance* Members::add_sentinel(Shard& shard, const Address& address, const std:
   if (address.port < 0 || address.port > 65535) return nullptr;
   const bool is_known = std::any_of(shard.sentinels.begin(), shard.sentinels.end(),
                                     [&](const auto& one) { return one->run_id == run_id; });
-  if (is_known || shard.sentinels.size() >= kMostSentinels) return nullptr;
+  if (is_known || shard.sentinels.size() >= kMaxSentinels) return nullptr;
   auto sentinel = std::make_shared<Instance>(shard, Instance::Kind::kSentinel, run_id, address);
   sentinel->run_id = run_id;
-  sentinel->hello_heard = sentinel->last_word = sentinel->hello_sent = state_.now.mono;
-  links_.give(*sentinel);
+  sentinel->hello_heard = sentinel->last_down_reply = sentinel->hello_sent = state_.now.mono;
+  links_.attach(*sentinel);
   return shard.sentinels.emplace_back(std::move(sentinel)).get();
 }
 
@@ -178,7 +178,7 @@ void Members::move_sentinel(const Instance& sentinel) {
     }
   }
   if (others > 0) {
-    state_.tell(Level::kNotice, "+sentinel-address-update", sentinel,
+    state_.emit(Level::kNotice, "+sentinel-address-update", sentinel,
                 fmt::format("{} additional matching instances", others));
   }
 }
@@ -193,7 +193,7 @@ void Members::reset(Shard& shard, bool also_sentinels) {
   shard.is_forced = shard.is_handed_over = shard.is_objectively_down = false;
   shard.last_attempt.reset();
   shard.vote.clear();
-  give_primary(shard, address);
+  set_primary(shard, address);
 }
 
 void Members::switch_primary(Shard& shard, Address to) {
@@ -202,17 +202,17 @@ void Members::switch_primary(Shard& shard, Address to) {
   std::vector<Address> replicas;
   const std::string run_id = run_id_at(shard, to);
   const auto add = [&](const Instance& one) {
-    const bool is_heir = one.address.is_same_place(to) || (!run_id.empty() && one.run_id == run_id);
-    if (!is_heir) replicas.push_back(one.address);
+    const bool is_selected = one.address.is_same_endpoint(to) || (!run_id.empty() && one.run_id == run_id);
+    if (!is_selected) replicas.push_back(one.address);
   };
   for (const auto& replica : shard.replicas) add(*replica);
   add(*shard.primary);
   reset(shard, false);
-  give_primary(shard, std::move(to));
+  set_primary(shard, std::move(to));
   shard.primary->is_first_seen = false;
   for (const Address& address : replicas) {
     if (const Instance* replica = add_replica(shard, address))
-      state_.tell(Level::kNotice, "+slave", *replica);
+      state_.emit(Level::kNotice, "+slave", *replica);
   }
   // Keep each replica's role history, so that a manual promotion is still recognized under the new primary.
   shard.primary->last_silent = state_.now.mono;

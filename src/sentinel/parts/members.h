@@ -41,9 +41,9 @@ class Members {
   void on_resolved(const std::string& host, const std::string& ip);
 
  private:
-  void drop_doubles(Shard& shard);
+  void drop_duplicates(Shard& shard);
   [[nodiscard]] std::string run_id_at(const Shard& shard, const Address& address) const;
-  void give_primary(Shard& shard, Address address);
+  void set_primary(Shard& shard, Address address);
   void release(Shard::Members& members);
 
   State& state_;

@@ -13,10 +13,10 @@ namespace skein::sentinel {
 namespace {
 
 // A rejected role change is retried only within this time, because the decision may be outdated afterwards.
-constexpr seconds kOrderStands{2};
+constexpr seconds kRetryWindow{2};
 
 // Returns the ACL rule that fixes a NOPERM error. A channel error can only refer to the hello channel.
-std::string right_lacking(std::string_view error) {
+std::string missing_rule(std::string_view error) {
   const bool is_channel = error.find("channel") != std::string_view::npos;
   return is_channel ? fmt::format("&{}", kHelloChannel) : missing_right(error);
 }
@@ -32,17 +32,17 @@ void Roles::note_own_change(Instance& server) { order(server, {}); }
 
 void Roles::order(Instance& server, std::vector<std::string> slaveof) {
   server.order = {.slaveof = std::move(slaveof), .sent = state_.now.mono};
-  if (server.lacks_exec) return send_parts(server, AnswerUse::kNone);
-  links_.ask(server, AnswerUse::kNone, {"MULTI"});
-  send_parts(server, AnswerUse::kRole);
-  links_.ask(server, AnswerUse::kExec, {"EXEC"});
+  if (server.lacks_exec) return send_parts(server, ReplyUse::kNone);
+  links_.ask(server, ReplyUse::kNone, {"MULTI"});
+  send_parts(server, ReplyUse::kRole);
+  links_.ask(server, ReplyUse::kExec, {"EXEC"});
 }
 
-void Roles::send_parts(Instance& server, AnswerUse of_slaveof) {
+void Roles::send_parts(Instance& server, ReplyUse of_slaveof) {
   if (!server.order.slaveof.empty()) links_.ask(server, of_slaveof, server.order.slaveof);
-  links_.ask(server, AnswerUse::kNone, {"CONFIG", "REWRITE"});
-  links_.ask(server, AnswerUse::kNone, {"CLIENT", "KILL", "TYPE", "normal"});
-  links_.ask(server, AnswerUse::kNone, {"CLIENT", "KILL", "TYPE", "pubsub"});
+  links_.ask(server, ReplyUse::kNone, {"CONFIG", "REWRITE"});
+  links_.ask(server, ReplyUse::kNone, {"CLIENT", "KILL", "TYPE", "normal"});
+  links_.ask(server, ReplyUse::kNone, {"CLIENT", "KILL", "TYPE", "pubsub"});
 }
 
 // An OOM error does not count as a rejection of SLAVEOF. At maxmemory, redis-server refuses to queue any
@@ -59,34 +59,34 @@ void Roles::on_exec(Instance& server, const Reply& reply) {
     server.lacks_exec = true;
     return links_.close(*server.link, Channel::kRequests);
   }
-  const auto& awaited = server.link->requests.awaited;
-  const bool is_last = std::none_of(awaited.begin(), awaited.end(),
-                                    [](const Awaited& one) { return one.use == AnswerUse::kExec; });
+  const auto& pending = server.link->requests.pending;
+  const bool is_last = std::none_of(pending.begin(), pending.end(),
+                                    [](const PendingReply& one) { return one.use == ReplyUse::kExec; });
   if (reply.text.starts_with("EXECABORT") && is_last && !server.order.is_refused &&
-      state_.since(server.order.sent) < kOrderStands)
-    send_parts(server, AnswerUse::kNone);
+      state_.since(server.order.sent) < kRetryWindow)
+    send_parts(server, ReplyUse::kNone);
 }
 
-void Roles::note_refusal(const Instance& server, const Awaited& awaited, const Reply& reply) {
+void Roles::note_refusal(const Instance& server, const PendingReply& pending, const Reply& reply) {
   Shard& shard = server.shard;
   // Identify the server by address, because a primary's instance name is the name of its shard.
-  const auto place = [&] { return fmt::format("{}:{}", server.address.host, server.address.port); };
+  const auto endpoint = [&] { return fmt::format("{}:{}", server.address.host, server.address.port); };
   if (reply.kind != Reply::Kind::kError) {
-    const auto known = shard.refusals.find(awaited.command);
-    if (known != shard.refusals.end() && known->second.server == place()) shard.refusals.erase(known);
+    const auto known = shard.refusals.find(pending.command);
+    if (known != shard.refusals.end() && known->second.server == endpoint()) shard.refusals.erase(known);
     return;
   }
   const bool is_unknown = server.is_server() && is_unknown_command(reply.text);
   if (!is_unknown && !reply.text.starts_with("NOPERM")) return;
-  const Shard::Refusal refusal{place(), shard.name_there(awaited.command), is_unknown,
-                               right_lacking(reply.text), !server.is_server()};
-  const auto [known, is_new] = shard.refusals.try_emplace(awaited.command, refusal);
+  const Shard::Refusal refusal{endpoint(), shard.renamed(pending.command), is_unknown,
+                               missing_rule(reply.text), !server.is_server()};
+  const auto [known, is_new] = shard.refusals.try_emplace(pending.command, refusal);
   if (!is_new && known->second.sent_as == refusal.sent_as &&
       known->second.right.starts_with('&') == refusal.right.starts_with('&'))
     return;
   known->second = refusal;
-  state_.say(fmt::format("{}: {}", describe_refusal(awaited.command, refusal),
-                         cure_refusal(shard, awaited.command, refusal)));
+  state_.warn(fmt::format("{}: {}", describe_refusal(pending.command, refusal),
+                          advice_for_refusal(shard, pending.command, refusal)));
 }
 
 std::string describe_refusal(const std::string& command, const Shard::Refusal& refusal) {
@@ -94,7 +94,8 @@ std::string describe_refusal(const std::string& command, const Shard::Refusal& r
                      command);
 }
 
-std::string cure_refusal(const Shard& shard, const std::string& command, const Shard::Refusal& refusal) {
+std::string advice_for_refusal(const Shard& shard, const std::string& command,
+                               const Shard::Refusal& refusal) {
   if (!refusal.is_unknown) {
     return fmt::format("give the Sentinel's ACL user ({}) the permission {}",
                        refusal.is_of_sentinel ? "sentinel-user" : "auth-user",

@@ -26,11 +26,11 @@ class Roles {
   void on_role(Instance& server, const Reply& reply);
   void on_exec(Instance& server, const Reply& reply);
   // Called for each reply. Records unknown-command and NOPERM errors for the log and SENTINEL DOCTOR.
-  void note_refusal(const Instance& server, const Awaited& awaited, const Reply& reply);
+  void note_refusal(const Instance& server, const PendingReply& pending, const Reply& reply);
 
  private:
   void order(Instance& server, std::vector<std::string> slaveof);
-  void send_parts(Instance& server, AnswerUse of_slaveof);
+  void send_parts(Instance& server, ReplyUse of_slaveof);
 
   State& state_;
   Links& links_;
@@ -40,7 +40,7 @@ class Roles {
   return error.starts_with("ERR unknown command");
 }
 [[nodiscard]] std::string describe_refusal(const std::string& command, const Shard::Refusal& refusal);
-[[nodiscard]] std::string cure_refusal(const Shard& shard, const std::string& command,
-                                       const Shard::Refusal& refusal);
+[[nodiscard]] std::string advice_for_refusal(const Shard& shard, const std::string& command,
+                                             const Shard::Refusal& refusal);
 
 }  // namespace skein::sentinel

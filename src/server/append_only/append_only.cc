@@ -6,16 +6,16 @@
 
 #include <fmt/format.h>
 
-#include "life/closing.h"
-#include "life/live_files.h"
-#include "life/opening.h"
-#include "life/rewriting.h"
+#include "life/aof_files.h"
+#include "life/aof_shutdown.h"
+#include "life/aof_startup.h"
+#include "life/rewrite_runner.h"
 
 namespace skein {
 
 using append_only::RewriteMachine;
 
-class AppendOnly::State final : private FileAppender::Owner {
+class AppendOnly::State final : private AofWriter::Owner {
  public:
   State(const Parts& given, std::function<void()> on_changed)
       : parts(given),
@@ -29,22 +29,22 @@ class AppendOnly::State final : private FileAppender::Owner {
                 .logger = given.logger},
                *this),
         rewriting(given, files, changed),
-        opening(given, files, rewriting) {}
+        startup(given, files, rewriting) {}
 
   [[nodiscard]] RewriteMachine& machine() { return rewriting.machine(); }
   [[nodiscard]] bool is_on() { return machine().status().phase != RewriteMachine::Phase::kOff; }
 
   Parts parts;
   std::function<void()> changed;
-  LiveFiles files;
-  FileAppender stream;  // The writer is destroyed before `files` releases the directory lock.
-  Rewriting rewriting;
-  Opening opening;
+  AofFiles files;
+  AofWriter stream;  // The writer is destroyed before `files` releases the directory lock.
+  RewriteRunner rewriting;
+  AofStartup startup;
 
  private:
-  void on_trouble_changed() override { changed(); }
-  void on_kept(std::optional<ReplOffset> until) override { parts.replication.on_file_kept(until); }
-  void on_sync_failed() override { rewriting.run(machine().begin_anew_later()); }
+  void on_error_changed() override { changed(); }
+  void on_fsynced(std::optional<ReplOffset> until) override { parts.replication.on_file_kept(until); }
+  void on_sync_failed() override { rewriting.run(machine().schedule_restart()); }
   [[nodiscard]] bool follows_primary() const override { return parts.replication.follows_primary(); }
 };
 
@@ -52,25 +52,25 @@ AppendOnly::AppendOnly(Parts parts, std::function<void()> changed)
     : state_(std::make_unique<State>(parts, std::move(changed))) {}
 AppendOnly::~AppendOnly() = default;
 
-void AppendOnly::load(std::function<void(Loaded)> done) { state_->opening.load(std::move(done)); }
-Result<void> AppendOnly::begin(const std::string& dump) { return state_->opening.begin(dump); }
-Result<void> AppendOnly::reload_append_only() { return state_->opening.reload(); }
+void AppendOnly::load(std::function<void(Loaded)> done) { state_->startup.load(std::move(done)); }
+Result<void> AppendOnly::begin(const std::string& dump) { return state_->startup.begin(dump); }
+Result<void> AppendOnly::reload_append_only() { return state_->startup.reload(); }
 
-Result<void> AppendOnly::finish(bool may_lack) {
-  return close_files(state_->files, state_->rewriting, state_->parts.snapshots, may_lack);
+Result<void> AppendOnly::finish(bool allow_loss) {
+  return close_files(state_->files, state_->rewriting, state_->parts.snapshots, allow_loss);
 }
 
 Result<void> AppendOnly::apply_settings() {
   const Settings& settings = state_->parts.config.settings();
-  LiveFiles& files = state_->files;
-  Rewriting& rewriting = state_->rewriting;
+  AofFiles& files = state_->files;
+  RewriteRunner& rewriting = state_->rewriting;
   RewriteMachine& machine = state_->machine();
   // The AOF stays off while the dataset loads at startup, and `begin` applies the settings afterwards.
   // Enabling it now would schedule an initial rewrite, and send writes to an incremental file that no
   // manifest lists.
   if (!state_->is_on() && (state_->parts.facts.gates & gate::kLoading) != 0) return {};
-  const AppendFolder wanted(settings);
-  const bool moves = files.has_folder() && state_->is_on() && wanted.path() != files.folder().path();
+  const AofDirectory wanted(settings);
+  const bool moves = files.has_directory() && state_->is_on() && wanted.path() != files.folder().path();
   if (moves) {
     // Refuse to replace an AOF in the new directory, because it may belong to another server.
     auto found = wanted.read();
@@ -79,16 +79,16 @@ Result<void> AppendOnly::apply_settings() {
       return Error(fmt::format("{} already contains an AOF. Move it or use another dir", wanted.path()));
   }
   if (state_->is_on() && (!settings.appendonly || moves)) {
-    if (auto waited = files.stream().wait_for_disk(FileJob::kLongest); !waited) {
+    if (auto waited = files.stream().wait_for_disk(AofJob::kTimeout); !waited) {
       state_->parts.logger.warning(fmt::format("Can't write the AOF: {}", waited.error().message()));
       return waited;
     }
     rewriting.run(machine.turn_off(rewriting.facts()));
   }
-  if (settings.appendonly && !state_->is_on()) return rewriting.try_to(machine.turn_on());
+  if (settings.appendonly && !state_->is_on()) return rewriting.try_run(machine.turn_on());
   files.stream().apply_settings();
   if (!machine.may_forget_history(rewriting.facts())) return {};
-  return rewriting.try_to(machine.forget_history());
+  return rewriting.try_run(machine.forget_history());
 }
 
 void AppendOnly::before_new_data(const DataReplacement& by) {
@@ -100,11 +100,11 @@ void AppendOnly::on_stream_restarts() {
   state_->rewriting.run(state_->machine().on_stream_restarts(state_->rewriting.facts()));
 }
 
-void AppendOnly::on_new_data() { state_->rewriting.run(state_->machine().begin_anew_later()); }
+void AppendOnly::on_new_data() { state_->rewriting.run(state_->machine().schedule_restart()); }
 
 void AppendOnly::on_end_of_turn() { state_->files.stream().on_end_of_turn(); }
 
-void AppendOnly::keep_file(MonoTime now) {
+void AppendOnly::flush_if_due(MonoTime now) {
   const Parts& parts = state_->parts;
   if (state_->is_on())
     state_->files.stream().on_cron(now,
@@ -112,14 +112,14 @@ void AppendOnly::keep_file(MonoTime now) {
 }
 
 void AppendOnly::on_cron(MonoTime now) {
-  keep_file(now);
+  flush_if_due(now);
   state_->rewriting.run(state_->machine().on_cron(now, state_->rewriting.facts()));
 }
 
 AppendOnly::Rewrite AppendOnly::rewrite(bool later) {
   using Verdict = append_only::RewriteReply::Verdict;
   const bool child_writes_base = state_->parts.snapshots.persistence_facts().rewriting;
-  Rewriting& rewriting = state_->rewriting;
+  RewriteRunner& rewriting = state_->rewriting;
   switch (rewriting.run(state_->machine().ask_rewrite(later, child_writes_base, rewriting.facts())).verdict) {
     case Verdict::kDone: return Rewrite::kStarted;
     case Verdict::kScheduled: return Rewrite::kScheduled;
@@ -131,32 +131,32 @@ AppendOnly::Rewrite AppendOnly::rewrite(bool later) {
 
 bool AppendOnly::is_stuck() const { return state_->files.stream().is_stuck(); }
 
-const std::string& AppendOnly::trouble() const {
-  const std::string& of_stream = state_->files.stream().trouble();
+const std::string& AppendOnly::write_error() const {
+  const std::string& of_stream = state_->files.stream().write_error();
   return of_stream.empty() ? state_->machine().trouble() : of_stream;
 }
 
-bool AppendOnly::hides_changes() const { return state_->files.stream().hides_changes(); }
+bool AppendOnly::refuses_dirty_reads() const { return state_->files.stream().refuses_dirty_reads(); }
 
 bool AppendOnly::is_being_replaced() const { return state_->machine().status().is_being_replaced; }
 
 AppendOnlyFacts AppendOnly::append_only_facts() {
   const RewriteMachine::Status status = state_->machine().status();
-  LiveFiles& files = state_->files;
-  const FileAppender& stream = files.stream();
+  AofFiles& files = state_->files;
+  const AofWriter& stream = files.stream();
   return {.on = state_->is_on(),
           .rewrite_scheduled = status.is_scheduled,
-          .is_rewriting_without_child = status.awaits_quiet || status.is_changing_files,
+          .is_rewriting_without_child = status.awaits_idle || status.is_changing_files,
           .rewrites_failed_in_a_row = status.failures,
-          .trouble = trouble(),
+          .trouble = write_error(),
           .size = files.size(),
           .base_size = files.base_size(),
           .waiting = stream.waiting(),
-          .unwritten_told = stream.unwritten_told(),
+          .unwritten_told = stream.unwritten_acked(),
           .syncing = stream.is_syncing(),
           .delayed = stream.delayed(),
           .slow_syncs = stream.slow_syncs(),
-          .kept = files.keeper().kept()};
+          .kept = files.lock().kept()};
 }
 
 }  // namespace skein

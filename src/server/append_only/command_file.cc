@@ -22,7 +22,7 @@ Result<CommandFile> CommandFile::open(const std::string& path, std::uint64_t at,
   return CommandFile(std::move(*file), at, until, std::move(edits));
 }
 
-Result<bool> CommandFile::step(const append_only::LogReader::Take& take) {
+Result<bool> CommandFile::step(const append_only::AofParser::Take& take) {
   filled_ -= used_;
   std::copy_n(bytes_.begin() + static_cast<std::ptrdiff_t>(used_), filled_, bytes_.begin());
   used_ = 0;
@@ -44,7 +44,7 @@ Result<bool> CommandFile::step(const append_only::LogReader::Take& take) {
 
 bool CommandFile::ends_blank() const {
   const std::string_view rest(bytes_.data() + used_, filled_ - used_);
-  return reader_.offset() == reader_.whole_until() &&
+  return reader_.offset() == reader_.valid_until() &&
          rest.find_first_not_of("\r\n") == std::string_view::npos;
 }
 
@@ -67,8 +67,8 @@ std::optional<std::uint64_t> find_in_file(const FileReader& file, std::uint64_t 
   return std::nullopt;
 }
 
-bool find_seal_in_file(const std::string& path, std::uint64_t from, std::string_view secret,
-                       const VisitFileSeal& visit) {
+bool find_checksum_record(const std::string& path, std::uint64_t from, std::string_view secret,
+                          const RecordVisitor& visit) {
   const auto file = FileReader::open(path);
   if (!file) return false;
   std::vector<char> bytes(kRead);
@@ -77,11 +77,11 @@ bool find_seal_in_file(const std::string& path, std::uint64_t from, std::string_
     const auto got = file->read_at(at + kept, std::span(bytes.data() + kept, bytes.size() - kept));
     if (!got || *got == 0) return false;
     const std::string_view piece(bytes.data(), kept + *got);
-    const auto visit_here = [&](std::size_t place, const append_only::Seal& seal) {
+    const auto visit_here = [&](std::size_t place, const append_only::ChecksumRecord& seal) {
       return visit(at + place, seal);
     };
-    if (append_only::find_seal(piece, secret, visit_here)) return true;
-    kept = std::min(piece.size(), append_only::Seal::kLongestLine);
+    if (append_only::find_record(piece, secret, visit_here)) return true;
+    kept = std::min(piece.size(), append_only::ChecksumRecord::kLongestLine);
     at += piece.size() - kept;
     std::memmove(bytes.data(), piece.data() + piece.size() - kept, kept);
   }

@@ -19,8 +19,8 @@ namespace fs = std::filesystem;
 
 // These limits keep the search from delaying startup. A few paths are enough for the warning, and a directory
 // with more entries than this is evidently used for other files too.
-constexpr std::size_t kMostFound = 5;
-constexpr int kMostNames = 5000;
+constexpr std::size_t kMaxFound = 5;
+constexpr int kMaxEntries = 5000;
 
 // Reads only the start of the RDB file, because any keys directly follow the header fields.
 bool snapshot_has_data(const std::string& path) {
@@ -31,8 +31,8 @@ bool snapshot_has_data(const std::string& path) {
   bytes.resize(static_cast<std::size_t>(file.gcount()));
   if (!begins_as_snapshot(bytes)) return false;
   RdbLoader loader(nullptr, {.drop_expired = false, .verify_checksum = false, .may_go_on = true});
-  const bool is_sound = loader.feed(bytes).has_value();
-  return !is_sound || !loader.is_complete() || loader.loaded() > 0 || loader.offset() < bytes.size();
+  const bool is_valid = loader.feed(bytes).has_value();
+  return !is_valid || !loader.is_complete() || loader.loaded() > 0 || loader.offset() < bytes.size();
 }
 
 bool log_has_data(const std::string& path) {
@@ -73,7 +73,7 @@ bool is_data(const fs::path& path, const Settings& settings) {
 
 // Visits at most `left` directory entries, and decrements `left` for each.
 template <typename Visit>
-void visit_folder(const fs::path& folder, int& left, Visit&& visit) {
+void visit_directory(const fs::path& folder, int& left, Visit&& visit) {
   std::error_code failed;
   for (fs::directory_iterator entry(folder, failed), end; !failed && entry != end && left > 0;
        entry.increment(failed)) {
@@ -88,19 +88,19 @@ std::vector<std::string> find_unloaded_data(const Settings& settings, const std:
   const fs::path dir = settings.dir.empty() ? "." : settings.dir;
   const fs::path manifest = dir / settings.appenddirname / (settings.appendfilename + ".manifest");
   std::vector<std::string> found;
-  int left = kMostNames;
-  const auto look_at = [&](const fs::path& path) {
+  int left = kMaxEntries;
+  const auto inspect = [&](const fs::path& path) {
     std::error_code unknown;
     const bool was_loaded = fs::equivalent(path, dump, unknown) ||
                             (settings.appendonly && fs::equivalent(path, manifest, unknown));
-    if (!was_loaded && found.size() < kMostFound && is_data(path, settings)) found.push_back(path.string());
+    if (!was_loaded && found.size() < kMaxFound && is_data(path, settings)) found.push_back(path.string());
   };
-  visit_folder(dir, left, [&](const fs::directory_entry& entry) {
+  visit_directory(dir, left, [&](const fs::directory_entry& entry) {
     std::error_code unknown;
-    if (!entry.is_directory(unknown)) return look_at(entry.path());
+    if (!entry.is_directory(unknown)) return inspect(entry.path());
     // In a subdirectory, check only manifests, because they list the AOF files that are in use.
-    visit_folder(entry.path(), left, [&](const fs::directory_entry& inner) {
-      if (inner.path().extension() == ".manifest") look_at(inner.path());
+    visit_directory(entry.path(), left, [&](const fs::directory_entry& inner) {
+      if (inner.path().extension() == ".manifest") inspect(inner.path());
     });
   });
   std::sort(found.begin(), found.end());

@@ -18,7 +18,7 @@
 #include <skein/dispatch/stream_calls.h>
 #include <skein/server/append_only/command_file.h>
 
-#include "file_mending.h"
+#include "aof_repair.h"
 #include "rdb_check.h"
 
 namespace skein {
@@ -26,7 +26,7 @@ namespace skein {
 namespace {
 
 namespace fs = std::filesystem;
-using append_only::LogReader;
+using append_only::AofParser;
 using append_only::Manifest;
 
 // One AOF file to check, with the name and type to print for it.
@@ -63,7 +63,7 @@ int give_up(std::string_view why) {
 
 class PartCheck {
  public:
-  PartCheck(const AofCheckWish& wish, const Part& part) : wish_(wish), part_(part) {}
+  PartCheck(const AofCheckOptions& options, const Part& part) : options_(options), part_(part) {}
 
   // Returns nullopt if the file is valid or was repaired, and an error message otherwise.
   std::optional<std::string> run() {
@@ -81,20 +81,20 @@ class PartCheck {
       begin_ = *end;
     }
     if (auto trouble = read()) return trouble;
-    return wish_.until ? cut_at_time() : judge();
+    return options_.until ? truncate_at_time() : report();
   }
 
  private:
   std::optional<std::string> read() {
     auto file = CommandFile::open(part_.path, begin_);
     if (!file) return fmt::format("Cannot open file {}, aborting...", file.error().message());
-    file->pass_flaws();
+    file->collect_flaws();
     for (;;) {
       const auto at_end = file->step([&](const Arguments& words) {
         lines_ += 1 + 2 * words.size();
-        note_if_foreign(words);
-        if (!later_at_ && wish_.until && file->reader().timestamp() > *wish_.until) {
-          later_at_ = std::min(begin_ + file->reader().timestamp_at(), file->whole_until());
+        count_if_unknown(words);
+        if (!later_at_ && options_.until && file->reader().timestamp() > *options_.until) {
+          later_at_ = std::min(begin_ + file->reader().timestamp_at(), file->valid_until());
           has_earlier_ = lines_ > 1 + 1 + 2 * words.size();
         }
       });
@@ -102,69 +102,68 @@ class PartCheck {
       if (*at_end || file->reader().is_broken()) break;
     }
     find_end(*file);
-    if (foreign_ > 0) {
+    if (unknown_ > 0) {
       fmt::print("[info] Skein cannot load {}: {} of its commands are unknown, the first is {}. {}\n",
-                 part_.shown, foreign_, first_foreign_, kCureForForeignCommands);
+                 part_.shown, unknown_, first_unknown_, kUnsupportedAdvice);
     }
     return std::nullopt;
   }
 
   // Counts unknown commands. They may come from a module or a newer server, so they are not reported as
   // corruption.
-  void note_if_foreign(const Arguments& words) {
+  void count_if_unknown(const Arguments& words) {
     if (commands_.resolve_original(words) != nullptr || is_passed_over(words)) return;
-    if (foreign_++ == 0) first_foreign_ = quote(words[0].substr(0, 64));
+    if (unknown_++ == 0) first_unknown_ = quote(words[0].substr(0, 64));
   }
 
   void find_end(const CommandFile& file) {
-    whole_ = file.whole_until();
+    valid_ = file.valid_until();
     const auto& reader = file.reader();
     if (reader.is_broken()) {
       fmt::print("0x{:16x}: {}\n", file.offset(), reader.trouble());
-    } else if (whole_ < size_) {
-      fmt::print("0x{:16x}: {}\n", whole_,
-                 file.offset() > whole_ ? "Reached EOF before reading EXEC for MULTI"
+    } else if (valid_ < size_) {
+      fmt::print("0x{:16x}: {}\n", valid_,
+                 file.offset() > valid_ ? "Reached EOF before reading EXEC for MULTI"
                                         : "Reached EOF in the middle of a command");
     }
-    for (LogReader::Flaw flaw : reader.flaws()) {
-      for (std::uint64_t* place : {&flaw.begin, &flaw.end, &flaw.doubtful_from}) *place += begin_;
-      if (flaw.begin < whole_) flaws_.push_back(flaw);
+    for (AofParser::Flaw flaw : reader.flaws()) {
+      for (std::uint64_t* offset : {&flaw.begin, &flaw.end, &flaw.suspect_from}) *offset += begin_;
+      if (flaw.begin < valid_) flaws_.push_back(flaw);
     }
     std::sort(flaws_.begin(), flaws_.end(), [](const auto& a, const auto& b) { return a.begin < b.begin; });
-    for (const LogReader::Flaw& flaw : flaws_) {
-      fmt::print("0x{:16x}: corrupt or modified data at or after offset {}\n", flaw.begin,
-                 flaw.doubtful_from);
+    for (const AofParser::Flaw& flaw : flaws_) {
+      fmt::print("0x{:16x}: corrupt or modified data at or after offset {}\n", flaw.begin, flaw.suspect_from);
     }
     was_edited_ = reader.edits().are_new();
-    lacks_exec_ = was_edited_ && !file.is_damaged() && file.offset() > whole_;
+    lacks_exec_ = was_edited_ && !file.is_damaged() && file.offset() > valid_;
   }
 
-  std::optional<std::string> cut_at_time() {
+  std::optional<std::string> truncate_at_time() {
     if (!later_at_) {
-      fmt::print("Truncate nothing in AOF {} to timestamp {}\n", part_.shown, *wish_.until);
-      say_sound();
+      fmt::print("Truncate nothing in AOF {} to timestamp {}\n", part_.shown, *options_.until);
+      print_valid();
       return std::nullopt;
     }
     if (!has_earlier_)
-      return fmt::format("AOF {} has nothing before timestamp {}, aborting...", part_.path, *wish_.until);
+      return fmt::format("AOF {} has nothing before timestamp {}, aborting...", part_.path, *options_.until);
     if (!part_.is_last) {
       return fmt::format(
           "Failed to truncate AOF {} to timestamp {} to offset {} because it is not the last file.\nTo truncate it anyway, delete the later files and their lines in the manifest, and run this again.",
-          part_.path, *wish_.until, *later_at_);
+          part_.path, *options_.until, *later_at_);
     }
-    if (auto trouble = cut(*later_at_)) return trouble;
-    fmt::print("Successfully truncated AOF {} to timestamp {}\n", part_.shown, *wish_.until);
+    if (auto trouble = truncate_to(*later_at_)) return trouble;
+    fmt::print("Successfully truncated AOF {} to timestamp {}\n", part_.shown, *options_.until);
     return std::nullopt;
   }
 
-  std::optional<std::string> judge() {
-    const std::uint64_t sure = flaws_.empty() ? whole_ : flaws_[0].doubtful_from;
+  std::optional<std::string> report() {
+    const std::uint64_t sure = flaws_.empty() ? valid_ : flaws_[0].suspect_from;
     fmt::print("AOF analyzed: filename={}, size={}, ok_up_to={}, ok_up_to_line={}, diff={}\n", part_.shown,
                size_, sure, lines_, size_ - sure);
     if (was_edited_)
       fmt::print("{} was edited: it can be loaded, but replicas will need a full sync\n", part_.shown);
     if (sure == size_) {
-      say_sound();
+      print_valid();
       return std::nullopt;
     }
     // An edit removed the EXEC. Do not truncate at the MULTI, which would also discard the unrelated commands
@@ -172,49 +171,49 @@ class PartCheck {
     if (lacks_exec_) {
       return fmt::format(
           "AOF {} is not valid: the MULTI at offset {} has no EXEC. Add the EXEC or remove the MULTI.",
-          part_.shown, whole_);
+          part_.shown, valid_);
     }
-    if (!wish_.fix)
+    if (!options_.fix)
       return fmt::format("AOF {} is not valid. Use the --fix option to try fixing it.", part_.shown);
     return fix();
   }
 
   std::optional<std::string> fix() {
-    if (whole_ < size_ && !part_.is_last) {
+    if (valid_ < size_ && !part_.is_last) {
       return fmt::format(
           "Failed to truncate AOF {} because it is not the last file.\nTo discard the later files, delete their lines and all lines that begin with # from the manifest, and run this again.",
           part_.shown);
     }
-    std::uint64_t left = whole_;
-    for (const LogReader::Flaw& flaw : flaws_) left -= flaw.end - flaw.begin;
+    std::uint64_t left = valid_;
+    for (const AofParser::Flaw& flaw : flaws_) left -= flaw.end - flaw.begin;
     fmt::print("This will shrink the AOF {} from {} bytes, with {} bytes, to {} bytes\nContinue? [y/N]: ",
                part_.shown, size_, size_ - left, left);
     std::fflush(stdout);
     std::string answer;
     std::getline(std::cin, answer);
     if (!answer.starts_with('y') && !answer.starts_with('Y')) return "Aborting...";
-    if (auto trouble = cut(whole_)) return trouble;
+    if (auto trouble = truncate_to(valid_)) return trouble;
     fmt::print("Successfully truncated AOF {}\n", part_.shown);
     return std::nullopt;
   }
 
-  [[nodiscard]] std::optional<std::string> cut(std::uint64_t size) const {
-    const auto copy = mend_file(part_.path, size, flaws_);
+  [[nodiscard]] std::optional<std::string> truncate_to(std::uint64_t size) const {
+    const auto copy = repair_file(part_.path, size, flaws_);
     if (!copy) return fmt::format("Failed to truncate AOF {}: {}", part_.shown, copy.error().message());
     fmt::print("The original file was saved as {}\n", *copy);
     return std::nullopt;
   }
-  void say_sound() const { fmt::print("{} {} is valid\n", part_.role, part_.shown); }
+  void print_valid() const { fmt::print("{} {} is valid\n", part_.role, part_.shown); }
 
-  const AofCheckWish& wish_;
+  const AofCheckOptions& options_;
   const Part& part_;
   const CommandTable commands_{all_command_specs()};
-  std::uint64_t foreign_ = 0;  // The number of commands in the file that Skein does not know.
-  std::string first_foreign_;
+  std::uint64_t unknown_ = 0;  // The number of commands in the file that Skein does not know.
+  std::string first_unknown_;
   std::uint64_t size_ = 0;
   std::uint64_t begin_ = 0;  // The offset of the first command, after any RDB preamble.
-  std::uint64_t whole_ = 0;
-  std::vector<LogReader::Flaw> flaws_;
+  std::uint64_t valid_ = 0;
+  std::vector<AofParser::Flaw> flaws_;
   bool was_edited_ = false;
   bool lacks_exec_ = false;
   std::uint64_t lines_ = 1;
@@ -222,24 +221,24 @@ class PartCheck {
   bool has_earlier_ = false;  // The file has commands from before the requested timestamp.
 };
 
-int check_folder(const AofCheckWish& wish) {
+int check_manifest(const AofCheckOptions& options) {
   fmt::print("Start checking Multi Part AOF\n");
   std::ostringstream text;
-  text << std::ifstream(wish.path, std::ios::binary).rdbuf();
+  text << std::ifstream(options.path, std::ios::binary).rdbuf();
   const auto manifest = Manifest::parse({}, text.str());
-  if (!manifest) return give_up(manifest.error().within(wish.path).message());
-  const std::string folder = fs::path(wish.path).parent_path() / "";
+  if (!manifest) return give_up(manifest.error().within(options.path).message());
+  const std::string folder = fs::path(options.path).parent_path() / "";
   const auto& increments = manifest->increments();
   if (const auto& base = manifest->base()) {
     fmt::print("Start to check BASE AOF ({} format).\n",
                begins_with_snapshot(folder + base->name) ? "RDB" : "RESP");
     const Part part{folder + base->name, base->name, "BASE AOF", increments.empty()};
-    if (const auto trouble = PartCheck(wish, part).run()) return give_up(*trouble);
+    if (const auto trouble = PartCheck(options, part).run()) return give_up(*trouble);
   }
   if (!increments.empty()) fmt::print("Start to check INCR files.\n");
   for (const auto& file : increments) {
     const Part part{folder + file.name, file.name, "INCR AOF", &file == &increments.back()};
-    if (const auto trouble = PartCheck(wish, part).run()) return give_up(*trouble);
+    if (const auto trouble = PartCheck(options, part).run()) return give_up(*trouble);
   }
   fmt::print("All AOF files and manifest are valid\n");
   return 0;
@@ -247,17 +246,17 @@ int check_folder(const AofCheckWish& wish) {
 
 }  // namespace
 
-int check_aof(const AofCheckWish& wish) {
+int check_aof(const AofCheckOptions& options) {
   std::error_code failed;
-  if (!fs::exists(wish.path, failed))
-    return give_up(fmt::format("Cannot open file {}: No such file or directory", wish.path));
+  if (!fs::exists(options.path, failed))
+    return give_up(fmt::format("Cannot open file {}: No such file or directory", options.path));
   // A pipe cannot be checked, because the input is read more than once.
-  if (!fs::is_regular_file(wish.path, failed))
-    return give_up(fmt::format("Cannot check {}: not a regular file. Save it to a file first", wish.path));
-  if (is_manifest(wish.path)) return check_folder(wish);
+  if (!fs::is_regular_file(options.path, failed))
+    return give_up(fmt::format("Cannot check {}: not a regular file. Save it to a file first", options.path));
+  if (is_manifest(options.path)) return check_manifest(options);
   fmt::print("Start checking Old-Style AOF\n");
-  const Part part{wish.path, wish.path, "AOF", true};
-  const auto trouble = PartCheck(wish, part).run();
+  const Part part{options.path, options.path, "AOF", true};
+  const auto trouble = PartCheck(options, part).run();
   return trouble ? give_up(*trouble) : 0;
 }
 

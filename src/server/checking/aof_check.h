@@ -8,13 +8,13 @@
 
 namespace skein {
 
-struct AofCheckWish {
+struct AofCheckOptions {
   std::string path;
   bool fix = false;
   std::optional<std::int64_t> until;  // Truncate the commands written after this Unix time, in seconds.
 };
 
 // Returns the exit code, which is 0 if the AOF is valid or was repaired.
-[[nodiscard]] int check_aof(const AofCheckWish& wish);
+[[nodiscard]] int check_aof(const AofCheckOptions& options);
 
 }  // namespace skein

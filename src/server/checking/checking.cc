@@ -29,12 +29,12 @@ int run_rdb_check(const std::string& name, std::span<const std::string> words) {
 }
 
 int run_aof_check(const std::string& name, std::span<const std::string> words) {
-  AofCheckWish wish;
-  if (!words.empty()) wish.path = words.back();
+  AofCheckOptions options;
+  if (!words.empty()) options.path = words.back();
   const bool is_usual = words.size() == 1;
-  wish.fix = words.size() == 2 && words[0] == "--fix";
-  if (words.size() == 3 && words[0] == "--truncate-to-timestamp") wish.until = parse_int64(words[1]);
-  if (is_usual || wish.fix || wish.until) return check_aof(wish);
+  options.fix = words.size() == 2 && words[0] == "--fix";
+  if (words.size() == 3 && words[0] == "--truncate-to-timestamp") options.until = parse_int64(words[1]);
+  if (is_usual || options.fix || options.until) return check_aof(options);
   return show_usage(name + " [--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>");
 }
 

@@ -46,14 +46,14 @@ CheckedConfig check_config(const CommandLine& command_line, const std::optional<
   do {
     const auto disk = files();
     auto loaded = load_config(*text, command_line, standard_input, *disk);
-    Result<void> sound = loaded ? check_with_commands(*loaded, command_line) : loaded.error();
+    Result<void> valid = loaded ? check_with_commands(*loaded, command_line) : loaded.error();
     if (loaded) {
       loaded->config.found_directory(disk->directory());
-      if (sound) sound = check_machine(*loaded);
+      if (valid) valid = check_machine(*loaded);
       checked.loaded = std::move(*loaded);
     }
-    if (sound) break;
-    checked.faults.push_back(sound.error().message());
+    if (valid) break;
+    checked.faults.push_back(valid.error().message());
   } while (blank_line(*text, file, checked.faults.back()));
   return checked;
 }

@@ -20,8 +20,8 @@ void tell(std::uint64_t offset, std::string_view what) { fmt::print("[offset {}]
 
 struct Reading {
   Result<void> outcome;
-  std::uint64_t size = 0;        // The number of bytes read.
-  bool is_summed_right = false;  // The file's trailing checksum is correct, although parsing failed.
+  std::uint64_t size = 0;         // The number of bytes read.
+  bool checksum_matches = false;  // The file's trailing checksum is correct, although parsing failed.
 };
 
 // Feeds the file to `loader`. After a parse error, the rest of the file is only checksummed.
@@ -41,11 +41,11 @@ Reading read_all(const FileReader& file, RdbLoader& loader) {
   }
   if (reading.outcome) reading.outcome = loader.finish();
   // The CRC-64 of data followed by its own checksum is 0.
-  reading.is_summed_right = sum == 0 && (loader.cannot_hold() || !loader.is_tried());
+  reading.checksum_matches = sum == 0 && (loader.cannot_hold() || !loader.is_tried());
   return reading;
 }
 
-void tell_sound(const RdbLoader& loader) {
+void print_success(const RdbLoader& loader) {
   if (loader.scraps() > 0)
     tell(loader.offset() - loader.scraps(),
          fmt::format("Ignoring {} bytes after the end of the RDB data", loader.scraps()));
@@ -57,10 +57,10 @@ void tell_sound(const RdbLoader& loader) {
   }
 }
 
-void tell_unread(const RdbLoader& loader, const Reading& reading) {
-  if (!reading.is_summed_right && !loader.cannot_hold()) fmt::print("--- RDB ERROR DETECTED ---\n");
+void print_failure(const RdbLoader& loader, const Reading& reading) {
+  if (!reading.checksum_matches && !loader.cannot_hold()) fmt::print("--- RDB ERROR DETECTED ---\n");
   tell(loader.offset(), reading.outcome.error().message());
-  if (reading.is_summed_right) {
+  if (reading.checksum_matches) {
     fmt::print(
         "The file is not corrupt: its checksum is correct. Load it with the server version that wrote it\n");
   } else if (loader.cannot_hold()) {
@@ -85,12 +85,12 @@ std::optional<std::uint64_t> check_rdb_file(const std::string& path, const std::
                              .skips_unsupported = true,
                              .tell = tell});
   const Reading reading = read_all(*file, loader);
-  reading.outcome ? tell_sound(loader) : tell_unread(loader, reading);
+  reading.outcome ? print_success(loader) : print_failure(loader, reading);
   fmt::print("[info] {} keys read\n[info] {} expires\n[info] {} already expired\n",
              loader.loaded() + loader.expired(), loader.expiring(), loader.expired());
   std::fflush(stdout);
   if (reading.outcome) return loader.offset();
-  return reading.is_summed_right ? std::optional(reading.size) : std::nullopt;
+  return reading.checksum_matches ? std::optional(reading.size) : std::nullopt;
 }
 
 }  // namespace skein

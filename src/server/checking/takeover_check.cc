@@ -47,7 +47,7 @@ class TakeoverCheck {
  public:
   explicit TakeoverCheck(const Ask& ask) : ask_(ask) {}
 
-  Result<TakeoverFindings> run() {
+  Result<TakeoverReport> run() {
     const auto info = ask_({{"INFO", "everything"}});
     if (!info) return info.error();
     if (info->front().kind != Reply::Kind::kText)
@@ -94,9 +94,9 @@ class TakeoverCheck {
       const std::size_t bar = name.find('|');
       const std::string_view whole = name;
       const std::array words{whole.substr(0, bar), whole.substr(bar + 1)};
-      const bool is_here =
+      const bool is_known =
           commands_.resolve(std::span(words).first(bar == std::string::npos ? 1 : 2)) != nullptr;
-      if (is_here || first_value_in(figures) == "0") continue;
+      if (is_known || first_value_in(figures) == "0") continue;
       const LaterCommand* const later = find_later_command(name);
       const bool is_optional = later != nullptr && later->is_optional;
       (is_optional ? found_.notes : found_.obstacles)
@@ -234,8 +234,8 @@ class TakeoverCheck {
 
   bool count_types(const std::vector<Reply>& keys,
                    std::map<std::string, std::pair<std::uint64_t, std::string>>& by_type) {
-    constexpr std::array<std::string_view, 7> kHere{"string", "list",   "set", "zset",
-                                                    "hash",   "stream", "none"};
+    constexpr std::array<std::string_view, 7> kSupported{"string", "list",   "set", "zset",
+                                                         "hash",   "stream", "none"};
     std::vector<AskedWords> requests;
     requests.reserve(keys.size());
     for (const Reply& key : keys) requests.push_back({"TYPE", key.text});
@@ -247,7 +247,7 @@ class TakeoverCheck {
         return false;
       }
       const std::string& type = (*types)[i].text;
-      if (std::ranges::find(kHere, type) == kHere.end())
+      if (std::ranges::find(kSupported, type) == kSupported.end())
         ++by_type.try_emplace(type, 0, keys[i].text).first->second.first;
     }
     return true;
@@ -257,14 +257,14 @@ class TakeoverCheck {
   const CommandTable commands_{all_command_specs()};
   Config config_;  // Holds the settings of the server that is being checked.
   InfoFields info_;
-  TakeoverFindings found_;
+  TakeoverReport found_;
 };
 
 }  // namespace
 
-Result<TakeoverFindings> check_takeover(const Ask& ask) { return TakeoverCheck(ask).run(); }
+Result<TakeoverReport> check_takeover(const Ask& ask) { return TakeoverCheck(ask).run(); }
 
-std::string TakeoverFindings::text() const {
+std::string TakeoverReport::text() const {
   std::string text = server + "\n";
   for (const auto& [title, lines] :
        {std::pair{"Blockers", &obstacles}, {"Not checked", &unchecked}, {"Notes", &notes}}) {
@@ -274,6 +274,6 @@ std::string TakeoverFindings::text() const {
   return text;
 }
 
-int TakeoverFindings::exit_code() const { return !obstacles.empty() ? 1 : !unchecked.empty() ? 2 : 0; }
+int TakeoverReport::exit_code() const { return !obstacles.empty() ? 1 : !unchecked.empty() ? 2 : 0; }
 
 }  // namespace skein

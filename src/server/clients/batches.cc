@@ -10,10 +10,10 @@ namespace skein {
 namespace {
 // When a batch has sent this many bytes, the next client is served. Writing megabytes in a row to one socket
 // contends with the reader for the socket's lock, which costs a sixth more CPU time.
-constexpr std::uint64_t kSentInARow = 256 * 1024;
+constexpr std::uint64_t kMaxBurstBytes = 256 * 1024;
 // Zero-copy replies accumulate across batches up to this size. It is about what an empty socket buffer
 // accepts, and anything that the socket does not accept must be copied.
-constexpr std::size_t kLentForOneSend = 2 * 1024 * 1024;
+constexpr std::size_t kMaxZeroCopyBytes = 2 * 1024 * 1024;
 }  // namespace
 
 std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
@@ -33,24 +33,24 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
         run_batch();
         const std::uint64_t sent = parts_.clients.net().bytes_out - sent_before;
         // Ignore the time budget while zero-copy replies accumulate, because kMaxZeroCopyBytes limits them.
-        if (lender_ != nullptr && sent == 0) continue;
+        if (zero_copy_client_ != nullptr && sent == 0) continue;
         if (parts_.time.is_over()) {
-          send_loans();
+          flush_zero_copy();
           return i + 1;
         }
-        if (sent >= kSentInARow) {
+        if (sent >= kMaxBurstBytes) {
           again = true;
           break;
         }
       }
-      if (lender_ != nullptr) [[unlikely]] {
+      if (zero_copy_client_ != nullptr) [[unlikely]] {
         if (!batch_.empty()) run_batch();
-        send_loans();
+        flush_zero_copy();
         if (parts_.time.is_over()) return i + 1;
       }
     }
     if (!batch_.empty()) run_batch();
-    send_loans();
+    flush_zero_copy();
     if (again && parts_.time.is_over()) return 0;
   }
   return 0;
@@ -154,40 +154,40 @@ void Batches::refuse_input(Client& client) {
   const bool is_served = is_last && client.batch.parsed == client.connection.input().size();
   // Zero-copy replies do not accumulate if the client has a hard output buffer limit, as they count against
   // it.
-  const bool may_wait = output.has_loans() && output.size() < kLentForOneSend && output.bound() == 0;
+  const bool may_wait = output.has_loans() && output.size() < kMaxZeroCopyBytes && output.bound() == 0;
   if (may_wait && !is_served && index + 1 == batch_.size()) {
-    lender_ = &client;
-    lent_by_ = command;
+    zero_copy_client_ = &client;
+    zero_copy_command_ = command;
     return;
   }
   parts_.outputs.flush_early(client, is_served);
 }
 
 // Returns true if the whole batch has the same client and command as the unsent zero-copy replies.
-bool Batches::only_lends_more() {
+bool Batches::continues_zero_copy() {
   return std::ranges::all_of(batch_, [&](const RequestBatch::Item& item) {
-    return item.session == &lender_->session && item.request.command == lent_by_;
+    return item.session == &zero_copy_client_->session && item.request.command == zero_copy_command_;
   });
 }
 
-void Batches::send_loans() {
-  if (lender_ != nullptr) [[unlikely]]
-    parts_.outputs.flush_early(*std::exchange(lender_, nullptr), false);
+void Batches::flush_zero_copy() {
+  if (zero_copy_client_ != nullptr) [[unlikely]]
+    parts_.outputs.flush_early(*std::exchange(zero_copy_client_, nullptr), false);
 }
 
 void Batches::run_batch() {
-  if (lender_ != nullptr && only_lends_more()) [[unlikely]] {
+  if (zero_copy_client_ != nullptr && continues_zero_copy()) [[unlikely]] {
     // Skip eviction and the clock update, because either could free a value that a zero-copy reply points to.
     // The cached time is still valid for these requests, which had already arrived when it was read.
-    lender_ = nullptr;
+    zero_copy_client_ = nullptr;
     batch_.start();
     parts_.dispatcher.begin_batch();
   } else {
-    send_loans();
+    flush_zero_copy();
     parts_.turn.begin_batch();
     batch_.start();
     parts_.dispatcher.begin_batch();
-    parts_.time.begin_anew_if_over();
+    parts_.time.refresh_if_over();
   }
   const bool could_write = parts_.gate.may_write();
   for (std::size_t i = 0; i < batch_.size(); ++i) {

@@ -13,16 +13,16 @@ namespace skein {
 namespace {
 
 // Clients up to this size are never evicted. It is what redis-server allocates for a recently active client.
-constexpr std::size_t kLittle = 20 * 1024;
+constexpr std::size_t kSmallClient = 20 * 1024;
 
-bool may_go(const Client& client) {
-  return client.held > kLittle && !client.session.no_evict && !client.session.is_replica() &&
+bool is_evictable(const Client& client) {
+  return client.held > kSmallClient && !client.session.no_evict && !client.session.is_replica() &&
          client.life != Client::Life::kClosed;
 }
 
 std::size_t growth_between_checks(std::size_t limit) {
-  constexpr std::size_t kLeast = std::size_t{1024} * 1024;
-  return std::max(limit / 32, kLeast);
+  constexpr std::size_t kMinStep = std::size_t{1024} * 1024;
+  return std::max(limit / 32, kMinStep);
 }
 
 std::size_t resident_but_unused() {
@@ -43,7 +43,7 @@ void ClientMemory::set_limit(std::size_t bytes) {
   const bool was_limited = is_limited();
   limit_ = bytes;
   clients_.net().limit_input_growth(is_limited() ? growth_between_checks(limit_) : 0);
-  is_in_vain_ = false;
+  none_evictable_ = false;
   if (is_limited() == was_limited) return;
   held_ = 0;
   clients_.each([](Client& client) {
@@ -64,7 +64,7 @@ void ClientMemory::count(Client& client) {
   const std::size_t now = counts ? sizeof client.session + memory_of(client.session) : 0;
   const std::size_t before = std::exchange(client.held, now);
   held_ += now - before;  // Unsigned wraparound makes this correct for a decrease too.
-  if (now > before && may_go(client)) is_in_vain_ = false;
+  if (now > before && is_evictable(client)) none_evictable_ = false;
   if (now > before) grown_ += now - before;
 }
 
@@ -72,9 +72,9 @@ void ClientMemory::on_grown(Client& client, std::size_t bytes) {
   client.held += bytes;
   held_ += bytes;
   grown_ += bytes;
-  if (may_go(client) || client.life == Client::Life::kClosed) is_in_vain_ = false;
+  if (is_evictable(client) || client.life == Client::Life::kClosed) none_evictable_ = false;
   // A short reply is normally sent before the check at the end of the iteration, and should evict no client.
-  if (client.session.output().size() + bytes > kLittle) enforce();
+  if (client.session.output().size() + bytes > kSmallClient) enforce();
 }
 
 // jemalloc keeps freed pages resident for several seconds, and does not split a long run of them for a small
@@ -101,16 +101,17 @@ void ClientMemory::forget(Client& client) {
 void ClientMemory::enforce() {
   if (!is_limited()) return;
   purge_if_due();
-  if (held_ <= limit_ || is_in_vain_) return;
+  if (held_ <= limit_ || none_evictable_) return;
   // The running total includes estimates, and replies that have been sent since.
   count_all();
   if (held_ <= limit_) return;
-  std::vector<Client*> guilty;
+  std::vector<Client*> candidates;
   clients_.each([&](Client& client) {
-    if (may_go(client)) guilty.push_back(&client);
+    if (is_evictable(client)) candidates.push_back(&client);
   });
-  std::sort(guilty.begin(), guilty.end(), [](const Client* a, const Client* b) { return a->held > b->held; });
-  for (Client* const client : guilty) {
+  std::sort(candidates.begin(), candidates.end(),
+            [](const Client* a, const Client* b) { return a->held > b->held; });
+  for (Client* const client : candidates) {
     if (held_ <= limit_) return;
     log_("clients beyond maxmemory-clients", LogLevel::kNotice,
          fmt::format("Evicting client: {}", Clients::describe(client->session)));
@@ -118,7 +119,7 @@ void ClientMemory::enforce() {
     clients_.close(*client, false);
     count(*client);
   }
-  is_in_vain_ = held_ > limit_;
+  none_evictable_ = held_ > limit_;
 }
 
 }  // namespace skein

@@ -130,12 +130,12 @@ Result<void> ClusterRunner::read_secrets() {
 
 std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const {
   if (bus_.secrets().empty()) return std::nullopt;
-  const SecretStanding& own = bus_.secrets().standing();
+  const SecretInfo& own = bus_.secrets().info();
   NodeCondition::BusSecret secret{.is_required = own.is_required, .has_second = own.numbers[1] != 0};
   const Topology& topology = node_->topology();
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake()) return;
-    const SecretStanding* const theirs = bus_.signers().standing_of(node.id);
+    const SecretInfo* const theirs = bus_.signers().info_of(node.id);
     secret.members.push_back({.name = name_node(node),
                               .has_first = theirs != nullptr && theirs->has(own.numbers[0]),
                               .has_second = theirs != nullptr && theirs->has(own.numbers[1]),
@@ -145,8 +145,8 @@ std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const 
 }
 
 void ClusterRunner::note_links(NodeCondition& to) const {
-  for (auto& [place, why] : bus_.refusals().standing(read_boot_clock()))
-    to.refused_calls.push_back({std::move(place), std::move(why)});
+  for (auto& [place, why] : bus_.refusals().repeated(read_boot_clock()))
+    to.refused_links.push_back({std::move(place), std::move(why)});
   std::vector<std::string> away;
   node_->topology().for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake()) return;
@@ -315,7 +315,7 @@ void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view 
 
 std::uint64_t ClusterRunner::keys_in(Slot slot) const { return keyspace_.db(0).count_in_slot(slot); }
 std::uint64_t ClusterRunner::total_keys() const { return keyspace_.total_keys(); }
-bool ClusterRunner::go_on_after(const DataPlace& place) const { return owner_.goes_on_after(place); }
+bool ClusterRunner::is_ahead_of(const DataPlace& place) const { return owner_.continues_from(place); }
 
 void ClusterRunner::carry_out(const OpenLink& effect) {
   bus_.open(effect.link.value(), effect.ip, effect.bus_port, effect.tls_name);
@@ -346,7 +346,7 @@ void ClusterRunner::carry_out(const SendPacket& effect) {
 void ClusterRunner::carry_out(const SlotsLost& effect) {
   std::size_t keys = 0;
   for (const Slot slot : effect.slots) {
-    owner_.on_losing(slot);
+    owner_.on_slot_lost(slot);
     keys += keyspace_.db(0).erase_slot(slot);
   }
   if (keys == 0) return;
@@ -392,7 +392,7 @@ void ClusterRunner::carry_out(const WakeAt& effect) {
   });
 }
 
-void ClusterRunner::carry_out(const MessageHeard& effect) { owner_.on_heard(effect); }
+void ClusterRunner::carry_out(const MessageHeard& effect) { owner_.on_published(effect); }
 
 void ClusterRunner::carry_out(const StateChanged&) { changed_ = true; }
 void ClusterRunner::carry_out(const LogEvent& effect) { owner_.log(effect.level, effect.text); }

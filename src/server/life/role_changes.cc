@@ -16,24 +16,24 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "departure.h"
-#include "held_slots.h"
 #include "node/gatekeeper.h"
 #include "node/role.h"
+#include "shutdown_state.h"
+#include "slots_with_keys.h"
 
 namespace skein {
 
 void RoleChanges::begin() {
-  hold_back_without_newest_data();
+  guard_against_data_loss();
   has_begun_ = true;
   if (parts_.role.is_sentinel()) return;
   parts_.role.is_in_cluster() ? follow_cluster() : parts_.replication.start();
-  serve_resigned();
+  apply_write_fence();
 }
 
 // Starts the restart guard. A cluster primary that restarts empty, or with older data than its replicas, must
 // not let them resync from it.
-void RoleChanges::hold_back_without_newest_data() {
+void RoleChanges::guard_against_data_loss() {
   if (!parts_.role.is_in_cluster()) return;
   const auto& loaded = parts_.replication.loaded_position();
   if (parts_.keyspace.total_keys() == 0) {
@@ -46,10 +46,10 @@ void RoleChanges::hold_back_without_newest_data() {
 
 void RoleChanges::follow_cluster() {
   if (!parts_.role.is_in_cluster() || !has_begun_) return;
-  is_due_ = parts_.loading.is_loading();
-  if (is_due_) return;
+  is_deferred_ = parts_.loading.is_loading();
+  if (is_deferred_) return;
   // A node that is handing over for a shutdown does not start replicating from the new primary.
-  if (parts_.departure.handed_over || parts_.departure.is_handing_over()) return;
+  if (parts_.stopping.handed_over || parts_.stopping.is_handing_over()) return;
   if (const auto& source = parts_.role.cluster().replication_source()) {
     (void)parts_.replication.follow(source->ip, source->port);
   } else if (parts_.replication.follows_primary()) {
@@ -58,55 +58,55 @@ void RoleChanges::follow_cluster() {
     // A slot migration that was interrupted by node failures may have left keys here. Marking their slots as
     // importing lets the operator find them.
     asio::post(parts_.loop, [this] {
-      if (!parts_.departure.is_final)
-        (void)claim_held_slots(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log);
+      if (!parts_.stopping.is_final)
+        (void)claim_slots_with_keys(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log);
     });
   }
 }
 
 void RoleChanges::on_loading_changed() {
   parts_.gatekeeper.set(GateCause::kLoading, parts_.loading.shuts_gate());
-  if (parts_.loading.is_loading() || !std::exchange(is_due_, false)) return;
+  if (parts_.loading.is_loading() || !std::exchange(is_deferred_, false)) return;
   asio::post(parts_.loop, [this] {
-    if (!parts_.departure.is_final) follow_cluster();
+    if (!parts_.stopping.is_final) follow_cluster();
   });
 }
 
 void RoleChanges::route_key_notices() {
-  const bool is_told = parts_.config->notify_cluster_wide && parts_.role.is_in_cluster();
-  parts_.key_notices.set_elsewhere(is_told && !parts_.role.is_replica() ? &parts_.role.cluster() : nullptr);
-  parts_.key_notices.set_silent(is_told && parts_.role.cluster().is_told_by_primary());
+  const bool is_shared = parts_.config->notify_cluster_wide && parts_.role.is_in_cluster();
+  parts_.key_notices.set_elsewhere(is_shared && !parts_.role.is_replica() ? &parts_.role.cluster() : nullptr);
+  parts_.key_notices.set_silent(is_shared && parts_.role.cluster().is_told_by_primary());
 }
 
-void RoleChanges::serve_resigned() {
-  Resignation& resignation = parts_.sentinels.resignation();
-  if (!resignation.is_signed()) return;
+void RoleChanges::apply_write_fence() {
+  WriteFence& write_fence = parts_.sentinels.write_fence();
+  if (!write_fence.is_armed()) return;
   if (parts_.role.is_replica() || parts_.role.is_in_cluster()) return withdraw_resignation();
-  resignation.take_effect(read_boot_clock());
+  write_fence.take_effect(read_boot_clock());
   parts_.gatekeeper.set_resigned(true);
   parts_.log.warning(fmt::format(
       "This server recently asked a Sentinel for a failover and may have been replaced. It refuses writes until a Sentinel assigns its role, for {} "
       "seconds at most. Run REPLICAOF NO ONE to accept writes now.",
-      Resignation::kRefusesFor.count()));
+      WriteFence::kRefusesFor.count()));
 }
 
-void RoleChanges::judge_resignation() {
-  Resignation& resignation = parts_.sentinels.resignation();
-  if (!resignation.refuses_until() || parts_.departure.ending.is_under_way()) return;
+void RoleChanges::update_write_fence() {
+  WriteFence& write_fence = parts_.sentinels.write_fence();
+  if (!write_fence.refuses_until() || parts_.stopping.ending.is_under_way()) return;
   if (parts_.role.is_replica()) return withdraw_resignation();
   std::vector<sentinel::Address> replicas;
   for (const auto& replica : parts_.replication.replication_facts().replicas)
     replicas.push_back({replica.ip, {}, replica.port});
-  if (resignation.is_over(replicas, parts_.facts.now.mono)) end_resignation();
+  if (write_fence.is_over(replicas, parts_.facts.now.mono)) end_resignation();
 }
 
 void RoleChanges::withdraw_resignation() {
-  parts_.sentinels.resignation().withdraw();
+  parts_.sentinels.write_fence().disarm();
   parts_.gatekeeper.set_resigned(false);
 }
 
 void RoleChanges::end_resignation() {
-  if (!parts_.sentinels.resignation().refuses_until()) return;
+  if (!parts_.sentinels.write_fence().refuses_until()) return;
   withdraw_resignation();
   parts_.log.notice("This server remains a primary and accepts writes again.");
 }

@@ -16,7 +16,7 @@ class Log;
 class Replication;
 class Role;
 class SentinelHandover;
-struct Departure;
+struct ShutdownState;
 struct NodeFacts;
 
 class RoleChanges {
@@ -34,7 +34,7 @@ class RoleChanges {
     Replication& replication;
     SentinelHandover& sentinels;
     Gatekeeper& gatekeeper;
-    const Departure& departure;
+    const ShutdownState& stopping;
   };
   explicit RoleChanges(Parts parts) : parts_(parts) {}
 
@@ -49,18 +49,18 @@ class RoleChanges {
   void route_key_notices();
 
   // Starts refusing writes if this primary asked a Sentinel for a failover and then kept running or was
-  // restarted (see resignation.h).
-  void serve_resigned();
-  void judge_resignation();
+  // restarted (see write_fence.h).
+  void apply_write_fence();
+  void update_write_fence();
   void end_resignation();
 
  private:
-  void hold_back_without_newest_data();
+  void guard_against_data_loss();
   void withdraw_resignation();
 
   Parts parts_;
   bool has_begun_ = false;
-  bool is_due_ = false;  // The primary changed during loading, so `follow_cluster` must run again.
+  bool is_deferred_ = false;  // The primary changed during loading, so `follow_cluster` must run again.
 };
 
 }  // namespace skein

@@ -11,10 +11,10 @@
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "departure.h"
-#include "last_save.h"
+#include "final_save.h"
 #include "node/role.h"
-#include "process_facts.h"
+#include "process_info.h"
+#include "shutdown_state.h"
 
 namespace skein {
 
@@ -36,7 +36,7 @@ Readiness ServiceStatus::readiness() const {
   const ClusterNode* const node = parts_.role.is_in_cluster() ? &parts_.role.cluster().node() : nullptr;
   const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up();
   return decide_readiness(
-      {.is_stopping = parts_.departure.is_final || parts_.departure.ending.is_under_way(),
+      {.is_stopping = parts_.stopping.is_final || parts_.stopping.ending.is_under_way(),
        .is_loading = parts_.loading.shuts_gate(),
        .has_joined = node == nullptr || (node->has_joined() && !node->is_holding_back()),
        .is_link_down = is_link_down,
@@ -60,26 +60,26 @@ std::string_view ServiceStatus::state() const {
       role.cluster().node().topology().node_count() > 1)
     return "Ready, but not safe to restart: the cluster is down, see CLUSTER DOCTOR";
   if (role.is_replica()) return "Ready: a replica, in sync";
-  return parts_.replication.replicas_copying() == 0
+  return parts_.replication.replicas_syncing() == 0
              ? "Ready: a primary"
              : "Ready, but not safe to restart: a primary with a full sync in progress";
 }
 
 void ServiceStatus::refresh() {
   // During a shutdown, the shutdown code sets the status line itself.
-  if (parts_.process.supervised != "systemd" || parts_.departure.is_final ||
-      parts_.departure.ending.is_under_way())
+  if (parts_.process.supervised != "systemd" || parts_.stopping.is_final ||
+      parts_.stopping.ending.is_under_way())
     return;
   // A refused shutdown has replaced the status line with its error.
-  if (parts_.last_save.take_recovery()) told_ = {};
+  if (parts_.final_save.take_recovery()) last_sent_ = {};
   const std::string_view now = state();
-  if (std::exchange(told_, now) != now)
+  if (std::exchange(last_sent_, now) != now)
     notify_supervisor(parts_.process.supervised, fmt::format("STATUS={}{}\n", now, reload_));
 }
 
 void ServiceStatus::note_reload(const std::string& outcome) {
   reload_ = ". " + outcome.substr(0, outcome.find('\n'));
-  told_ = {};
+  last_sent_ = {};
   refresh();
 }
 

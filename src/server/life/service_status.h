@@ -9,22 +9,22 @@
 
 namespace skein {
 
-class LastSave;
+class FinalSave;
 class Loading;
 class Replication;
 class Role;
-struct Departure;
-struct ProcessFacts;
+struct ShutdownState;
+struct ProcessInfo;
 
 class ServiceStatus {
  public:
   struct Parts {
-    const ProcessFacts& process;
+    const ProcessInfo& process;
     const Role& role;
     const Loading& loading;
     const Replication& replication;
-    const Departure& departure;
-    LastSave& last_save;
+    const ShutdownState& stopping;
+    FinalSave& final_save;
   };
   explicit ServiceStatus(Parts parts) : parts_(parts) {}
 
@@ -41,7 +41,7 @@ class ServiceStatus {
 
   Parts parts_;
   ReadinessFile file_;
-  std::string_view told_;
+  std::string_view last_sent_;
   std::string reload_;
 };
 

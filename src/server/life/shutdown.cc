@@ -20,18 +20,18 @@
 #include <skein/server/replication/takeover_request.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 
-#include "departure.h"
-#include "front.h"
-#include "last_save.h"
+#include "client_acceptor.h"
+#include "final_save.h"
 #include "node/gatekeeper.h"
 #include "node/role.h"
-#include "process_facts.h"
+#include "process_info.h"
 #include "role_changes.h"
+#include "shutdown_state.h"
 
 namespace skein {
 
 Result<void> Shutdown::begin(const ShutdownRequest& request) {
-  if (parts_.departure.is_final) return {};
+  if (parts_.stopping.is_final) return {};
   if (parts_.turn.is_held()) {
     // The script has not finished, so none of its writes have reached a replica or the AOF.
     SKEIN_ASSERT(request.nosave);
@@ -39,82 +39,84 @@ Result<void> Shutdown::begin(const ShutdownRequest& request) {
         "User requested shutdown while a script is running. The script's writes are discarded.");
     return end(request);
   }
-  if (parts_.departure.ending.is_under_way()) {
+  if (parts_.stopping.ending.is_under_way()) {
     // A second SHUTDOWN waits for the first one, unless it has the NOW option.
     return request.now ? end(request) : Result<void>{};
   }
   parts_.log.warning("User requested shutdown...");
-  parts_.departure.refused_at.reset();
+  parts_.stopping.refused_at.reset();
   last_offset_ = parts_.replication.offset();
-  return take_step(parts_.departure.ending.begin(request, ending_facts(), parts_.facts.now.mono));
+  return take_step(parts_.stopping.ending.begin(request, ending_facts(), parts_.facts.now.mono));
 }
 
 bool Shutdown::abort() {
-  if (!parts_.departure.ending.is_under_way() || parts_.departure.handed_over || parts_.departure.is_final)
+  if (!parts_.stopping.ending.is_under_way() || parts_.stopping.handed_over || parts_.stopping.is_final)
     return false;
   // It is too late to abort: a Sentinel may be promoting a replica, which would miss any further writes.
-  if (has_said_goodbye_ && parts_.sentinels.resignation().is_signed()) return false;
-  call_off_ending(errors::kShutdownFailed);
+  if (is_announced_ && parts_.sentinels.write_fence().is_armed()) return false;
+  cancel(errors::kShutdownFailed);
   parts_.log.notice("Shutdown manually aborted.");
   return true;
 }
 
-LastReplicas Shutdown::last_replicas() const {
+ShutdownReplicas Shutdown::shutdown_replicas() const {
   return {parts_.replication.replication_facts().replicas, last_offset_, parts_.keyspace.total_keys() > 0};
 }
 
 EndingFacts Shutdown::ending_facts() {
-  const LastReplicas replicas = last_replicas();
+  const ShutdownReplicas replicas = shutdown_replicas();
   const bool wants_handover = parts_.config->cluster_handover_on_shutdown && parts_.role.is_in_cluster() &&
                               parts_.role.cluster().node().state() == ClusterState::kOk &&
                               parts_.role.cluster().node().topology().self().is_voter();
   return {.can_hand_over = wants_handover && replicas.any_can_catch_up(),
           .can_ask_sentinel = parts_.sentinels.is_under_way() || can_ask_sentinel(replicas),
-          .replicas_lag = replicas.any_lacks_data(),
+          .replicas_lag = replicas.any_lags(),
           .timeout = std::chrono::duration_cast<milliseconds>(as_timeout(parts_.config->shutdown_timeout)),
           .expects_replica = wants_handover && !replicas.any_can_catch_up() &&
                              parts_.role.cluster().node().expects_replica(read_boot_clock())};
 }
 
-bool Shutdown::can_ask_sentinel(const LastReplicas& replicas) {
+bool Shutdown::can_ask_sentinel(const ShutdownReplicas& replicas) {
   if (parts_.role.is_in_cluster() || parts_.role.is_replica() ||
       !parts_.config->sentinel_handover_on_shutdown)
     return false;
   // This node has already requested a failover, so it must assume that it has been replaced.
-  if (parts_.sentinels.resignation().is_signed()) return false;
-  return replicas.may_sentinel_choose() && !parts_.sentinels.watchers().recent(parts_.facts.now.mono).empty();
+  if (parts_.sentinels.write_fence().is_armed()) return false;
+  return replicas.is_failover_safe() && !parts_.sentinels.watchers().recent(parts_.facts.now.mono).empty();
 }
 
 void Shutdown::ask_sentinel() {
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
   (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_goodbye(parts_.process.run_id));
-  has_said_goodbye_ = true;
-  sentinel::FailoverWish::Primary self{parts_.process.run_id, parts_.config->requirepass, {}};
-  const LastReplicas replicas = last_replicas();
+  is_announced_ = true;
+  sentinel::FailoverRequester::Primary self{parts_.process.run_id, parts_.config->requirepass, {}};
+  const ShutdownReplicas replicas = shutdown_replicas();
   for (const auto& replica : replicas.all()) {
     if (replicas.has_everything(replica)) self.complete.push_back({replica.ip, {}, replica.port});
   }
   parts_.sentinels.begin(std::move(self), parts_.facts.now.mono,
-                         [this](const Result<sentinel::Address>& heir) { on_sentinel_answered(heir); });
+                         [this](const Result<sentinel::Address>& promoted) {
+                           on_sentinel_answered(promoted);
+                         });
 }
 
 // Retracts the shutdown announcement if no Sentinel accepted the failover request. Otherwise the Sentinels
 // would soon fail over on their own, possibly to a replica that is missing data.
-void Shutdown::take_goodbye_back() {
-  if (!has_said_goodbye_ || parts_.sentinels.resignation().is_signed()) return;
-  has_said_goodbye_ = false;
+void Shutdown::retract_announcement() {
+  if (!is_announced_ || parts_.sentinels.write_fence().is_armed()) return;
+  is_announced_ = false;
   (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(parts_.process.run_id));
 }
 
-void Shutdown::on_sentinel_answered(const Result<sentinel::Address>& heir) {
-  if (!heir) return on_not_handed_over(heir.error().message());
+void Shutdown::on_sentinel_answered(const Result<sentinel::Address>& promoted) {
+  if (!promoted) return on_not_handed_over(promoted.error().message());
   parts_.log.notice(fmt::format("The Sentinel reports {}:{} as the new primary. Continuing the shutdown.",
-                                heir->host, heir->port));
-  parts_.departure.named_heir = *heir;
+                                promoted->host, promoted->port));
+  parts_.stopping.new_primary = *promoted;
   // Usually this node is still a primary here. Writes then stay paused until it exits, and the clients ask a
   // Sentinel for the new primary.
   if (parts_.role.is_replica()) parts_.gatekeeper.pause_writes(GateCause::kShutdown, false);
-  end_behind_writers();
+  exit_after_writers();
 }
 
 Result<void> Shutdown::take_step(Ending::Step step) {
@@ -122,7 +124,7 @@ Result<void> Shutdown::take_step(Ending::Step step) {
     case Ending::Step::kNothing: return {};
     case Ending::Step::kHandOver: hand_over(); return {};
     case Ending::Step::kWait: wait_for_replicas(); return {};
-    case Ending::Step::kEnd: return end(parts_.departure.ending.request());
+    case Ending::Step::kEnd: return end(parts_.stopping.ending.request());
   }
   return {};
 }
@@ -134,14 +136,14 @@ void Shutdown::take_step_later(Ending::Step step) {
   asio::post(parts_.loop, [this, step] {
     parts_.turn.begin();
     abandon_handover();
-    if (parts_.departure.ending.is_under_way()) (void)take_step(step);
+    if (parts_.stopping.ending.is_under_way()) (void)take_step(step);
   });
 }
 
-void Shutdown::judge() {
-  if (!parts_.departure.ending.is_under_way() || parts_.departure.has_heir()) return;
-  const bool hands_over = parts_.departure.is_handing_over();
-  const Ending::Step step = parts_.departure.ending.judge(ending_facts(), read_boot_clock());
+void Shutdown::update() {
+  if (!parts_.stopping.ending.is_under_way() || parts_.stopping.has_new_primary()) return;
+  const bool hands_over = parts_.stopping.is_handing_over();
+  const Ending::Step step = parts_.stopping.ending.judge(ending_facts(), read_boot_clock());
   if (hands_over && step != Ending::Step::kNothing)
     parts_.log.warning("No replica has taken over in time. Continuing the shutdown without a handover.");
   take_step_later(step);
@@ -153,7 +155,7 @@ void Shutdown::hand_over() {
   parts_.log.notice("Handing over the primary role to a replica before shutting down.");
   if (!parts_.role.is_in_cluster()) return ask_sentinel();
   asio::post(parts_.loop, [this] {
-    if (!parts_.departure.is_handing_over()) return;
+    if (!parts_.stopping.is_handing_over()) return;
     handover_begun_ = true;
     parts_.role.cluster().tell_data();
     std::vector<AcknowledgedOffset> acknowledged;
@@ -169,7 +171,7 @@ void Shutdown::hand_over() {
 }
 
 void Shutdown::on_handover_ended(const HandoverEnded& outcome) {
-  if (!parts_.departure.is_handing_over()) return;
+  if (!parts_.stopping.is_handing_over()) return;
   if (outcome.handed_over) {
     on_handed_over();
   } else if (outcome.ask_as_client) {
@@ -179,13 +181,13 @@ void Shutdown::on_handover_ended(const HandoverEnded& outcome) {
   }
 }
 
-void Shutdown::ask_to_take_over(const HandoverEnded::AskAsClient& whom) {
-  const std::string name = fmt::format("{}:{}", whom.ip, whom.port);
+void Shutdown::ask_to_take_over(const HandoverEnded::AskAsClient& target) {
+  const std::string name = fmt::format("{}:{}", target.ip, target.port);
   parts_.log.notice(fmt::format("Asking {} to take over as primary", name));
   takeover_request_ = TakeoverRequest::send(
       parts_.loop,
-      {.host = whom.ip,
-       .port = whom.port,
+      {.host = target.ip,
+       .port = target.port,
        .way = {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication},
        .user = parts_.config->masteruser,
        .password = parts_.config->masterauth},
@@ -195,7 +197,7 @@ void Shutdown::ask_to_take_over(const HandoverEnded::AskAsClient& whom) {
 // Stops sending on the cluster bus, so that the other nodes remember this node as a primary that went down.
 // Paused writers get their redirections before the node exits.
 void Shutdown::on_handed_over() {
-  if (std::exchange(parts_.departure.handed_over, true)) return;
+  if (std::exchange(parts_.stopping.handed_over, true)) return;
   handover_begun_ = false;
   takeover_request_.reset();
   parts_.role.cluster().fall_silent(true);
@@ -203,29 +205,29 @@ void Shutdown::on_handed_over() {
   parts_.gatekeeper.pause_writes(GateCause::kManualFailover, false);
   // This pause is set if the node waited for its replicas before the handover.
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, false);
-  end_behind_writers();
+  exit_after_writers();
 }
 
-void Shutdown::end_behind_writers() {
+void Shutdown::exit_after_writers() {
   parts_.turns.resume_later(SuspendReason::kPaused);
   asio::post(parts_.loop, [this] {
     asio::post(parts_.loop, [this] {
       parts_.turn.begin();
-      if (parts_.departure.ending.is_under_way()) (void)end(parts_.departure.ending.request());
+      if (parts_.stopping.ending.is_under_way()) (void)end(parts_.stopping.ending.request());
     });
   });
 }
 
 void Shutdown::on_not_handed_over(std::string_view why) {
   parts_.log.warning(fmt::format("Shutting down without a handover to a replica: {}", why));
-  take_goodbye_back();
-  take_step_later(parts_.departure.ending.on_not_handed_over(ending_facts(), read_boot_clock()));
+  retract_announcement();
+  take_step_later(parts_.stopping.ending.on_not_handed_over(ending_facts(), read_boot_clock()));
 }
 
 void Shutdown::abandon_handover() {
   if (parts_.role.is_in_cluster()) parts_.role.cluster().node().stop_spare_search();
   parts_.sentinels.drop();
-  take_goodbye_back();
+  retract_announcement();
   takeover_request_.reset();
   if (!std::exchange(handover_begun_, false)) return;
   parts_.role.cluster().node().abandon_handover(read_clocks());
@@ -236,7 +238,7 @@ void Shutdown::wait_for_replicas() {
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
   last_offset_ = parts_.replication.ask_for_last_acknowledgements();
   parts_.log.notice("Waiting for replicas before shutting down.");
-  if (parts_.departure.ending.has_expected_replica()) {
+  if (parts_.stopping.ending.has_expected_replica()) {
     parts_.log.notice(
         "No replica is in sync. Looking for a spare or a connecting replica to hand over to, within "
         "'shutdown-timeout'. SHUTDOWN NOW ends the wait.");
@@ -244,7 +246,7 @@ void Shutdown::wait_for_replicas() {
     parts_.role.cluster().node().start_spare_search(read_clocks());
     parts_.role.cluster().carry_out_effects(false);
   }
-  const std::size_t without = last_replicas().without_data_set();
+  const std::size_t without = shutdown_replicas().count_unsynced();
   if (without == 0) return;
   parts_.replication.replicas().hurry_full_syncs(true);
   parts_.log.notice(
@@ -256,11 +258,11 @@ void Shutdown::wait_for_replicas() {
 void Shutdown::on_cluster_changed() {
   // If this node became a replica during the handover, the replica that was sent CLUSTER FAILOVER has taken
   // over its slots.
-  if (parts_.departure.is_handing_over() && parts_.role.is_replica()) on_handed_over();
+  if (parts_.stopping.is_handing_over() && parts_.role.is_replica()) on_handed_over();
 }
 
-void Shutdown::tell_lagging_replicas() {
-  const LastReplicas replicas = last_replicas();
+void Shutdown::log_lagging_replicas() {
+  const ShutdownReplicas replicas = shutdown_replicas();
   if (replicas.all().empty()) return;
   const auto warnings = replicas.warnings();
   for (const std::string& line : warnings) parts_.log.warning(line);
@@ -269,42 +271,42 @@ void Shutdown::tell_lagging_replicas() {
 }
 
 Result<void> Shutdown::end(const ShutdownRequest& request) {
-  if (parts_.departure.is_final) return {};
+  if (parts_.stopping.is_final) return {};
   // Keep writes paused. After a failed handover, blocked writes would otherwise run after the final save, be
   // acknowledged, and be lost.
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
-  if (!parts_.departure.handed_over) tell_lagging_replicas();
+  if (!parts_.stopping.handed_over) log_lagging_replicas();
   save_to_stop();
-  if (auto saved = parts_.last_save.save(request); !saved) {
-    parts_.departure.refused_at = read_boot_clock();
-    call_off_ending(saved.error().message());
+  if (auto saved = parts_.final_save.save(request); !saved) {
+    parts_.stopping.refused_at = read_boot_clock();
+    cancel(saved.error().message());
     return saved;
   }
-  parts_.sentinels.resignation().renew();
+  parts_.sentinels.write_fence().renew();
   stop_for_good();
-  parts_.departure.is_final = true;
+  parts_.stopping.is_final = true;
   // Let the current event loop iteration complete before exiting.
   asio::post(parts_.loop, [this] { finish(); });
   return {};
 }
 
 // Cancels the shutdown. The node continues as a primary, or as a replica of the node that has taken over.
-void Shutdown::call_off_ending(std::string_view answer) {
+void Shutdown::cancel(std::string_view answer) {
   serve_on();
   parts_.replication.replicas().hurry_full_syncs(false);
-  parts_.departure.ending.end();
+  parts_.stopping.ending.end();
   abandon_handover();
-  if (std::exchange(parts_.departure.handed_over, false)) {
+  if (std::exchange(parts_.stopping.handed_over, false)) {
     parts_.role.cluster().fall_silent(false);
     parts_.role.cluster().node().abandon_handover(read_clocks());
     parts_.role.cluster().carry_out_effects(false);
     parts_.role_changes.follow_cluster();
   }
-  if (const auto heir = std::exchange(parts_.departure.named_heir, std::nullopt);
-      heir && !parts_.role.is_replica())
-    (void)parts_.replication.follow(heir->host, static_cast<std::uint16_t>(heir->port));
-  has_said_goodbye_ = false;
-  parts_.role_changes.serve_resigned();
+  if (const auto promoted = std::exchange(parts_.stopping.new_primary, std::nullopt);
+      promoted && !parts_.role.is_replica())
+    (void)parts_.replication.follow(promoted->host, static_cast<std::uint16_t>(promoted->port));
+  is_announced_ = false;
+  parts_.role_changes.apply_write_fence();
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, false);
   parts_.waiting.each(SuspendReason::kHandover, [answer](SuspendedCall& wait) {
     WaitingRoom::answer(wait, [answer](ReplyWriter& reply) { reply.error(answer); });
@@ -314,7 +316,7 @@ void Shutdown::call_off_ending(std::string_view answer) {
 void Shutdown::finish() {
   notify_supervisor(parts_.process.supervised, "STOPPING=1\n");
   // Save nodes.conf before exiting, so that the node restarts as a replica of the new primary.
-  if (parts_.departure.handed_over) parts_.role.cluster().carry_out_effects(true);
+  if (parts_.stopping.handed_over) parts_.role.cluster().carry_out_effects(true);
   stop_serving();
   if (!parts_.config->pidfile.empty()) parts_.log.notice("Removing the pid file.");
   parts_.log.warning(parts_.role.is_sentinel() ? "Sentinel is now ready to exit, bye bye..."
@@ -322,7 +324,7 @@ void Shutdown::finish() {
 }
 
 void Shutdown::stop_serving() {
-  parts_.front.stop_listening();
+  parts_.acceptor.stop_listening();
   parts_.replication.stop();
   parts_.turns.close_all();
   if (parts_.role.is_in_cluster()) parts_.role.cluster().stop();

@@ -13,17 +13,17 @@
 #include <skein/sentinel/address.h>
 
 #include "ending.h"
-#include "last_replicas.h"
+#include "shutdown_replicas.h"
 
 namespace skein {
 
 class Channels;
 class ClientTurns;
 class Config;
-class Front;
+class ClientAcceptor;
 class Gatekeeper;
 class Keyspace;
-class LastSave;
+class FinalSave;
 class Log;
 class Replication;
 class Role;
@@ -31,9 +31,9 @@ class RoleChanges;
 class SentinelHandover;
 class Turn;
 class WaitingRoom;
-struct Departure;
+struct ShutdownState;
 struct NodeFacts;
-struct ProcessFacts;
+struct ProcessInfo;
 
 class TakeoverRequest;
 
@@ -43,10 +43,10 @@ class Shutdown {
     asio::io_context& loop;
     const Config& config;
     Log& log;
-    const ProcessFacts& process;
+    const ProcessInfo& process;
     Keyspace& keyspace;
     const Role& role;
-    Front& front;
+    ClientAcceptor& acceptor;
     Channels& channels;
     WaitingRoom& waiting;
     const NodeFacts& facts;
@@ -56,8 +56,8 @@ class Shutdown {
     SentinelHandover& sentinels;
     Gatekeeper& gatekeeper;
     RoleChanges& role_changes;
-    LastSave& last_save;
-    Departure& departure;
+    FinalSave& final_save;
+    ShutdownState& stopping;
   };
   explicit Shutdown(Parts parts) : parts_(parts) {}
 
@@ -67,39 +67,39 @@ class Shutdown {
   bool abort();
   // Advances a shutdown in progress. It is called on every cron tick and when a replica acknowledges an
   // offset.
-  void judge();
+  void update();
   void on_handover_ended(const HandoverEnded& outcome);
   void on_cluster_changed();
   // Closes all ports and connections and stops the event loop, without saving.
   void stop_serving();
 
  private:
-  [[nodiscard]] LastReplicas last_replicas() const;
+  [[nodiscard]] ShutdownReplicas shutdown_replicas() const;
   [[nodiscard]] EndingFacts ending_facts();
   [[nodiscard]] Result<void> take_step(Ending::Step step);
   void take_step_later(Ending::Step step);
 
   void hand_over();
-  [[nodiscard]] bool can_ask_sentinel(const LastReplicas& replicas);
+  [[nodiscard]] bool can_ask_sentinel(const ShutdownReplicas& replicas);
   void ask_sentinel();
-  void on_sentinel_answered(const Result<sentinel::Address>& heir);
-  void take_goodbye_back();
-  void ask_to_take_over(const HandoverEnded::AskAsClient& whom);
+  void on_sentinel_answered(const Result<sentinel::Address>& promoted);
+  void retract_announcement();
+  void ask_to_take_over(const HandoverEnded::AskAsClient& target);
   void on_handed_over();
   void on_not_handed_over(std::string_view why);
   void abandon_handover();
 
   void wait_for_replicas();
-  void tell_lagging_replicas();
-  void end_behind_writers();
+  void log_lagging_replicas();
+  void exit_after_writers();
   [[nodiscard]] Result<void> end(const ShutdownRequest& request);
-  void call_off_ending(std::string_view answer);
+  void cancel(std::string_view answer);
   void finish();
 
   Parts parts_;
-  bool has_said_goodbye_ = false;  // The shutdown has been announced to the Sentinels.
-  bool handover_begun_ = false;    // The cluster code has been asked to start the handover.
-  ReplOffset last_offset_;         // Replicas must acknowledge this offset to be in sync.
+  bool is_announced_ = false;    // The shutdown has been announced to the Sentinels.
+  bool handover_begun_ = false;  // The cluster code has been asked to start the handover.
+  ReplOffset last_offset_;       // Replicas must acknowledge this offset to be in sync.
   std::shared_ptr<TakeoverRequest> takeover_request_;
 };
 

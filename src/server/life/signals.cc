@@ -11,11 +11,11 @@
 #include <skein/server/process/process.h>
 #include <skein/server/process/stop_signals.h>
 
-#include "departure.h"
 #include "node/role.h"
 #include "service_status.h"
 #include "setting_effects.h"
 #include "shutdown.h"
+#include "shutdown_state.h"
 
 namespace skein {
 
@@ -32,7 +32,7 @@ void Signals::wait_for_signal() {
     if (error) return;
     if (signal_ == SIGHUP) {
       reopen_log();
-      read_files_again();
+      reload_secrets();
     } else if (signal_ == SIGUSR2) {
       reload_config();
     } else {
@@ -51,7 +51,7 @@ void Signals::on_stop_signal(int signal) {
     return parts_.turn.postpone([this, signal] { on_stop_signal(signal); });
   }
   parts_.turn.begin();
-  if (parts_.departure.ending.is_under_way() && signal != SIGINT) {
+  if (parts_.stopping.ending.is_under_way() && signal != SIGINT) {
     parts_.log.notice(fmt::format("Received {}: shutting down already", name));
   } else {
     parts_.log.warning(fmt::format("Received {} scheduling shutdown...", name));
@@ -59,7 +59,7 @@ void Signals::on_stop_signal(int signal) {
         signal == SIGINT ? parts_.config->shutdown_on_sigint : parts_.config->shutdown_on_sigterm;
     const ShutdownRequest request{.save = (how & kShutdownSave) != 0,
                                   .nosave = (how & kShutdownNosave) != 0,
-                                  .now = (how & kShutdownNow) != 0 || parts_.departure.ending.is_under_way(),
+                                  .now = (how & kShutdownNow) != 0 || parts_.stopping.ending.is_under_way(),
                                   .force = (how & kShutdownForce) != 0};
     if (auto result = parts_.shutdown.begin(request); !result) {
       parts_.log.warning(fmt::format(
@@ -67,17 +67,17 @@ void Signals::on_stop_signal(int signal) {
           name));
     }
   }
-  if (parts_.departure.is_final) return;
-  if (parts_.departure.ending.is_under_way()) {
+  if (parts_.stopping.is_final) return;
+  if (parts_.stopping.ending.is_under_way()) {
     wait_to_stop();
   } else {
     serve_on();
   }
 }
 
-void Signals::read_files_again() {
-  if (parts_.turn.is_held()) return parts_.turn.postpone([this] { read_files_again(); });
-  parts_.settings_effects.read_files_again();
+void Signals::reload_secrets() {
+  if (parts_.turn.is_held()) return parts_.turn.postpone([this] { reload_secrets(); });
+  parts_.settings_effects.reload_secrets();
 }
 
 // Handles SIGUSR2, which lets a service manager reload the configuration without a password. The result
@@ -87,7 +87,7 @@ void Signals::reload_config() {
     return parts_.log.warning(
         "Received SIGUSR2, but a Sentinel manages its own config file and does not reload it: use SENTINEL SET and SENTINEL CONFIG");
   if (parts_.turn.is_held()) return parts_.turn.postpone([this] { reload_config(); });
-  if (parts_.departure.is_final) return;
+  if (parts_.stopping.is_final) return;
   parts_.turn.begin();
   const auto report =
       parts_.settings_effects.reload_config(parts_.config->enable_protected_configs != Permit::kNo, nullptr);

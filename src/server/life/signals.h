@@ -16,7 +16,7 @@ class ServiceStatus;
 class SettingEffects;
 class Shutdown;
 class Turn;
-struct Departure;
+struct ShutdownState;
 
 class Signals {
  public:
@@ -26,7 +26,7 @@ class Signals {
     Log& log;
     Turn& turn;
     Shutdown& shutdown;
-    const Departure& departure;
+    const ShutdownState& stopping;
     SettingEffects& settings_effects;
     const Role& role;
     ServiceStatus& status;
@@ -40,7 +40,7 @@ class Signals {
   void on_stop_signal(int signal);
   void reopen_log();
   void reload_config();
-  void read_files_again();
+  void reload_secrets();
 
   Parts parts_;
   asio::posix::stream_descriptor signals_;

@@ -157,7 +157,7 @@ void Log::write(spdlog::level::level_enum level, std::string_view text) {
   }
 }
 
-void Log::outsider(std::string_view cause, LogLevel level, std::string_view text, int burst) {
+void Log::rate_limited(std::string_view cause, LogLevel level, std::string_view text, int burst) {
   if (!logger_->should_log(level_of(level))) return;
   // Causes are string constants, so there should be few. Any beyond this number share one limit.
   constexpr std::size_t kMaxCauses = 64;
@@ -172,7 +172,7 @@ void Log::outsider(std::string_view cause, LogLevel level, std::string_view text
           fmt::format("Rate limit: {} earlier lines about {} were suppressed", *left_out, cause));
 }
 
-void Log::tell_left_out() {
+void Log::log_suppressed() {
   const MonoTime now = read_boot_clock();
   for (auto& [cause, limiter] : limiters_) {
     if (const std::uint64_t lines = limiter.take_suppressed(now); lines != 0)

@@ -32,10 +32,10 @@ class ActiveExpiry {
 
   [[nodiscard]] microseconds time_spent() const { return time_spent_; }
   // Returns how often a cycle has stopped because it reached its time limit.
-  [[nodiscard]] std::uint64_t cut_short() const { return cut_short_; }
+  [[nodiscard]] std::uint64_t time_cap_hits() const { return time_cap_hits_; }
   void reset_statistics() {
     time_spent_ = {};
-    cut_short_ = 0;
+    time_cap_hits_ = 0;
   }
 
  private:
@@ -43,7 +43,7 @@ class ActiveExpiry {
   ReplicaExpiry on_replica_;
   bool is_on_ = true;
   microseconds time_spent_{};
-  std::uint64_t cut_short_ = 0;
+  std::uint64_t time_cap_hits_ = 0;
 };
 
 }  // namespace skein

@@ -36,7 +36,7 @@ std::string date_text(UnixMillis time) {
 }
 
 // Returns an error message if the certificate has expired or is not yet valid, and otherwise an empty string.
-std::string fault_of_dates(const CertificateFacts& certificate) {
+std::string check_dates(const CertificateFacts& certificate) {
   const UnixMillis now = read_wall_clock();
   if (now > certificate.valid_until)
     return fmt::format("{}: the certificate has expired on {}", certificate.file,
@@ -54,49 +54,49 @@ bool is_same(const CertificateFacts& one, const CertificateFacts& other) {
 
 }  // namespace
 
-Certificates::Found Certificates::look(const TlsOptions& options, const std::string& known_digest) {
+Certificates::Loaded Certificates::read_files(const TlsOptions& options, const std::string& known_digest) {
   const auto files = TlsFiles::read(options);
-  if (!files) return {.trouble = files.error().message()};
-  Found found{.digest = files->digest()};
+  if (!files) return {.error = files.error().message()};
+  Loaded found{.digest = files->digest()};
   if (found.digest == known_digest) return found;
   auto made = TlsContext::make(options, *files);
   if (made) {
     found.context = std::move(*made);
   } else {
-    found.trouble = made.error().message();
+    found.error = made.error().message();
   }
   return found;
 }
 
 // The first certificate is accepted whatever its dates. Refusing to start would also lock out clients that do
 // not verify it or that use the plain port.
-void Certificates::judge_dates(Found& found) const {
+void Certificates::reject_bad_dates(Loaded& found) const {
   for (const auto which : {&TlsContext::server_certificate, &TlsContext::client_certificate}) {
     if (found.context == nullptr || context_ == nullptr) return;
     const CertificateFacts& next = (*found.context.*which)();
     if (is_same(next, (*context_.*which)())) continue;
-    found.trouble = fault_of_dates(next);
-    if (!found.trouble.empty()) found.context.reset();
+    found.error = check_dates(next);
+    if (!found.error.empty()) found.context.reset();
   }
 }
 
-void Certificates::use(Found found) {
+void Certificates::use(Loaded found) {
   ++loads_;
-  last_look_ = read_boot_clock();
+  last_read_ = read_boot_clock();
   context_ = std::move(found.context);
   digest_ = std::move(found.digest);
-  trouble_.clear();
+  error_.clear();
   Tls::of(parts_.loop.get_executor()).use(context_);
-  if (context_ != nullptr) tell_of(*context_);
+  if (context_ != nullptr) log_loaded(*context_);
 }
 
-void Certificates::tell_of(const TlsContext& context) {
+void Certificates::log_loaded(const TlsContext& context) {
   const CertificateFacts& server = context.server_certificate();
   const CertificateFacts& client = context.client_certificate();
   parts_.log.notice(fmt::format("TLS certificate of '{}' loaded: serial {}, valid until {}", server.subject,
                                 server.serial, date_text(server.valid_until)));
-  if (const std::string fault = fault_of_dates(server); !fault.empty()) parts_.log.warning(fault);
-  if (const std::string fault = fault_of_dates(client); !fault.empty() && !is_same(server, client))
+  if (const std::string fault = check_dates(server); !fault.empty()) parts_.log.warning(fault);
+  if (const std::string fault = check_dates(client); !fault.empty() && !is_same(server, client))
     parts_.log.warning(fault);
   if (!client.may_call && (parts_.config->tls_cluster || parts_.config->tls_replication)) {
     parts_.log.warning(fmt::format(
@@ -106,11 +106,11 @@ void Certificates::tell_of(const TlsContext& context) {
   }
 }
 
-Result<Certificates::Found> Certificates::prepare() const {
-  if (!parts_.config->uses_tls()) return Found{};
-  Found found = look(tls_options(parts_.config.settings()), {});
-  judge_dates(found);
-  if (found.context == nullptr) return Error(found.trouble);
+Result<Certificates::Loaded> Certificates::prepare() const {
+  if (!parts_.config->uses_tls()) return Loaded{};
+  Loaded found = read_files(tls_options(parts_.config.settings()), {});
+  reject_bad_dates(found);
+  if (found.context == nullptr) return Error(found.error);
   return found;
 }
 
@@ -122,36 +122,35 @@ Result<void> Certificates::load() {
 }
 
 void Certificates::on_hangup() {
-  if (auto loaded = load(); !loaded) on_looked({.trouble = loaded.error().message()});
+  if (auto loaded = load(); !loaded) on_files_read({.error = loaded.error().message()});
 }
 
 // The files are read on the background thread, because the disk may be slow and parsing a CA bundle takes 50
 // ms.
 void Certificates::on_cron(MonoTime now) {
   const seconds interval = parts_.config->tls_auto_reload_interval;
-  if (context_ == nullptr || interval.count() == 0 || is_looking_ || now - last_look_ < interval) return;
-  is_looking_ = true;
-  last_look_ = now;
-  const auto found = std::make_shared<Found>();
+  if (context_ == nullptr || interval.count() == 0 || is_reading_ || now - last_read_ < interval) return;
+  is_reading_ = true;
+  last_read_ = now;
+  const auto found = std::make_shared<Loaded>();
   parts_.jobs.submit([found, options = tls_options(parts_.config.settings()),
-                      known = digest_] { *found = look(options, known); },
+                      known = digest_] { *found = read_files(options, known); },
                      [this, found, loads = loads_] {
-                       is_looking_ = false;
-                       if (loads == loads_) on_looked(std::move(*found));
+                       is_reading_ = false;
+                       if (loads == loads_) on_files_read(std::move(*found));
                      });
 }
 
 // A renewal replaces the certificate and the key one after the other, so they may briefly not match. The
 // error is logged once, and the reload is retried.
-void Certificates::on_looked(Found found) {
-  judge_dates(found);
+void Certificates::on_files_read(Loaded found) {
+  reject_bad_dates(found);
   if (found.context != nullptr) return use(std::move(found));
-  if (found.trouble == trouble_) return;
-  trouble_ = std::move(found.trouble);
-  if (!trouble_.empty())
+  if (found.error == error_) return;
+  error_ = std::move(found.error);
+  if (!error_.empty())
     parts_.log.warning(
-        fmt::format("Could not reload the TLS files, so the previous certificates stay in use: {}",
-                    trouble_));
+        fmt::format("Could not reload the TLS files, so the previous certificates stay in use: {}", error_));
 }
 
 }  // namespace skein

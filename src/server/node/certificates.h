@@ -32,18 +32,18 @@ class Certificates {
   explicit Certificates(Parts parts) : parts_(parts) {}
 
   // Holds the result of reading the TLS files. The certificates are not active until it is passed to `use`.
-  struct Found {
+  struct Loaded {
     // The digest covers the contents of all TLS files. It is empty if they could not be read.
     std::string digest;
     // The context is null if TLS is off, or if the files are unchanged or invalid.
     std::shared_ptr<const TlsContext> context;
-    std::string trouble;
+    std::string error;
   };
   // Reads the TLS files and builds a context from them, unless their digest equals `known_digest`.
-  [[nodiscard]] static Found look(const TlsOptions& options, const std::string& known_digest);
+  [[nodiscard]] static Loaded read_files(const TlsOptions& options, const std::string& known_digest);
   // Reads and validates the configured TLS files. Returns an empty result if TLS is off.
-  [[nodiscard]] Result<Found> prepare() const;
-  void use(Found found);
+  [[nodiscard]] Result<Loaded> prepare() const;
+  void use(Loaded found);
   // Reads the TLS files with `prepare` and activates them with `use`.
   [[nodiscard]] Result<void> load();
   void on_hangup();
@@ -52,21 +52,21 @@ class Certificates {
   // Returns the active context, or null if TLS is off.
   [[nodiscard]] const TlsContext* context() const { return context_.get(); }
   // Returns why the TLS files on disk were rejected, or an empty string if they are in use.
-  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+  [[nodiscard]] const std::string& error() const { return error_; }
 
  private:
   // Replaces the context in `found` with an error if an expired or not yet valid certificate would replace
   // the active one.
-  void judge_dates(Found& found) const;
-  void on_looked(Found found);
-  void tell_of(const TlsContext& context);
+  void reject_bad_dates(Loaded& found) const;
+  void on_files_read(Loaded found);
+  void log_loaded(const TlsContext& context);
 
   Parts parts_;
   std::shared_ptr<const TlsContext> context_;
   std::string digest_;
-  std::string trouble_;
-  MonoTime last_look_{};
-  bool is_looking_ = false;
+  std::string error_;
+  MonoTime last_read_{};
+  bool is_reading_ = false;
   // Counts activations, so that a background reload that began before the latest one can be discarded.
   std::uint64_t loads_ = 0;
 };

@@ -21,17 +21,17 @@ namespace skein {
 namespace {
 
 // The number of children is limited because each one can grow to use as much memory as the server.
-constexpr std::size_t kMostCopies = 4;
+constexpr std::size_t kMaxDebugForks = 4;
 // Polling at this interval is fast enough, because a person operates the debugger.
 constexpr milliseconds kRelayEvery{5};
-constexpr std::size_t kRelayPiece = 64 * 1024;
+constexpr std::size_t kRelayChunk = 64 * 1024;
 // The parent stops reading from a child while the client's output buffer holds this many bytes.
-constexpr std::size_t kMostRelayed = 1024 * 1024;
+constexpr std::size_t kMaxRelayedBytes = 1024 * 1024;
 
 // Implements the child's end of the socket pair, with blocking reads and writes.
-class CopyPipe final : public DebugPipe {
+class ChildDebugPipe final : public DebugPipe {
  public:
-  CopyPipe(int socket, ChildReport& report) : socket_(socket), report_(report) {}
+  ChildDebugPipe(int socket, ChildReport& report) : socket_(socket), report_(report) {}
 
   std::optional<std::vector<std::string>> read() override {
     Arguments words;
@@ -63,11 +63,11 @@ class CopyPipe final : public DebugPipe {
 
 }  // namespace
 
-struct ForkedDebugging::Copy {
-  Copy(std::uint64_t client, int end) : session(client), socket(end) {}
-  Copy(const Copy&) = delete;
-  Copy& operator=(const Copy&) = delete;
-  ~Copy() { ::close(socket); }
+struct ForkedDebugging::DebugFork {
+  DebugFork(std::uint64_t client, int end) : session(client), socket(end) {}
+  DebugFork(const DebugFork&) = delete;
+  DebugFork& operator=(const DebugFork&) = delete;
+  ~DebugFork() { ::close(socket); }
 
   std::uint64_t session;
   int socket;
@@ -79,20 +79,20 @@ ForkedDebugging::ForkedDebugging(Parts parts) : parts_(parts), timer_(parts.loop
 ForkedDebugging::~ForkedDebugging() = default;
 
 bool ForkedDebugging::is_child(pid_t pid) const {
-  return std::any_of(copies_.begin(), copies_.end(),
-                     [&](const Copy& copy) { return copy.child->pid() == pid; });
+  return std::any_of(forks_.begin(), forks_.end(),
+                     [&](const DebugFork& forked) { return forked.child->pid() == pid; });
 }
 
 Result<void> ForkedDebugging::start(Call& call, const std::function<void(DebugPipe&)>& work) {
-  if (copies_.size() == kMostCopies)
-    return Error(fmt::format("{} scripts are being debugged already", kMostCopies));
+  if (forks_.size() == kMaxDebugForks)
+    return Error(fmt::format("{} scripts are being debugged already", kMaxDebugForks));
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return Error(std::strerror(errno));
   auto child =
       Child::start(parts_.loop, std::span(ends).last(1),
                    [&](ChildReport& report) -> Result<void> {
-                     CopyPipe pipe(ends[1], report);
+                     ChildDebugPipe pipe(ends[1], report);
                      work(pipe);
                      return {};
                    },
@@ -103,8 +103,8 @@ Result<void> ForkedDebugging::start(Call& call, const std::function<void(DebugPi
     return child.error();
   }
   parts_.log.notice(fmt::format("Forked a child for a script debugging session, pid {}", (*child)->pid()));
-  if (copies_.empty()) relay_later();
-  copies_.emplace_back(call.session.id(), ends[0]).child = std::move(*child);
+  if (forks_.empty()) relay_later();
+  forks_.emplace_back(call.session.id(), ends[0]).child = std::move(*child);
   call.suspend(SuspendReason::kDebugged);
   return {};
 }
@@ -113,35 +113,35 @@ void ForkedDebugging::relay_later() {
   timer_.expires_after(kRelayEvery);
   timer_.async_wait([this](const asio::error_code& cancelled) {
     if (cancelled) return;
-    copies_.remove_if([this](Copy& copy) {
-      Session* const session = parts_.sessions.find(copy.session);
-      if (session != nullptr && relay(copy, *session)) return false;
+    forks_.remove_if([this](DebugFork& forked) {
+      Session* const session = parts_.sessions.find(forked.session);
+      if (session != nullptr && relay(forked, *session)) return false;
       if (session != nullptr) session->peer()->close(true);
       return true;
     });
-    if (!copies_.empty()) relay_later();
+    if (!forks_.empty()) relay_later();
   });
 }
 
-bool ForkedDebugging::relay(Copy& copy, Session& session) {
-  std::string piece(kRelayPiece, '\0');
-  while (session.output().size() < kMostRelayed && !session.closing) {
-    const ssize_t got = ::recv(copy.socket, piece.data(), piece.size(), MSG_DONTWAIT);
+bool ForkedDebugging::relay(DebugFork& forked, Session& session) {
+  std::string piece(kRelayChunk, '\0');
+  while (session.output().size() < kMaxRelayedBytes && !session.closing) {
+    const ssize_t got = ::recv(forked.socket, piece.data(), piece.size(), MSG_DONTWAIT);
     if (got < 0 && errno == EAGAIN) break;
     if (got <= 0) return false;
     session.output().append({piece.data(), static_cast<std::size_t>(got)});
     session.peer()->wake();
   }
-  if (copy.unsent.empty()) {
+  if (forked.unsent.empty()) {
     const auto request = session.peer()->take_request();
     if (!request) return false;
     if (request->empty()) return true;
-    request_text::append_head(copy.unsent, '*', request->size());
-    for (const std::string& word : *request) request_text::append_word(copy.unsent, word);
+    request_text::append_head(forked.unsent, '*', request->size());
+    for (const std::string& word : *request) request_text::append_word(forked.unsent, word);
   }
   const ssize_t sent =
-      ::send(copy.socket, copy.unsent.data(), copy.unsent.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  if (sent > 0) copy.unsent.erase(0, static_cast<std::size_t>(sent));
+      ::send(forked.socket, forked.unsent.data(), forked.unsent.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (sent > 0) forked.unsent.erase(0, static_cast<std::size_t>(sent));
   return !session.closing;
 }
 

@@ -32,15 +32,15 @@ class ForkedDebugging final : public DebugForks {
   [[nodiscard]] bool is_child(pid_t pid) const;
 
  private:
-  struct Copy;
+  struct DebugFork;
 
   void relay_later();
   // Relays pending data in both directions. Returns false when the debugging session has ended.
-  [[nodiscard]] static bool relay(Copy& copy, Session& session);
+  [[nodiscard]] static bool relay(DebugFork& forked, Session& session);
 
   Parts parts_;
   asio::steady_timer timer_;
-  std::list<Copy> copies_;
+  std::list<DebugFork> forks_;
 };
 
 }  // namespace skein

@@ -71,10 +71,10 @@ void Gatekeeper::close_session(Session& session, bool after_replies) { session.p
 void Gatekeeper::refresh() {
   GateMask& gates = parts_.gates;
   gates.set(GateCause::kDebugGuarded, !parts_.access.allows_everybody(Guarded::kDebug));
-  parts_.facts.file_trouble = parts_.append_only.trouble();
+  parts_.facts.file_trouble = parts_.append_only.write_error();
   parts_.facts.file_is_replaced = parts_.append_only.is_being_replaced();
   gates.set(GateCause::kFileFails, !parts_.facts.file_trouble.empty());
-  gates.set(GateCause::kFileLacksChanges, parts_.append_only.hides_changes());
+  gates.set(GateCause::kFileLacksChanges, parts_.append_only.refuses_dirty_reads());
   update_role_causes();
   if (parts_.role.is_replica()) parts_.migrations.end_all();
   // Keys must not expire while writes are paused. They must not expire during loading either, because the
@@ -85,7 +85,7 @@ void Gatekeeper::refresh() {
   parts_.expiry.on_replica().set_role(parts_.role.is_replica(), !parts_.config->replica_read_only);
   parts_.log.set_role(parts_.role.letter());
   (void)parts_.tuning.apply_oom_score();
-  parts_.lease.judge(parts_.facts.now.mono);
+  parts_.lease.update_gate(parts_.facts.now.mono);
 }
 
 void Gatekeeper::update_role_causes() {

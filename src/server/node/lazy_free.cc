@@ -11,7 +11,7 @@ void LazyFree::free_tables(std::vector<DetachedTables> tables) {
   for (const auto& table : tables) keys += table.keys();
   if (keys == 0) return;
   ++flushes_pending_;
-  free_elsewhere(std::move(tables), keys, {}, [this] { --flushes_pending_; });
+  free_in_background(std::move(tables), keys, {}, [this] { --flushes_pending_; });
 }
 
 void LazyFree::free_discarded() {
@@ -19,16 +19,16 @@ void LazyFree::free_discarded() {
   const std::size_t count = values.size();
   const std::size_t bytes = std::exchange(parts_.keyspace.context().owed.discarded_bytes, 0);
   *being_freed_ += bytes;
-  free_elsewhere(
+  free_in_background(
       std::move(values), count, [left = being_freed_, bytes] { *left -= bytes; }, [] {});
 }
 
-template <typename Thing>
-void LazyFree::free_elsewhere(std::vector<Thing> things, std::size_t count, JobThread::Job freed,
-                              JobThread::Job done) {
+template <typename Object>
+void LazyFree::free_in_background(std::vector<Object> objects, std::size_t count, JobThread::Job freed,
+                                  JobThread::Job done) {
   pending_ += count;
   // A job must be copyable, so the objects are held by a shared_ptr. The background thread destroys them.
-  auto box = std::make_shared<std::vector<Thing>>(std::move(things));
+  auto box = std::make_shared<std::vector<Object>>(std::move(objects));
   parts_.jobs.submit(
       [box, freed = std::move(freed)] {
         box->clear();

@@ -33,9 +33,9 @@ class LazyFree {
   void reset_statistics() { freed_ = 0; }
 
  private:
-  template <typename Thing>
-  void free_elsewhere(std::vector<Thing> things, std::size_t count, JobThread::Job freed,
-                      JobThread::Job done);
+  template <typename Object>
+  void free_in_background(std::vector<Object> objects, std::size_t count, JobThread::Job freed,
+                          JobThread::Job done);
 
   Parts parts_;
   std::uint64_t pending_ = 0;

@@ -9,7 +9,7 @@
 
 namespace skein {
 
-void LeaseWatch::judge(MonoTime now) {
+void LeaseWatch::update_gate(MonoTime now) {
   if (!parts_.role.is_in_cluster()) return;
   parts_.gates.set(GateCause::kLeaseLapsed, now >= parts_.role.cluster().node().write_lease_end());
 }
@@ -23,12 +23,12 @@ bool LeaseWatch::may_acknowledge() const {
 // A held write is never acknowledged if the node loses its slots or the majority stays unreachable. Its
 // client is disconnected and can retry on another node. Commands that were blocked before they ran are
 // dispatched again.
-void LeaseWatch::follow() {
+void LeaseWatch::update_clients() {
   if (!parts_.role.is_in_cluster()) return;
   const Topology& topology = parts_.role.cluster().node().topology();
   const bool owns_slots = topology.self().is_voter();
   const bool serves = parts_.role.cluster().node().state() == ClusterState::kOk;
-  judge(read_boot_clock());
+  update_gate(read_boot_clock());
   const bool held = !parts_.gates.holds(GateCause::kLeaseLapsed);
   if ((owned_slots_ && !owns_slots) || (!held && !serves)) {
     parts_.turns.drop_unacknowledged();

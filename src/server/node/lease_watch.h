@@ -28,11 +28,11 @@ class LeaseWatch {
   explicit LeaseWatch(Parts parts) : parts_(parts) {}
 
   // Blocks write commands if the lease has expired at `now`, and allows them otherwise.
-  void judge(MonoTime now);
+  void update_gate(MonoTime now);
   [[nodiscard]] bool may_acknowledge() const;
   // Releases or disconnects the clients that are waiting for the lease. It is called when the role, slots,
   // cluster state or lease change, and periodically while a client is blocked.
-  void follow();
+  void update_clients();
 
  private:
   Parts parts_;

@@ -18,7 +18,7 @@
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "life/departure.h"
+#include "life/shutdown_state.h"
 #include "role.h"
 
 namespace skein {
@@ -28,14 +28,14 @@ namespace {
 // A script yields after this time. It is measured from the start of the event loop iteration, so that many
 // short scripts yield as often as one long script.
 constexpr milliseconds kCallSlice{10};
-constexpr milliseconds kCallRest{2};
+constexpr milliseconds kSliceDelay{2};
 // If busy-reply-threshold is 0, this limit applies to a script that cannot yield and therefore cannot be
 // killed.
-constexpr seconds kLongestUnpaused{5};
+constexpr seconds kMaxWithoutYield{5};
 
 }  // namespace
 
-LongCall::LongCall(Parts parts) : parts_(parts), rest_timer_(parts.loop) {}
+LongCall::LongCall(Parts parts) : parts_(parts), sleep_timer_(parts.loop) {}
 
 LongCall::~LongCall() {
   if (!call_) return;
@@ -68,18 +68,18 @@ void LongCall::run(Call& call, Handler handler) {
   arguments_.assign(kept.begin(), kept.end());
   call_->arguments = arguments_;
   call.session.hold_pushes();  // A push message must not land inside a partly written EXEC reply.
-  hold_data(true);
+  set_busy(true);
   parts_.wait_clock.stand_still();
-  go_on_later();
+  schedule_slice();
 }
 
 // A script must not start yielding during loading, a full sync, a failover or a shutdown, because their event
 // handlers would run without waiting for it.
-bool LongCall::may_pause() const {
+bool LongCall::may_yield() const {
   if (!call_ || is_abandoned_) return false;
   return parts_.turn.is_held() || (!parts_.loading.is_loading() &&
                                    !(parts_.role.is_replica() && parts_.replication.is_awaiting_data()) &&
-                                   !parts_.gates.holds_writers() && !parts_.departure.ending.is_under_way());
+                                   !parts_.gates.holds_writers() && !parts_.stopping.ending.is_under_way());
 }
 
 bool LongCall::is_overdue(MonoTime now) const {
@@ -91,10 +91,10 @@ LongCalls::Breath LongCall::breathe(LongWork& work) {
   if (!call_) return Breath::kGoOn;
   const MonoTime now = read_boot_clock();
   if (now - parts_.facts.now.mono >= kCallSlice) {
-    if (may_pause()) {
+    if (may_yield()) {
       pause(work);
     } else if (is_overdue(now) && (parts_.config->busy_reply_threshold.count() != 0 ||
-                                   now - call_->now.mono > kLongestUnpaused)) {
+                                   now - call_->now.mono > kMaxWithoutYield)) {
       return is_abandoned_ ? Breath::kAbandoned : Breath::kOverdue;
     }
   }
@@ -102,8 +102,8 @@ LongCalls::Breath LongCall::breathe(LongWork& work) {
 }
 
 bool LongCall::rest(LongWork& work) {
-  if (!may_pause()) return false;
-  rests_ = true;
+  if (!may_yield()) return false;
+  sleeps_ = true;
   pause(work);
   return !is_abandoned_;
 }
@@ -117,7 +117,7 @@ void LongCall::pause(LongWork& work) {
   work_ = nullptr;
 }
 
-void LongCall::hold_data(bool is_held) {
+void LongCall::set_busy(bool is_held) {
   parts_.keyspace.context().rules.is_held_by_call = is_held;
   parts_.gates.set(GateCause::kLongCall, is_held);
   parts_.facts.busy_refusal.clear();
@@ -125,36 +125,36 @@ void LongCall::hold_data(bool is_held) {
 
 // Schedules the next time slice. The event loop polls sockets and timers before it runs a posted handler, so
 // other clients are not starved.
-void LongCall::go_on_later() {
-  if (!std::exchange(rests_, false)) return asio::post(parts_.loop, [this] { go_on(); });
-  rest_timer_.expires_after(kCallRest);
-  rest_timer_.async_wait([this](const asio::error_code& cancelled) {
-    if (!cancelled) go_on();
+void LongCall::schedule_slice() {
+  if (!std::exchange(sleeps_, false)) return asio::post(parts_.loop, [this] { run_slice(); });
+  sleep_timer_.expires_after(kSliceDelay);
+  sleep_timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled) run_slice();
   });
 }
 
 // During a manual failover, the replica has been sent the final replication offset. The script must not
 // finish and propagate its writes until this node knows whether the replica was promoted.
-bool LongCall::waits_for_takeover() const {
+bool LongCall::waits_for_failover() const {
   return parts_.gates.holds_writers() && parts_.role.is_in_cluster() &&
          !parts_.role.cluster().has_postponed();
 }
 
-void LongCall::go_on() {
-  if (parts_.departure.is_final) return;
+void LongCall::run_slice() {
+  if (parts_.stopping.is_final) return;
   parts_.turn.begin();
   parts_.keyspace.context().caller = call_->session.id();
-  rests_ = waits_for_takeover();
-  if (!rests_) {
+  sleeps_ = waits_for_failover();
+  if (!sleeps_) {
     parts_.dispatcher.begin_batch();
     if (fiber_->run()) return end();
   }
   parts_.turn.end();
-  refuse_if_due();
-  go_on_later();
+  reply_busy_if_due();
+  schedule_slice();
 }
 
-void LongCall::refuse_if_due() {
+void LongCall::reply_busy_if_due() {
   NodeFacts& facts = parts_.facts;
   if (facts.busy_refusal == work_->refusal() || parts_.config->busy_reply_threshold.count() == 0 ||
       !is_overdue(facts.now.mono))
@@ -171,9 +171,9 @@ void LongCall::refuse_if_due() {
 void LongCall::end() {
   Session& session = call_->session;
   // If cluster updates were postponed during the script, another node may now own the slots that it wrote to.
-  const bool is_in_doubt =
+  const bool may_be_lost =
       parts_.role.is_in_cluster() && parts_.role.cluster().has_postponed() && has_written();
-  hold_data(false);
+  set_busy(false);
   parts_.keyspace.context().rules.is_half_changed = false;
   session.last_active = read_boot_clock();
   parts_.dispatcher.end_long_call(*call_, began_, errors_before_);
@@ -182,7 +182,7 @@ void LongCall::end() {
   (void)session.answer_suspended([](ReplyWriter&) {});
   // The reply is sent only if the write lease is valid, because the lease may have expired during the script.
   parts_.turns.answered_late(session);
-  if (is_in_doubt) {
+  if (may_be_lost) {
     session.output().clear();
     session.peer()->close(false);
   }

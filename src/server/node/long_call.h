@@ -28,7 +28,7 @@ class Replication;
 class Role;
 class Turn;
 class WaitClock;
-struct Departure;
+struct ShutdownState;
 struct NodeFacts;
 
 class LongCall final : public LongCalls {
@@ -47,7 +47,7 @@ class LongCall final : public LongCalls {
     Turn& turn;
     const Loading& loading;
     const Replication& replication;
-    const Departure& departure;
+    const ShutdownState& stopping;
   };
   explicit LongCall(Parts parts);
   ~LongCall() override;
@@ -60,19 +60,19 @@ class LongCall final : public LongCalls {
   void postpone(std::function<void()> again) { postponed_.push_back(std::move(again)); }
 
  private:
-  [[nodiscard]] bool may_pause() const;
-  [[nodiscard]] bool waits_for_takeover() const;
+  [[nodiscard]] bool may_yield() const;
+  [[nodiscard]] bool waits_for_failover() const;
   [[nodiscard]] bool is_overdue(MonoTime now) const;
   [[nodiscard]] bool has_written() const;
   void pause(LongWork& work);
-  void hold_data(bool is_held);
-  void go_on_later();
-  void go_on();
-  void refuse_if_due();
+  void set_busy(bool is_held);
+  void schedule_slice();
+  void run_slice();
+  void reply_busy_if_due();
   void end();
 
   Parts parts_;
-  asio::steady_timer rest_timer_;
+  asio::steady_timer sleep_timer_;
   std::unique_ptr<Fiber> fiber_;  // The fiber is created on first use and then reused.
   std::vector<std::function<void()>> postponed_;
 
@@ -86,7 +86,7 @@ class LongCall final : public LongCalls {
   Ticks began_ = 0;
   std::uint64_t errors_before_ = 0;
   std::uint64_t changes_before_ = 0;
-  bool rests_ = false;
+  bool sleeps_ = false;
   bool is_abandoned_ = false;
 };
 

@@ -20,9 +20,9 @@ void ProcessTuning::start() {
   for (const RiskyCall call : {RiskyCall::kCloseRange, RiskyCall::kIoRing}) (void)may_call(call);
   if (!settings.bgsave_cpulist.empty() || !settings.aof_rewrite_cpulist.empty())
     (void)may_call(RiskyCall::kChooseProcessors);
-  if (settings.disable_thp) warn_unless(refuse_huge_pages());
-  warn_unless(run_on(settings.server_cpulist));
-  parts_.jobs.submit([list = settings.bio_cpulist] { (void)run_on(list); });
+  if (settings.disable_thp) warn_on_error(refuse_huge_pages());
+  warn_on_error(set_affinity(settings.server_cpulist));
+  parts_.jobs.submit([list = settings.bio_cpulist] { (void)set_affinity(list); });
   apply_allocator_thread();
   apply_watchdog();
 }
@@ -35,7 +35,7 @@ Result<void> ProcessTuning::apply_oom_score() {
   return result;
 }
 
-void ProcessTuning::warn_unless(const Result<void>& done) {
+void ProcessTuning::warn_on_error(const Result<void>& done) {
   if (!done) parts_.log.warning(done.error().message());
 }
 
@@ -53,8 +53,9 @@ void ProcessTuning::apply_watchdog() {
 }
 
 void ProcessTuning::tune_child(pid_t child, bool rewrites) {
-  warn_unless(oom_score_.apply_to_child(parts_.config.settings(), child));
-  warn_unless(run_on(rewrites ? parts_.config->aof_rewrite_cpulist : parts_.config->bgsave_cpulist, child));
+  warn_on_error(oom_score_.apply_to_child(parts_.config.settings(), child));
+  warn_on_error(
+      set_affinity(rewrites ? parts_.config->aof_rewrite_cpulist : parts_.config->bgsave_cpulist, child));
 }
 
 }  // namespace skein

@@ -33,7 +33,7 @@ class ProcessTuning {
   void tune_child(pid_t child, bool rewrites);
 
  private:
-  void warn_unless(const Result<void>& done);
+  void warn_on_error(const Result<void>& done);
 
   Parts parts_;
   OomScore oom_score_;

@@ -14,15 +14,15 @@
 
 namespace skein {
 
-struct Rooms;
+struct Components;
 
 template <typename Interface>
 class Adapter : public Interface {
  public:
-  void bind(Rooms& node) { node_ = &node; }
+  void bind(Components& node) { node_ = &node; }
 
  protected:
-  Rooms* node_ = nullptr;
+  Components* node_ = nullptr;
 };
 
 [[nodiscard]] std::unique_ptr<Adapter<Turn>> make_node_turn();

@@ -1,11 +1,11 @@
 // Tells MemoryLimit when keys may be evicted, and which memory does not count towards maxmemory.
-#include "rooms.h"
+#include "components.h"
 
 namespace skein {
 
 namespace {
 
-class MemoryOwner final : public Adapter<MemoryLimit::Owner> {
+class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
  public:
   // A replica must accept whatever its primary sends, and no key may change while writes are paused. Whenever
   // this returns false, commands are not refused with OOM either.
@@ -20,7 +20,7 @@ class MemoryOwner final : public Adapter<MemoryLimit::Owner> {
   [[nodiscard]] std::size_t uncounted() const override {
     const std::size_t bus = node_->role.is_in_cluster() ? node_->role.cluster().buffered() : 0;
     return node_->turns.unsent() + node_->turns.unexecuted() + node_->replication.memory_beyond_backlog() +
-           bus + node_->scripts.engines_memory() + node_->tls.figures().memory;
+           bus + node_->scripts.engines_memory() + node_->tls.stats().memory;
   }
 
   [[nodiscard]] bool frees_pending() const override { return node_->lazy_free.frees_tables(); }
@@ -43,6 +43,6 @@ class MemoryOwner final : public Adapter<MemoryLimit::Owner> {
 
 }  // namespace
 
-std::unique_ptr<Adapter<MemoryLimit::Owner>> make_memory_owner() { return std::make_unique<MemoryOwner>(); }
+std::unique_ptr<Adapter<MemoryLimit::Owner>> make_memory_owner() { return std::make_unique<MemoryAdapter>(); }
 
 }  // namespace skein

@@ -1,26 +1,26 @@
 // Registers the periodic work of each component with the cron, in the order in which it must run.
 #include <skein/server/process/orphans.h>
 
-#include "rooms.h"
+#include "components.h"
 
 namespace skein {
 
-void Rooms::add_periodic_tasks() {
+void Components::add_periodic_tasks() {
   using enum Cron::When;
   cron.add(kAlways, [this](MonoTime) { tuning.feed_watchdog(); });
   cron.add(kAlways, [this](MonoTime) { status.publish_readiness(); });
 
   cron.add(kDuringScript, [this](MonoTime now) { replication.keep_alive(now); });
-  cron.add(kDuringScript, [this](MonoTime now) { append_only.keep_file(now); });
+  cron.add(kDuringScript, [this](MonoTime now) { append_only.flush_if_due(now); });
   cron.add(kDuringScript, [this](MonoTime now) { turns.check_limits(now); });
 
   cron.add(kEverySecond, [this](MonoTime) { tick_clock.refine(); });
   // The slow log and latency thresholds are kept in CPU ticks, so they must follow the new calibration.
   cron.add(kEverySecond, [this](MonoTime) { apply_limits(); });
-  cron.add(kEverySecond, [this](MonoTime) { log.tell_left_out(); });
+  cron.add(kEverySecond, [this](MonoTime) { log.log_suppressed(); });
   cron.add(kEverySecond, [this](MonoTime now) { certificates.on_cron(now); });
   cron.add(kEverySecond, [this](MonoTime) {
-    collect_orphans([this](pid_t child) {
+    reap_orphans([this](pid_t child) {
       return snapshots.is_child(child) || debug_forks.is_child(child) ||
              (sentinel != nullptr && sentinel->runs_script(child));
     });
@@ -36,10 +36,10 @@ void Rooms::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime now) { snapshots.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime) { replication.on_cron(facts.now); });
   cron.add(kEveryTick, [this](MonoTime now) { append_only.on_cron(now); });
-  cron.add(kEveryTick, [this](MonoTime) { shutdown.judge(); });
-  cron.add(kEveryTick, [this](MonoTime) { role_changes.judge_resignation(); });
+  cron.add(kEveryTick, [this](MonoTime) { shutdown.update(); });
+  cron.add(kEveryTick, [this](MonoTime) { role_changes.update_write_fence(); });
   cron.add(kEveryTick, [this](MonoTime) {
-    if (waiting.has(SuspendReason::kNoLease)) lease.follow();
+    if (waiting.has(SuspendReason::kNoLease)) lease.update_clients();
     if (waiting.has(SuspendReason::kSeeds)) turns.resume_later(SuspendReason::kSeeds);
   });
   // The gates and the systemd status are updated last, because the tasks above change their inputs.

@@ -1,9 +1,9 @@
 // Passes changed settings on to the components that keep a copy of them or derive state from them.
-#include "rooms.h"
+#include "components.h"
 
 namespace skein {
 
-void Rooms::apply_limits() {
+void Components::apply_limits() {
   const Settings& settings = config.settings();
   facts.ticks_per_micro = tick_clock.per_micro();
   // A threshold that is longer than the tick counter can tell is never met.
@@ -24,7 +24,7 @@ void Rooms::apply_limits() {
       stats.events.add("tls-read", std::chrono::duration_cast<microseconds>(took), facts.now.wall);
     };
   }
-  front.listeners().set_keepalive(settings.tcp_keepalive);
+  acceptor.listeners().set_keepalive(settings.tcp_keepalive);
   key_notices.set(settings.notify_keyspace_events);
   tracking.set_limit(settings.tracking_table_max_keys);
   turns.memory().set_limit(client_memory_limit(settings));
@@ -41,7 +41,7 @@ void Rooms::apply_limits() {
   apply_value_rules(settings, context.rules.values);
 }
 
-void Rooms::on_settings_applied(const SettingsChange& change) {
+void Components::on_settings_applied(const SettingsChange& change) {
   apply_limits();
   if (change.asks_for(SettingAction::kEnterDirectory) || change.asks_for(SettingAction::kLookAtDump))
     snapshots.look_at_place();

@@ -2,13 +2,13 @@
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
 
-#include "rooms.h"
+#include "components.h"
 
 namespace skein {
 
 namespace {
 
-class SnapshotOwner final : public Adapter<Snapshots::Owner> {
+class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
  public:
   [[nodiscard]] RdbFacts snapshot_facts() const override {
     RdbFacts facts;
@@ -31,6 +31,8 @@ class SnapshotOwner final : public Adapter<Snapshots::Owner> {
 
 }  // namespace
 
-std::unique_ptr<Adapter<Snapshots::Owner>> make_snapshot_owner() { return std::make_unique<SnapshotOwner>(); }
+std::unique_ptr<Adapter<Snapshots::Owner>> make_snapshot_owner() {
+  return std::make_unique<SnapshotAdapter>();
+}
 
 }  // namespace skein

@@ -46,7 +46,7 @@ std::optional<cpu_set_t> parse_cpu_list(std::string_view list) {
   }
 }
 
-Result<void> run_on(std::string_view list, pid_t whom) {
+Result<void> set_affinity(std::string_view list, pid_t pid) {
   if (list.empty()) return {};
   const auto set = parse_cpu_list(list);
   if (!set) return Error(fmt::format("'{}' is not a valid CPU list (example: 0-3,8-14:2)", list));
@@ -55,7 +55,7 @@ Result<void> run_on(std::string_view list, pid_t whom) {
         "Cannot set the CPU affinity to {}: the system call filter forbids it. Set CPUAffinity or SystemCallFilter=sched_setaffinity in the systemd unit",
         list));
   }
-  if (::sched_setaffinity(whom, sizeof *set, &*set) == 0) return {};
+  if (::sched_setaffinity(pid, sizeof *set, &*set) == 0) return {};
   return Error(fmt::format("Cannot set the CPU affinity to {}: {}", list, std::strerror(errno)));
 }
 

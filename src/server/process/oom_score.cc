@@ -13,7 +13,7 @@ namespace skein {
 namespace {
 
 constexpr std::string_view kOwnScore = "/proc/self/oom_score_adj";
-constexpr int kMostScore = 1000;
+constexpr int kMaxScore = 1000;
 
 int read_own_score() {
   int score = 0;
@@ -33,18 +33,18 @@ Result<void> write_score(std::string_view path, int score) {
 int OomScore::score_of(const Settings& settings, Role role) const {
   const int wanted = settings.oom_score_adj_values[static_cast<std::size_t>(role)];
   const bool is_relative = settings.oom_score_adj != OomScoreAdj::kAbsolute;
-  return std::clamp(wanted + (is_relative ? before_.value_or(0) : 0), -kMostScore, kMostScore);
+  return std::clamp(wanted + (is_relative ? original_.value_or(0) : 0), -kMaxScore, kMaxScore);
 }
 
 Result<void> OomScore::apply(const Settings& settings, Role role) {
   if (settings.oom_score_adj == OomScoreAdj::kNo) {
-    if (!before_) return {};
-    const int before = *before_;
-    before_.reset();
+    if (!original_) return {};
+    const int before = *original_;
+    original_.reset();
     current_.reset();
     return write_score(kOwnScore, before);
   }
-  if (!before_) before_ = read_own_score();
+  if (!original_) original_ = read_own_score();
   const int score = score_of(settings, role);
   if (current_ == score) return {};
   auto written = write_score(kOwnScore, score);
@@ -54,10 +54,10 @@ Result<void> OomScore::apply(const Settings& settings, Role role) {
 
 Result<void> OomScore::apply_to_child(const Settings& settings, pid_t child) const {
   const std::string path = fmt::format("/proc/{}/oom_score_adj", child);
-  if (before_) return write_score(path, score_of(settings, Role::kChild));
+  if (original_) return write_score(path, score_of(settings, Role::kChild));
   // The operator has not asked for this, so a failure (no /proc, for example) is not reported.
   const int increase = settings.oom_score_adj_values[static_cast<std::size_t>(Role::kChild)];
-  if (increase > 0) (void)write_score(path, std::min(read_own_score() + increase, kMostScore));
+  if (increase > 0) (void)write_score(path, std::min(read_own_score() + increase, kMaxScore));
   return {};
 }
 

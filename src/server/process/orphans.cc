@@ -6,7 +6,7 @@
 
 namespace skein {
 
-void collect_orphans(const std::function<bool(pid_t)>& is_own) {
+void reap_orphans(const std::function<bool(pid_t)>& is_own) {
   // Limit the work per call, because it blocks the event loop.
   constexpr int kAtOnce = 1000;
   for (int i = 0; i < kAtOnce; ++i) {

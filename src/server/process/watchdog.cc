@@ -19,7 +19,7 @@ std::atomic<std::int64_t> longest{0};
 
 std::int64_t now_ns() { return read_boot_clock().time_since_epoch().count(); }
 
-void bark(int) {
+void on_alarm(int) {
   const int error = errno;
   if (now_ns() - fed_at.load() > longest.load()) {
     write_to_log("\n--- WATCHDOG TIMER EXPIRED ---\n");
@@ -38,7 +38,7 @@ void Watchdog::set(milliseconds period) {
   longest = std::chrono::nanoseconds(period).count();
   if (period.count() > 0) {
     struct sigaction action {};
-    action.sa_handler = bark;
+    action.sa_handler = on_alarm;
     action.sa_flags = SA_RESTART;
     sigemptyset(&action.sa_mask);
     ::sigaction(SIGALRM, &action, nullptr);

@@ -59,7 +59,7 @@ void Replication::on_replicas_changed() {
 }
 
 bool Replication::has_data() const {
-  return (link_.is_up() || owner_.gives_data_alone()) && !parts_.loading.shuts_gate();
+  return (link_.is_up() || owner_.syncs_without_link()) && !parts_.loading.shuts_gate();
 }
 
 void Replication::on_renamed(const ReplicationId& id) {
@@ -104,7 +104,7 @@ void Replication::refresh_feed() {
   if (!tell) parts_.keyspace.context().owed.removals.clear();
 }
 
-ReplicationLog::Reader Replication::read_stream(LogAsides& asides) {
+ReplicationLog::Reader Replication::read_stream(ReplicaOnlyRanges& asides) {
   log_.note_asides_in(&asides);
   auto reader = log_.read_from(log_.end());
   refresh_feed();
@@ -282,7 +282,7 @@ void Replication::overwrite_own_dump() {
   if (parts_.snapshots.is_saving()) parts_.snapshots.kill_child();
   const std::string dump = parts_.snapshots.path();
   if (parts_.config->dbfilename.empty() || !FileStamp::of(dump) ||
-      parts_.snapshots.dumps().judge(dump) == OldDump::kOfOthers)
+      parts_.snapshots.dumps().check(dump) == OldDump::kForeign)
     return;
   if (parts_.snapshots.save()) return;
   parts_.logger.warning(fmt::format(

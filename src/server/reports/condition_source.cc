@@ -18,8 +18,8 @@
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/long_calls.h>
 
-#include "front.h"
-#include "life/departure.h"
+#include "client_acceptor.h"
+#include "life/shutdown_state.h"
 #include "node/certificates.h"
 #include "node/memory_limit.h"
 #include "node/role.h"
@@ -29,9 +29,9 @@ namespace skein {
 namespace {
 
 // DOCTOR reports a failed shutdown for this long, which gives the operator enough time to notice it.
-constexpr std::chrono::hours kRefusalIsNews{1};
+constexpr std::chrono::hours kReportRefusalFor{1};
 
-milliseconds at_least_none(nanoseconds span) {
+milliseconds non_negative_ms(nanoseconds span) {
   return std::max(std::chrono::duration_cast<milliseconds>(span), milliseconds{0});
 }
 
@@ -42,19 +42,19 @@ NodeCondition ConditionSource::condition() {
   node.port = parts_.config->main_port();
   node.is_replica = parts_.role.is_replica();
   node.in_cluster = parts_.role.is_in_cluster();
-  note_files(node);
-  note_clients(node);
-  note_replication(node);
-  note_encryption(node);
+  fill_persistence(node);
+  fill_clients(node);
+  fill_replication(node);
+  fill_encryption(node);
   return node;
 }
 
-void ConditionSource::note_files(NodeCondition& node) {
+void ConditionSource::fill_persistence(NodeCondition& node) {
   node.folder = parts_.config->dir;
   const PersistenceFacts files = parts_.snapshots.persistence_facts();
   const AppendOnlyFacts append_only = parts_.append_only.append_only_facts();
-  node.append_only_trouble = append_only.trouble;
-  node.append_only_lacks = append_only.unwritten_told;
+  node.aof_error = append_only.trouble;
+  node.aof_unwritten_bytes = append_only.unwritten_told;
   node.kept_copies = files.kept;
   node.kept_copies.insert(node.kept_copies.end(), append_only.kept.begin(), append_only.kept.end());
   node.last_snapshot_failed = !files.last_background_ok;
@@ -66,7 +66,7 @@ void ConditionSource::note_files(NodeCondition& node) {
                           .policy = parts_.config.text("maxmemory-policy").value_or("")};
 }
 
-void ConditionSource::note_clients(NodeCondition& node) {
+void ConditionSource::fill_clients(NodeCondition& node) {
   const MonoTime now = read_boot_clock();
   if (parts_.loading.shuts_gate()) {
     const PersistenceFacts files = parts_.snapshots.persistence_facts();
@@ -75,28 +75,28 @@ void ConditionSource::note_clients(NodeCondition& node) {
   }
   if (const bool of_all = parts_.gates.holds(GateCause::kAllPaused);
       of_all || parts_.gates.holds(GateCause::kWritesPaused)) {
-    node.pause = {.of_all = of_all, .left = at_least_none(parts_.facts.pause_until - now)};
+    node.pause = {.of_all = of_all, .left = non_negative_ms(parts_.facts.pause_until - now)};
   }
   if (const LongWork* work = parts_.long_calls.work()) {
     node.script = {.name = std::string(work->name),
                    .client = work->call.session.address,
-                   .runs_for = at_least_none(now - work->call.now.mono),
+                   .runs_for = non_negative_ms(now - work->call.now.mono),
                    .kill_command = std::string(work->kill_command()),
                    .has_written = work->has_written,
                    .refuses = !parts_.facts.busy_refusal.empty()};
   }
   node.is_failing_over = parts_.replication.is_failing_over();
-  if (!parts_.front.has_room()) node.max_clients = parts_.config->maxclients;
-  if (parts_.access.refuses_strangers()) node.strangers_refused = parts_.front.strangers_refused();
-  node.is_requirepass_idle =
+  if (!parts_.acceptor.has_capacity()) node.max_clients = parts_.config->maxclients;
+  if (parts_.access.refuses_strangers()) node.strangers_refused = parts_.acceptor.protected_refusals();
+  node.is_requirepass_unused =
       overrules_requirepass(*parts_.access.users().default_user(), parts_.config.settings());
-  if (parts_.departure.ending.is_under_way())
-    node.ends_within = at_least_none(parts_.departure.ending.deadline() - now);
-  if (parts_.departure.refused_at && now - *parts_.departure.refused_at < kRefusalIsNews)
-    node.end_refused_before = at_least_none(now - *parts_.departure.refused_at);
+  if (parts_.stopping.ending.is_under_way())
+    node.shutdown_in = non_negative_ms(parts_.stopping.ending.deadline() - now);
+  if (parts_.stopping.refused_at && now - *parts_.stopping.refused_at < kReportRefusalFor)
+    node.shutdown_refused_ago = non_negative_ms(now - *parts_.stopping.refused_at);
 }
 
-void ConditionSource::note_encryption(NodeCondition& node) const {
+void ConditionSource::fill_encryption(NodeCondition& node) const {
   const Settings& settings = parts_.config.settings();
   if (parts_.role.is_in_cluster()) {
     const ClusterRunner& cluster = parts_.role.cluster();
@@ -113,18 +113,18 @@ void ConditionSource::note_encryption(NodeCondition& node) const {
   note(context->client_certificate());
   if (const auto& authority = context->authority()) note(*authority);
   if (!context->client_certificate().may_call && (settings.tls_cluster || settings.tls_replication))
-    node.certificate_not_for_calls = context->client_certificate().file;
-  node.certificate_trouble = parts_.certificates.trouble();
+    node.server_only_certificate = context->client_certificate().file;
+  node.tls_reload_error = parts_.certificates.error();
 }
 
-void ConditionSource::note_replication(NodeCondition& node) {
+void ConditionSource::fill_replication(NodeCondition& node) {
   const Now now = parts_.facts.now;
   const ReplicationFacts facts = parts_.replication.replication_facts();
   node.replicas = facts.replicas.size();
   // If no maximum lag is configured, every connected replica counts as in sync.
   node.replicas_in_sync = parts_.replication.replicas_in_sync(now).value_or(node.replicas);
-  if (const auto& until = parts_.sentinels.resignation().refuses_until())
-    node.resigned_for = at_least_none(*until - now.mono);
+  if (const auto& until = parts_.sentinels.write_fence().refuses_until())
+    node.resigned_for = non_negative_ms(*until - now.mono);
   if (const PeerAge found = parts_.config->oldest_peer_found; found != PeerAge::kCurrent) {
     node.lowered_peer = {.version = std::string(name_of(found)),
                          .by = facts.oldest_peer_lowered_by,
@@ -132,7 +132,7 @@ void ConditionSource::note_replication(NodeCondition& node) {
   }
   if (facts.refusal)
     node.refused_replica = {facts.refusal->replica, facts.refusal->reason, facts.refusal->cure};
-  node.replicas_copying = parts_.replication.replicas_copying();
+  node.replicas_syncing = parts_.replication.replicas_syncing();
   if (!node.is_replica && !parts_.replication.has_enough_replicas(now))
     node.replicas_wanted = static_cast<std::uint64_t>(parts_.config->min_replicas_to_write);
   if (!node.is_replica || !facts.primary) return;

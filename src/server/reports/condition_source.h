@@ -10,7 +10,7 @@ class Access;
 class AppendOnly;
 class Certificates;
 class Config;
-class Front;
+class ClientAcceptor;
 class GateMask;
 class Loading;
 class LongCalls;
@@ -19,7 +19,7 @@ class Replication;
 class Role;
 class SentinelHandover;
 class Snapshots;
-struct Departure;
+struct ShutdownState;
 struct NodeFacts;
 
 class ConditionSource {
@@ -27,7 +27,7 @@ class ConditionSource {
   struct Parts {
     const Config& config;
     const Role& role;
-    Front& front;
+    ClientAcceptor& acceptor;
     const NodeFacts& facts;
     const GateMask& gates;
     Access& access;
@@ -37,7 +37,7 @@ class ConditionSource {
     AppendOnly& append_only;
     MemoryLimit& memory_limit;
     SentinelHandover& sentinels;
-    const Departure& departure;
+    const ShutdownState& stopping;
     LongCalls& long_calls;
     const Certificates& certificates;
   };
@@ -46,10 +46,10 @@ class ConditionSource {
   [[nodiscard]] NodeCondition condition();
 
  private:
-  void note_files(NodeCondition& node);
-  void note_clients(NodeCondition& node);
-  void note_replication(NodeCondition& node);
-  void note_encryption(NodeCondition& node) const;
+  void fill_persistence(NodeCondition& node);
+  void fill_clients(NodeCondition& node);
+  void fill_replication(NodeCondition& node);
+  void fill_encryption(NodeCondition& node) const;
 
   Parts parts_;
 };

@@ -20,16 +20,16 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/snapshots/snapshots.h>
 
+#include "client_acceptor.h"
 #include "cron.h"
-#include "front.h"
-#include "life/departure.h"
 #include "life/service_status.h"
+#include "life/shutdown_state.h"
 #include "node/active_expiry.h"
 #include "node/certificates.h"
 #include "node/lazy_free.h"
 #include "node/memory_limit.h"
 #include "node/role.h"
-#include "process_facts.h"
+#include "process_info.h"
 
 namespace skein {
 
@@ -100,7 +100,7 @@ void InfoSource::fill_server(InfoFacts& facts) {
   facts.run_id = parts_.process.run_id;
   if (const Readiness readiness = parts_.status.readiness(); readiness != Readiness::kReady)
     facts.not_ready_reason = readiness_name(readiness);
-  if (const auto& until = parts_.sentinels.resignation().refuses_until())
+  if (const auto& until = parts_.sentinels.write_fence().refuses_until())
     facts.resigned_seconds =
         std::max<std::int64_t>(std::chrono::ceil<seconds>(*until - read_boot_clock()).count(), 1);
   static const std::string kSystem = system_name();
@@ -113,7 +113,7 @@ void InfoSource::fill_server(InfoFacts& facts) {
   facts.uptime_seconds = std::chrono::duration_cast<seconds>(read_boot_clock() - started_).count();
   facts.wall_micros = read_wall_micros();
   facts.hz = parts_.cron.hz();
-  for (const auto& address : parts_.front.listeners().tcp_addresses()) {
+  for (const auto& address : parts_.acceptor.listeners().tcp_addresses()) {
     if (settings.port != 0 || settings.tls_port == 0)
       facts.listeners.push_back(fmt::format("name=tcp,bind={},port={}", address, settings.port));
     if (settings.tls_port != 0)
@@ -121,9 +121,9 @@ void InfoSource::fill_server(InfoFacts& facts) {
   }
   if (!settings.unixsocket.empty())
     facts.listeners.push_back(fmt::format("name=unix,bind={}", settings.unixsocket));
-  if (parts_.departure.ending.is_under_way()) {
+  if (parts_.stopping.ending.is_under_way()) {
     facts.shutdown_in_millis =
-        std::chrono::duration_cast<milliseconds>(parts_.departure.ending.deadline() - read_boot_clock())
+        std::chrono::duration_cast<milliseconds>(parts_.stopping.ending.deadline() - read_boot_clock())
             .count();
   }
   if (parts_.role.is_in_cluster()) {
@@ -173,7 +173,7 @@ void InfoSource::fill_encryption(InfoFacts& facts) const {
 }
 
 void InfoSource::fill_work(InfoFacts& facts) {
-  parts_.front.fill(facts);
+  parts_.acceptor.fill(facts);
   const ClientNet& net = parts_.turns.net();
   facts.net_input_bytes = net.bytes_in;
   facts.net_output_bytes = net.bytes_out;
@@ -187,7 +187,7 @@ void InfoSource::fill_work(InfoFacts& facts) {
   facts.evicted_clients = parts_.turns.memory().evicted();
   facts.migrate_cached_sockets = parts_.migrations.cached_connections();
   facts.expire_cycle_cpu_ms = static_cast<std::uint64_t>(parts_.expiry.time_spent().count()) / 1000;
-  facts.expire_time_cap_reached = parts_.expiry.cut_short();
+  facts.expire_time_cap_reached = parts_.expiry.time_cap_hits();
   for (int i = 0; i < parts_.keyspace.count(); ++i)
     facts.expired_stale_percent =
         std::max(facts.expired_stale_percent, 100 * parts_.keyspace.db(i).stale_share());
@@ -201,7 +201,7 @@ void InfoSource::reset_statistics() {
   net.bytes_in = net.bytes_out = net.reads = net.writes = 0;
   rates_ = {};
   parts_.turns.reset_statistics();
-  parts_.front.reset_statistics();
+  parts_.acceptor.reset_statistics();
   parts_.expiry.reset_statistics();
   parts_.lazy_free.reset_statistics();
   parts_.memory_limit.reset_statistics();

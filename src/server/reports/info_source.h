@@ -15,7 +15,7 @@ class Certificates;
 class ClientTurns;
 class Config;
 class Cron;
-class Front;
+class ClientAcceptor;
 class Keyspace;
 class LazyFree;
 class MemoryLimit;
@@ -25,17 +25,17 @@ class Role;
 class SentinelHandover;
 class ServiceStatus;
 class Snapshots;
-struct Departure;
-struct ProcessFacts;
+struct ShutdownState;
+struct ProcessInfo;
 
 class InfoSource {
  public:
   struct Parts {
     const Config& config;
-    const ProcessFacts& process;
+    const ProcessInfo& process;
     Keyspace& keyspace;
     const Role& role;
-    Front& front;
+    ClientAcceptor& acceptor;
     ClientTurns& turns;
     Snapshots& snapshots;
     Replication& replication;
@@ -46,7 +46,7 @@ class InfoSource {
     ActiveExpiry& expiry;
     Cron& cron;
     const ServiceStatus& status;
-    const Departure& departure;
+    const ShutdownState& stopping;
     const Certificates& certificates;
   };
   explicit InfoSource(Parts parts);

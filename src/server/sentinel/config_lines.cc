@@ -20,9 +20,9 @@ std::string sentinel_state_file(const Settings& settings) {
 
 Result<void> apply_sentinel_lines(sentinel::Sentinel& target, std::vector<ForeignLine> lines) {
   std::ranges::stable_sort(lines, {},
-                           [](const ForeignLine& line) { return sentinel::Sentinel::turn_of(line.words); });
+                           [](const ForeignLine& line) { return sentinel::Sentinel::load_pass(line.words); });
   for (const ForeignLine& line : lines) {
-    const auto read = target.read_statement(line.words, is_executable_script);
+    const auto read = target.apply_line(line.words, is_executable_script);
     if (!read) return config_error(line.origin, "sentinel " + line.words.front(), read.error().message());
   }
   return {};

@@ -81,13 +81,13 @@ bool SentinelRunner::carry_out(Effects effects) {
       if (const auto found = connections_.find({send->link, send->channel}); found != connections_.end())
         found->second->send(send->words);
     } else if (const auto* event = std::get_if<sentinel::Event>(&effect)) {
-      tell(*event);
+      write_log(*event);
       if (event->level != Level::kDebug) hooks_.publish(event->type, event->text);
     } else if (const auto* say = std::get_if<sentinel::Say>(&effect)) {
-      tell(say->level, say->text);
+      write_log(say->level, say->text);
     } else if (std::holds_alternative<sentinel::Save>(effect)) {
       // Skip the write if the state on disk is current, so that several changes in one batch cost one write.
-      if (sentinel_.write_statements() != saved_) is_saved = save_state().has_value();
+      if (sentinel_.generate_lines() != saved_) is_saved = save_state().has_value();
     } else if (const auto* asked = std::get_if<sentinel::Resolve>(&effect)) {
       resolve(asked->host);
     } else if (const auto* script = std::get_if<sentinel::StartScript>(&effect)) {
@@ -104,16 +104,16 @@ bool SentinelRunner::carry_out(Effects effects) {
 
 // Event logging is rate limited, because any client that can PUBLISH on a monitored server can trigger
 // events.
-void SentinelRunner::tell(const sentinel::Event& event) {
+void SentinelRunner::write_log(const sentinel::Event& event) {
   constexpr int kBurst = 1000;
   const LogLevel level = event.level == Level::kDebug     ? LogLevel::kDebug
                          : event.level == Level::kVerbose ? LogLevel::kVerbose
                          : event.level == Level::kNotice  ? LogLevel::kNotice
                                                           : LogLevel::kWarning;
-  log_.outsider("Sentinel events", level, fmt::format("{} {}", event.type, event.text), kBurst);
+  log_.rate_limited("Sentinel events", level, fmt::format("{} {}", event.type, event.text), kBurst);
 }
 
-void SentinelRunner::tell(Level level, std::string_view text) {
+void SentinelRunner::write_log(Level level, std::string_view text) {
   switch (level) {
     case Level::kDebug: return log_.debug(text);
     case Level::kVerbose: return log_.verbose(text);
@@ -123,17 +123,17 @@ void SentinelRunner::tell(Level level, std::string_view text) {
 }
 
 Result<void> SentinelRunner::save_state() {
-  const bool was_well = store_->trouble().empty();
-  auto statements = sentinel_.write_statements();
+  const bool was_writable = store_->trouble().empty();
+  auto statements = sentinel_.generate_lines();
   auto saved = store_->save(statements);
   if (saved) saved_ = std::move(statements);
-  sentinel_.note_storage(store_->trouble(), saved ? store_->state_file() : "");
+  sentinel_.set_save_error(store_->trouble(), saved ? store_->state_file() : "");
   if (!saved) {
     log_.warning(fmt::format("WARNING: Sentinel was not able to save the new configuration on disk!!!: {}",
                              saved.error().message()));
   } else if (store_->trouble().empty()) {
     log_.notice("Sentinel new configuration saved on disk");
-  } else if (was_well) {
+  } else if (was_writable) {
     log_.warning(
         fmt::format("The configuration file cannot be written ({}): saving the Sentinel state to {} instead, "
                     "which is loaded at the next start",

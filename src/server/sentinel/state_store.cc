@@ -14,24 +14,24 @@ namespace skein {
 
 namespace {
 
-enum class Owner : std::uint8_t { kNobody, kWe, kOthers };
+enum class Owner : std::uint8_t { kMissing, kThisUser, kOthers };
 
 // The state file is trusted only if this user owns it and no other user can write it, because it names
 // scripts to run and its directory may be world-writable, like /tmp.
 Owner owner_of(const std::string& path) {
   struct stat facts {};
-  if (::lstat(path.c_str(), &facts) != 0) return Owner::kNobody;
+  if (::lstat(path.c_str(), &facts) != 0) return Owner::kMissing;
   const bool is_ours = S_ISREG(facts.st_mode) && facts.st_uid == ::geteuid() && (facts.st_mode & 022) == 0;
-  return is_ours ? Owner::kWe : Owner::kOthers;
+  return is_ours ? Owner::kThisUser : Owner::kOthers;
 }
 
 }  // namespace
 
 Result<std::vector<ForeignLine>> SentinelStateStore::read(std::vector<ForeignLine> lines,
                                                           std::string& notice) {
-  for (const ForeignLine& line : lines) given_.push_back(line.words);
+  for (const ForeignLine& line : lines) configured_.push_back(line.words);
   const Owner owner = owner_of(state_file_);
-  if (owner == Owner::kNobody) return lines;
+  if (owner == Owner::kMissing) return lines;
   if (owner == Owner::kOthers) {
     notice = fmt::format("Ignoring {}: it must be a regular file that only this user can write", state_file_);
     return lines;
@@ -41,7 +41,7 @@ Result<std::vector<ForeignLine>> SentinelStateStore::read(std::vector<ForeignLin
   const auto text = file->read();
   if (!text) return text.error();
   if (text->empty()) return lines;  // The file was created but never written.
-  const auto merged = merge_sentinel_state(*text, given_);
+  const auto merged = merge_sentinel_state(*text, configured_);
   if (!merged) return Error(fmt::format("{}: {}", state_file_, merged.error().message()));
   notice = fmt::format("Loading the Sentinel state from {}, saved while the configuration was not writable",
                        state_file_);
@@ -64,28 +64,28 @@ Result<void> SentinelStateStore::write_config(const Statements& statements) cons
 Result<void> SentinelStateStore::save(const Statements& statements) {
   const auto written = write_config(statements);
   if (written) {
-    given_ = statements;
+    configured_ = statements;
     trouble_.clear();
     return remove_state_file();
   }
   trouble_ = written.error().message();
-  return write_beside(statements);
+  return write_state_file(statements);
 }
 
 // Deletes the state file once the configuration file is newer. Otherwise its stale contents would override
 // the configuration at the next start.
 Result<void> SentinelStateStore::remove_state_file() const {
-  if (owner_of(state_file_) != Owner::kWe) return {};
+  if (owner_of(state_file_) != Owner::kThisUser) return {};
   auto file = LockedFile::open(state_file_);
   return file ? file->remove() : file.error();
 }
 
-Result<void> SentinelStateStore::write_beside(const Statements& statements) const {
+Result<void> SentinelStateStore::write_state_file(const Statements& statements) const {
   if (owner_of(state_file_) == Owner::kOthers)
     return Error(state_file_ + " must be a regular file that only this user can write");
   auto file = LockedFile::open(state_file_);
   if (!file) return file.error();
-  return file->replace(write_sentinel_state(given_, statements));
+  return file->replace(write_sentinel_state(configured_, statements));
 }
 
 }  // namespace skein

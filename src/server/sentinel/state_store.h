@@ -36,13 +36,13 @@ class SentinelStateStore {
 
  private:
   [[nodiscard]] Result<void> write_config(const Statements& statements) const;
-  [[nodiscard]] Result<void> write_beside(const Statements& statements) const;
+  [[nodiscard]] Result<void> write_state_file(const Statements& statements) const;
   [[nodiscard]] Result<void> remove_state_file() const;
 
   std::string config_file_;
   std::string state_file_;
   LastEdit last_edit_;
-  Statements given_;  // The `sentinel` lines that the configuration file currently contains.
+  Statements configured_;  // The `sentinel` lines that the configuration file currently contains.
   std::string trouble_;
 };
 

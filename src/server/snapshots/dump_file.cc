@@ -15,7 +15,7 @@
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "place_warnings.h"
+#include "path_warnings.h"
 
 namespace skein {
 
@@ -34,10 +34,10 @@ std::vector<std::string> DumpFile::kept_copies() const {
 }
 
 Result<void> DumpFile::make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
-  if (keeper_.judge(path, keys, by) == OldDump::kMayGo) return {};
+  if (keeper_.check(path, keys, by) == OldDump::kReplaceable) return {};
   const auto kept = keep_copy(path, read_wall_clock());
   if (!kept) return kept.error();
-  tell_copies(path, "which a full sync replaces, has more keys than the new dataset or was not written here");
+  log_copies(path, "which a full sync replaces, has more keys than the new dataset or was not written here");
   return {};
 }
 
@@ -47,7 +47,7 @@ Result<void> DumpFile::keep_original(const std::string& path) {
   const std::string file = DumpPlace(path).file();
   const auto kept = keep_copy(file, read_wall_clock());
   if (!kept) return kept.error();
-  tell_copies(file, "which was only partly loaded, contains unsupported data");
+  log_copies(file, "which was only partly loaded, contains unsupported data");
   return {};
 }
 
@@ -55,14 +55,14 @@ void DumpFile::look_at_place() {
   claim_.reset();
   if (config_->dbfilename.empty()) return;
   claim_.emplace(folder(), config_->dbfilename);
-  for (const std::string& warning : warn_of_dump_place(config_.settings(), path(), claim_->is_shared()))
+  for (const std::string& warning : rdb_path_warnings(config_.settings(), path(), claim_->is_shared()))
     log_.warning(warning);
 }
 
 std::string DumpFile::find_dump() {
   const DumpPlace place(path());
   if (::access(place.whole_copy().c_str(), F_OK) != 0) return path();
-  mend_mounted_dump();
+  repair_mounted_dump();
   if (Loading::check_file(path(), load_options(true))) {
     if (place.kind() == DumpPlace::Kind::kMounted) ::unlink(place.whole_copy().c_str());
     return path();
@@ -86,17 +86,17 @@ RdbLoadOptions DumpFile::load_options(bool drops_expired) const {
 
 DumpPlace DumpFile::place_of_next_dump() const {
   DumpPlace place(path());
-  if (place.kind() == DumpPlace::Kind::kOtherLink) log_.warning(tell_of_other_link(path()));
+  if (place.kind() == DumpPlace::Kind::kOtherLink) log_.warning(symlink_warning(path()));
   return place;
 }
 
 std::string DumpFile::explain_failed_save(const Error& error) const {
   return error.within(path()).message() + (DumpPlace(path()).kind() == DumpPlace::Kind::kMounted
-                                               ? fmt::format(". {}", kMountedDumpNeeds)
+                                               ? fmt::format(". {}", kMountedRdbAdvice)
                                                : std::string());
 }
 
-void DumpFile::mend_mounted_dump() {
+void DumpFile::repair_mounted_dump() {
   const DumpPlace place(path());
   if (!place.is_half_written()) return;
   const auto mended = place.copy_in();
@@ -107,13 +107,13 @@ void DumpFile::mend_mounted_dump() {
 
 void DumpFile::note_saved(const std::string& path, std::uint64_t keys) {
   keeper_.note(path, keys);
-  tell_copies(path,
-              "which a save has replaced, was not written by this server or contained only expired keys");
+  log_copies(path,
+             "which a save has replaced, was not written by this server or contained only expired keys");
 }
 
 // Logs each new kept copy of the RDB file. It scans the directory because the child process also makes copies
 // and cannot log.
-void DumpFile::tell_copies(const std::string& path, std::string_view why) {
+void DumpFile::log_copies(const std::string& path, std::string_view why) {
   const std::filesystem::path in = std::filesystem::path(path).parent_path();
   std::vector<std::string> found;
   for (const KeptCopy& copy : find_copies(path)) {

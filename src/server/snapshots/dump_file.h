@@ -43,10 +43,10 @@ class DumpFile {
   [[nodiscard]] std::string explain_failed_save(const Error& error) const;
   // Repairs a partly overwritten, bind-mounted RDB file from the complete copy next to it. That copy is not
   // enough, because its directory may disappear with the container.
-  void mend_mounted_dump();
+  void repair_mounted_dump();
 
  private:
-  void tell_copies(const std::string& path, std::string_view why);
+  void log_copies(const std::string& path, std::string_view why);
 
   const Config& config_;
   Log& log_;

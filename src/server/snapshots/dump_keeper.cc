@@ -10,7 +10,7 @@ namespace skein {
 namespace {
 
 // Remember enough files for deployments that change dbfilename every hour and reuse the names after a week.
-constexpr std::size_t kMostKnown = 200;
+constexpr std::size_t kMaxKnown = 200;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ void DumpKeeper::note(const std::string& path, std::optional<std::uint64_t> keys
 
 void DumpKeeper::add(const Known& known) {
   std::erase_if(known_, [&](const Known& one) { return one.file == known.file; });
-  if (known_.size() == kMostKnown) known_.erase(known_.begin());
+  if (known_.size() == kMaxKnown) known_.erase(known_.begin());
   known_.push_back(known);
 }
 
@@ -35,21 +35,21 @@ const DumpKeeper::Known* DumpKeeper::find(const std::string& path) const {
   return found == known_.end() ? nullptr : &*found;
 }
 
-OldDump DumpKeeper::judge(const std::string& path) const {
+OldDump DumpKeeper::check(const std::string& path) const {
   const auto file = FileStamp::of(path);
-  return !file || file->size == 0 || find(path) != nullptr ? OldDump::kMayGo : OldDump::kOfOthers;
+  return !file || file->size == 0 || find(path) != nullptr ? OldDump::kReplaceable : OldDump::kForeign;
 }
 
-OldDump DumpKeeper::judge(const std::string& path, std::uint64_t keys, const NewDataSet& by) const {
-  if (const OldDump own = judge(path); own != OldDump::kMayGo) return own;
+OldDump DumpKeeper::check(const std::string& path, std::uint64_t keys, const NewDataSet& by) const {
+  if (const OldDump own = check(path); own != OldDump::kReplaceable) return own;
   const Known* known = find(path);
-  if (known == nullptr || by.has_ours) return OldDump::kMayGo;
+  if (known == nullptr || by.has_ours) return OldDump::kReplaceable;
   const std::uint64_t most = std::max(keys, known->keys.value_or(0));
-  return is_fuller({.keys = most}, {.keys = by.keys}) ? OldDump::kFuller : OldDump::kMayGo;
+  return is_fuller({.keys = most}, {.keys = by.keys}) ? OldDump::kHasMoreKeys : OldDump::kReplaceable;
 }
 
 Result<void> DumpKeeper::make_room(const std::string& path) const {
-  if (judge(path) == OldDump::kMayGo) return {};
+  if (check(path) == OldDump::kReplaceable) return {};
   const auto kept = keep_copy(path, read_wall_clock());
   return kept ? Result<void>() : kept.error();
 }

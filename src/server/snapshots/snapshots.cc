@@ -113,7 +113,7 @@ class Snapshots::State {
     if (auto written = write_snapshot_file(what, place.file()); !written) {
       log_.warning(
           fmt::format("Write error saving DB on disk: {}", dump_.explain_failed_save(written.error())));
-      dump_.mend_mounted_dump();
+      dump_.repair_mounted_dump();
       return written;
     }
     log_.notice(fmt::format("DB saved on disk: {:.3f} seconds",
@@ -219,7 +219,7 @@ class Snapshots::State {
                             job_->child->child().pid()));
     Job job = take_job();
     job.child.reset();
-    if (job.is_save) dump_.mend_mounted_dump();
+    if (job.is_save) dump_.repair_mounted_dump();
     // Not from inside the caller: who kills it may be who is told of it.
     asio::post(loop_, [job = std::make_shared<Job>(std::move(job))] { tell(*job, Error("killed")); });
   }
@@ -414,7 +414,7 @@ class Snapshots::State {
         last_save_ = read_clocks();
         dump_.note_saved(job.child->path(), job.keys);
       } else {
-        dump_.mend_mounted_dump();
+        dump_.repair_mounted_dump();
       }
       set_ok(static_cast<bool>(ending.outcome));
     }

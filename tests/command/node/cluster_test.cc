@@ -120,7 +120,7 @@ TEST_F(OutsideCluster, EverythingIsRefused) {
 
 TEST_F(OutsideCluster, DoctorAloneAnswers) {
   EXPECT_THAT(run("CLUSTER", "DOCTOR"), HasSubstr("Nothing is wrong that this node could see."));
-  actions.told_condition = {.port = 7000, .replicas = 2, .append_only_trouble = "No space left on device"};
+  actions.told_condition = {.port = 7000, .replicas = 2, .aof_error = "No space left on device"};
   actions.told_condition.replicas_in_sync = 2;
   EXPECT_THAT(run("CLUSTER", "DOCTOR"),
               AllOf(HasSubstr("port 7000, primary with 2 replicas"), HasSubstr("No space left on device"),
@@ -339,7 +339,7 @@ TEST_F(ClusterCommands, DoctorTellsFindingsWithTheirCures) {
   EXPECT_THAT(json, HasSubstr(R"("severity":)"));
   EXPECT_THAT(run("INFO", "cluster"), HasSubstr("cluster_write_lease_held:"));
   EXPECT_THAT(run("INFO", "cluster"), HasSubstr("cluster_doctor_findings:"));
-  actions.told_condition.append_only_trouble = "No space left on device";
+  actions.told_condition.aof_error = "No space left on device";
   EXPECT_THAT(run("CLUSTER", "DOCTOR"), HasSubstr("critical: the AOF cannot be written"));
   EXPECT_THAT(run("CLUSTER", "DOCTOR", "json"), HasSubstr(R"("findings":[{"name":"kAppendOnlyFails",)"));
   EXPECT_EQ(run("CLUSTER", "DOCTOR", "JSON", "x"),

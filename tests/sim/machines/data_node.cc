@@ -64,7 +64,7 @@ DataPlace DataNode::position_of(const Dataset& file) {
   return {*ReplicationId::parse(fmt::format("{:040x}", file.history())), file.offset()};
 }
 
-bool DataNode::go_on_after(const DataPlace& place) const {
+bool DataNode::is_ahead_of(const DataPlace& place) const {
   return data_.offset() > place.offset &&
          data_.includes(std::stoull(place.history.str(), nullptr, 16), place.offset);
 }
@@ -81,8 +81,8 @@ void DataNode::end() {
   takeover_link_ = {};
 }
 
-DataFacts DataNode::facts() const {
-  DataFacts facts;
+DataStatus DataNode::facts() const {
+  DataStatus facts;
   facts.offset = data_.offset();
   if (!source_) return facts;
   facts.primary_link_up = is_in_sync_;

@@ -63,7 +63,7 @@ class DataNode final : public Peer, public SlotKeys {
   void pause_writers(MonoTime until) { writers_paused_until_ = until; }
   void resume_writers() { writers_paused_until_ = {}; }
   void ask_to_take_over(const std::string& ip, std::uint16_t port);
-  [[nodiscard]] DataFacts facts() const;
+  [[nodiscard]] DataStatus facts() const;
 
   // What clients and operators ask for.
   void write(WriteRequest request);
@@ -81,7 +81,7 @@ class DataNode final : public Peer, public SlotKeys {
 
   [[nodiscard]] std::uint64_t keys_in(Slot slot) const override { return data_.keys(slot).size(); }
   [[nodiscard]] std::uint64_t total_keys() const override { return data_.total_keys(); }
-  [[nodiscard]] bool go_on_after(const DataPlace& place) const override;
+  [[nodiscard]] bool is_ahead_of(const DataPlace& place) const override;
 
   void link_up(LinkId link) override;
   void link_down(LinkId link) override;

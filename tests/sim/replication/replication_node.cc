@@ -209,7 +209,7 @@ void ReplicationNode::install(MonoTime now) {
   auto snapshot = read_snapshot(arrived->payload);
   if (!snapshot) {
     ++tally_.failed_syncs;
-    carry_out(link_.on_sync_failed(SyncTrouble::kDamaged, "damaged", now), now);
+    carry_out(link_.on_sync_failed(SyncFailure::kDamaged, "damaged", now), now);
     return;
   }
   ++tally_.full_syncs;

@@ -4,10 +4,10 @@
 
 namespace skein::rewrite_sim {
 
-append_only::RewriteFacts::Stream ModelStream::facts() const {
+append_only::RewriteInputs::Stream ModelStream::facts() const {
   return {.is_on = file_ != nullptr,
-          .is_at_work = job_.has_value(),
-          .has_trouble = has_trouble_,
+          .is_writing = job_.has_value(),
+          .has_error = has_trouble_,
           .end = {static_cast<std::int64_t>(world_.data.size())}};
 }
 
@@ -120,7 +120,7 @@ void ModelStream::advance() {
 }
 
 void ModelStream::act_if_quiet() {
-  if (!job_ && std::exchange(awaits_quiet_, false)) listener_.on_quiet();
+  if (!job_ && std::exchange(awaits_quiet_, false)) listener_.on_idle();
 }
 
 }  // namespace skein::rewrite_sim

@@ -1,4 +1,4 @@
-// FileAppender as the RewriteMachine sees it. A place in the stream is a count of writes.
+// AofWriter as the RewriteMachine sees it. A place in the stream is a count of writes.
 //
 // A write is acknowledged when it is in an increment that is trusted, as under `appendfsync always`.
 #pragma once
@@ -19,11 +19,11 @@ class ModelStream {
     virtual ~Listener() = default;
     virtual void on_switched(const Result<void>& switched) = 0;
     virtual void on_file_lost() = 0;
-    virtual void on_quiet() = 0;
+    virtual void on_idle() = 0;
   };
   ModelStream(World& world, Listener& listener) : world_(world), listener_(listener) {}
 
-  [[nodiscard]] append_only::RewriteFacts::Stream facts() const;
+  [[nodiscard]] append_only::RewriteInputs::Stream facts() const;
   [[nodiscard]] bool has_passed(ReplOffset mark) const { return static_cast<std::int64_t>(at_) > mark.value; }
 
   void begin(File file, std::size_t from);

@@ -12,7 +12,7 @@ using append_only::BaseInstall;
 struct Process::Effects {
   Process& process;
   ModelDisk& disk;
-  append_only::RewriteFindings& found;
+  append_only::RewriteResults& found;
 
   // A full disk has room for an empty file now and then.
   [[nodiscard]] Result<void> room_for_name() const {
@@ -22,33 +22,33 @@ struct Process::Effects {
     if (!process.holds_folder_) throw Broken{"the folder is written without its lock"};
   }
 
-  void operator()(const fx::TakeFolder&) const { process.holds_folder_ = true; }
-  void operator()(const fx::ReleaseFolder&) const { process.holds_folder_ = false; }
-  void operator()(const fx::LeaveFolder&) const { process.holds_folder_ = false; }
+  void operator()(const fx::LockDir&) const { process.holds_folder_ = true; }
+  void operator()(const fx::UnlockDir&) const { process.holds_folder_ = false; }
+  void operator()(const fx::CloseDir&) const { process.holds_folder_ = false; }
   void operator()(const fx::ReadManifest&) const { found.manifest = disk.manifest(); }
   void operator()(const fx::WriteManifest& effect) const {
     need_folder();
     found.outcome = disk.write(effect.manifest);
   }
-  void operator()(const fx::MeasureRoom&) const { found.room = disk.is_full ? 0 : 1 << 30; }
+  void operator()(const fx::MeasureSpace&) const { found.room = disk.is_full ? 0 : 1 << 30; }
   void operator()(const fx::MeasureFiles& effect) const {
     if (effect.has_new_base) process.base_size_ = process.world_.data.size();
   }
-  void operator()(const fx::MakeIncrement& effect) const {
+  void operator()(const fx::CreateIncrFile& effect) const {
     need_folder();
     found.outcome = room_for_name();
     if (found.outcome) process.made_ = disk.create(effect.file.name);
   }
-  void operator()(const fx::RemoveUnnamed& effect) const { disk.remove_unnamed(effect.file); }
+  void operator()(const fx::RemoveUnlisted& effect) const { disk.remove_unnamed(effect.file); }
   void operator()(const fx::RemoveHistory& effect) const {
     process.jobs_.push_back({.history = effect.files});
   }
-  void operator()(const fx::NoteReplaced&) const {
+  void operator()(const fx::MarkOutdated&) const {
     if (!disk.manifest()) return;
     disk.replaced = disk.fingerprint();
     process.world_.acknowledged = 0;
   }
-  void operator()(const fx::ForgetReplaced&) const { disk.replaced.clear(); }
+  void operator()(const fx::ClearOutdated&) const { disk.replaced.clear(); }
 
   void operator()(const fx::ForkBase& effect) const {
     need_folder();
@@ -73,8 +73,8 @@ struct Process::Effects {
     found.outcome = process.stream_.write_out(false);
     found.has_passed = effect.mark && process.stream_.has_passed(*effect.mark);
   }
-  void operator()(const fx::AwaitQuiet&) const { process.stream_.await_quiet(); }
-  void operator()(const fx::SwitchIncrement& effect) const { process.stream_.switch_to(effect.next); }
+  void operator()(const fx::AwaitIdle&) const { process.stream_.await_quiet(); }
+  void operator()(const fx::SwitchIncrFile& effect) const { process.stream_.switch_to(effect.next); }
   void operator()(const fx::EndStream& effect) const {
     if (effect.writes_out) (void)process.stream_.write_out(true);
     process.stream_.end();
@@ -98,7 +98,7 @@ Process::Process(World& world) : world_(world), stream_(world, *this) {
   world.data = has_data ? disk.load().value() : Writes{};
   Manifest manifest = disk.manifest().value_or(Manifest(kFileName));
   if (!has_data) disk.create(manifest.replace_base(true, 0).name);
-  if (manifest.increments().empty()) disk.create(manifest.add_increment().name);
+  if (manifest.increments().empty()) disk.create(manifest.add_incr_file().name);
   disk.remove(manifest.history());
   manifest.forget_history();
   // The operator makes room for the start.
@@ -109,11 +109,11 @@ Process::Process(World& world) : world_(world), stream_(world, *this) {
   stream_.begin(disk.open(manifest.increments().back().name), world.data.size());
   stream_.trust();
   base_size_ = world.data.size();
-  machine_.know_manifest(std::move(manifest));
+  machine_.set_manifest(std::move(manifest));
   machine_.on_started();
 }
 
-append_only::RewriteFacts Process::facts() const {
+append_only::RewriteInputs Process::facts() const {
   return {.now = world_.now,
           .file_name = kFileName,
           .growth = {.percentage = 100, .least = 8},
@@ -131,7 +131,7 @@ append_only::RewriteReply Process::run(append_only::RewritePlan plan) {
   return append_only::run_plan(machine_, std::move(plan), *this);
 }
 
-void Process::carry_out(const append_only::RewriteEffect& effect, append_only::RewriteFindings& found) {
+void Process::carry_out(const append_only::RewriteEffect& effect, append_only::RewriteResults& found) {
   world_.pass(append_only::name_of(effect));
   std::visit(Effects{*this, world_.disk, found}, effect);
 }
@@ -139,7 +139,7 @@ void Process::carry_out(const append_only::RewriteEffect& effect, append_only::R
 bool Process::is_at_rest() const {
   const auto status = machine_.status();
   return status.phase == append_only::RewriteMachine::Phase::kOn && !status.is_scheduled &&
-         !status.is_changing_files && machine_.trouble().empty() && !stream_.facts().has_trouble && !child_ &&
+         !status.is_changing_files && machine_.trouble().empty() && !stream_.facts().has_error && !child_ &&
          jobs_.empty() && posted_.empty();
 }
 
@@ -190,7 +190,7 @@ void Process::end_new_data(bool loads) {
   if (!std::exchange(is_loading_, false) || !loads) return;
   run(machine_.on_stream_restarts(facts()));
   world_.replace_data(world_.random.below(6));
-  run(machine_.begin_anew_later());
+  run(machine_.schedule_restart());
 }
 
 void Process::kill_child() {
@@ -223,7 +223,7 @@ Result<void> Process::install_step(const Job& job) {
     case BaseInstall::Step::kWriteWithoutHistory:
       world_.pass("job: write manifest");
       return disk.write(manifest);
-    case BaseInstall::Step::kRemoveUnnamedBase:
+    case BaseInstall::Step::kRemoveUnlistedBase:
       world_.pass("job: remove base");
       disk.remove(job.base);
       disk.remove_unnamed(*manifest.base());

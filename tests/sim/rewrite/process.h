@@ -45,8 +45,8 @@ class Process final : private ModelStream::Listener {
   [[nodiscard]] bool is_at_rest() const;
 
   // For run_plan.
-  [[nodiscard]] append_only::RewriteFacts facts() const;
-  void carry_out(const append_only::RewriteEffect& effect, append_only::RewriteFindings& found);
+  [[nodiscard]] append_only::RewriteInputs facts() const;
+  void carry_out(const append_only::RewriteEffect& effect, append_only::RewriteResults& found);
 
  private:
   struct Effects;
@@ -62,8 +62,8 @@ class Process final : private ModelStream::Listener {
   };
 
   void on_switched(const Result<void>& switched) override { run(machine_.on_switched(switched, facts())); }
-  void on_file_lost() override { run(machine_.begin_anew_later()); }
-  void on_quiet() override { run(machine_.on_quiet(facts())); }
+  void on_file_lost() override { run(machine_.schedule_restart()); }
+  void on_idle() override { run(machine_.on_idle(facts())); }
 
   append_only::RewriteReply run(append_only::RewritePlan plan);
   void kill_child();

@@ -43,7 +43,7 @@ void strike_in_the_middle(Sim& sim, Random& random, const ClusterShape& shape) {
   const auto moment = random.below(3);
   const auto has_come = [&] {
     if (!watched.is_up()) return false;
-    const forming::Memory memory = watched.node().unsaved_state(watched.now()).state.forming;
+    const forming::FormingState memory = watched.node().unsaved_state(watched.now()).state.forming;
     return memory.stage != forming::Stage::kNone ||
            (moment == 0 ? memory.promised : memory.accepted).round > (moment == 2 ? 99 : 0);
   };
@@ -247,7 +247,7 @@ TEST(Forming, SixNodesServeWithinTenSecondsAndKeepNothingOfIt) {
     await_wished(sim, shape, 10s);
     sim.run_for(20s);
     for (const auto& host : sim.hosts())
-      EXPECT_EQ(host->node().unsaved_state(host->now()).state.forming, forming::Memory{});
+      EXPECT_EQ(host->node().unsaved_state(host->now()).state.forming, forming::FormingState{});
   }
 }
 

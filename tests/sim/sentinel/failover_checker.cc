@@ -98,7 +98,7 @@ std::optional<std::string_view> FailoverChecker::explain_slow_leader(std::size_t
   if (world_.now() - timeline.elected < kPromotionTime) return sentinel_exception::kSlowElection;
   if (world_.now() - world_.paused_until(leader) < kPromotionTime) return sentinel_exception::kLeaderStalled;
   const bool was_in_tilt =
-      world_.process(leader).tilts_since() || world_.now() - timeline.tilt_ended < kRediscoveryTime;
+      world_.process(leader).tilt_since() || world_.now() - timeline.tilt_ended < kRediscoveryTime;
   if (was_in_tilt && shard.step >= FailoverStep::kWaitPromotion) return sentinel_exception::kLeaderStalled;
   for (const auto& replica : shard.replicas) {
     const bool is_awaited =

@@ -122,9 +122,9 @@ SentinelRun run_stalled_comparison(std::uint64_t seed) {
   world.run_for(seconds{5});
   world.server(0).has_clients = false;
   for (const std::size_t lost : {0U, 2U, 3U}) world.start(lost);
-  const std::size_t leader = await_step(world, FailoverStep::kTurnPrimary);
+  const std::size_t leader = await_step(world, FailoverStep::kDemotePrimary);
   const auto is_comparing = [&] {
-    return world.shard(leader).handback.phase == sentinel::Handback::Phase::kComparing;
+    return world.shard(leader).demotion.phase == sentinel::Demotion::Phase::kComparing;
   };
   if (!world.run_until(is_comparing, seconds{1})) world.fail("the comparison did not start");
   world.pause(leader, seconds{3});

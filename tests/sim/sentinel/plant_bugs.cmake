@@ -10,7 +10,7 @@ plant(sentinel/parts/elections.cc
   [[if (winner->second < (sim::sentinel_bugs.elect_without_majority ? 1 : shard.votes_needed()))
     return std::nullopt;]])
 
-plant(sentinel/parts/greetings.cc
+plant(sentinel/parts/hello_handler.cc
   [[if (shard->config_epoch < hello->config_epoch) follow]]
   [[if (shard->config_epoch < hello->config_epoch && !sim::sentinel_bugs.ignore_others) follow]])
 
@@ -18,19 +18,19 @@ plant(sentinel/parts/failovers.cc
   [[  shard.config_epoch = shard.failover_epoch;]]
   [[  if (!sim::sentinel_bugs.keep_config_epoch) shard.config_epoch = shard.failover_epoch;]])
 
-plant(sentinel/parts/reports.cc
-  [[void Reports::on_false_allegiance(Instance& replica) {]]
-  [[void Reports::on_false_allegiance(Instance& replica) {
+plant(sentinel/parts/info_handler.cc
+  [[void InfoHandler::fix_wrong_primary(Instance& replica) {]]
+  [[void InfoHandler::fix_wrong_primary(Instance& replica) {
   if (sim::sentinel_bugs.leave_strays) return;]])
 
-plant(sentinel/parts/judges.cc
+plant(sentinel/parts/down_detector.cc
   [[shard.primary->is_down && agree >=]]
   [[(shard.primary->is_down || sim::sentinel_bugs.never_recover) && agree >=]])
 
-plant(sentinel/rivalry.cc
-  [[  if (other.holds(own)) return Rivalry::kNone;]]
-  [[  if (other.holds(own) || sim::sentinel_bugs.undo_promotions_by_hand) return Rivalry::kNone;]])
-plant(sentinel/rivalry.cc
+plant(sentinel/conflict.cc
+  [[  if (other.holds(own)) return Conflict::kNone;]]
+  [[  if (other.holds(own) || sim::sentinel_bugs.undo_promotions_by_hand) return Conflict::kNone;]])
+plant(sentinel/conflict.cc
   [[  if (own.holds(other) && ]]
   [[  if ((own.holds(other) || sim::sentinel_bugs.overwrite_the_returning) && ]])
 
@@ -43,24 +43,24 @@ plant(sentinel/parts/failovers.cc
   [[void Failovers::on_tilt(Shard& shard) {
   if (sim::sentinel_bugs.promote_after_tilt) return;]])
 plant(sentinel/parts/failovers.cc
-  [[!connection.is_there || connection.since > shard.step_since]]
-  [[!sim::sentinel_bugs.keep_selection && (!connection.is_there || connection.since > shard.step_since)]])
+  [[!connection.is_active || connection.since > shard.step_since]]
+  [[!sim::sentinel_bugs.keep_selection && (!connection.is_active || connection.since > shard.step_since)]])
 plant(sentinel/parts/failovers.cc
   [[is_attempt_forgotten(shard, state_.periods, now)]]
   [[!sim::sentinel_bugs.remember_aborted_attempt && is_attempt_forgotten(shard, state_.periods, now)]])
 plant(sentinel/parts/elections.cc
-  [[(leads_another(shard, candidate) || would_lose_data(shard))]]
-  [[!sim::sentinel_bugs.vote_for_second_candidate && (leads_another(shard, candidate) || would_lose_data(shard))]])
+  [[(has_other_leader(shard, candidate) || would_lose_data(shard))]]
+  [[!sim::sentinel_bugs.vote_for_second_candidate && (has_other_leader(shard, candidate) || would_lose_data(shard))]])
 plant(sentinel/parts/elections.cc
   [[is_own && !shard.vote.empty()]]
   [[!sim::sentinel_bugs.vote_for_itself_too && is_own && !shard.vote.empty()]])
-plant(sentinel/parts/reports.cc
+plant(sentinel/parts/info_handler.cc
   [[was_emptied_by_another(server.shard, report)]]
   [[(!sim::sentinel_bugs.trust_any_sync && was_emptied_by_another(server.shard, report))]])
-plant(sentinel/parts/rivals.cc
+plant(sentinel/parts/conflict_resolver.cc
   [[state_.since(shard.step_since) > kPause / 2]]
   [[!sim::sentinel_bugs.compare_after_pause && state_.since(shard.step_since) > kPause / 2]])
-plant(sentinel/rivalry.cc
+plant(sentinel/conflict.cc
   [[if (past.was_replaced) return false;]]
   [[if (past.was_replaced) return sim::sentinel_bugs.keep_replaced_primary;]])
 

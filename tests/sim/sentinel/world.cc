@@ -106,10 +106,10 @@ void SentinelWorld::begin(std::size_t machine) {
   one.process = std::make_unique<sentinel::Sentinel>(Random(random_.next()), now_of(one));
   auto statements = one.disk;
   std::stable_sort(statements.begin(), statements.end(), [](const Words& a, const Words& b) {
-    return sentinel::Sentinel::turn_of(a) < sentinel::Sentinel::turn_of(b);
+    return sentinel::Sentinel::load_pass(a) < sentinel::Sentinel::load_pass(b);
   });
   for (const Words& words : statements) {
-    if (auto read = one.process->read_statement(words, can_run); !read)
+    if (auto read = one.process->apply_line(words, can_run); !read)
       broken_ =
           fmt::format("{} cannot read {}: {}", ip(machine), fmt::join(words, " "), read.error().message());
   }
@@ -177,7 +177,7 @@ void SentinelWorld::carry_out(std::size_t machine, sentinel::Effects effects) {
     } else if (auto* send = std::get_if<sentinel::Send>(&effect)) {
       this->send(machine, std::move(*send));
     } else if (std::holds_alternative<sentinel::Save>(effect)) {
-      one.disk = one.process->write_statements();
+      one.disk = one.process->generate_lines();
     } else if (const auto* event = std::get_if<sentinel::Event>(&effect)) {
       check_event(machine, *event);
     } else if (const auto* say = std::get_if<sentinel::Say>(&effect)) {
@@ -503,7 +503,7 @@ std::optional<std::string> SentinelWorld::disagreement() const {
   for (const Watcher& one : watchers_) {
     if (one.process == nullptr) continue;
     const auto& shard = *one.process->shards()[0];
-    if (shard.fails_over()) return "a failover is under way";
+    if (shard.in_failover()) return "a failover is under way";
     if (shard.primary->address.ip != primary)
       return fmt::format("one Sentinel has {}, others {}", shard.primary->address.ip, primary);
     if (shard.primary->is_down) return fmt::format("{} is down to a Sentinel", primary);

@@ -44,11 +44,11 @@ TEST(BaseInstall, EndsWithTheManifestWhereNoHistoryIsToGo) {
 
 TEST(BaseInstall, AFailureRemovesTheNewBaseAndNothingElse) {
   BaseInstall unnamed(with_bases(2), false);
-  EXPECT_EQ(steps_of(unnamed, kRenameBase), (InstallSteps{kRenameBase, kRemoveUnnamedBase}));
+  EXPECT_EQ(steps_of(unnamed, kRenameBase), (InstallSteps{kRenameBase, kRemoveUnlistedBase}));
   EXPECT_FALSE(unnamed.outcome());
   BaseInstall unwritten(with_bases(2), false);
   EXPECT_EQ(steps_of(unwritten, kWriteManifest),
-            (InstallSteps{kRenameBase, kWriteManifest, kRemoveUnnamedBase}));
+            (InstallSteps{kRenameBase, kWriteManifest, kRemoveUnlistedBase}));
   EXPECT_FALSE(unwritten.outcome());
 }
 

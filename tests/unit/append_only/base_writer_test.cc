@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <skein/append_only/log_reader.h>
+#include <skein/append_only/aof_parser.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
 #include <skein/keyspace/set_entry.h>
@@ -51,12 +51,12 @@ struct Data : testing::Test {
   std::vector<std::string> commands() {
     const std::string file = write();
     std::vector<std::string> all;
-    LogReader reader;
+    AofParser reader;
     const std::size_t used = reader.read(file, [&](const Arguments& words) {
       all.push_back(fmt::format("{}", fmt::join(words, " ")));
     });
     EXPECT_EQ(used, file.size()) << reader.trouble();
-    EXPECT_TRUE(reader.ends_sealed());
+    EXPECT_TRUE(reader.ends_with_record());
     return all;
   }
 
@@ -142,10 +142,10 @@ TEST_F(Data, IsSealedWithWhereItStands) {
   const std::string file = write({.with_time = true});
   EXPECT_THAT(file, testing::ContainsRegex("^#SKEIN:begin [0-9a-f]+\r\n#TS:1700000000\r\n.2\r\n"));
   const auto is_sound = [](const std::string& bytes) {
-    LogReader reader;
+    AofParser reader;
     const std::size_t used = reader.read(bytes, [](const Arguments&) {});
-    return !reader.is_damaged(std::string_view(bytes).substr(used)) && reader.ends_sealed() &&
-           reader.last_seal()->offset == ReplOffset{77};
+    return !reader.is_damaged(std::string_view(bytes).substr(used)) && reader.ends_with_record() &&
+           reader.last_record()->offset == ReplOffset{77};
   };
   EXPECT_TRUE(is_sound(file));
   for (std::size_t at = file.find('\n') + 1; at < file.size(); ++at) {

@@ -1,5 +1,5 @@
 // Append-only files as they are, cut and changed: what is read of them.
-#include <skein/append_only/log_reader.h>
+#include <skein/append_only/aof_parser.h>
 
 #include <optional>
 #include <string>
@@ -33,7 +33,7 @@ std::string joined(const Arguments& words) { return fmt::format("{}", fmt::join(
 // A file read in pieces of this size, as a loader does.
 struct Read {
   explicit Read(const std::string& file, std::size_t piece = 1 << 20, bool passes_flaws = false) {
-    if (passes_flaws) reader.pass_flaws();
+    if (passes_flaws) reader.collect_flaws();
     const auto take = [&](const Arguments& words) { commands.push_back(joined(words)); };
     const auto find = [&](std::uint64_t from, std::uint64_t until,
                           std::string_view text) -> std::optional<std::uint64_t> {
@@ -50,25 +50,25 @@ struct Read {
   // Loading goes on with this: a start that is not refused.
   [[nodiscard]] bool is_accepted() const { return !reader.is_damaged(rest); }
 
-  LogReader reader;
+  AofParser reader;
   std::vector<std::string> commands;
   std::string rest;
 };
 
-TEST(LogReader, HandsOutCommandsAndPassesOverLines) {
+TEST(AofParser, HandsOutCommandsAndPassesOverLines) {
   const std::string file =
       "#TS:1700000000\r\n" + command({"SET", "a", "1"}) + "#whoever * else\r\n" + command({"DEL", "a"});
   for (const std::size_t piece : {1U, 7U, 1000U}) {
     const Read read(file, piece);
     EXPECT_THAT(read.commands, ElementsAre("SET a 1", "DEL a"));
     EXPECT_EQ(read.reader.offset(), file.size());
-    EXPECT_EQ(read.reader.whole_until(), file.size());
+    EXPECT_EQ(read.reader.valid_until(), file.size());
     EXPECT_EQ(read.reader.timestamp(), 1700000000);
-    EXPECT_FALSE(read.reader.last_seal());
+    EXPECT_FALSE(read.reader.last_record());
   }
 }
 
-TEST(LogReader, ACutTailEndsBeforeTheUnitItBelongsTo) {
+TEST(AofParser, ACutTailEndsBeforeTheUnitItBelongsTo) {
   const std::string first = command({"SET", "a", "1"});
   const std::string unit = command({"MULTI"}) + command({"INCR", "a"}) + command({"EXEC"});
   const std::string file = first + unit + command({"SET", "b", "2"});
@@ -79,11 +79,11 @@ TEST(LogReader, ACutTailEndsBeforeTheUnitItBelongsTo) {
                                 : size < first.size() + unit.size() ? first.size()
                                 : size < file.size()                ? first.size() + unit.size()
                                                                     : size;
-    EXPECT_EQ(read.reader.whole_until(), whole) << size;
+    EXPECT_EQ(read.reader.valid_until(), whole) << size;
   }
 }
 
-TEST(LogReader, WhatIsNoCommandIsBroken) {
+TEST(AofParser, WhatIsNoCommandIsBroken) {
   for (const std::string bad : {"SET a 1\r\n", "*0\r\n", "*1\r\n+OK\r\n", "*1\r\n$-1\r\n", "\r\n*1\r\n",
                                 "*1\r\n$3\r\nPINGS\r\n", "*1\n$4\nPING\n"}) {
     const Read read(command({"PING"}) + bad);
@@ -96,14 +96,15 @@ TEST(LogReader, WhatIsNoCommandIsBroken) {
 }
 
 // Redis takes a line that was cut, and the head of the command it then appends behind it, for one line.
-TEST(LogReader, ACommandBehindATornLineIsFound) {
+TEST(AofParser, ACommandBehindATornLineIsFound) {
   const std::string seal = Block().seal(kSecret, kReplid, {5});
-  for (const std::string& line : {std::string("#TS:1700000000\r\n"), seal, Seal::begin_line(kSecret)}) {
+  for (const std::string& line :
+       {std::string("#TS:1700000000\r\n"), seal, ChecksumRecord::begin_line(kSecret)}) {
     for (std::size_t size = 1; size + 1 < line.size(); ++size) {
       const Read read(line.substr(0, size) + command({"SET", "a", "1"}));
       EXPECT_THAT(read.commands, ElementsAre("SET a 1")) << line.substr(0, size);
       const std::string unit = line.substr(0, size) + command({"MULTI"});
-      EXPECT_EQ(Read(unit).reader.whole_until(), 0U) << "a line alone is none";
+      EXPECT_EQ(Read(unit).reader.valid_until(), 0U) << "a line alone is none";
       EXPECT_TRUE(read.is_accepted());
     }
   }
@@ -117,7 +118,7 @@ class Sealed : public testing::Test {
   }
   void seal() { file_ += block_.seal(kSecret, kReplid, {++offset_}, block_synced_); }
   void begin() {
-    file_ += Seal::begin_line(kSecret);
+    file_ += ChecksumRecord::begin_line(kSecret);
     block_ = Block();
   }
 
@@ -133,29 +134,30 @@ TEST_F(Sealed, SaysWhereTheStreamStood) {
   seal();
   write(command({"SET", "a", "2"}));
   write("#TS:1700000000\r\n");
-  EXPECT_FALSE(Read(file_).reader.ends_sealed());
+  EXPECT_FALSE(Read(file_).reader.ends_with_record());
   seal();
   for (const std::size_t piece : {1U, 16U, 1000U}) {
     const Read read(file_, piece);
-    ASSERT_TRUE(read.reader.ends_sealed()) << read.reader.trouble();
-    EXPECT_EQ(read.reader.last_seal()->offset, ReplOffset{102});
-    EXPECT_EQ(read.reader.last_seal()->replid, kReplid);
+    ASSERT_TRUE(read.reader.ends_with_record()) << read.reader.trouble();
+    EXPECT_EQ(read.reader.last_record()->offset, ReplOffset{102});
+    EXPECT_EQ(read.reader.last_record()->replid, kReplid);
   }
   // A server that has ended and begun again has changed nothing.
   begin();
-  EXPECT_TRUE(Read(file_).reader.ends_sealed());
-  EXPECT_LE(Seal({UINT64_MAX, std::string(kReplid), {INT64_MAX}, UINT64_MAX, kSecret}).line(0).size(),
-            Seal::kLongestLine);
+  EXPECT_TRUE(Read(file_).reader.ends_with_record());
+  EXPECT_LE(
+      ChecksumRecord({UINT64_MAX, std::string(kReplid), {INT64_MAX}, UINT64_MAX, kSecret}).line(0).size(),
+      ChecksumRecord::kLongestLine);
 }
 
 // As the first ones were, without how much was synced.
 TEST_F(Sealed, AnOlderFormIsRead) {
   const std::string block = command({"SET", "a", "1"});
-  const std::string front = fmt::format("{}{} {} 7 ", Seal::kMark, block.size(), kReplid);
+  const std::string front = fmt::format("{}{} {} 7 ", ChecksumRecord::kMark, block.size(), kReplid);
   const std::string file =
       "#SKEIN:begin\r\n" + block + fmt::format("{}{:016x}\r\n", front, crc64(crc64(0, block), front));
-  EXPECT_TRUE(Read(file).reader.ends_sealed());
-  EXPECT_EQ(Read(file).reader.last_seal()->offset, ReplOffset{7});
+  EXPECT_TRUE(Read(file).reader.ends_with_record());
+  EXPECT_EQ(Read(file).reader.last_record()->offset, ReplOffset{7});
 }
 
 TEST_F(Sealed, WhatOthersAppendedIsLoadedAndEndsTheStream) {
@@ -164,12 +166,12 @@ TEST_F(Sealed, WhatOthersAppendedIsLoadedAndEndsTheStream) {
   seal();
   file_ += command({"SET", "b", "1"});
   begin();
-  EXPECT_FALSE(Read(file_).reader.ends_sealed());
+  EXPECT_FALSE(Read(file_).reader.ends_with_record());
   write(command({"SET", "c", "1"}));
   seal();
   const Read read(file_, 10);
   EXPECT_THAT(read.commands, ElementsAre("SET a 1", "SET b 1", "SET c 1"));
-  EXPECT_TRUE(read.reader.ends_sealed());
+  EXPECT_TRUE(read.reader.ends_with_record());
 }
 
 // Clients write values, and a file may end in the middle of one.
@@ -178,12 +180,12 @@ TEST_F(Sealed, NoValueLooksLikeASeal) {
   const std::string whole = file_;
   for (const std::string& secret : {std::string(), std::string("0123456789abcdef")}) {
     const std::string head = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$90000000\r\n";
-    const Seal seal{head.size(), std::string(kReplid), {7}, 1, secret};
+    const ChecksumRecord seal{head.size(), std::string(kReplid), {7}, 1, secret};
     std::string value = seal.line(0);
-    for (int i = 0; i < 500'000; ++i) value += Seal::kMark;
+    for (int i = 0; i < 500'000; ++i) value += ChecksumRecord::kMark;
     const Read read(whole + head + value);
     EXPECT_TRUE(read.is_accepted());
-    EXPECT_EQ(read.reader.whole_until(), whole.size());
+    EXPECT_EQ(read.reader.valid_until(), whole.size());
   }
 }
 
@@ -200,7 +202,7 @@ TEST_F(Sealed, ACutAtASealEndsBeforeTheUnitItStandsIn) {
   file_[file_.size() - 3] = 'x';  // of the checksum
   const Read read(file_);
   ASSERT_TRUE(read.reader.is_broken());
-  EXPECT_EQ(read.reader.whole_until(), whole);
+  EXPECT_EQ(read.reader.valid_until(), whole);
 }
 
 // What a person does to a file that a server has closed: loaded, and never as the history it was.
@@ -219,7 +221,7 @@ TEST_F(Sealed, AnEditIsLoadedAndEndsTheHistory) {
   write(command({"SET", "c", "12"}));
   block_synced_ = third;
   seal();
-  ASSERT_TRUE(Read(file_).reader.ends_sealed()) << Read(file_).reader.trouble();
+  ASSERT_TRUE(Read(file_).reader.ends_with_record()) << Read(file_).reader.trouble();
   const auto without = [&](std::size_t from, std::size_t until) {
     return file_.substr(0, from) + file_.substr(until);
   };
@@ -235,7 +237,8 @@ TEST_F(Sealed, AnEditIsLoadedAndEndsTheHistory) {
       {longer, {"SET a 1", "SET b 12", "FLUSHALL", "SET c 12"}},
       {file_.substr(0, behind) + command({"SET", "d", "1"}) + file_.substr(behind),
        {"SET a 1", "SET b 1", "FLUSHALL", "SET d 1", "SET c 12"}},
-      {file_ + Seal::begin_line("1234567812345678") + file_.substr(third),  // another file behind it
+      {file_ + ChecksumRecord::begin_line("1234567812345678") +
+           file_.substr(third),  // another file behind it
        {"SET a 1", "SET b 1", "FLUSHALL", "SET c 12", "SET c 12"}},
   };
   for (const auto& [edited, commands] : edits) {
@@ -248,16 +251,16 @@ TEST_F(Sealed, AnEditIsLoadedAndEndsTheHistory) {
     ASSERT_TRUE(read.is_accepted()) << read.reader.trouble();
     EXPECT_EQ(read.commands, commands);
     EXPECT_TRUE(read.reader.edits().are_new());
-    EXPECT_FALSE(read.reader.ends_sealed());
+    EXPECT_FALSE(read.reader.ends_with_record());
     // Behind the line that says so another history goes on, until somebody edits the file once more.
-    std::string next = edited + read.reader.edits().line() + Seal::begin_line(read.reader.secret());
+    std::string next = edited + read.reader.edits().line() + ChecksumRecord::begin_line(read.reader.secret());
     Block block;
     block.add(command({"SET", "e", "1"}));
     next += command({"SET", "e", "1"}) + block.seal(read.reader.secret(), kReplid, {1000});
-    EXPECT_TRUE(Read(next).reader.ends_sealed());
+    EXPECT_TRUE(Read(next).reader.ends_with_record());
     next.erase(next.find(command({"SET", "c", "12"})), command({"SET", "c", "12"}).size());
     EXPECT_TRUE(Read(next).is_accepted()) << Read(next).reader.trouble();
-    EXPECT_FALSE(Read(next).reader.ends_sealed());
+    EXPECT_FALSE(Read(next).reader.ends_with_record());
   }
 }
 
@@ -268,7 +271,7 @@ TEST_F(Sealed, AnEmptyLineAtTheEndIsNoDamage) {
   seal();
   const Read read(file_ + "\n");
   EXPECT_TRUE(read.is_accepted());
-  EXPECT_EQ(read.reader.whole_until(), file_.size());
+  EXPECT_EQ(read.reader.valid_until(), file_.size());
   EXPECT_FALSE(Read(file_ + "\n" + command({"SET", "a", "1"})).is_accepted());
 }
 
@@ -283,7 +286,7 @@ TEST_F(Sealed, WithoutItsFlawsADamagedFileIsLoaded) {
     std::string changed = file_;
     changed[byte] = static_cast<char>(changed[byte] ^ 1);
     const Read read(changed, 1 << 20, true);
-    std::string mended = changed.substr(0, read.reader.whole_until());
+    std::string mended = changed.substr(0, read.reader.valid_until());
     const auto& flaws = read.reader.flaws();
     for (auto flaw = flaws.rbegin(); flaw != flaws.rend(); ++flaw) {
       if (flaw->end <= mended.size()) mended.erase(flaw->begin, flaw->end - flaw->begin);
@@ -313,7 +316,7 @@ TEST_F(Sealed, NoChangedBitIsLoadedSilently) {
       EXPECT_EQ(read.commands, written) << "bit " << bit;
     } else {
       // What is missing at the end was not sealed any more: its own seal is what has changed.
-      EXPECT_TRUE(!read.is_accepted() || bit / 8 > file_.rfind(Seal::kMark)) << "bit " << bit;
+      EXPECT_TRUE(!read.is_accepted() || bit / 8 > file_.rfind(ChecksumRecord::kMark)) << "bit " << bit;
     }
   }
 }

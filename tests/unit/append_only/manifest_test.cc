@@ -35,7 +35,7 @@ TEST(Manifest, ReadsWhatRedisWrites) {
 TEST(Manifest, ADamagedCommentHidesNoFile) {
   Manifest manifest("a");
   (void)manifest.replace_base(true, 0);
-  (void)manifest.add_increment();
+  (void)manifest.add_incr_file();
   manifest.set_boot("first");
   const std::string text = manifest.text();
   EXPECT_EQ(Manifest::parse("a", text)->boot(), "first");
@@ -86,8 +86,8 @@ TEST(Manifest, MaySayThatThereIsNothingYet) {
 TEST(Manifest, ACutOneIsNoShorterOne) {
   Manifest manifest("a");
   manifest.replace_base(true, 0);
-  manifest.add_increment();
-  manifest.add_increment();
+  manifest.add_incr_file();
+  manifest.add_incr_file();
   const std::string text = manifest.text();
   ASSERT_TRUE(Manifest::parse("a", text));
   for (std::size_t line = text.find('\n') + 1; line < text.size(); line = text.find('\n', line) + 1) {
@@ -112,15 +112,15 @@ TEST(Manifest, NoNameOfHistoryIsGivenAgain) {
                                     "file a.aof.2.incr.aof seq 2 type h\n");
   ASSERT_TRUE(read);
   Manifest manifest = *read;
-  EXPECT_EQ(manifest.add_increment().name, "a.aof.3.incr.aof");
+  EXPECT_EQ(manifest.add_incr_file().name, "a.aof.3.incr.aof");
   EXPECT_EQ(manifest.replace_base(true, 1).name, "a.aof.2.base.rdb");
 }
 
 TEST(Manifest, ARewriteTurnsWhatWasBeforeItIntoHistory) {
   Manifest manifest("a.aof");
   manifest.take_over("a.aof");
-  EXPECT_EQ(manifest.add_increment().name, "a.aof.1.incr.aof");
-  EXPECT_EQ(manifest.add_increment().name, "a.aof.2.incr.aof");
+  EXPECT_EQ(manifest.add_incr_file().name, "a.aof.1.incr.aof");
+  EXPECT_EQ(manifest.add_incr_file().name, "a.aof.2.incr.aof");
   EXPECT_EQ(manifest.replace_base(true, 1), (ListedFile{"a.aof.2.base.rdb", 2, Kind::kBase}));
   EXPECT_THAT(manifest.history(), ElementsAre(ListedFile{"a.aof.1.incr.aof", 1, Kind::kHistory},
                                               ListedFile{"a.aof", 1, Kind::kHistory}));
@@ -129,7 +129,7 @@ TEST(Manifest, ARewriteTurnsWhatWasBeforeItIntoHistory) {
   ASSERT_TRUE(again);
   EXPECT_EQ(again->text(), manifest.text());
   manifest.forget_history();
-  EXPECT_EQ(manifest.add_increment().name, "a.aof.3.incr.aof");
+  EXPECT_EQ(manifest.add_incr_file().name, "a.aof.3.incr.aof");
   EXPECT_EQ(manifest.replace_base(false, 0).name, "a.aof.3.base.aof");
   EXPECT_TRUE(manifest.increments().empty());
 }

@@ -20,8 +20,8 @@ using Verdict = RewriteReply::Verdict;
 // The machine with an owner that notes what it is asked for.
 class Rewrites : public testing::Test {
  public:
-  [[nodiscard]] RewriteFacts facts() const { return node; }
-  void carry_out(const RewriteEffect& effect, RewriteFindings& found) {
+  [[nodiscard]] RewriteInputs facts() const { return node; }
+  void carry_out(const RewriteEffect& effect, RewriteResults& found) {
     const std::string name(name_of(effect));
     if (name != "NoteDump" && name != "EndStalledChild") asked += (asked.empty() ? "" : " ") + name;
     if (name == inside) std::exchange(happens, [] {})();
@@ -31,8 +31,8 @@ class Rewrites : public testing::Test {
       return;
     }
     if (const auto* say = std::get_if<fx::Say>(&effect)) said = say->text;
-    if (const auto* made = std::get_if<fx::MakeIncrement>(&effect)) increment = made->file.name;
-    if (const auto* removal = std::get_if<fx::RemoveUnnamed>(&effect)) removed = removal->file.name;
+    if (const auto* made = std::get_if<fx::CreateIncrFile>(&effect)) increment = made->file.name;
+    if (const auto* removal = std::get_if<fx::RemoveUnlisted>(&effect)) removed = removal->file.name;
     if (const auto* over = std::get_if<fx::StartOver>(&effect)) started_at = over->from;
     if (const auto* persist = std::get_if<fx::Persist>(&effect)) next = persist->next;
     if (const auto* fork = std::get_if<fx::ForkBase>(&effect)) round = fork->round;
@@ -64,21 +64,21 @@ class Rewrites : public testing::Test {
   void start() {
     Manifest manifest("a");
     (void)manifest.replace_base(true, 0);
-    (void)manifest.add_increment();
+    (void)manifest.add_incr_file();
     findings.manifest = manifest;
-    machine.know_manifest(manifest);
+    machine.set_manifest(manifest);
     machine.on_started();
     node.stream.is_on = true;
   }
   void lose_file() {
     start();
-    run(machine.begin_anew_later());
+    run(machine.schedule_restart());
   }
   void escape() {
     start();
-    node.stream.has_trouble = true;
+    node.stream.has_error = true;
     node.stream.end = {100};
-    EXPECT_EQ(ask(), "KeepPutThere ForkBase");
+    EXPECT_EQ(ask(), "KeepForeignFiles ForkBase");
     node.stream.end = {150};
   }
   [[nodiscard]] FilePhase phase() const { return machine.status().phase; }
@@ -89,8 +89,8 @@ class Rewrites : public testing::Test {
   }
 
   RewriteMachine machine;
-  RewriteFacts node{.now = MonoTime{1000s}, .file_name = "a"};
-  RewriteFindings findings;
+  RewriteInputs node{.now = MonoTime{1000s}, .file_name = "a"};
+  RewriteResults findings;
   std::string fails;   // the name of an effect
   std::string inside;  // the name of the effect in which `happens` is called, once
   std::function<void()> happens;
@@ -108,18 +108,18 @@ class Rewrites : public testing::Test {
 TEST_F(Rewrites, TurningOnWritesAFirstBase) {
   EXPECT_EQ(
       run(machine.turn_on()),
-      "TakeFolder ReadManifest RestoreFolder ReadManifest WriteManifest MakeIncrement LookForOldFiles BeginStream ForkBase");
+      "LockDir ReadManifest RestoreDir ReadManifest WriteManifest CreateIncrFile LookForOldFiles BeginStream ForkBase");
   EXPECT_EQ(reply.verdict, Verdict::kDone);
   EXPECT_EQ(child_ends(), "Persist");
   EXPECT_EQ(next_files(), "a.1.base.rdb a.1.incr.aof");
   EXPECT_EQ(phase(), FilePhase::kBeginning);
-  EXPECT_EQ(persisted(), "MeasureFiles Say ForgetReplaced TrustStream");
+  EXPECT_EQ(persisted(), "MeasureFiles Say ClearOutdated TrustStream");
   EXPECT_EQ(phase(), FilePhase::kOn);
 }
 
 TEST_F(Rewrites, TurningOnInATransactionLeavesTheBaseToTheCron) {
   node.is_in_transaction = true;
-  EXPECT_EQ(run(machine.turn_on()), "TakeFolder ReadManifest TellNothingKept Say");
+  EXPECT_EQ(run(machine.turn_on()), "LockDir ReadManifest ResetDurable Say");
   EXPECT_TRUE(machine.status().is_scheduled);
   EXPECT_TRUE(cron().ends_with("BeginStream ForkBase"));
   EXPECT_FALSE(machine.status().is_scheduled);
@@ -127,7 +127,7 @@ TEST_F(Rewrites, TurningOnInATransactionLeavesTheBaseToTheCron) {
 
 TEST_F(Rewrites, TurningOnThatFailsAnywhereLeavesTheFileOff) {
   for (const char* effect :
-       {"TakeFolder", "ReadManifest", "RestoreFolder", "WriteManifest", "MakeIncrement", "ForkBase"}) {
+       {"LockDir", "ReadManifest", "RestoreDir", "WriteManifest", "CreateIncrFile", "ForkBase"}) {
     fails = effect;
     run(machine.turn_on());
     EXPECT_EQ(reply.verdict, Verdict::kFailed) << effect;
@@ -139,19 +139,19 @@ TEST_F(Rewrites, TurningOnThatFailsAnywhereLeavesTheFileOff) {
 
 TEST_F(Rewrites, AFirstBaseThatFailsRefusesNoWritesBeforeAnyWasPromised) {
   run(machine.turn_on());
-  EXPECT_EQ(child_fails(), "MeasureRoom");
+  EXPECT_EQ(child_fails(), "MeasureSpace");
   EXPECT_EQ(machine.trouble(), "");
 }
 
 TEST_F(Rewrites, ALostFileIsTriedAgainUnderNewNames) {
   lose_file();
-  EXPECT_EQ(cron(), "RestoreFolder KeepPutThere MakeIncrement LookForOldFiles StartOver ForkBase");
+  EXPECT_EQ(cron(), "RestoreDir KeepForeignFiles CreateIncrFile LookForOldFiles StartOver ForkBase");
   EXPECT_TRUE(machine.status().is_being_replaced);
-  EXPECT_EQ(child_fails(), "MeasureRoom RefreshGates");
+  EXPECT_EQ(child_fails(), "MeasureSpace RefreshGates");
   EXPECT_EQ(machine.trouble(), "no room");
   EXPECT_FALSE(machine.status().is_being_replaced);
   EXPECT_EQ(cron(4s), "");
-  EXPECT_TRUE(cron(1s).ends_with("StartOver RemoveUnnamed ForkBase"));
+  EXPECT_TRUE(cron(1s).ends_with("StartOver RemoveUnlisted ForkBase"));
   EXPECT_EQ(removed, "a.2.incr.aof");
   child_ends();
   EXPECT_EQ(next_files(), "a.2.base.rdb a.3.incr.aof");
@@ -173,12 +173,12 @@ TEST_F(Rewrites, AfterThreeFailuresAFirstBaseWaitsForRoomOrAMinuteOrTheOperator)
     EXPECT_TRUE(cron(5s).ends_with("ForkBase"));
     child_fails();
   }
-  EXPECT_EQ(cron(5s), "MeasureRoom");
+  EXPECT_EQ(cron(5s), "MeasureSpace");
   findings.room = 1 << 20;
   EXPECT_EQ(cron(4s), "");
   EXPECT_TRUE(cron(1s).ends_with("ForkBase"));
   child_fails();
-  EXPECT_EQ(cron(55s), "MeasureRoom");
+  EXPECT_EQ(cron(55s), "MeasureSpace");
   EXPECT_TRUE(cron(5s).ends_with("ForkBase"));
   child_fails();
   ask();
@@ -197,18 +197,18 @@ TEST_F(Rewrites, AKilledFirstBaseIsNoFailure) {
 TEST_F(Rewrites, AFirstBaseWhoseIncrementIsLostIsNotTrusted) {
   lose_file();
   cron();
-  run(machine.begin_anew_later());
+  run(machine.schedule_restart());
   EXPECT_EQ(child_ends(), "DropBase");
   cron();
   child_ends();
-  run(machine.begin_anew_later());
+  run(machine.schedule_restart());
   EXPECT_EQ(persisted(), "MeasureFiles Say");
   EXPECT_EQ(phase(), FilePhase::kBeginning);
 }
 
 TEST_F(Rewrites, TheBaseIsPersistedWhenTheChildEndsBehindTheSwitch) {
   start();
-  EXPECT_EQ(ask(), "KeepPutThere WriteOut ForkBase SwitchIncrement");
+  EXPECT_EQ(ask(), "KeepForeignFiles WriteOut ForkBase SwitchIncrFile");
   EXPECT_EQ(reply.verdict, Verdict::kDone);
   EXPECT_EQ(switched(), "MeasureFiles");
   EXPECT_EQ(child_ends(), "Persist");
@@ -251,24 +251,24 @@ TEST_F(Rewrites, AFailedPersistKeepsTheOldFiles) {
 TEST_F(Rewrites, NoIncrementIsBegunWithoutAChild) {
   start();
   fails = "WriteOut";
-  EXPECT_EQ(ask(), "KeepPutThere WriteOut Say");
+  EXPECT_EQ(ask(), "KeepForeignFiles WriteOut Say");
   EXPECT_EQ(reply.verdict, Verdict::kFailed);
   fails = "ForkBase";
-  EXPECT_EQ(ask(), "KeepPutThere WriteOut ForkBase");
+  EXPECT_EQ(ask(), "KeepForeignFiles WriteOut ForkBase");
   EXPECT_EQ(reply.verdict, Verdict::kFailed);
 }
 
 TEST_F(Rewrites, ARewriteWaitsForTheAppenderAndThenForAnotherChild) {
   start();
-  node.stream.is_at_work = true;
-  EXPECT_EQ(ask(), "AwaitQuiet");
+  node.stream.is_writing = true;
+  EXPECT_EQ(ask(), "AwaitIdle");
   EXPECT_EQ(reply.verdict, Verdict::kScheduled);
-  node.stream.is_at_work = false;
+  node.stream.is_writing = false;
   node.has_child = true;
-  EXPECT_EQ(run(machine.on_quiet(node)), "");
+  EXPECT_EQ(run(machine.on_idle(node)), "");
   EXPECT_EQ(cron(), "");
   node.has_child = false;
-  EXPECT_TRUE(cron().ends_with("SwitchIncrement"));
+  EXPECT_TRUE(cron().ends_with("SwitchIncrFile"));
 }
 
 TEST_F(Rewrites, GrowthRewritesEverLessOftenAfterFailures) {
@@ -277,7 +277,7 @@ TEST_F(Rewrites, GrowthRewritesEverLessOftenAfterFailures) {
   node.base_size = 100;
   node.size = 250;
   for (int i = 0; i < 3; ++i) {
-    EXPECT_EQ(cron(), "Say KeepPutThere WriteOut ForkBase SwitchIncrement");
+    EXPECT_EQ(cron(), "Say KeepForeignFiles WriteOut ForkBase SwitchIncrFile");
     EXPECT_EQ(said, "Starting automatic rewriting of AOF on 150% growth");
     switched();
     child_fails();
@@ -285,13 +285,13 @@ TEST_F(Rewrites, GrowthRewritesEverLessOftenAfterFailures) {
   EXPECT_EQ(cron(), "Say");
   EXPECT_TRUE(said.ends_with("will retry in 1 minutes"));
   EXPECT_EQ(cron(59s), "");
-  EXPECT_TRUE(cron(1s).ends_with("SwitchIncrement"));
+  EXPECT_TRUE(cron(1s).ends_with("SwitchIncrFile"));
 }
 
 TEST_F(Rewrites, AnEscapeGoesOnFromTheFork) {
   escape();
   fails = "WriteOut";
-  EXPECT_EQ(child_ends(), "WriteOut MakeIncrement StartOver Persist");
+  EXPECT_EQ(child_ends(), "WriteOut CreateIncrFile StartOver Persist");
   EXPECT_EQ(started_at, ReplOffset{100});
   EXPECT_EQ(phase(), FilePhase::kBeginning);
   EXPECT_TRUE(persisted().ends_with("TrustStream"));
@@ -314,20 +314,20 @@ TEST_F(Rewrites, AnEscapeIsDroppedWhenTheOldFileHasPassedTheFork) {
 TEST_F(Rewrites, AnEscapeIsDroppedWhenTheOldFileIsLostInsideItsLastWrite) {
   escape();
   fails = inside = "WriteOut";
-  happens = [this] { run_plan(machine, machine.begin_anew_later(), *this); };
+  happens = [this] { run_plan(machine, machine.schedule_restart(), *this); };
   EXPECT_EQ(child_ends(), "WriteOut RefreshGates DropBase");
 }
 
 TEST_F(Rewrites, WithTheFileOffTheFolderIsHeldForTheRewriteAlone) {
-  EXPECT_EQ(ask(), "TakeFolder ReadManifest WriteManifest ForkBase");
+  EXPECT_EQ(ask(), "LockDir ReadManifest WriteManifest ForkBase");
   EXPECT_EQ(child_ends(), "Persist");
   EXPECT_EQ(next_files(), "a.1.base.rdb");
-  EXPECT_EQ(persisted(), "ReleaseFolder NoteOwnFiles Say");
+  EXPECT_EQ(persisted(), "UnlockDir NoteOwnFiles Say");
   ask();
-  EXPECT_EQ(child_fails(), "ReleaseFolder");
-  for (const char* effect : {"TakeFolder", "ReadManifest", "WriteManifest", "ForkBase"}) {
+  EXPECT_EQ(child_fails(), "UnlockDir");
+  for (const char* effect : {"LockDir", "ReadManifest", "WriteManifest", "ForkBase"}) {
     fails = effect;
-    EXPECT_TRUE(ask().ends_with("ReleaseFolder")) << effect;
+    EXPECT_TRUE(ask().ends_with("UnlockDir")) << effect;
     EXPECT_EQ(reply.verdict, Verdict::kFailed) << effect;
   }
 }
@@ -344,7 +344,7 @@ TEST_F(Rewrites, TurningOffDisownsTheChild) {
   start();
   ask();
   switched();
-  EXPECT_EQ(run(machine.turn_off(node)), "KillChild EndStream TellNothingKept LeaveFolder");
+  EXPECT_EQ(run(machine.turn_off(node)), "KillChild EndStream ResetDurable CloseDir");
   EXPECT_EQ(child_ends(), "DropBase");
 }
 
@@ -365,7 +365,7 @@ TEST_F(Rewrites, NewDataAreNotedBehindABaseThatTheLastSwitchPersists) {
   inside = "EndStream";
   happens = [this] { run_plan(machine, machine.on_switched({}, node), *this); };
   EXPECT_EQ(run(machine.before_new_data({}, node)),
-            "EndStream MeasureFiles Persist WaitForJobs NoteReplaced");
+            "EndStream MeasureFiles Persist WaitForJobs MarkOutdated");
   EXPECT_EQ(phase(), FilePhase::kAwaitingData);
 }
 
@@ -376,7 +376,7 @@ TEST_F(Rewrites, NoBaseIsBegunWhileAPrimaryOwesData) {
   EXPECT_EQ(cron(), "");
   node.follows_primary = false;
   EXPECT_EQ(cron(),
-            "RefreshGates RestoreFolder ReadManifest MakeIncrement LookForOldFiles BeginStream ForkBase");
+            "RefreshGates RestoreDir ReadManifest CreateIncrFile LookForOldFiles BeginStream ForkBase");
 }
 
 TEST_F(Rewrites, HistoryGoesOnlyOnceTheManifestSaysSo) {

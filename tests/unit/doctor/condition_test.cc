@@ -26,7 +26,7 @@ struct Sick {
 
 const std::vector<Sick>& all_that_is_known() {
   static const std::vector<Sick> kAll = {
-      {"kAppendOnlyFails", [](NodeCondition& node) { node.append_only_trouble = "No space left on device"; }},
+      {"kAppendOnlyFails", [](NodeCondition& node) { node.aof_error = "No space left on device"; }},
       {"kSnapshotsFail",
        [](NodeCondition& node) { node.last_snapshot_failed = node.refuses_for_snapshots = true; }},
       {"kLastSnapshotFailed", [](NodeCondition& node) { node.last_snapshot_failed = true; }},
@@ -39,7 +39,7 @@ const std::vector<Sick>& all_that_is_known() {
       {"kClusterStateUnsaved", [](NodeCondition& node) { node.cluster_state_unsaved = true; }},
       {"kFullOfClients", [](NodeCondition& node) { node.max_clients = 100; }},
       {"kOtherHostsRefused", [](NodeCondition& node) { node.strangers_refused = 3; }},
-      {"kRequirepassIdle", [](NodeCondition& node) { node.is_requirepass_idle = true; }},
+      {"kRequirepassIdle", [](NodeCondition& node) { node.is_requirepass_unused = true; }},
       {"kLoading", [](NodeCondition& node) { node.loading_percent = 40; }},
       {"kPaused", [](NodeCondition& node) { node.pause.emplace(NodeCondition::Pause{}); }},
       {"kSlowScript",
@@ -49,8 +49,8 @@ const std::vector<Sick>& all_that_is_known() {
       {"kOldestPeerLowered",
        [](NodeCondition& node) { node.lowered_peer.emplace(NodeCondition::LoweredPeer{}); }},
       {"kFailingOver", [](NodeCondition& node) { node.is_failing_over = true; }},
-      {"kEnding", [](NodeCondition& node) { node.ends_within = 9s; }},
-      {"kEndRefused", [](NodeCondition& node) { node.end_refused_before = 9s; }},
+      {"kEnding", [](NodeCondition& node) { node.shutdown_in = 9s; }},
+      {"kEndRefused", [](NodeCondition& node) { node.shutdown_refused_ago = 9s; }},
       {"kTooFewReplicas", [](NodeCondition& node) { node.replicas_wanted = 2; }},
       {"kResigned", [](NodeCondition& node) { node.resigned_for = milliseconds{5}; }},
       {"kPrimaryLinkDown",
@@ -69,15 +69,15 @@ const std::vector<Sick>& all_that_is_known() {
        [](NodeCondition& node) {
          node.certificates = {{"a", -21h, 3h}};
        }},
-      {"kCertificateCannotCall", [](NodeCondition& node) { node.certificate_not_for_calls = "a"; }},
-      {"kCertificatesNotTaken", [](NodeCondition& node) { node.certificate_trouble = "cut off"; }},
+      {"kCertificateCannotCall", [](NodeCondition& node) { node.server_only_certificate = "a"; }},
+      {"kCertificatesNotTaken", [](NodeCondition& node) { node.tls_reload_error = "cut off"; }},
       {"kShutOut",
        [](NodeCondition& node) {
-         node.refused_calls = {{"a:1", "why"}};
+         node.refused_links = {{"a:1", "why"}};
        }},
       {"kCallRefused",
        [](NodeCondition& node) {
-         node.refused_calls = {{"a:1", "why"}};
+         node.refused_links = {{"a:1", "why"}};
          node.other_members = 2;
        }},
       {"kPlainBusAccepted", [](NodeCondition& node) { node.plain_bus.emplace(NodeCondition::PlainBus{}); }},
@@ -99,7 +99,7 @@ const std::vector<Sick>& all_that_is_known() {
 
 std::vector<std::string> names(const NodeCondition& node) {
   std::vector<std::string> names;
-  for (const ToldFinding& finding : examine(node)) names.push_back(finding.name);
+  for (const Diagnosis& finding : examine(node)) names.push_back(finding.name);
   return names;
 }
 
@@ -109,9 +109,9 @@ TEST(NodeCondition, AHealthyNodeHasNoFindings) {
 }
 
 TEST(NodeCondition, AFullDiskTellsWhatAKillWouldLose) {
-  NodeCondition node{.append_only_trouble = "No space left on device"};
+  NodeCondition node{.aof_error = "No space left on device"};
   EXPECT_THAT(format_report(node), Not(HasSubstr("it lacks")));
-  node.append_only_lacks = 2041;
+  node.aof_unwritten_bytes = 2041;
   EXPECT_THAT(format_report(node), HasSubstr("it lacks 2041 bytes of acknowledged writes"));
 }
 
@@ -129,7 +129,7 @@ TEST(NodeCondition, WhatIsWrongIsOneFindingWithItsCureAndItsPageInTheManual) {
     NodeCondition node;
     sick.spoil(node);
     EXPECT_THAT(names(node), ElementsAre(sick.finding));
-    for (const ToldFinding& finding : examine(node)) {
+    for (const Diagnosis& finding : examine(node)) {
       EXPECT_FALSE(finding.text.empty()) << sick.finding;
       EXPECT_FALSE(finding.cure.empty()) << sick.finding;
       EXPECT_THAT(manual_of(finding.severity), HasSubstr("\n### " + sick.finding + "\n"));
@@ -147,18 +147,18 @@ TEST(NodeCondition, ACopyUnderWayIsNoFindingUnlessOneWasInVain) {
 }
 
 TEST(NodeCondition, WhereRoomIsLackingCopiesThatTakeSomeAreNamed) {
-  NodeCondition node{.append_only_trouble = "No space left on device"};
+  NodeCondition node{.aof_error = "No space left on device"};
   EXPECT_THAT(examine(node).front().cure, Not(HasSubstr("kKeptCopies")));
   node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"};
   EXPECT_THAT(examine(node).front().cure, HasSubstr("kKeptCopies"));
 }
 
 TEST(NodeCondition, FindingsOfNodeAndClusterAreToldBySeverity) {
-  const std::vector<ToldFinding> own = {{"a", Severity::kCritical, "", ""}, {"b", Severity::kNotice, "", ""}};
-  const std::vector<ToldFinding> cluster = {{"c", Severity::kCritical, "", ""},
-                                            {"d", Severity::kWarning, "", ""}};
+  const std::vector<Diagnosis> own = {{"a", Severity::kCritical, "", ""}, {"b", Severity::kNotice, "", ""}};
+  const std::vector<Diagnosis> cluster = {{"c", Severity::kCritical, "", ""},
+                                          {"d", Severity::kWarning, "", ""}};
   std::string order;
-  for (const ToldFinding& finding : join_findings(own, cluster)) order += finding.name;
+  for (const Diagnosis& finding : join_findings(own, cluster)) order += finding.name;
   EXPECT_EQ(order, "acdb");
   const FindingCounts counts = count_findings(join_findings(own, cluster));
   EXPECT_EQ(counts.all, 4U);

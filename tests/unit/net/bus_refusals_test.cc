@@ -6,27 +6,27 @@ namespace skein::refusals_test {
 namespace {
 
 constexpr MonoTime kNow{};
-constexpr MonoTime kLater = kNow + BusRefusals::kRemembered + seconds{1};
+constexpr MonoTime kLater = kNow + BusRefusals::kRetention + seconds{1};
 
 TEST(BusRefusals, ARepeatedOneStandsUntilAnAnswerOrForAMinute) {
   BusRefusals refusals;
   refusals.on_refused("a:1", "first", kNow);
-  EXPECT_TRUE(refusals.standing(kNow).empty());
+  EXPECT_TRUE(refusals.repeated(kNow).empty());
   refusals.on_refused("a:1", "second", kNow);
-  EXPECT_EQ(refusals.standing(kNow).at(0).why, "second");
-  EXPECT_TRUE(refusals.standing(kLater).empty());
+  EXPECT_EQ(refusals.repeated(kNow).at(0).why, "second");
+  EXPECT_TRUE(refusals.repeated(kLater).empty());
   refusals.on_answered("a:1");
-  EXPECT_TRUE(refusals.standing(kNow).empty());
+  EXPECT_TRUE(refusals.repeated(kNow).empty());
 }
 
 TEST(BusRefusals, PlacesAreBoundedAndOldOnesMakeRoom) {
   BusRefusals refusals;
-  for (std::size_t i = 0; i < 4 * BusRefusals::kMostPlaces; ++i)
+  for (std::size_t i = 0; i < 4 * BusRefusals::kMaxAddresses; ++i)
     refusals.on_refused(std::to_string(i / 2), "", kNow);
-  EXPECT_EQ(refusals.standing(kNow).size(), BusRefusals::kMostPlaces);
+  EXPECT_EQ(refusals.repeated(kNow).size(), BusRefusals::kMaxAddresses);
   refusals.on_refused("a:1", "", kLater);
   refusals.on_refused("a:1", "", kLater);
-  EXPECT_EQ(refusals.standing(kLater).size(), 1U);
+  EXPECT_EQ(refusals.repeated(kLater).size(), 1U);
 }
 
 }  // namespace

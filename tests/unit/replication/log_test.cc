@@ -158,7 +158,7 @@ TEST(EffectEncoder, AUnitArrivesAsAWholeAndOnlyThen) {
 TEST(EffectEncoder, NotesWhatIsForReplicasAlone) {
   ReplicationLog log(1 << 20);
   log.open();
-  LogAsides asides;
+  ReplicaOnlyRanges asides;
   log.note_asides_in(&asides);
   EffectEncoder writer(log);
   const std::string_view set[] = {"SET", "k", "v"};

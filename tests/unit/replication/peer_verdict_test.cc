@@ -8,7 +8,7 @@ namespace {
 std::optional<RdbAudience> age_after_unknown(int commands) {
   std::string answer;
   for (int i = 0; i < commands; ++i) answer += "-ERR unknown command `x`, with args beginning with: \r\n";
-  return judge_peer_answer(answer + "-ERR wrong number of arguments for 'x' command\r\n+OK\r\n");
+  return parse_version_probe(answer + "-ERR wrong number of arguments for 'x' command\r\n+OK\r\n");
 }
 
 TEST(PeerVerdict, TheNewestCommandThatAServerKnowsTellsItsAge) {
@@ -24,7 +24,7 @@ TEST(PeerVerdict, OtherAnswersTellNothing) {
   EXPECT_EQ(age_after_unknown(6), std::nullopt);
   for (const std::string_view answer :
        {"", "-DENIED protected mode\r\n", "-ERR unknown command", "HTTP/1.1 400\r\n"})
-    EXPECT_EQ(judge_peer_answer(answer), std::nullopt) << answer;
+    EXPECT_EQ(parse_version_probe(answer), std::nullopt) << answer;
 }
 
 TEST(PeerVerdict, AnUnknownReplicaIsNewerThan70OnlyByAnOperatorsWord) {
@@ -35,10 +35,10 @@ TEST(PeerVerdict, AnUnknownReplicaIsNewerThan70OnlyByAnOperatorsWord) {
 }
 
 TEST(PeerVerdict, NamesTheDataThatAReplicaCannotHold) {
-  EXPECT_EQ(data_beyond(PeerAge::kRedis74, {.expiring_hashes = 2, .libraries = 1}), "");
-  EXPECT_EQ(data_beyond(PeerAge::kRedis70, {.expiring_hashes = 2}), "2 hashes with fields that expire");
-  EXPECT_EQ(data_beyond(PeerAge::kRedis70, {.libraries = 1}), "");
-  EXPECT_EQ(data_beyond(PeerAge::kRedis62, {.libraries = 1}), "1 function library");
+  EXPECT_EQ(unsupported_data(PeerAge::kRedis74, {.expiring_hashes = 2, .libraries = 1}), "");
+  EXPECT_EQ(unsupported_data(PeerAge::kRedis70, {.expiring_hashes = 2}), "2 hashes with fields that expire");
+  EXPECT_EQ(unsupported_data(PeerAge::kRedis70, {.libraries = 1}), "");
+  EXPECT_EQ(unsupported_data(PeerAge::kRedis62, {.libraries = 1}), "1 function library");
 }
 
 }  // namespace

@@ -363,7 +363,7 @@ TEST_F(Linked, DamagedFullSyncsAreAskedForEverLessOften) {
   std::vector<std::int64_t> gaps;
   for (int i = 0; i < 7; ++i) {
     feed(fmt::format("+FULLRESYNC {} 1\r\n$3\r\nabc", kOtherId));
-    take(link.on_sync_failed(SyncTrouble::kDamaged, "the data set is damaged", now));
+    take(link.on_sync_failed(SyncFailure::kDamaged, "the data set is damaged", now));
     EXPECT_EQ(link.stage(), PrimaryLinkMachine::Stage::kWaiting);
     const MonoTime failed = now;
     while (link.stage() == PrimaryLinkMachine::Stage::kWaiting) {
@@ -412,7 +412,7 @@ TEST_F(Linked, WhatCannotBeHeldHereIsAskedForAgainAfterMinutes) {
   install_at_once = false;
   introduce();
   feed(fmt::format("+FULLRESYNC {} 1\r\n$3\r\nabc", kOtherId));
-  take(link.on_sync_failed(SyncTrouble::kCannotHold, "key \"l\" is of type 1 (list)", now));
+  take(link.on_sync_failed(SyncFailure::kCannotHold, "key \"l\" is of type 1 (list)", now));
   EXPECT_EQ(link.next_attempt(), now + 120s);
   EXPECT_NE(
       said.find(
@@ -605,7 +605,7 @@ TEST_F(Linked, StoppedItDoesNothingMore) {
   take(link.on_lost("x", now));
   take(link.on_connected(now));
   take(link.on_installed(now));
-  take(link.on_sync_failed(SyncTrouble::kDamaged, "x", now));
+  take(link.on_sync_failed(SyncFailure::kDamaged, "x", now));
   EXPECT_EQ(take_told(), (Told{}));
   EXPECT_EQ(link.stage(), PrimaryLinkMachine::Stage::kNone);
 }

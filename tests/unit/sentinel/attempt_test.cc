@@ -14,7 +14,7 @@ struct Attempted : Watched {
 
   NextAttempt next(int second) {
     hear(at(second));
-    return judge_next_attempt(shard, Periods{}, at(second));
+    return check_next_attempt(shard, Periods{}, at(second));
   }
   bool is_forgotten(int second) {
     hear(at(second));
@@ -49,7 +49,7 @@ TEST(Attempt, IsRepeatedWhenTheNextOneCanSucceed) {
   EXPECT_EQ(NextAttempt::kTooSoon, it.next(1010));
   EXPECT_EQ(NextAttempt::kNow, it.next(1021));
   for (const auto& replica : it.shard.replicas) replica->is_down = true;
-  EXPECT_EQ(NextAttempt::kNoHeir, it.next(1022));
+  EXPECT_EQ(NextAttempt::kNoCandidate, it.next(1022));
   it.shard.sentinels[0]->is_down = it.shard.sentinels[1]->is_down = true;
   EXPECT_EQ(NextAttempt::kNoMajority, it.next(1023));
   it.shard.vote = it.one;
@@ -63,22 +63,22 @@ TEST(Attempt, ByHandIsLeftToTheOneWithTheLowerId) {
   Attempted it;
   it.shard.step_since = it.at(2000);
   const auto judge = [&](const std::string& own_id, int second) {
-    return judge_failover_by_hand(it.shard, own_id, it.at(second));
+    return check_forced_failover(it.shard, own_id, it.at(second));
   };
-  EXPECT_EQ(ByHand::kWait, judge(it.one, 2000)) << "nobody has been heard";
+  EXPECT_EQ(ForcedVerdict::kWait, judge(it.one, 2000)) << "nobody has been heard";
   it.hear(it.at(2001));
-  EXPECT_EQ(ByHand::kLead, judge(it.one, 2001));
+  EXPECT_EQ(ForcedVerdict::kLead, judge(it.one, 2001));
   it.shard.sentinels[1]->leads = Instance::Leading::kToPromotion;
-  EXPECT_EQ(ByHand::kWait, judge(it.one, 2001));
-  EXPECT_EQ(ByHand::kGiveWay, judge(std::string(40, 'c'), 2001));
+  EXPECT_EQ(ForcedVerdict::kWait, judge(it.one, 2001));
+  EXPECT_EQ(ForcedVerdict::kYield, judge(std::string(40, 'c'), 2001));
   // A redis-sentinel does not give way.
-  EXPECT_EQ(ByHand::kGiveWay, judge(it.one, 2004));
+  EXPECT_EQ(ForcedVerdict::kYield, judge(it.one, 2004));
   it.shard.sentinels[1]->leads = Instance::Leading::kPromoted;
-  EXPECT_EQ(ByHand::kLead, judge(it.one, 2004)) << "of a failover that is known here";
+  EXPECT_EQ(ForcedVerdict::kLead, judge(it.one, 2004)) << "of a failover that is known here";
   it.shard.sentinels[1]->config_epoch = it.shard.config_epoch.next();
-  EXPECT_EQ(ByHand::kGiveWay, judge(it.one, 2004)) << "its hello is still to come";
+  EXPECT_EQ(ForcedVerdict::kYield, judge(it.one, 2004)) << "its hello is still to come";
   it.shard.sentinels[1]->leads = Instance::Leading::kNothing;
-  EXPECT_EQ(ByHand::kGiveWay, judge(it.one, 2004)) << "also when it is done";
+  EXPECT_EQ(ForcedVerdict::kYield, judge(it.one, 2004)) << "also when it is done";
 }
 
 TEST(Attempt, ByHandIsNotLeftToOneThatGetsNoVotes) {
@@ -87,17 +87,18 @@ TEST(Attempt, ByHandIsNotLeftToOneThatGetsNoVotes) {
   it.hear(it.at(2001));
   it.shard.sentinels[1]->leads = Instance::Leading::kToElection;
   const std::string highest(40, 'f');
-  EXPECT_EQ(ByHand::kWait, judge_failover_by_hand(it.shard, highest, it.at(2001))) << "they may still come";
-  EXPECT_EQ(ByHand::kLead, judge_failover_by_hand(it.shard, highest, it.at(2004)));
+  EXPECT_EQ(ForcedVerdict::kWait, check_forced_failover(it.shard, highest, it.at(2001)))
+      << "they may still come";
+  EXPECT_EQ(ForcedVerdict::kLead, check_forced_failover(it.shard, highest, it.at(2004)));
 }
 
 TEST(Attempt, TwoThatCannotAskEachOtherLeadInDifferentEpochs) {
   Attempted it;
   it.shard.step_since = it.at(2000);
-  EXPECT_EQ(0U, epochs_to_leave(it.shard, std::string(40, '0')));
-  EXPECT_EQ(2U, epochs_to_leave(it.shard, std::string(40, 'c')));
+  EXPECT_EQ(0U, epochs_to_skip(it.shard, std::string(40, '0')));
+  EXPECT_EQ(2U, epochs_to_skip(it.shard, std::string(40, 'c')));
   it.hear(it.at(2001));
-  EXPECT_EQ(0U, epochs_to_leave(it.shard, std::string(40, 'c')));
+  EXPECT_EQ(0U, epochs_to_skip(it.shard, std::string(40, 'c')));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // What a primary that is about to end asks of a Sentinel, and what it makes of the answers.
-#include <skein/sentinel/failover_wish.h>
+#include <skein/sentinel/failover_requester.h>
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -32,8 +32,8 @@ Reply replicas(Words other = {"flags", "slave,s_down"}) {
 }
 
 // Its next answer is that to SENTINEL SLAVES.
-FailoverWish begun() {
-  FailoverWish wish("shop", {"own", "", {{"10.0.0.2", {}, 6380}}});
+FailoverRequester begun() {
+  FailoverRequester wish("shop", {"own", "", {{"10.0.0.2", {}, 6380}}});
   EXPECT_EQ(wish.begin().request, (Words{"SENTINEL", "MASTER", "shop"}));
   EXPECT_EQ(wish.on_reply(facts("own")).request, (Words{"SENTINEL", "CKQUORUM", "shop"}));
   EXPECT_EQ(wish.on_reply(ok()).request, (Words{"SENTINEL", "SLAVES", "shop"}));
@@ -42,22 +42,22 @@ FailoverWish begun() {
 }
 
 // Its next answer is that to SENTINEL FAILOVER.
-FailoverWish uttered() {
-  FailoverWish wish = begun();
+FailoverRequester uttered() {
+  FailoverRequester wish = begun();
   EXPECT_EQ(wish.on_reply(replicas()).request, (Words{"SENTINEL", "FAILOVER", "shop"}));
   EXPECT_TRUE(wish.may_be_granted());
   return wish;
 }
 
-TEST(FailoverWish, IsNotMadeWhereAReplicaThatLacksDataMightBeChosen) {
+TEST(FailoverRequester, IsNotMadeWhereAReplicaThatLacksDataMightBeChosen) {
   EXPECT_FALSE(begun().on_reply(replicas({"flags", "slave"})).refusal.empty());
   EXPECT_EQ(begun().on_reply(replicas({"slave-priority", "0"})).request.at(1), "FAILOVER");
   EXPECT_EQ(begun().on_reply(replicas({"last-ok-ping-reply", "3000"})).request.at(1), "SLAVES");
   EXPECT_EQ(begun().on_reply(replicas({"last-ok-ping-reply", "5001"})).request.at(1), "FAILOVER");
 }
 
-FailoverWish waiting_for_odown() {
-  FailoverWish wish("shop", {"own", "", {}});
+FailoverRequester waiting_for_odown() {
+  FailoverRequester wish("shop", {"own", "", {}});
   EXPECT_EQ(wish.begin().request.at(1), "MASTER");
   EXPECT_EQ(wish.on_reply(facts("own", "s_down,master")).request.at(1), "CKQUORUM");
   EXPECT_EQ(wish.on_reply(ok()).request.at(1), "MASTER");
@@ -65,31 +65,31 @@ FailoverWish waiting_for_odown() {
   return wish;
 }
 
-TEST(FailoverWish, ChecksTheReplicasOnceAQuorumCountsThePrimaryAsDown) {
+TEST(FailoverRequester, ChecksTheReplicasOnceAQuorumCountsThePrimaryAsDown) {
   EXPECT_EQ(waiting_for_odown().on_reply(facts("own", "s_down,o_down,master")).request.at(1), "SLAVES");
   EXPECT_FALSE(waiting_for_odown().on_reply(facts("another")).refusal.empty());
 }
 
-TEST(FailoverWish, ProceedsIfNoQuorumAgrees) {
-  FailoverWish wish = waiting_for_odown();
+TEST(FailoverRequester, ProceedsIfNoQuorumAgrees) {
+  FailoverRequester wish = waiting_for_odown();
   for (int poll = 1; poll < 25; ++poll) EXPECT_TRUE(wish.on_reply(facts("own", "s_down,master")).is_repeated);
   EXPECT_EQ(wish.on_reply(facts("own", "s_down,master")).request.at(1), "SLAVES");
 }
 
-TEST(FailoverWish, EndsWithTheAddressOfTheHeir) {
+TEST(FailoverRequester, EndsWithTheAddressOfTheHeir) {
   for (const Reply& answer : {ok(), error("INPROG Failover already in progress")}) {
-    FailoverWish wish = uttered();
+    FailoverRequester wish = uttered();
     EXPECT_FALSE(wish.on_reply(answer).is_repeated);
-    EXPECT_FALSE(wish.on_reply(list({"10.0.0.1", "6379"})).heir);
+    EXPECT_FALSE(wish.on_reply(list({"10.0.0.1", "6379"})).promoted);
     EXPECT_TRUE(wish.on_reply(facts("own", "master,failover_in_progress")).is_repeated);
     const auto last = wish.on_reply(list({"10.0.0.2", "6380"}));
     EXPECT_TRUE(last.request.empty());
-    EXPECT_EQ(last.heir.value_or(Address{}).port, 6380);
+    EXPECT_EQ(last.promoted.value_or(Address{}).port, 6380);
   }
 }
 
-TEST(FailoverWish, EndsWhenTheSentinelGivesUp) {
-  FailoverWish wish = uttered();
+TEST(FailoverRequester, EndsWhenTheSentinelGivesUp) {
+  FailoverRequester wish = uttered();
   EXPECT_FALSE(wish.on_reply(ok()).request.empty());
   EXPECT_FALSE(wish.on_reply(list({"10.0.0.1", "6379"})).request.empty());
   EXPECT_FALSE(wish.on_reply(facts("own")).refusal.empty());
@@ -99,14 +99,14 @@ TEST(FailoverWish, EndsWhenTheSentinelGivesUp) {
   EXPECT_FALSE(wish.may_be_granted());
 }
 
-TEST(FailoverWish, IsNotMadeForAnotherServer) {
-  FailoverWish wish("shop", {"own", "", {{"10.0.0.2", {}, 6380}}});
+TEST(FailoverRequester, IsNotMadeForAnotherServer) {
+  FailoverRequester wish("shop", {"own", "", {{"10.0.0.2", {}, 6380}}});
   EXPECT_FALSE(wish.begin().request.empty());
   EXPECT_TRUE(wish.on_reply(facts("another")).request.empty());
 }
 
-TEST(FailoverWish, IsNotMadeToASentinelThatIsCutOff) {
-  FailoverWish wish("shop", {"own", "secret", {}});
+TEST(FailoverRequester, IsNotMadeToASentinelThatIsCutOff) {
+  FailoverRequester wish("shop", {"own", "secret", {}});
   EXPECT_EQ(wish.begin().request, (Words{"AUTH", "secret"}));
   EXPECT_FALSE(wish.on_reply(error("ERR no password is set")).request.empty());
   EXPECT_FALSE(wish.on_reply(facts("own")).request.empty());
@@ -114,8 +114,8 @@ TEST(FailoverWish, IsNotMadeToASentinelThatIsCutOff) {
   EXPECT_FALSE(wish.may_be_granted());
 }
 
-TEST(Watchers, AreFewAndHeardLately) {
-  Watchers watchers;
+TEST(KnownSentinels, AreFewAndHeardLately) {
+  KnownSentinels watchers;
   const MonoTime now{seconds{1000}};
   for (int port = 1; port <= 100; ++port) {
     for (int again = 0; again < 2; ++again)

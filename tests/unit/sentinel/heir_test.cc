@@ -57,11 +57,11 @@ TEST(Heir, IsTheOnePromotedByHandThatHasAllAndMore) {
   promoted.role = Role::kPrimary;
   promoted.offset = 0;
   promoted.history =
-      History{.id = "new", .end = 900, .former_id = "old", .former_end = 200, .counts_writes = true};
+      History{.id = "new", .end = 900, .previous_id = "old", .previous_end = 200, .has_backlog = true};
   it.hear(it.at(1000));
   const auto heir = [&] { return choose_replica(it.shard, Periods{}, it.at(1000)).get(); };
   EXPECT_EQ(&promoted, heir());
-  promoted.history->former_id = "another";
+  promoted.history->previous_id = "another";
   EXPECT_EQ(&behind, heir());
 }
 
@@ -69,10 +69,10 @@ TEST(Heir, IsAwaitedWithThePrimarysData) {
   Emptied it;
   it.full.lacks_data = true;
   EXPECT_EQ(nullptr, it.heir(1179));
-  EXPECT_EQ(it.at(1180), data_awaited_until(it.shard, Periods{}, it.at(1179)));
-  EXPECT_EQ(NextAttempt::kNoData, judge_next_attempt(it.shard, Periods{}, it.at(1179)));
+  EXPECT_EQ(it.at(1180), data_wait_deadline(it.shard, Periods{}, it.at(1179)));
+  EXPECT_EQ(NextAttempt::kNoData, check_next_attempt(it.shard, Periods{}, it.at(1179)));
   EXPECT_EQ(&it.empty, it.heir(1180));
-  EXPECT_EQ(NextAttempt::kNow, judge_next_attempt(it.shard, Periods{}, it.at(1180)));
+  EXPECT_EQ(NextAttempt::kNow, check_next_attempt(it.shard, Periods{}, it.at(1180)));
 }
 
 TEST(Heir, IsAtOnceWhomAPersonWants) {

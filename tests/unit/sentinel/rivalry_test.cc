@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include <skein/sentinel/conflict.h>
 #include <skein/sentinel/info_report.h>
-#include <skein/sentinel/rivalry.h>
 #include <skein/sentinel/sentinel.h>
 #include <skein/sentinel/shard.h>
 
@@ -61,10 +61,10 @@ class PromotedByHand : public testing::Test {
     server.is_loading = report.is_loading;
     server.started = kMoment - report.uptime;
   }
-  Rivalry judge(const InfoFacts& replica, const InfoFacts& primary) {
+  Conflict judge(const InfoFacts& replica, const InfoFacts& primary) {
     say(*replica_, replica);
     say(*shard_.primary, primary);
-    return judge_rivalry(*replica_);
+    return check_conflict(*replica_);
   }
 
   // It got the old history up to 500, and was written to.
@@ -76,32 +76,32 @@ class PromotedByHand : public testing::Test {
 };
 
 TEST_F(PromotedByHand, ReplacesAPrimaryThatHasNothingElse) {
-  EXPECT_EQ(Rivalry::kHasAll,
+  EXPECT_EQ(Conflict::kHasAll,
             judge(promoted_,
                   {.id = kNewHistory, .end = 400, .former = kOldHistory, .second = 401, .uptime = 5}));
-  EXPECT_EQ(Rivalry::kHasAll, judge(promoted_, {.id = kOldHistory, .end = 500, .uptime = 9000}));
-  EXPECT_EQ(Rivalry::kHasAll,
+  EXPECT_EQ(Conflict::kHasAll, judge(promoted_, {.id = kOldHistory, .end = 500, .uptime = 9000}));
+  EXPECT_EQ(Conflict::kHasAll,
             judge(promoted_, {.id = kNewHistory, .uptime = 5, .counts = false, .has_keys = false}));
 }
 
 TEST_F(PromotedByHand, ReplacesAPrimaryThatHasOnlySentPings) {
   InfoFacts returned{.id = kNewHistory, .end = 428, .former = kOldHistory, .second = 401, .uptime = 20};
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, returned));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, returned));
   returned.more = "rdb_changes_since_last_save:0\r\nrdb_saves:0\r\n";
-  EXPECT_EQ(Rivalry::kHasAll, judge(promoted_, returned));
+  EXPECT_EQ(Conflict::kHasAll, judge(promoted_, returned));
   returned.more = "rdb_changes_since_last_save:0\r\nrdb_saves:1\r\n";
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, returned));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, returned));
 }
 
 TEST_F(PromotedByHand, WaitsForAPersonWhereBothWereWrittenTo) {
-  EXPECT_EQ(Rivalry::kBothWrote,
+  EXPECT_EQ(Conflict::kDiverged,
             judge(promoted_,
                   {.id = kNewHistory, .end = 410, .former = kOldHistory, .second = 401, .uptime = 5}));
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, {.id = kOldHistory, .end = 501, .uptime = 9000}));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, {.id = kOldHistory, .end = 501, .uptime = 9000}));
   // From an append-only file redis-server learns no history.
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, {.id = kNewHistory, .uptime = 5, .counts = false}));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, {.id = kNewHistory, .uptime = 5, .counts = false}));
   // Alone for so long that its history has begun anew.
-  EXPECT_EQ(Rivalry::kBothWrote,
+  EXPECT_EQ(Conflict::kDiverged,
             judge({.id = kPromotedHistory, .end = 800, .uptime = 9000, .counts = false},
                   {.id = kNewHistory, .end = 400, .former = kOldHistory, .second = 401, .uptime = 5}));
 }
@@ -109,26 +109,27 @@ TEST_F(PromotedByHand, WaitsForAPersonWhereBothWereWrittenTo) {
 TEST_F(PromotedByHand, IsAReplicaAgainWhereNothingIsLost) {
   const InfoFacts unused{
       .id = kPromotedHistory, .end = 500, .former = kOldHistory, .second = 501, .uptime = 9000};
-  EXPECT_EQ(Rivalry::kNone, judge(unused, {.id = kOldHistory, .end = 700, .uptime = 9000}));
-  EXPECT_EQ(Rivalry::kNone, judge({.id = kPromotedHistory, .counts = false, .has_keys = false},
-                                  {.id = kOldHistory, .end = 700}));
+  EXPECT_EQ(Conflict::kNone, judge(unused, {.id = kOldHistory, .end = 700, .uptime = 9000}));
+  EXPECT_EQ(Conflict::kNone, judge({.id = kPromotedHistory, .counts = false, .has_keys = false},
+                                   {.id = kOldHistory, .end = 700}));
 }
 
 TEST_F(PromotedByHand, IsNoServerThatLostItsPlaceToAnother) {
   const InfoFacts heir{
       .id = kPromotedHistory, .end = 800, .former = kOldHistory, .second = 501, .uptime = 9000};
-  EXPECT_EQ(Rivalry::kNone, judge({.id = kOldHistory, .end = 600, .uptime = 9000}, heir)) << "it was cut off";
+  EXPECT_EQ(Conflict::kNone, judge({.id = kOldHistory, .end = 600, .uptime = 9000}, heir))
+      << "it was cut off";
   const InfoFacts restarted{.id = kNewHistory, .end = 410, .former = kOldHistory, .second = 401, .uptime = 5};
-  EXPECT_EQ(Rivalry::kNone, judge(restarted, heir));
+  EXPECT_EQ(Conflict::kNone, judge(restarted, heir));
   replica_->past.was_replaced = true;
-  EXPECT_EQ(Rivalry::kNone, judge({.id = kNewHistory, .end = 800, .uptime = 10'000}, heir)) << "for long";
+  EXPECT_EQ(Conflict::kNone, judge({.id = kNewHistory, .end = 800, .uptime = 10'000}, heir)) << "for long";
 }
 
 // Without a `replicaof`, as after a power cut.
 TEST_F(PromotedByHand, IsNoReplicaThatWasStartedAsAPrimary) {
-  EXPECT_EQ(Rivalry::kNone, judge({.id = kPromotedHistory, .uptime = 30, .counts = false},
-                                  {.id = kNewHistory, .uptime = 5, .counts = false}));
-  EXPECT_EQ(Rivalry::kNone,
+  EXPECT_EQ(Conflict::kNone, judge({.id = kPromotedHistory, .uptime = 30, .counts = false},
+                                   {.id = kNewHistory, .uptime = 5, .counts = false}));
+  EXPECT_EQ(Conflict::kNone,
             judge({.id = kPromotedHistory, .end = 500, .former = kOldHistory, .second = 501, .uptime = 30},
                   {.id = kNewHistory, .end = 700, .former = kOldHistory, .second = 401, .uptime = 5}));
 }
@@ -136,39 +137,39 @@ TEST_F(PromotedByHand, IsNoReplicaThatWasStartedAsAPrimary) {
 TEST_F(PromotedByHand, CountsOnlyWhileThePrimaryWasAway) {
   const InfoFacts other{.id = kOldHistory, .end = 700, .uptime = 9000};
   replica_->past.followed_until = kMoment - seconds{20};
-  EXPECT_EQ(Rivalry::kNone, judge(promoted_, other));
+  EXPECT_EQ(Conflict::kNone, judge(promoted_, other));
   shard_.primary->last_silent = kMoment - seconds{15};
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, other));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, other));
 }
 
 TEST_F(PromotedByHand, IsJudgedAsEverWhereServersTellNothing) {
   say(*replica_, promoted_);
   shard_.primary->history = read_info("role:master\r\n# Keyspace\r\ndb0:keys=1\r\n").history;
-  EXPECT_EQ(Rivalry::kNone, judge_rivalry(*replica_));
+  EXPECT_EQ(Conflict::kNone, check_conflict(*replica_));
 }
 
 TEST_F(PromotedByHand, IsNoneAnyMoreOnceThePrimaryFollowsIt) {
   replica_->address = {"10.0.0.2", "10.0.0.2", 6379};
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, {.id = kOldHistory, .end = 501, .uptime = 9000}));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, {.id = kOldHistory, .end = 501, .uptime = 9000}));
   shard_.primary->role = Role::kReplica;
   shard_.primary->primary_host = "10.0.0.2";
   shard_.primary->primary_port = 6379;
-  EXPECT_EQ(Rivalry::kNone, judge_rivalry(*replica_));
+  EXPECT_EQ(Conflict::kNone, check_conflict(*replica_));
 }
 
 TEST_F(PromotedByHand, IsOneOfTwo) {
   const auto other = add();
   say(*other, {.id = kNewHistory, .end = 900, .former = kOldHistory, .second = 501, .uptime = 9000});
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, {.id = kOldHistory, .end = 500, .uptime = 9000}));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, {.id = kOldHistory, .end = 500, .uptime = 9000}));
 }
 
 TEST_F(PromotedByHand, TakesOverWhereThePrimaryIsGone) {
   shard_.primary->is_down = true;
   replica_->past.followed_until = kMoment - seconds{20};
-  EXPECT_EQ(Rivalry::kHasAll, judge(promoted_, {.id = kOldHistory, .end = 700}));
+  EXPECT_EQ(Conflict::kHasAll, judge(promoted_, {.id = kOldHistory, .end = 700}));
   const auto other = add();
   say(*other, {.id = kNewHistory, .end = 900, .former = kOldHistory, .second = 501, .uptime = 9000});
-  EXPECT_EQ(Rivalry::kBothWrote, judge(promoted_, {.id = kOldHistory, .end = 700}));
+  EXPECT_EQ(Conflict::kDiverged, judge(promoted_, {.id = kOldHistory, .end = 700}));
 }
 
 // What stands in a comment may be out of date: redis-sentinel has written the rest of the file meanwhile.
@@ -186,11 +187,11 @@ TEST(KeptPromotions, AreReadAgainAndRefuseNoStart) {
                                              {"#skein:promoted-by-hand", "shop", "10.0.0.1", "6379"},
                                              {"#skein:promoted-by-hand", "gone", "10.0.0.2", "6379"},
                                              {"#skein:of-a-later-version", "shop"}})
-    EXPECT_TRUE(sentinel.read_statement(statement, [](const std::string&) { return true; })) << statement[0];
+    EXPECT_TRUE(sentinel.apply_line(statement, [](const std::string&) { return true; })) << statement[0];
   // Nobody has answered yet.
   (void)sentinel.start(26379, {kMoment, {1'700'000'000'000}});
   (void)sentinel.tick({kMoment + seconds{1}, {1'700'000'001'000}});
-  const auto written = sentinel.write_statements();
+  const auto written = sentinel.generate_lines();
   EXPECT_EQ(std::count(written.begin(), written.end(), kept), 1);
   EXPECT_EQ(std::count(written.begin(), written.end(), undecided), 1);
   EXPECT_EQ(std::count_if(written.begin(), written.end(), [](const auto& line) { return line[0][0] == '#'; }),

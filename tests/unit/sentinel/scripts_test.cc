@@ -16,7 +16,7 @@ class Scripts : public testing::Test {
          std::vector<std::vector<std::string>>{{"monitor", "shop", "10.0.0.1", "6379", "1"},
                                                {"down-after-milliseconds", "shop", "1000000000"},
                                                {"notification-script", "shop", "/bin/notify"}})
-      EXPECT_TRUE(sentinel_.read_statement(statement, [](const std::string&) { return true; }));
+      EXPECT_TRUE(sentinel_.apply_line(statement, [](const std::string&) { return true; }));
     sentinel_.start(26379, now_);
     // The line +monitor has called it.
     for (const ScriptId script : tick(milliseconds{0})) end(script, 0);
@@ -26,7 +26,7 @@ class Scripts : public testing::Test {
   void tell(int times) {
     for (int i = 0; i < times; ++i) {
       Effects effects;
-      sentinel_.tell_of_setting(*sentinel_.find("shop"), std::to_string(i), now_, effects);
+      sentinel_.emit_set_event(*sentinel_.find("shop"), std::to_string(i), now_, effects);
     }
   }
 

@@ -32,8 +32,8 @@ TEST(Hello, IsPassedOverWhereAWordIsWrong) {
 TEST(Hello, OfSentinelsWithoutEndAreNotAllKept) {
   const Now now{MonoTime{seconds{1000}}, {1'700'000'000'000}};
   Sentinel sentinel(Random(1), now);
-  ASSERT_TRUE(sentinel.read_statement({"monitor", "shop", "10.0.0.1", "6379", "1"},
-                                      [](const std::string&) { return true; }));
+  ASSERT_TRUE(sentinel.apply_line({"monitor", "shop", "10.0.0.1", "6379", "1"},
+                                  [](const std::string&) { return true; }));
   sentinel.start(26379, now);
   for (int i = 0; i < 10'000; ++i)
     (void)sentinel.on_hello(fmt::format("10.1.{}.{},26379,{:040x},0,shop,10.0.0.1,6379,0", i / 250, i % 250,

@@ -10,7 +10,7 @@
 namespace skein::sentinel {
 namespace {
 
-using Statements = std::vector<std::vector<std::string>>;
+using ConfigCodec = std::vector<std::vector<std::string>>;
 
 constexpr Now kNow{MonoTime{seconds{1000}}, {1'700'000'000'000}};
 Now later(seconds span) { return {kNow.mono + span, {kNow.wall.value + 1000 * span.count()}}; }
@@ -19,33 +19,32 @@ const std::string kOther(40, 'b');
 
 // What is on the disk when the answer may leave.
 struct Voter {
-  explicit Voter(Statements kept) : disk(std::move(kept)), sentinel(Random(1), kNow) {
+  explicit Voter(ConfigCodec kept) : disk(std::move(kept)), sentinel(Random(1), kNow) {
     std::stable_sort(disk.begin(), disk.end(), [](const auto& a, const auto& b) {
-      return Sentinel::turn_of(a) < Sentinel::turn_of(b);
+      return Sentinel::load_pass(a) < Sentinel::load_pass(b);
     });
     for (const auto& statement : disk)
-      EXPECT_TRUE(sentinel.read_statement(statement, [](const std::string&) { return true; }))
-          << statement[0];
+      EXPECT_TRUE(sentinel.apply_line(statement, [](const std::string&) { return true; })) << statement[0];
     carry_out(sentinel.start(26379, kNow));
   }
 
   void carry_out(const Effects& effects) {
     for (const Effect& effect : effects) {
-      if (std::holds_alternative<Save>(effect)) disk = sentinel.write_statements();
+      if (std::holds_alternative<Save>(effect)) disk = sentinel.generate_lines();
     }
   }
-  Sentinel::Word ask(std::uint64_t epoch, const std::string& candidate, Now now = kNow) {
+  Sentinel::DownReply ask(std::uint64_t epoch, const std::string& candidate, Now now = kNow) {
     Effects effects;
     const auto word = sentinel.ask({"10.0.0.1", "10.0.0.1", 6379}, {epoch}, candidate, now, effects);
     carry_out(effects);
     return word;
   }
 
-  Statements disk;
+  ConfigCodec disk;
   Sentinel sentinel;
 };
 
-const Statements kConfiguration{{"monitor", "shop", "10.0.0.1", "6379", "2"}};
+const ConfigCodec kConfiguration{{"monitor", "shop", "10.0.0.1", "6379", "2"}};
 
 TEST(Votes, AreForOneInAnEpoch) {
   Voter voter(kConfiguration);

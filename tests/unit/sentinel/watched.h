@@ -24,7 +24,7 @@ struct Watched {
   std::shared_ptr<Instance> add(Instance::Kind kind, const std::string& ip) {
     auto instance = std::make_shared<Instance>(shard, kind, ip, Address{ip, ip, 6379});
     instance->link = std::make_shared<Link>();
-    instance->link->requests.is_there = true;
+    instance->link->requests.is_active = true;
     return instance;
   }
 

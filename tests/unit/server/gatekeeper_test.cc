@@ -1,15 +1,15 @@
 // The gates of a whole node, and what else follows from its role and from held writers.
-#include "rooms_fixture.h"
+#include "components_fixture.h"
 
 #include <bit>
 
 namespace skein {
 namespace {
 
-using Gatekeeping = RoomsTest;
+using Gatekeeping = ComponentsTest;
 
 // Nobody listens on port 0: the link is tried, and never comes up.
-void follow_nobody(Rooms& node) { ASSERT_TRUE(node.replication.follow("127.0.0.1", 0)); }
+void follow_nobody(Components& node) { ASSERT_TRUE(node.replication.follow("127.0.0.1", 0)); }
 
 TEST_F(Gatekeeping, APlainPrimaryShutsNoGate) {
   ASSERT_TRUE(start());
@@ -90,7 +90,7 @@ TEST_F(Gatekeeping, AHoldForATakeoverEndsByItsTime) {
 
 TEST_F(Gatekeeping, AResignedPrimaryRefusesWritesUntilItIsToldItsRole) {
   ASSERT_TRUE(start());
-  node_->sentinels.resignation().sign();
+  node_->sentinels.write_fence().arm();
   ASSERT_TRUE(start());
   EXPECT_THAT(ask("SET a 1"), StartsWith("-READONLY"));
   EXPECT_TRUE(node_->condition.condition().resigned_for.has_value());

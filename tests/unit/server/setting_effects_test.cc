@@ -1,11 +1,11 @@
 // The work of a node when its settings change, and the figures it keeps of itself.
-#include "rooms_fixture.h"
+#include "components_fixture.h"
 
 namespace skein {
 namespace {
 
-using SettingsThatAct = RoomsTest;
-using Figures = RoomsTest;
+using SettingsThatAct = ComponentsTest;
+using Figures = ComponentsTest;
 
 TEST_F(SettingsThatAct, LimitsOfEncodingsReachTheKeyspace) {
   ASSERT_TRUE(start());

@@ -24,14 +24,14 @@
 namespace skein {
 
 // Describes which secrets a node has. Every signed packet carries this information.
-struct SecretStanding {
+struct SecretInfo {
   // Short fingerprints that let nodes compare their secrets; 0 means no secret. The first secret is used to
   // sign.
   std::array<std::uint16_t, 2> numbers{};
   bool is_required = false;
 
   [[nodiscard]] bool has(std::uint16_t number) const { return numbers[0] == number || numbers[1] == number; }
-  friend bool operator==(const SecretStanding&, const SecretStanding&) = default;
+  friend bool operator==(const SecretInfo&, const SecretInfo&) = default;
 };
 
 class BusSecrets {
@@ -41,12 +41,12 @@ class BusSecrets {
   BusSecrets(std::span<const std::string> secrets, bool is_required);
 
   [[nodiscard]] bool empty() const { return keys_.empty(); }
-  [[nodiscard]] const SecretStanding& standing() const { return standing_; }
+  [[nodiscard]] const SecretInfo& info() const { return info_; }
 
  private:
   friend class LinkGuard;
   std::vector<Hmac> keys_;
-  SecretStanding standing_;
+  SecretInfo info_;
 };
 
 inline constexpr std::size_t kChallengeBytes = 24;
@@ -55,7 +55,7 @@ inline constexpr std::size_t kChallengeBytes = 24;
 
 enum class GuardVerdict : std::uint8_t {
   kSigned,       // The packet is signed with one of this node's secrets.
-  kUnproven,     // The packet is not authenticated, but is accepted.
+  kUnverified,   // The packet is not authenticated, but is accepted.
   kDropped,      // The packet is discarded. Our challenge asks the peer to resend it signed.
   kUnsigned,     // A required signature is missing. The caller must close the link.
   kWrongSecret,  // The signature is invalid or out of sequence. The caller must close the link.
@@ -67,7 +67,7 @@ class LinkGuard {
   using Nonce = std::array<char, 16>;
 
   // `nonce` must be unpredictable. `is_outbound` is true if this node opened the link.
-  LinkGuard(bool has_called, const Nonce& nonce) : has_called_(has_called), own_nonce_(nonce) {}
+  LinkGuard(bool is_outbound, const Nonce& nonce) : is_outbound_(is_outbound), own_nonce_(nonce) {}
 
   [[nodiscard]] bool has_challenge_due() const { return challenge_ == Challenge::kDue; }
   // Returns the challenge if it is due, at most once. The caller must send it before any further packet.
@@ -75,7 +75,7 @@ class LinkGuard {
   // If the secret is required, control packets (`is_urgent`) wait for the peer's challenge, and Pub/Sub
   // messages wait until the peer has proved that it knows the secret.
   [[nodiscard]] bool may_send(bool is_urgent, const BusSecrets& secrets) const {
-    return !secrets.standing().is_required || (is_urgent ? peer_signs() : is_proven_);
+    return !secrets.info().is_required || (is_urgent ? peer_signs() : is_proven_);
   }
   // Must be called for every outgoing packet, in sending order. Returns bytes that replace the same number of
   // bytes at the start of the packet, or an empty string to send it unchanged.
@@ -99,14 +99,14 @@ class LinkGuard {
   // Returns whether either side has started authentication, and so expects the other to have a secret.
   [[nodiscard]] bool is_engaged() const { return peer_signs() || challenge_ != Challenge::kNone; }
   // Returns the secret fingerprints and mode from the peer's last correctly signed packet.
-  [[nodiscard]] const SecretStanding& peers_standing() const { return peers_standing_; }
+  [[nodiscard]] const SecretInfo& peer_secrets() const { return peer_secrets_; }
 
  private:
   enum class Challenge : std::uint8_t { kNone, kDue, kSent };
   // Holds recently sent unsigned packets with their sequence numbers, in case the peer asks for them to be
   // resent.
-  struct Kept {
-    void add(std::uint32_t count, const Bytes& packet, std::size_t most_bytes);
+  struct ResendBuffer {
+    void add(std::uint32_t count, const Bytes& packet, std::size_t max_bytes);
     [[nodiscard]] std::vector<Bytes> take_from(std::uint64_t first);
 
     std::list<std::pair<std::uint32_t, Bytes>> packets;
@@ -115,12 +115,12 @@ class LinkGuard {
 
   void want_challenge(bool drops_unsigned);
   [[nodiscard]] std::string offer(const std::string& packet);
-  [[nodiscard]] GuardVerdict judge_unsigned(std::string_view packet, bool must_be_signed,
+  [[nodiscard]] GuardVerdict check_unsigned(std::string_view packet, bool must_be_signed,
                                             const BusSecrets& secrets);
   [[nodiscard]] Hmac::Sum tag_of(const Hmac& key, bool is_own, std::uint64_t count, std::string_view header,
                                  std::string_view body) const;
 
-  bool has_called_;
+  bool is_outbound_;
   Nonce own_nonce_;
   std::optional<Nonce> peers_nonce_;
   Challenge challenge_ = Challenge::kNone;
@@ -132,9 +132,9 @@ class LinkGuard {
   std::uint32_t taken_ = 0;  // The number of unsigned packets accepted.
   std::uint64_t signed_sent_ = 0;
   std::uint64_t signed_received_ = 0;
-  Kept kept_urgent_;
-  Kept kept_messages_;
-  SecretStanding peers_standing_;
+  ResendBuffer kept_urgent_;
+  ResendBuffer kept_messages_;
+  SecretInfo peer_secrets_;
 };
 
 }  // namespace skein

@@ -114,7 +114,7 @@ struct DataPlace {
 };
 
 // A primary that may have been replaced unheard asks with its pings, and is told with the pongs
-// (failover/heir_inquiry.h).
+// (failover/role_check.h).
 struct HeirQuestion {
   std::uint64_t number = 0;      // the answer repeats it
   std::uint64_t electorate = 0;  // the asker's replicas and all voters, as a sum over their ids
@@ -201,7 +201,7 @@ struct Packet : PacketHeader {
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
   std::optional<Placement> placement;
-  std::string_view forming;  // a question or its answer: cluster/forming/talk.h
+  std::string_view forming;  // a question or its answer: cluster/forming/protocol.h
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
   void for_each_forgotten(Visit&& visit) const {

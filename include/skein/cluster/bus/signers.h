@@ -20,14 +20,14 @@ class Signers {
 
   // Records a signed packet. `on_link` is per-link storage for the ID of the signing node, and is initially
   // empty.
-  void on_signed(NodeId& on_link, const NodeId& sender, const SecretStanding& standing, MonoTime now);
+  void on_signed(NodeId& on_link, const NodeId& sender, const SecretInfo& info, MonoTime now);
   void on_link_closed(NodeId& on_link);
 
   // Returns whether packets from `node` must be signed. The requirement expires `silence` after its last
   // signed packet.
   [[nodiscard]] bool must_sign(const NodeId& node, MonoTime now, milliseconds silence) const;
   // Returns null if the node does not sign its packets.
-  [[nodiscard]] const SecretStanding* standing_of(const NodeId& node) const;
+  [[nodiscard]] const SecretInfo* info_of(const NodeId& node) const;
   [[nodiscard]] std::size_t size() const { return nodes_.size(); }
 
  private:
@@ -35,7 +35,7 @@ class Signers {
     MonoTime since;
     MonoTime last{};
     std::size_t links = 0;
-    SecretStanding standing{};
+    SecretInfo info{};
   };
   std::unordered_map<NodeId, Signer> nodes_;
 };

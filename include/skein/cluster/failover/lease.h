@@ -11,7 +11,7 @@
 // process that was stopped wakes up with answers to its old pings in its buffers. When the
 // cluster's epoch has moved on meanwhile an election may have been won, so it is not renewed
 // before every new epoch's owner is known, or everybody who could have won has said that nobody
-// did (heir_inquiry.h). Where neither comes within redis's rejoin delay, a majority has to confirm
+// did (role_check.h). Where neither comes within redis's rejoin delay, a majority has to confirm
 // this primary in its place, in a newer epoch still; voters that do not know such requests
 // (redis-server) leave it at the delay.
 //
@@ -121,7 +121,7 @@ class Lease {
   // It was elected by voters that have heard it since then: for a node timeout they elect nobody in its
   // place, whatever other epochs are about.
   void on_elected(MonoTime heard_since) { chosen_at_ = sure_at_ = heard_since; }
-  // Nobody was elected in its place, as all have said who could be: failover/heir_inquiry.h.
+  // Nobody was elected in its place, as all have said who could be: failover/role_check.h.
   void on_unchallenged(MonoTime heard_since) {
     on_elected(heard_since);
     has_news_ = true;

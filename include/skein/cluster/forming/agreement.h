@@ -15,20 +15,21 @@ namespace skein::forming {
 
 // Applies a Paxos prepare or accept request at a node that is in no cluster. Returns true if `memory`
 // changed.
-bool take_question(Memory& memory, const Question& question);
+bool apply_question(FormingState& memory, const Question& question);
 
 class Planner {
  public:
   enum class Step : std::uint8_t {
     kWait,
-    kAsk,     // question() has changed. This node must apply it locally before sending it.
-    kOutbid,  // Another planner has a higher ballot, so this attempt has ended.
-    kAgreed   // The seeds have accepted the plan in question().
+    kAsk,        // question() has changed. This node must apply it locally before sending it.
+    kPreempted,  // Another planner has a higher ballot, so this attempt has ended.
+    kAgreed      // The seeds have accepted the plan in question().
   };
 
   // Starts or advances a Paxos round. Requires that check_survey returned kPlan. Each phase needs the
   // agreement of every seed that answers.
-  [[nodiscard]] Step on_survey(std::span<const SeedView> survey, const Surveyor& us, const Memory& own);
+  [[nodiscard]] Step on_survey(std::span<const SeedView> survey, const LocalNode& us,
+                               const FormingState& own);
   void stop() { question_ = {}; }
   [[nodiscard]] const Question& question() const { return question_; }
 

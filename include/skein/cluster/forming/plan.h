@@ -15,30 +15,30 @@
 namespace skein::forming {
 
 // The cluster that the operator asked for with cluster-seeds, cluster-shards and cluster-replicas.
-struct Wish {
+struct ClusterSpec {
   std::vector<ServerAddress> seeds;
   std::size_t shards = 0;  // If 0, the count is nodes / (1 + replicas), but at least min(3, nodes).
   std::size_t replicas = 1;
-  friend bool operator==(const Wish&, const Wish&) = default;
+  friend bool operator==(const ClusterSpec&, const ClusterSpec&) = default;
 
   [[nodiscard]] std::size_t shards_for(std::size_t nodes) const;
   [[nodiscard]] std::size_t shards_or_default() const { return shards_for(seeds.size()); }
 };
 
-struct Place {
+struct PlanNode {
   NodeId id;
   ServerAddress address;
   std::size_t shard = 0;
-  friend bool operator==(const Place&, const Place&) = default;
+  friend bool operator==(const PlanNode&, const PlanNode&) = default;
 };
 
 struct Plan {
-  std::vector<Place> places;  // Primaries come first, in shard order. Empty means no plan.
+  std::vector<PlanNode> nodes;  // Primaries come first, in shard order. Empty means no plan.
   std::size_t shards = 0;
   Epoch first_epoch;  // The node at index i gets the config epoch first_epoch + i.
   friend bool operator==(const Plan&, const Plan&) = default;
 
-  [[nodiscard]] std::optional<std::size_t> place_of(const NodeId& id) const;
+  [[nodiscard]] std::optional<std::size_t> index_of(const NodeId& id) const;
   [[nodiscard]] std::pair<Slot, Slot> slots_of(std::size_t shard) const;
   // Returns a human-readable description with one line per node.
   [[nodiscard]] std::string describe() const;
@@ -46,7 +46,7 @@ struct Plan {
 
 // Spreads primaries across hosts, and avoids putting two nodes of a shard on one host where possible.
 // Requires at least `shards` nodes, in any order.
-[[nodiscard]] Plan choose_plan(std::vector<Place> nodes, std::size_t shards, Epoch first_epoch);
+[[nodiscard]] Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch);
 
 // Chooses the primary that this node should replicate after joining an existing cluster. Returns kNoNode if
 // every primary has `replicas` live replicas. A replica moves only if its current primary has more than that.

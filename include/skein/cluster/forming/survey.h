@@ -6,12 +6,12 @@
 #include <span>
 #include <string>
 
-#include <skein/cluster/forming/talk.h>
+#include <skein/cluster/forming/protocol.h>
 
 namespace skein::forming {
 
 // The most recent reply from a seed node.
-struct Heard {
+struct SeedReply {
   NodeId id;
   NodeAddress address;
   Epoch current_epoch;
@@ -22,20 +22,20 @@ struct Heard {
 // One node that a cluster-seeds entry resolves to. A survey has at least one element for each entry.
 struct SeedView {
   ServerAddress seed;
-  std::optional<Heard> heard;  // Empty if the node does not answer.
-  std::string ip{};            // The IP address at which the node is queried.
-  std::string lookup_error{};  // Set instead of `ip` if the DNS lookup has not succeeded.
+  std::optional<SeedReply> reply;  // Empty if the node does not answer.
+  std::string ip{};                // The IP address at which the node is queried.
+  std::string lookup_error{};      // Set instead of `ip` if the DNS lookup has not succeeded.
 };
 
 // How many seeds must answer before a plan is made.
 enum class Quorum : std::uint8_t { kAll, kMajority };
 
-struct Surveyor {
+struct LocalNode {
   const NodeId& id;
-  const Wish& wish;
+  const ClusterSpec& wish;
   Quorum quorum = Quorum::kAll;
   // Set by CLUSTER BOOTSTRAP: this node plans even if another seed has a lower ID or different settings.
-  bool is_ordered = false;
+  bool is_manual = false;
   std::span<const std::string> own_names{};  // Host names known to refer only to this machine.
 };
 
@@ -44,7 +44,7 @@ enum class SurveyVerdict : std::uint8_t {
   kJoin,
   // The following conditions normally clear without intervention.
   kAnotherPlans,
-  kUnderWay,
+  kInProgress,
   kLoading,
   kSilent,
   kUnresolved,
@@ -52,9 +52,9 @@ enum class SurveyVerdict : std::uint8_t {
   // The following conditions require action by an operator.
   kHasData,
   kOtherCluster,
-  kNoSkein,
+  kUnsupported,
   kSameNode,
-  kOtherWish,
+  kSpecMismatch,
   kTooFew,
   kTooMany,
   kSizeUnknown,
@@ -67,10 +67,10 @@ struct SurveyFinding {
   std::size_t member = 0;  // For kJoin, the survey index of the seed to send MEET to.
 };
 
-[[nodiscard]] SurveyFinding judge_survey(std::span<const SeedView> survey, const Surveyor& us);
+[[nodiscard]] SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us);
 
 // Returns the plan to propose for the seeds that answer, after a kPlan verdict. If seeds have already
 // accepted plans, the one with the highest ballot is reused, because other nodes may be applying it.
-[[nodiscard]] Plan plan_for(std::span<const SeedView> survey, const Wish& wish);
+[[nodiscard]] Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish);
 
 }  // namespace skein::forming

@@ -11,13 +11,13 @@
 namespace skein {
 
 // The command's arguments. `seeds`, `shards` and `replicas` default to the configured values.
-struct BootstrapOrder {
+struct BootstrapRequest {
   bool commits = false;      // If false, the plan is shown but not applied.
   bool by_majority = false;  // If true, only a majority of the seeds has to answer.
   std::vector<ServerAddress> seeds{};
   std::optional<std::size_t> shards{};
   std::optional<std::size_t> replicas{};
-  friend bool operator==(const BootstrapOrder&, const BootstrapOrder&) = default;
+  friend bool operator==(const BootstrapRequest&, const BootstrapRequest&) = default;
 };
 
 // The human-readable reply or an error. It is nullopt while the seeds are being queried; the caller then

@@ -104,7 +104,7 @@ struct Patient {
   const HealthTable& health;
   const NodeSettings& settings;
   ClusterState state = ClusterState::kFail;
-  DataFacts data;
+  DataStatus data;
   MonoTime write_lease_end = MonoTime::max();
   std::span<const NodeIndex> voted_out = {};  // failover/lease.h
   bool holding_back = false;

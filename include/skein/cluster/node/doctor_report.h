@@ -27,8 +27,8 @@ struct DoctorReport {
   std::size_t nodes = 0;
   std::size_t primaries_with_slots = 0;
   Epoch current_epoch;
-  std::vector<ToldFinding> findings;  // what stops service first
-  std::vector<Decision> decisions;    // the last ones, oldest first
+  std::vector<Diagnosis> findings;  // what stops service first
+  std::vector<Decision> decisions;  // the last ones, oldest first
 };
 
 // For people.

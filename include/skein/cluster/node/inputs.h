@@ -25,7 +25,7 @@ class SlotKeys {
   [[nodiscard]] virtual std::uint64_t keys_in(Slot slot) const = 0;
   [[nodiscard]] virtual std::uint64_t total_keys() const = 0;
   // Returns whether this node's dataset contains later writes of the same replication stream as `place`.
-  [[nodiscard]] virtual bool go_on_after(const DataPlace& /*place*/) const { return false; }
+  [[nodiscard]] virtual bool is_ahead_of(const DataPlace& /*place*/) const { return false; }
 };
 
 // The connection on which a packet arrived.
@@ -44,22 +44,22 @@ struct ResolvedName {
 };
 
 // The status of this node's dataset and replication, as reported by the server.
-struct DataFacts {
+struct DataStatus {
   // The offset that a replica reports if it has data without a known replication offset, or is still loading.
   // It means that there is data but clients cannot read it yet. No real stream is one byte long.
-  static constexpr ReplOffset kPlaceless{1};
+  static constexpr ReplOffset kUnknownOffset{1};
   ReplOffset offset;  // The replication offset that a primary has written or a replica has processed.
   bool primary_link_up = true;  // On a replica, whether the replication link is up.
   // On a replica, the time since anything arrived from its primary. It is max() if the replica has not synced
   // since it switched to that primary or the link was recreated.
   milliseconds primary_silence = milliseconds::max();
-  bool is_awaiting_copy = false;  // On a replica, whether a full sync is requested or in progress.
+  bool awaits_full_sync = false;  // On a replica, whether a full sync is requested or in progress.
   std::string sync_trouble{};     // On a replica, why full syncs are failing; empty if they are not.
   // Whether the dataset is complete. False during loading and after a load that failed partway.
   bool is_whole = true;
   // On a primary, the number of online replicas that have responded recently; nullopt if not reported.
   std::optional<std::size_t> replicas_in_sync = std::nullopt;
-  std::size_t replicas_copying = 0;  // On a primary, the number of replicas in a full sync.
+  std::size_t replicas_syncing = 0;  // On a primary, the number of replicas in a full sync.
   bool disk_fails = false;    // A disk error makes this node refuse writes, or would if it were a primary.
   bool lacks_writes = false;  // This replica has skipped replicated writes that failed when it applied them.
   // The offset after the last write: the rest of the stream is pings and messages. Unset means `offset`.
@@ -76,7 +76,7 @@ struct AcknowledgedOffset {
 };
 
 // A step of an atomic slot migration, as a Redis 8 or Valkey 9 primary propagates it to its replicas.
-struct WholeMove {
+struct AtomicMove {
   enum class Step : std::uint8_t {
     kCopying,  // The keys exist in both shards, and the slot owner's copy is authoritative.
     kArrived,  // The primary has received all keys and is taking over the slots.
@@ -90,8 +90,8 @@ struct WholeMove {
 // Selects the nodes to which a published message is forwarded.
 enum class Audience : std::uint8_t {
   kEverybody,
-  kShard,             // The primary and replicas of this node's shard.
-  kKeyEventListeners  // The nodes that advertise subscribers to keyspace notifications.
+  kShard,               // The primary and replicas of this node's shard.
+  kKeyEventSubscribers  // The nodes that advertise subscribers to keyspace notifications.
 };
 
 }  // namespace skein

@@ -63,7 +63,7 @@ class ClusterNode {
   void on_saved(SaveTicket ticket, Now now);
   void on_settings(NodeSettings settings, Now now);  // CONFIG SET
   // At each tick, and at the end of a turn while `wants_data` says so.
-  void on_data(DataFacts facts, Now now);
+  void on_data(DataStatus facts, Now now);
   // A takeover waits for the data to reach an offset.
   [[nodiscard]] bool wants_data() const;
 
@@ -95,7 +95,7 @@ class ClusterNode {
   // The primary of this replica has sent such a SETSLOT, or a step of a move. The bus tells who owns a slot;
   // the rest is noted for the day when this node takes over.
   void follow_set_slot(Args slot_action_node);
-  void follow_move(const WholeMove& move);
+  void follow_move(const AtomicMove& move);
   // A full sync has passed over steps of moves.
   void forget_followed_moves();
   // Whether this primary's replicas are to be sent SETSLOT: Valkey learns of open slots in no other way, and
@@ -107,7 +107,7 @@ class ClusterNode {
   Result<void> set_config_epoch(std::string_view epoch, Now now);
   Result<std::string> bump_epoch(Now now);  // the status: "BUMPED 4" or "STILL 4"
   Result<void> failover(Args options, Now now);
-  [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapOrder& order, Now now);
+  [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapRequest& order, Now now);
   void save_config(Now now);
   [[nodiscard]] Result<std::int64_t> count_failure_reports(std::string_view id, Now now);
   [[nodiscard]] Result<std::vector<std::string>> replicas(

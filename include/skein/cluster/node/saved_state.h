@@ -13,7 +13,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
-#include <skein/cluster/forming/talk.h>
+#include <skein/cluster/forming/protocol.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -32,7 +32,7 @@ struct SavedState {
   std::vector<OpenVote> open_votes{};
   // Of a primary that does not know whether a later epoch was won in its place.
   std::optional<Epoch> sure_epoch{};
-  forming::Memory forming{};
+  forming::FormingState forming{};
   // The node that holds the primary role which this one gave up at its shutdown, and may take back.
   NodeId handed_over_to{};
 };

@@ -42,7 +42,7 @@ struct NodeSettings {
   int replica_validity_factor = 10;  // of the node timeout; 0: data of any age may be promoted
   seconds replica_ping_period{10};   // repl-ping-replica-period
   EndpointType endpoint_type = EndpointType::kIp;
-  forming::Wish wish;
+  forming::ClusterSpec wish;
 
   // Marks outgoing packets with a checksum that Skein nodes verify and redis ignores.
   bool mark_packets = true;

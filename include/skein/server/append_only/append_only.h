@@ -64,7 +64,7 @@ class AppendOnly final : public AppendOnlyActions {
   [[nodiscard]] Result<void> apply_settings();
   // Writes and fsyncs all data at shutdown. `allow_loss` means that the caller of SHUTDOWN accepts an
   // incomplete AOF, so the timeout for an unresponsive disk is shorter.
-  [[nodiscard]] Result<void> finish(bool may_lack);
+  [[nodiscard]] Result<void> finish(bool allow_loss);
   // Returns true if a background thread is blocked on an unresponsive disk. That thread uses this object's
   // memory, so the object must not be destroyed.
   [[nodiscard]] bool is_stuck() const;
@@ -80,11 +80,11 @@ class AppendOnly final : public AppendOnlyActions {
   void on_end_of_turn();
   void on_cron(MonoTime now);
   // Performs the periodic writes and fsyncs that are due. Unlike on_cron, it does not access the dataset.
-  void keep_file(MonoTime now);
+  void flush_if_due(MonoTime now);
   // Returns the AOF error that causes writes to be refused, or an empty string if there is none.
-  [[nodiscard]] const std::string& trouble() const;
+  [[nodiscard]] const std::string& write_error() const;
   // Returns true if reads of changed keys must be refused because the changes cannot be written to the AOF.
-  [[nodiscard]] bool hides_changes() const;
+  [[nodiscard]] bool refuses_dirty_reads() const;
   // Returns true if a rewrite is replacing an unusable AOF and has not failed so far.
   [[nodiscard]] bool is_being_replaced() const;
 

@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include <skein/append_only/log_reader.h>
+#include <skein/append_only/aof_parser.h>
 #include <skein/disk/file_reader.h>
 
 namespace skein {
 
 // Errors include this advice when an AOF has a command, option or payload that Skein does not support.
-inline constexpr std::string_view kCureForForeignCommands =
+inline constexpr std::string_view kUnsupportedAdvice =
     "On the server that wrote the file, stop all writes and run CONFIG SET "
     "aof-use-rdb-preamble yes, then BGREWRITEAOF. 'rdb-skip-unsupported yes' can "
     "skip unsupported keys in the resulting base file, but it never skips commands";
@@ -29,13 +29,13 @@ class CommandFile {
 
   // Reads about one megabyte and passes its commands to `take`. Returns true at the end of the file. No
   // commands are delivered after a parse error. The arguments stay valid until the next call.
-  Result<bool> step(const append_only::LogReader::Take& take);
+  Result<bool> step(const append_only::AofParser::Take& take);
 
-  [[nodiscard]] const append_only::LogReader& reader() const { return reader_; }
-  void pass_flaws() { reader_.pass_flaws(); }
+  [[nodiscard]] const append_only::AofParser& reader() const { return reader_; }
+  void collect_flaws() { reader_.collect_flaws(); }
   // These offsets are relative to the start of the file, whereas the reader's are relative to `at`.
   [[nodiscard]] std::uint64_t offset() const { return begin_ + reader_.offset(); }
-  [[nodiscard]] std::uint64_t whole_until() const { return begin_ + reader_.whole_until(); }
+  [[nodiscard]] std::uint64_t valid_until() const { return begin_ + reader_.valid_until(); }
   // After the last step, returns true if the file is corrupt and not merely truncated.
   [[nodiscard]] bool is_damaged() const {
     return reader_.is_damaged({bytes_.data() + used_, filled_ - used_});
@@ -50,7 +50,7 @@ class CommandFile {
       : file_(std::move(file)), reader_(std::move(edits)), begin_(at), read_(at), until_(until) {}
 
   FileReader file_;
-  append_only::LogReader reader_;
+  append_only::AofParser reader_;
   std::vector<char> bytes_;
   std::size_t filled_ = 0;
   std::size_t used_ = 0;  // This many buffered bytes have been parsed. The rest begin the next command.
@@ -68,8 +68,8 @@ class CommandFile {
                                                         std::uint64_t until, std::string_view text);
 
 // Calls `visit` for each checksum record after offset `from`, until it returns true. Returns whether it did.
-using VisitFileSeal = std::function<bool(std::uint64_t at, const append_only::Seal&)>;
-[[nodiscard]] bool find_seal_in_file(const std::string& path, std::uint64_t from, std::string_view secret,
-                                     const VisitFileSeal& visit);
+using RecordVisitor = std::function<bool(std::uint64_t at, const append_only::ChecksumRecord&)>;
+[[nodiscard]] bool find_checksum_record(const std::string& path, std::uint64_t from, std::string_view secret,
+                                        const RecordVisitor& visit);
 
 }  // namespace skein

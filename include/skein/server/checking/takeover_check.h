@@ -11,7 +11,7 @@
 
 namespace skein {
 
-struct TakeoverFindings {
+struct TakeoverReport {
   std::string server;       // For example, "Redis 8.8.0, mode cluster".
   std::string config_file;  // The path on the server's machine, or empty if it has no configuration file.
   bool is_sentinel = false;
@@ -30,6 +30,6 @@ using AskedWords = std::vector<std::string_view>;
 using Ask = std::function<Result<std::vector<Reply>>(const std::vector<AskedWords>&)>;
 
 // Runs all checks. Returns an error only if the initial INFO request fails.
-[[nodiscard]] Result<TakeoverFindings> check_takeover(const Ask& ask);
+[[nodiscard]] Result<TakeoverReport> check_takeover(const Ask& ask);
 
 }  // namespace skein

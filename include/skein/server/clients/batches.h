@@ -7,8 +7,8 @@
 #include <span>
 
 #include <skein/dispatch/request_batch.h>
+#include <skein/server/clients/blocked_retry.h>
 #include <skein/server/clients/client_outputs.h>
-#include <skein/server/clients/waiting_calls.h>
 
 namespace skein {
 
@@ -28,9 +28,9 @@ class Batches {
     Clients& clients;
     ClientOutputs& outputs;
     ReplyGate& gate;
-    WaitingCalls& waiting;
+    BlockedRetry& waiting;
     Turn& turn;
-    TurnTime& time;
+    TimeBudget& time;
     const ClientOutputs::LogOfClients& log;
   };
   explicit Batches(Parts parts) : parts_(parts), batch_(parts.keyspace, parts.facts) {}
@@ -46,15 +46,15 @@ class Batches {
   void run_batch();
   void run(RequestBatch::Item& item, std::size_t index);
   void finish_batch(bool may_have_written);
-  [[nodiscard]] bool only_lends_more();
-  void send_loans();
+  [[nodiscard]] bool continues_zero_copy();
+  void flush_zero_copy();
 
   Parts parts_;
   RequestBatch batch_;
   // This client has zero-copy replies that stay unsent after their batch, so that the values of a deep
   // pipeline go out in one system call.
-  Client* lender_ = nullptr;
-  const Command* lent_by_ = nullptr;
+  Client* zero_copy_client_ = nullptr;
+  const Command* zero_copy_command_ = nullptr;
 };
 
 }  // namespace skein

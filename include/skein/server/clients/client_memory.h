@@ -54,7 +54,7 @@ class ClientMemory {
   // This many bytes were resident but unused even after the last purge.
   std::size_t allocator_metadata_ = 0;
   // This is true if the last eviction pass could not reach the limit and no evictable client has grown since.
-  bool is_in_vain_ = false;
+  bool none_evictable_ = false;
   std::uint64_t evicted_ = 0;
 };
 

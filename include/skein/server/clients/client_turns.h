@@ -104,8 +104,8 @@ class ClientTurns final : public ClientHandler {
   ReplyGate gate_;
   ClientOutputs outputs_;
   ClientMemory memory_;
-  TurnTime time_;
-  WaitingCalls waiting_;
+  TimeBudget time_;
+  BlockedRetry waiting_;
   Batches batches_;
   std::vector<ClosingListener*> closing_listeners_;
   std::vector<Client*> pushed_;

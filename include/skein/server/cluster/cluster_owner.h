@@ -24,11 +24,11 @@ class ClusterOwner {
 
   // Returns the replication offset and sync state to put in outgoing packets. Called for every tick and
   // packet.
-  [[nodiscard]] virtual DataFacts data_facts() const = 0;
+  [[nodiscard]] virtual DataStatus data_facts() const = 0;
   // Returns whether this node's data continues the replication stream that ended at `place`.
-  [[nodiscard]] virtual bool goes_on_after(const DataPlace& place) const = 0;
+  [[nodiscard]] virtual bool continues_from(const DataPlace& place) const = 0;
   // Called just before deleting the keys of a slot that this node no longer owns.
-  virtual void on_losing(Slot slot) = 0;
+  virtual void on_slot_lost(Slot slot) = 0;
   // CLUSTER RESET has made this replica a primary. Deletes its keys and functions, in memory and on disk.
   virtual void discard_data() = 0;
 
@@ -39,7 +39,7 @@ class ClusterOwner {
   virtual void ask_to_take_over(const AskToTakeOver& whom) = 0;
 
   // Delivers a Pub/Sub message that was published on another node.
-  virtual void on_heard(const MessageHeard& message) = 0;
+  virtual void on_published(const MessageHeard& message) = 0;
   // Returns whether any client is subscribed to keyspace notifications.
   [[nodiscard]] virtual bool hears_key_events() const = 0;
 };

@@ -75,7 +75,7 @@ class ClusterRunner final : public ClusterActions,
   // Key events, for clients that listen on other nodes: KeyNotices::Elsewhere.
   [[nodiscard]] bool has_listeners() const override { return node_->has_key_event_listeners(); }
   void tell(std::string_view channel, std::string_view event) override {
-    node_->publish(channel, event, Audience::kKeyEventListeners);
+    node_->publish(channel, event, Audience::kKeyEventSubscribers);
   }
   // Whether this node's primary tells here what happens to the keys of both.
   [[nodiscard]] bool is_told_by_primary() const { return is_replica() && node_->primary_tells_key_events(); }
@@ -135,7 +135,7 @@ class ClusterRunner final : public ClusterActions,
 
   [[nodiscard]] std::uint64_t keys_in(Slot slot) const override;
   [[nodiscard]] std::uint64_t total_keys() const override;
-  [[nodiscard]] bool go_on_after(const DataPlace& place) const override;
+  [[nodiscard]] bool is_ahead_of(const DataPlace& place) const override;
 
   [[nodiscard]] NodeSettings member_settings() const;
   void tick_later();

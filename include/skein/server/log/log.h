@@ -10,7 +10,7 @@
 
 #include <spdlog/logger.h>
 
-#include <skein/base/log_pace.h>
+#include <skein/base/log_limiter.h>
 #include <skein/base/result.h>
 #include <skein/config/settings.h>
 #include <skein/server/log/log_file.h>
@@ -40,9 +40,9 @@ class Log {
 
   // Logs a message that clients or peers can trigger at will, at most once per second for each `cause`. The
   // cause is a fixed plural phrase, which appears in the line that counts the suppressed messages.
-  void outsider(std::string_view cause, LogLevel level, std::string_view text, int burst = 1);
+  void rate_limited(std::string_view cause, LogLevel level, std::string_view text, int burst = 1);
   // Logs how many lines were suppressed for causes that have gone quiet. It must be called periodically.
-  void tell_left_out();
+  void log_suppressed();
 
   // The descriptor lines go to, for a crash report that may not allocate.
   [[nodiscard]] int descriptor() const;
@@ -59,7 +59,7 @@ class Log {
   std::string syslog_ident_;
   int syslog_facility_ = 0;
   bool syslog_ = false;
-  std::map<std::string, LogPace, std::less<>> limiters_;  // Each cause has its own limit.
+  std::map<std::string, LogLimiter, std::less<>> limiters_;  // Each cause has its own limit.
 };
 
 }  // namespace skein

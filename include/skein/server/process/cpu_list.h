@@ -16,6 +16,6 @@ namespace skein {
 [[nodiscard]] std::optional<cpu_set_t> parse_cpu_list(std::string_view list);
 
 // Sets the CPU affinity of a thread or process; ID 0 means the calling thread. An empty list changes nothing.
-[[nodiscard]] Result<void> run_on(std::string_view list, pid_t whom = 0);
+[[nodiscard]] Result<void> set_affinity(std::string_view list, pid_t pid = 0);
 
 }  // namespace skein

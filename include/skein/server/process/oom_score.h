@@ -26,7 +26,7 @@ class OomScore {
  private:
   [[nodiscard]] int score_of(const Settings& settings, Role role) const;
 
-  std::optional<int> before_;  // The original OOM score. It is set only while oom-score-adj is enabled.
+  std::optional<int> original_;  // The original OOM score. It is set only while oom-score-adj is enabled.
   std::optional<int> current_;
 };
 

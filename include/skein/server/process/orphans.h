@@ -10,6 +10,6 @@ namespace skein {
 
 // Reaps exited children. It stops at a child for which `is_own` returns true, because other code needs that
 // exit status. The remaining zombies are reaped by a later call.
-void collect_orphans(const std::function<bool(pid_t)>& is_own);
+void reap_orphans(const std::function<bool(pid_t)>& is_own);
 
 }  // namespace skein

@@ -100,7 +100,7 @@ class Replication final : public ReplicationActions,
   void on_file_kept(std::optional<ReplOffset> until);
   // The append-only file: from here on somebody writes the stream down, and notes in `asides` what of it is
   // not for the file.
-  [[nodiscard]] ReplicationLog::Reader read_stream(LogAsides& asides);
+  [[nodiscard]] ReplicationLog::Reader read_stream(ReplicaOnlyRanges& asides);
   void on_stream_left();  // nobody does any more
   [[nodiscard]] const History& history() const { return history_; }
   // The database that the stream goes on in; below zero: the stream will select one.
@@ -125,7 +125,7 @@ class Replication final : public ReplicationActions,
   // replica or min-replicas-max-lag is 0.
   [[nodiscard]] std::optional<std::size_t> replicas_in_sync(Now now) const;
   // The number of replicas whose full sync is under way.
-  [[nodiscard]] std::size_t replicas_copying() const { return replicas_.copying_count(); }
+  [[nodiscard]] std::size_t replicas_syncing() const { return replicas_.copying_count(); }
   // A data set of its primary's could not be loaded to its end, and what was there before is gone.
   [[nodiscard]] bool is_data_lost() const { return link_.is_data_lost(); }
   // Asks replicas how far they are, because the node ends; the offset they have to reach for that.

@@ -48,7 +48,7 @@ class ReplicationOwner {
   // Returns true if this node's data must not be replicated now. Replicas are then told to retry later.
   [[nodiscard]] virtual bool refuses_replicas() const = 0;
   // Returns true if this replica may serve a sync even though its link to its primary is down.
-  [[nodiscard]] virtual bool gives_data_alone() const = 0;
+  [[nodiscard]] virtual bool syncs_without_link() const = 0;
   // These return the cluster node IDs of this node and of the node that it should replicate. Both are empty
   // outside cluster mode.
   [[nodiscard]] virtual NodeId own_id() const = 0;

@@ -1,7 +1,7 @@
 // Lets a primary that is shutting down ask its Sentinels for a failover, one at a time until one accepts.
 //
-// This class owns the connection and the timeouts; skein/sentinel/failover_wish.h decides which commands to
-// send. The node never promotes a replica itself.
+// This class owns the connection and the timeouts; skein/sentinel/failover_requester.h decides which commands
+// to send. The node never promotes a replica itself.
 #pragma once
 
 #include <functional>
@@ -15,10 +15,10 @@
 
 #include <skein/base/result.h>
 #include <skein/config/settings.h>
-#include <skein/sentinel/failover_wish.h>
+#include <skein/sentinel/failover_requester.h>
 #include <skein/server/log/log.h>
 #include <skein/server/sentinel/connection.h>
-#include <skein/server/sentinel/resignation.h>
+#include <skein/server/sentinel/write_fence.h>
 
 namespace skein {
 
@@ -29,23 +29,23 @@ class SentinelHandover {
   using Done = std::function<void(const Result<sentinel::Address>&)>;
 
   SentinelHandover(asio::io_context& loop, const Settings& settings, Log& logger)
-      : loop_(loop), settings_(settings), log_(logger), timer_(loop), resignation_(settings) {}
+      : loop_(loop), settings_(settings), log_(logger), timer_(loop), write_fence_(settings) {}
   ~SentinelHandover() { drop(); }
 
-  [[nodiscard]] sentinel::Watchers& watchers() { return watchers_; }
-  [[nodiscard]] Resignation& resignation() { return resignation_; }
-  [[nodiscard]] const Resignation& resignation() const { return resignation_; }
-  void begin(sentinel::FailoverWish::Primary primary, MonoTime now, Done done);
+  [[nodiscard]] sentinel::KnownSentinels& watchers() { return watchers_; }
+  [[nodiscard]] WriteFence& write_fence() { return write_fence_; }
+  [[nodiscard]] const WriteFence& write_fence() const { return write_fence_; }
+  void begin(sentinel::FailoverRequester::Primary primary, MonoTime now, Done done);
   // Cancels the handover without calling the completion callback.
   void drop();
   [[nodiscard]] bool is_under_way() const { return static_cast<bool>(done_); }
 
  private:
-  [[nodiscard]] bool may_be_granted() const { return wish_ && wish_->may_be_granted(); }
+  [[nodiscard]] bool may_be_granted() const { return request_ && request_->may_be_granted(); }
   void ask_next();
-  void take(sentinel::FailoverWish::Step step);
+  void take(sentinel::FailoverRequester::Step step);
   void start_reply_timeout();
-  void pass_over(const std::string& why);
+  void skip_sentinel(const std::string& why);
   void later(milliseconds delay, std::function<void()> act);
   void end(const Result<sentinel::Address>& outcome);
 
@@ -55,11 +55,11 @@ class SentinelHandover {
   asio::steady_timer timer_;
   // Identifies the current wait, so that a handler that asio queued before it was cancelled is ignored.
   std::uint64_t timer_round_ = 0;
-  sentinel::Watchers watchers_;
-  std::vector<sentinel::Hello> left_;  // The Sentinels still to ask. The first is the current one.
-  sentinel::FailoverWish::Primary primary_;
-  Resignation resignation_;
-  std::optional<sentinel::FailoverWish> wish_;
+  sentinel::KnownSentinels watchers_;
+  std::vector<sentinel::Hello> remaining_;  // The Sentinels still to ask. The first is the current one.
+  sentinel::FailoverRequester::Primary primary_;
+  WriteFence write_fence_;
+  std::optional<sentinel::FailoverRequester> request_;
   std::shared_ptr<SentinelConnection> connection_;
   Done done_;
 };

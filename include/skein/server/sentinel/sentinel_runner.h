@@ -54,8 +54,8 @@ class SentinelRunner final : public SentinelActions {
   void tick();
   void open(const sentinel::Open& open);
   void close(const Key& key);
-  void tell(sentinel::Level level, std::string_view text);
-  void tell(const sentinel::Event& event);
+  void write_log(sentinel::Level level, std::string_view text);
+  void write_log(const sentinel::Event& event);
   void resolve(const std::string& host);
   void start_script(const sentinel::StartScript& start);
   void collect_scripts();

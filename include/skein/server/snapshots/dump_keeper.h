@@ -20,7 +20,7 @@ struct NewDataSet {
   bool has_ours = false;  // The new dataset continues the replication history of the old one.
 };
 
-enum class OldDump : std::uint8_t { kMayGo, kOfOthers, kFuller };
+enum class OldDump : std::uint8_t { kReplaceable, kForeign, kHasMoreKeys };
 
 class DumpKeeper {
  public:
@@ -32,9 +32,9 @@ class DumpKeeper {
   [[nodiscard]] std::optional<FileStamp> last() const;
 
   // Decides whether a normal save may overwrite the file at `path`.
-  [[nodiscard]] OldDump judge(const std::string& path) const;
+  [[nodiscard]] OldDump check(const std::string& path) const;
   // Decides whether a full sync may overwrite the file at `path`. `keys` is the number of keys now in memory.
-  [[nodiscard]] OldDump judge(const std::string& path, std::uint64_t keys, const NewDataSet& by) const;
+  [[nodiscard]] OldDump check(const std::string& path, std::uint64_t keys, const NewDataSet& by) const;
 
   // Keeps a copy of the file if necessary. Call it just before a save overwrites the file. A child process
   // may call it.

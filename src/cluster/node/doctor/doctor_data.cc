@@ -33,7 +33,7 @@ Findings own_primary_link(const Patient& p) {
   }
   if (p.data.primary_link_up) return {};
   // A copy that comes is what a new replica is to have; one that comes again and again in vain is not.
-  if ((p.data.is_awaiting_copy || has_just_begun(p, kSelf)) && p.data.sync_trouble.empty()) return {};
+  if ((p.data.awaits_full_sync || has_just_begun(p, kSelf)) && p.data.sync_trouble.empty()) return {};
   const Node& primary = p.topology.node(self.primary);
   const bool never = p.data.primary_silence == milliseconds::max();
   std::string text = fmt::format("this replica's link to its primary {} is down", name_node(primary));
@@ -69,7 +69,7 @@ Findings replicas_without_data(const Patient& p) {
   const auto offset = [&](NodeIndex index) { return offset_of(p, index); };
   const Nodes empty = nodes_that(p, [&](NodeIndex index, const Node& node) {
     return index != kSelf && node.is_replica() && is_settled(node) && !is_unreachable(node) &&
-           !node.primary.is_none() && (node.primary != kSelf || p.data.replicas_copying == 0) &&
+           !node.primary.is_none() && (node.primary != kSelf || p.data.replicas_syncing == 0) &&
            p.health.at(index).data_received != MonoTime{} && offset(index).value == 0 &&
            offset(node.primary).value > 0 &&
            p.now - p.health.at(index).in_step_at > kShortLag;  // what it says of itself may be older
@@ -91,7 +91,8 @@ Findings lagging_replicas(const Patient& p) {
     const Node& primary = p.topology.node(node.primary);
     const NodeHealth& heard = p.health.at(index);
     // Without data it is another finding; without an offset of the primary nothing is known.
-    if (offset(index) <= DataFacts::kPlaceless || heard.in_step_at == MonoTime{} || is_unreachable(primary))
+    if (offset(index) <= DataStatus::kUnknownOffset || heard.in_step_at == MonoTime{} ||
+        is_unreachable(primary))
       return;
     const std::int64_t behind = offset(node.primary) - offset(index);
     const nanoseconds lag = p.now - heard.in_step_at;
@@ -117,7 +118,7 @@ Findings missing_links(const Patient& p) {
     return node.primary == kSelf && is_settled(node) && !is_unreachable(node) && !has_just_begun(p, index);
   });
   const std::size_t in_sync = *p.data.replicas_in_sync;
-  if (in_sync + p.data.replicas_copying >= replicas.size()) return {};
+  if (in_sync + p.data.replicas_syncing >= replicas.size()) return {};
   return {
       {Ailment::kReplicasNotInSync,
        fmt::format("{} of {} replicas of this primary are in sync{}: {}", in_sync, replicas.size(),

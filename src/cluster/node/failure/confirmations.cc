@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "failure/confirmations.h"
-#include "failure/lost_data/caution_state.h"
-#include "failure/takeover_state.h"
+#include "failure/lost_data/guard_state.h"
+#include "failure/manual_failover_state.h"
 #include "failure/votes.h"
 #include "heartbeats.h"
 #include "shown/decisions.h"
@@ -36,7 +36,7 @@ bool Confirmations::can_be_confirmed() {
 }
 
 void Confirmations::ask_to_be_confirmed(Now now) {
-  if (!lease_.wants_votes(now.mono) || uses_.takeover.is_yielding() || uses_.caution_state.is_silent())
+  if (!lease_.wants_votes(now.mono) || uses_.mf_state.is_yielding() || uses_.guard_state.is_silent())
     return confirmation_.stop();
   const bool goes_on =
       confirmation_.round() && now.mono - confirmation_.round_begun() < vote_lifetime(settings_.node_timeout);

@@ -7,21 +7,21 @@
 
 namespace skein::member {
 
-class CautionState;
+class GuardState;
 class Decisions;
 class Epochs;
 class Heartbeats;
-class TakeoverState;
+class ManualFailoverState;
 class Votes;
 
 class Confirmations final : public Part {
  public:
   struct Uses {
-    const CautionState& caution_state;
+    const GuardState& guard_state;
     Decisions& decisions;
     Epochs& epochs;
     Heartbeats& heartbeats;
-    const TakeoverState& takeover;
+    const ManualFailoverState& mf_state;
     Votes& votes;
   };
   Confirmations(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}

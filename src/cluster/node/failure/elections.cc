@@ -6,7 +6,7 @@
 #include <skein/cluster/gossip/judgement.h>
 
 #include "failure/elections.h"
-#include "failure/takeover_state.h"
+#include "failure/manual_failover_state.h"
 #include "heartbeats.h"
 #include "shown/decisions.h"
 #include "slots/epochs.h"
@@ -48,7 +48,7 @@ std::string_view name_of(Election::Step step) {
 // never does: nobody who is no member chooses the moment.
 bool Elections::is_election_due(const Arrival& arrival) const {
   if (!arrival.sender_is_settled || !self().is_replica() || self().primary.is_none()) return false;
-  if (!topology_.node(self().primary).has_failed() && !uses_.takeover.may_elect()) return false;
+  if (!topology_.node(self().primary).has_failed() && !uses_.mf_state.may_elect()) return false;
   if (election_revision_ != topology_.revision() || arrival.packet.type == MessageType::kAuthRequest)
     return true;
   if (turn_.has_come(arrival.now.mono)) return true;
@@ -64,7 +64,7 @@ NodeIndex Elections::rival_with_data() const {
 
 StandingFacts Elections::standing_facts(MonoTime now) const {
   return {.slots_arrive = uses_.moves.has_arriving_slots_shown(),
-          .by_request = uses_.takeover.may_elect(),
+          .by_request = uses_.mf_state.may_elect(),
           .told_not_to = settings_.replica_no_failover,
           .is_outdone = data_.offset.value == 0 && !rival_with_data().is_none(),
           .node_timeout = settings_.node_timeout,
@@ -108,7 +108,7 @@ void Elections::on_wake(Now now) {
 
 Election::Situation Elections::election_situation(Now now) {
   Election::Situation situation{.node_timeout = settings_.node_timeout,
-                                .by_request = uses_.takeover.may_elect(),
+                                .by_request = uses_.mf_state.may_elect(),
                                 .current_epoch = voter_.current_epoch};
   if (situation.by_request) return situation;
   rivals_ = rival_replicas(topology_);
@@ -137,7 +137,7 @@ void Elections::ask_rivals(MonoTime now) {
   rivals_asked_ = now;
   const Now both{now, {}};
   for (const NodeIndex rival : rival_replicas(topology_)) {
-    if (links(rival).can_send()) uses_.heartbeats.tell_about(MessageType::kPing, rival, {}, both);
+    if (links(rival).can_send()) uses_.heartbeats.send_gossip(MessageType::kPing, rival, {}, both);
   }
 }
 
@@ -145,7 +145,7 @@ void Elections::ask_for_votes(Now now) {
   // Epochs that others may be asking in at this moment are left to them. No more than that: an
   // epoch that is nobody's keeps primaries that were out of touch waiting (failover/lease.h).
   const std::size_t others = election_.is_again() ? turn_.ahead : turn_.silent;
-  const std::size_t gap = uses_.takeover.may_elect() ? 0 : std::min(others, kMaxEpochGap);
+  const std::size_t gap = uses_.mf_state.may_elect() ? 0 : std::min(others, kMaxEpochGap);
   uses_.epochs.begin_election(gap);
   election_.begin_round(voter_.current_epoch, settings_.node_timeout, now.mono);
   const bool is_without_data = data_.offset.value == 0 && health(self().primary).offset.value > 0;
@@ -188,7 +188,7 @@ void Elections::send_request(NodeIndex to, MonoTime now) {
                           now + settings_.node_timeout);
   }
   auto header = uses_.heartbeats.own_header(MessageType::kAuthRequest);
-  header.forced = uses_.takeover.may_elect();
+  header.forced = uses_.mf_state.may_elect();
   uses_.heartbeats.send(link, MessageType::kAuthRequest,
                         std::make_shared<const std::string>(encode_bare(header, settings_.mark_packets)),
                         now + settings_.node_timeout);

@@ -13,7 +13,7 @@ class Decisions;
 class Epochs;
 class Heartbeats;
 class SlotMoves;
-class TakeoverState;
+class ManualFailoverState;
 
 class Elections final : public Part {
  public:
@@ -22,7 +22,7 @@ class Elections final : public Part {
     Epochs& epochs;
     Heartbeats& heartbeats;
     const SlotMoves& moves;
-    const TakeoverState& takeover;
+    const ManualFailoverState& mf_state;
   };
   Elections(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

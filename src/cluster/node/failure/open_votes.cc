@@ -82,13 +82,13 @@ void OpenVotes::on_answer(const Arrival& pong) {
   });
 }
 
-void OpenVotes::tell_wait(Now now) {
+void OpenVotes::log_wait(Now now) {
   if (lease_.is_good(now.mono)) {
-    wait_was_told_ = false;
+    logged_wait_ = false;
     return;
   }
-  if (wait_was_told_ || lease_.voted_out().empty()) return;
-  wait_was_told_ = true;
+  if (logged_wait_ || lease_.voted_out().empty()) return;
+  logged_wait_ = true;
   uses_.decisions.decide(
       EventLevel::kWarning, "kVotedOut",
       fmt::format(

@@ -25,7 +25,7 @@ class OpenVotes final : public Part {
   [[nodiscard]] Doubts doubts_for(NodeIndex to, MonoTime now) const;
   void on_answer(const Arrival& pong);  // Handles a PONG that answers one of this node's pings.
   // Logs once that an open vote is blocking writes. Called after the lease is updated.
-  void tell_wait(Now now);
+  void log_wait(Now now);
 
  private:
   struct Given {
@@ -38,7 +38,7 @@ class OpenVotes final : public Part {
 
   const Uses uses_;
   std::vector<Given> given_;
-  bool wait_was_told_ = false;
+  bool logged_wait_ = false;
 };
 
 }  // namespace skein::member

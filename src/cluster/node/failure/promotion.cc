@@ -4,15 +4,15 @@
 
 #include "failure/confirmations.h"
 #include "failure/elections.h"
+#include "failure/manual_failover_state.h"
 #include "failure/promotion.h"
-#include "failure/takeover_state.h"
 #include "heartbeats.h"
 #include "slots/epochs.h"
-#include "slots/following.h"
 #include "slots/owners.h"
 #include "slots/roles.h"
-#include "slots/service.h"
 #include "slots/slot_moves.h"
+#include "slots/state_tracker.h"
+#include "slots/sync_source.h"
 
 namespace skein::member {
 
@@ -27,8 +27,8 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   const SlotBitmap slots = topology_.slots_of(self().primary);
   const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();
   const std::vector<ShownSlot> shown = uses_.moves.take_shown_slots();
-  const ToldSlots told = uses_.moves.take_told_slots();
-  uses_.takeover.end_takeovers();
+  const StreamedMoves streamed = uses_.moves.take_told_slots();
+  uses_.mf_state.end_failover();
   uses_.elections.end_election();
   shared_.replaced =
       Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch,
@@ -42,11 +42,11 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
     shared_.minority_at = {};
   }
   slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
-  told.arrived().for_each([&](Slot slot) {
+  streamed.arrived().for_each([&](Slot slot) {
     if (is_given_up(slot)) uses_.owners.move_slot(slot, kSelf);
   });
   uses_.moves.open_inherited_slots(shown);
-  drop_keys_of_others(told, holds_data_of_others);
+  drop_keys_of_others(streamed, holds_data_of_others);
   save_first();
   uses_.service.refresh_state(now.mono);
   uses_.heartbeats.broadcast_pong(now);
@@ -64,7 +64,7 @@ bool Promotion::is_given_up(Slot slot) const {
 // Deletes keys in slots that other primaries serve. Otherwise those slots would be marked as open, and
 // `redis-cli --cluster fix` would bring stale values back. The keys are left over from a slot migration, or
 // come from another shard if an operator promoted this node before it had synced.
-void Promotion::drop_keys_of_others(const ToldSlots& told, bool holds_data_of_others) {
+void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_data_of_others) {
   std::vector<Slot> others;
   const auto drop_unless_ours = [&](Slot slot) {
     if (topology_.owner(slot) != kSelf && topology_.importing_from(slot).is_none()) others.push_back(slot);
@@ -74,7 +74,7 @@ void Promotion::drop_keys_of_others(const ToldSlots& told, bool holds_data_of_ot
       if (keys_.keys_in(Slot{i}) > 0) drop_unless_ours(Slot{i});
     }
   } else {
-    told.spare().for_each([&](Slot slot) {
+    streamed.spare().for_each([&](Slot slot) {
       if (!is_given_up(slot)) drop_unless_ours(slot);
     });
   }

@@ -8,14 +8,14 @@ namespace skein::member {
 class Confirmations;
 class Elections;
 class Epochs;
-class Following;
+class SyncSource;
 class Heartbeats;
 class Owners;
 class Roles;
-class Service;
+class StateTracker;
 class SlotMoves;
-class TakeoverState;
-class ToldSlots;
+class ManualFailoverState;
+class StreamedMoves;
 
 class Promotion final : public Part {
  public:
@@ -23,13 +23,13 @@ class Promotion final : public Part {
     Confirmations& confirmations;
     Elections& elections;
     Epochs& epochs;
-    Following& following;
+    SyncSource& following;
     Heartbeats& heartbeats;
     SlotMoves& moves;
     Owners& owners;
     Roles& roles;
-    Service& service;
-    TakeoverState& takeover;
+    StateTracker& service;
+    ManualFailoverState& mf_state;
   };
   Promotion(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -39,7 +39,7 @@ class Promotion final : public Part {
 
  private:
   [[nodiscard]] bool is_given_up(Slot slot) const;
-  void drop_keys_of_others(const ToldSlots& told, bool holds_data_of_others);
+  void drop_keys_of_others(const StreamedMoves& streamed, bool holds_data_of_others);
 
   const Uses uses_;
 };

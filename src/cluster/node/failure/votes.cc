@@ -1,11 +1,11 @@
 #include "failure/votes.h"
-#include "failure/lost_data/caution_state.h"
+#include "failure/lost_data/guard_state.h"
 #include "failure/open_votes.h"
 #include "heartbeats.h"
 #include "shown/decisions.h"
 #include "slots/epochs.h"
 
-#include "failure/takeover_state.h"
+#include "failure/manual_failover_state.h"
 
 namespace skein::member {
 
@@ -17,17 +17,15 @@ void Votes::on_vote_request(const Arrival& arrival) {
   tell_of_missing_slots(arrival);
   // During a manual failover, the replica may already have won without this node knowing, and be casting this
   // shard's vote itself.
-  const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.takeover.is_yielding();
-  const VoteFacts facts{.now = arrival.now.mono,
-                        .node_timeout = settings_.node_timeout,
-                        .primary_heard = primary.is_none() || primary == kSelf
-                                             ? MonoTime{}
-                                             : health(primary).data_received,
-                        .restarted = shared_.restarted,
-                        .promoted = shared_.promoted,
-                        .without_lease = may_be_replaced,
-                        .is_out_of_touch = uses_.caution_state.is_holding_back() &&
-                                           lease_.verdict() == LeaseVerdict::kTooFewAnswers};
+  const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.mf_state.is_yielding();
+  const VoteFacts facts{
+      .now = arrival.now.mono,
+      .node_timeout = settings_.node_timeout,
+      .primary_heard = primary.is_none() || primary == kSelf ? MonoTime{} : health(primary).data_received,
+      .restarted = shared_.restarted,
+      .promoted = shared_.promoted,
+      .without_lease = may_be_replaced,
+      .is_out_of_touch = uses_.guard_state.is_active() && lease_.verdict() == LeaseVerdict::kTooFewAnswers};
   const VoteVerdict verdict = judge_vote(ask, voter_, topology_, facts);
   tell_vote(verdict, ask, facts, arrival.now);
   if (!is_grant(verdict)) return;

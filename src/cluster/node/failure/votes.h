@@ -5,22 +5,22 @@
 
 namespace skein::member {
 
-class CautionState;
+class GuardState;
 class Decisions;
 class Epochs;
 class Heartbeats;
 class OpenVotes;
-class TakeoverState;
+class ManualFailoverState;
 
 class Votes final : public Part {
  public:
   struct Uses {
-    const CautionState& caution_state;
+    const GuardState& guard_state;
     Decisions& decisions;
     Epochs& epochs;
     Heartbeats& heartbeats;
     OpenVotes& open_votes;
-    const TakeoverState& takeover;
+    const ManualFailoverState& mf_state;
   };
   Votes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -4,15 +4,15 @@
 #include <utility>
 
 #include "failure/confirmations.h"
-#include "failure/inquiries.h"
-#include "failure/lost_data/caution_state.h"
-#include "failure/takeover_state.h"
+#include "failure/lost_data/guard_state.h"
+#include "failure/manual_failover_state.h"
+#include "failure/role_checker.h"
 #include "failure/write_lease.h"
 #include "heartbeats.h"
 #include "members/links.h"
 #include "shown/decisions.h"
 #include "slots/epochs.h"
-#include "slots/service.h"
+#include "slots/state_tracker.h"
 
 namespace skein::member {
 
@@ -23,16 +23,16 @@ void WriteLease::note_answer(const Arrival& arrival) {
 // Redis voters may elect a replica of this node until they clear its FAIL flag, even if they hear from it
 // again. If there are such voters, the lease must wait out that period.
 void WriteLease::expect_election(Now now) {
-  bool somebody_might = false;
+  bool has_redis_voter = false;
   each_other([&](NodeIndex index) {
-    somebody_might = somebody_might || (topology_.node(index).is_voter() && !health(index).marks_packets);
+    has_redis_voter = has_redis_voter || (topology_.node(index).is_voter() && !health(index).marks_packets);
   });
-  if (somebody_might && !topology_.replicas_of(kSelf).empty()) lease_.on_called_failed(now.mono);
+  if (has_redis_voter && !topology_.replicas_of(kSelf).empty()) lease_.on_called_failed(now.mono);
 }
 
-void WriteLease::keep_lease(Now now) {
-  judge_lease(now);
-  if (lease_.is_good(now.mono)) uses_.inquiries.remember_electorate();
+void WriteLease::renew_lease(Now now) {
+  update_lease(now);
+  if (lease_.is_good(now.mono)) uses_.role_checker.remember_electorate();
   if (!lease_.is_needed()) return;
   each_other([&](NodeIndex index) {
     const auto& link = links(index);
@@ -53,41 +53,41 @@ void WriteLease::keep_lease(Now now) {
 
 // The replica may have won without this node knowing, or may still be saving nodes.conf before it announces
 // that. If it started an election, fresh PONGs from the voters will show the new epoch.
-void WriteLease::doubt_after_yield(Epoch begun_in, Now now) {
+void WriteLease::give_up_lease(Epoch begun_in, Now now) {
   if (lease_.verdict() == LeaseVerdict::kHeld) given_up_end_ = lease_.end();
   lease_.on_possible_heir(begun_in.next(), now.mono);
-  judge_lease(now);
+  update_lease(now);
 }
 
 // Giving up the lease early does not mean that the voters are unreachable. If they still have not answered
 // when it would have expired, this treats it as an ordinary expiry.
-void WriteLease::watch_given_up_end(Now now) {
+void WriteLease::expire_given_up_lease(Now now) {
   if (!given_up_end_) return;
   if (!lease_.lapsed_in()) return given_up_end_.reset();
   if (lease_.verdict() != LeaseVerdict::kTooFewAnswers || now.mono < *given_up_end_) return;
   given_up_end_.reset();
   expect_election(now);
-  tell_lease(LeaseVerdict::kHeld, now);
+  log_lease(LeaseVerdict::kHeld, now);
 }
 
 // If the lease has expired, this also pings the voters immediately to renew it.
-void WriteLease::judge_lease(Now now) {
-  uses_.epochs.watch_own_epoch();
-  watch_given_up_end(now);
+void WriteLease::update_lease(Now now) {
+  uses_.epochs.update_unheard_epoch();
+  expire_given_up_lease(now);
   const LeaseVerdict before = lease_.verdict();
   if (lease_.is_needed() && before != LeaseVerdict::kHeld)
     lease_.set_confirmable(uses_.confirmations.can_be_confirmed());
   LeaseVerdict verdict = lease_.judge(topology_, voter_.current_epoch, settings_.node_timeout, now.mono);
   const bool waits = verdict == LeaseVerdict::kElectionPossible || lease_.is_voted_out(kSelf) ||
-                     (lease_.is_good(now.mono) && uses_.service.waits_for_news(now.mono));
+                     (lease_.is_good(now.mono) && uses_.service.is_unconfirmed(now.mono));
   if (!waits) {
-    uses_.inquiries.stop();
-  } else if (uses_.inquiries.inquire(now)) {
+    uses_.role_checker.stop();
+  } else if (uses_.role_checker.check_role(now)) {
     verdict = lease_.judge(topology_, voter_.current_epoch, settings_.node_timeout, now.mono);
   }
   // When the lease expires, assume that this node was marked FAIL: the FAIL message may not have reached it.
   if (before == LeaseVerdict::kHeld && verdict == LeaseVerdict::kTooFewAnswers) expect_election(now);
-  if (verdict != before) tell_lease(before, now);
+  if (verdict != before) log_lease(before, now);
   if (const bool has = sure_epoch().has_value(); std::exchange(had_sure_epoch_, has) && !has) save_lazily();
   if (lease_.is_needed() && verdict != LeaseVerdict::kHeld) ping_for_lease(now, milliseconds{0});
 }
@@ -95,19 +95,19 @@ void WriteLease::judge_lease(Now now) {
 std::optional<Epoch> WriteLease::sure_epoch() const {
   const Epoch current = voter_.current_epoch;
   const Epoch sure =
-      std::min(lease_.lapsed_in().value_or(current), uses_.takeover.yields_since().value_or(current));
+      std::min(lease_.lapsed_in().value_or(current), uses_.mf_state.yields_since().value_or(current));
   return sure < current ? std::optional(sure) : std::nullopt;
 }
 
-void WriteLease::tell_lease(LeaseVerdict before, Now now) {
+void WriteLease::log_lease(LeaseVerdict before, Now now) {
   const LeaseFigures lease = lease_.figures();
   const auto name = lease_verdict_name(lease.verdict);
   const auto say = [&](EventLevel level, std::string text) {
-    writers_were_told_ = lease_.is_needed() && lease.verdict != LeaseVerdict::kHeld;
+    logged_block_ = lease_.is_needed() && lease.verdict != LeaseVerdict::kHeld;
     uses_.decisions.decide(level, name, std::move(text), now);
   };
   // Nothing is logged when this node starts or stops needing a lease.
-  if (lease.verdict == LeaseVerdict::kNotNeeded) writers_were_told_ = false;
+  if (lease.verdict == LeaseVerdict::kNotNeeded) logged_block_ = false;
   if (before == LeaseVerdict::kNotNeeded || before == LeaseVerdict::kAlone) return;
   switch (lease.verdict) {
     case LeaseVerdict::kTooFewAnswers:
@@ -129,14 +129,14 @@ void WriteLease::tell_lease(LeaseVerdict before, Now now) {
               called_failed_delay(settings_.node_timeout).count()));
       break;
     case LeaseVerdict::kHeld:
-      if (!writers_were_told_) break;
+      if (!logged_block_) break;
       say(EventLevel::kNotice,
           fmt::format(
               "Writes resumed after {} ms: a majority of primaries has answered and no replica has taken over",
               std::chrono::duration_cast<milliseconds>(now.mono - lease_.lapsed_at()).count()));
       break;
     case LeaseVerdict::kAlone:
-      if (writers_were_told_)
+      if (logged_block_)
         say(EventLevel::kNotice,
             "Writes resumed: no other primary has slots, so this node needs no majority");
       break;
@@ -147,7 +147,7 @@ void WriteLease::tell_lease(LeaseVerdict before, Now now) {
 void WriteLease::ping_for_lease(Now now, milliseconds next_look) {
   // While the restart guard keeps this node silent, its pings are anonymous and cannot renew the lease. Each
   // PONG would only trigger another ping.
-  if (uses_.caution_state.is_silent()) return;
+  if (uses_.guard_state.is_silent()) return;
   const auto usable = [&](NodeIndex index) { return topology_.contains(index) && links(index).can_send(); };
   for (const NodeIndex index : lease_.choose_pings(usable, now.mono, next_look)) {
     // While any node is PFAIL, include gossip so that the cluster agrees on FAIL sooner.
@@ -167,10 +167,10 @@ void WriteLease::ping_without_gossip(NodeIndex index, Now now) {
 MonoTime WriteLease::write_lease_end() const { return lease_.end(); }
 
 bool WriteLease::may_assign_slots(bool holds_lease, MonoTime now) const {
-  if (uses_.takeover.is_yielding()) return false;
+  if (uses_.mf_state.is_yielding()) return false;
   if (holds_lease) return true;
   return shared_.state == ClusterState::kFail && !uses_.service.is_starting(now) &&
-         !uses_.caution_state.is_holding_back();
+         !uses_.guard_state.is_active();
 }
 
 }  // namespace skein::member

@@ -4,8 +4,8 @@
 
 #include "members/addresses.h"
 #include "members/links.h"
+#include "members/node_editor.h"
 #include "members/own_address.h"
-#include "members/rows.h"
 #include "shown/decisions.h"
 
 #include <skein/base/host_text.h>
@@ -14,7 +14,7 @@ namespace skein::member {
 
 namespace {
 
-constexpr seconds kRefutedPause{1};
+constexpr seconds kWrongNodeDelay{1};
 
 }  // namespace
 
@@ -52,24 +52,24 @@ void Addresses::learn_address_from(const GossipEntry& entry, NodeIndex index, Mo
   // Ignore gossip about an address at which a different node recently answered. Other nodes may not have
   // noticed yet.
   const NodeLinks& link = links(index);
-  if (same_place(address, link.not_at) && now - link.not_at_since < settings_.node_timeout) return;
+  if (same_endpoint(address, link.not_at) && now - link.not_at_since < settings_.node_timeout) return;
   adopt_address(index, address, now);
 }
 
 void Addresses::adopt_address(NodeIndex index, const NodeAddress& address, MonoTime now) {
   if (topology_.node(index).address == address || !is_host(address.ip) ||
-      uses_.own_address.is_own_place(address))
+      uses_.own_address.is_own_endpoint(address))
     return;
   // Only the secondary (TLS or plain) client port changed, so there is no need to reconnect. This happens on
   // each node's first PING after startup, because nodes.conf stores only one client port.
   if (const NodeAddress& known = topology_.node(index).address;
-      same_place(address, known) && address.port == known.port) {
+      same_endpoint(address, known) && address.port == known.port) {
     return uses_.rows.set_address(index, address);
   }
   // Wait before retrying an address at which a different node just answered. Otherwise, nodes behind one NAT
   // address without cluster-announce-ip would cause a tight reconnect loop.
   const bool just_refuted =
-      same_place(address, links(index).not_at) && now - links(index).not_at_since < kRefutedPause;
+      same_endpoint(address, links(index).not_at) && now - links(index).not_at_since < kWrongNodeDelay;
   if (just_refuted || !uses_.decisions.note_address(index, address, now)) return;
   uses_.rows.set_address(index, address);
   uses_.bus_links.close_out_link(index, now);

@@ -8,7 +8,7 @@ namespace skein::member {
 class Decisions;
 class Links;
 class OwnAddress;
-class Rows;
+class NodeEditor;
 
 class Addresses final : public Part {
  public:
@@ -16,7 +16,7 @@ class Addresses final : public Part {
     Links& bus_links;
     Decisions& decisions;
     const OwnAddress& own_address;
-    Rows& rows;
+    NodeEditor& rows;
   };
   Addresses(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

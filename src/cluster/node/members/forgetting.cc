@@ -9,8 +9,8 @@
 
 #include "heartbeats.h"
 #include "members/bans.h"
+#include "members/discovery.h"
 #include "members/forgetting.h"
-#include "members/newcomers.h"
 #include "members/removal.h"
 #include "shown/decisions.h"
 
@@ -20,14 +20,14 @@ namespace {
 
 // Returns how long a FORGET may be deferred: enough to detect the failure and hold an election with one
 // retry.
-milliseconds longest_forget_delay(milliseconds node_timeout) { return 3 * node_timeout + seconds(5); }
+milliseconds max_forget_delay(milliseconds node_timeout) { return 3 * node_timeout + seconds(5); }
 
 }  // namespace
 
 void Forgetting::forget(NodeIndex index, Now now) {
   if (!can_fail_over(index)) return remove_and_ban(index, now.mono);
   if (health(index).forget_deadline) return;
-  const milliseconds delay = longest_forget_delay(settings_.node_timeout);
+  const milliseconds delay = max_forget_delay(settings_.node_timeout);
   health(index).forget_deadline = now.mono + delay;
   has_deferred_ = true;
   // A host that has just died still looks connected. If the node answers, no failover is coming.
@@ -95,7 +95,7 @@ void Forgetting::on_forgotten(const Arrival& arrival) {
     if (index == arrival.sender || (self().is_replica() && self().primary == index)) return;
     // Keep a node that was added again after the ban began. The extra second allows for rounding on the wire.
     const MonoTime began = now - (Bans::kTime - left) - seconds(1);
-    if (health(index).added > began || !may_forget_unasked(index, now)) return;
+    if (health(index).added > began || !accepts_bus_forget(index, now)) return;
     if (!uses_.bans.hear(forgotten.id, now, left, topology_.node(index).address)) return;
     log(EventLevel::kNotice,
         fmt::format("Node {} was forgotten by {}", forgotten.id.view(), arrival.packet.sender.view()));
@@ -105,17 +105,16 @@ void Forgetting::on_forgotten(const Arrival& arrival) {
 
 // Returns whether a FORGET received over the bus may remove the node. A slot owner is removed only if it is
 // marked FAIL and this node has not heard from it either, so that working slots never lose their owner.
-bool Forgetting::may_forget_unasked(NodeIndex index, MonoTime now) const {
+bool Forgetting::accepts_bus_forget(NodeIndex index, MonoTime now) const {
   const Node& node = topology_.node(index);
   const NodeHealth& heard = health_.at(index);
-  if (can_fail_over(index) && now - heard.failed_at < longest_forget_delay(settings_.node_timeout))
-    return false;
+  if (can_fail_over(index) && now - heard.failed_at < max_forget_delay(settings_.node_timeout)) return false;
   return node.slot_count == 0 || (node.has_failed() && now - heard.data_received > settings_.node_timeout);
 }
 
 // Handles a PING from an unknown node. If the node was removed only by a FORGET received over the bus, it is
 // added back as unverified and contacted at its previous address.
-void Forgetting::learn_again(const Arrival& arrival) {
+void Forgetting::rediscover(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   if (!arrival.origin.link.is_inbound() || packet.type != MessageType::kPing) return;
   Node node;
@@ -123,7 +122,7 @@ void Forgetting::learn_again(const Arrival& arrival) {
   node.address = arrival.sender_address(settings_);
   if (!uses_.bans.lets_back(node.id, node.address, arrival.now.mono)) return;
   node.flags.set(packet.flags.has(NodeFlag::kPrimary) ? NodeFlag::kPrimary : NodeFlag::kReplica);
-  (void)uses_.newcomers.add_hearsay(std::move(node), arrival.now.mono);
+  (void)uses_.discovery.add_unverified(std::move(node), arrival.now.mono);
 }
 
 }  // namespace skein::member

@@ -12,7 +12,7 @@ namespace skein::member {
 
 class Decisions;
 class Heartbeats;
-class Newcomers;
+class Discovery;
 class Removal;
 
 class Forgetting final : public Part {
@@ -21,7 +21,7 @@ class Forgetting final : public Part {
     Bans& bans;
     Decisions& decisions;
     Heartbeats& heartbeats;
-    Newcomers& newcomers;
+    Discovery& discovery;
     Removal& removal;
   };
   Forgetting(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
@@ -35,12 +35,12 @@ class Forgetting final : public Part {
   [[nodiscard]] bool is_assignable(Slot slot) const;
 
   void on_forgotten(const Arrival& arrival);
-  void learn_again(const Arrival& arrival);
+  void rediscover(const Arrival& arrival);
 
  private:
   [[nodiscard]] bool can_fail_over(NodeIndex primary) const;
   void remove_and_ban(NodeIndex index, MonoTime now);
-  [[nodiscard]] bool may_forget_unasked(NodeIndex index, MonoTime now) const;
+  [[nodiscard]] bool accepts_bus_forget(NodeIndex index, MonoTime now) const;
 
   const Uses uses_;
   bool has_deferred_ = false;  // Saves a scan of all nodes after each input.

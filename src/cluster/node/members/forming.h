@@ -15,7 +15,7 @@ namespace skein::member {
 
 class Decisions;
 class Epochs;
-class Newcomers;
+class Discovery;
 class Owners;
 class Roles;
 class Seeds;
@@ -25,15 +25,15 @@ class Forming final : public Part {
   struct Uses {
     Decisions& decisions;
     Epochs& epochs;
-    Newcomers& newcomers;
+    Discovery& discovery;
     Owners& owners;
     Roles& roles;
     Seeds& seeds;
   };
   Forming(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void restore(const forming::Memory& memory, MonoTime now);
-  [[nodiscard]] const forming::Memory& memory() const { return memory_; }
+  void restore(const forming::FormingState& memory, MonoTime now);
+  [[nodiscard]] const forming::FormingState& memory() const { return state_; }
 
   // Advances cluster forming. Called on every tick and after every reply from a seed.
   void advance(Now now);
@@ -42,7 +42,7 @@ class Forming final : public Part {
   // Called before CLUSTER RESET, so that the node does not automatically rejoin the cluster that it leaves.
   void on_reset();
   // Starts or polls a CLUSTER BOOTSTRAP request. Returns nullopt while it is in progress.
-  [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapOrder& order, Now now);
+  [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapRequest& order, Now now);
 
   // Returns why the cluster is not formed yet, or nullopt if this node is not waiting for that.
   [[nodiscard]] const std::optional<forming::SurveyFinding>& obstacle() const { return obstacle_; }
@@ -51,33 +51,33 @@ class Forming final : public Part {
   [[nodiscard]] bool has_joined() const;
 
  private:
-  struct Order {
-    BootstrapOrder given;
-    forming::Wish wish;
+  struct Request {
+    BootstrapRequest given;
+    forming::ClusterSpec wish;
     MonoTime begun{};
     BootstrapOutcome outcome;
     MonoTime ended{};
   };
 
-  [[nodiscard]] forming::Answer standing() const;
+  [[nodiscard]] forming::Answer own_status() const;
   [[nodiscard]] std::size_t count_members() const;
-  [[nodiscard]] bool acts_by_itself() const;
-  [[nodiscard]] bool is_ordered() const { return order_ && !order_->outcome; }
+  [[nodiscard]] bool is_automatic() const;
+  [[nodiscard]] bool is_manual() const { return request_ && !request_->outcome; }
   [[nodiscard]] std::vector<ServerAddress> seeds_to_ask(MonoTime now) const;
   [[nodiscard]] NodeId own_primary() const;
-  void remember(forming::Memory memory);
+  void save_state(forming::FormingState memory);
   void follow(NodeIndex primary, MonoTime now);
 
   void seek(Now now);
   bool learn_plan(Now now);
-  void plan(const forming::Surveyor& us, Now now);
-  void take_place(const forming::Plan& plan, Now now);
-  [[nodiscard]] bool has_its_place(const forming::Heard& heard) const;
-  [[nodiscard]] std::string name_lacking_primaries() const;
-  void carry_out_plan(Now now);
+  void plan(const forming::LocalNode& us, Now now);
+  void adopt_plan(const forming::Plan& plan, Now now);
+  [[nodiscard]] bool has_adopted_plan(const forming::SeedReply& reply) const;
+  [[nodiscard]] std::string list_missing_primaries() const;
+  void apply_plan(Now now);
   void join(const forming::SurveyFinding& finding, Now now);
   void finish_joining(Now now);
-  void stand_by(Now now);
+  void run_as_spare(Now now);
   [[nodiscard]] bool is_empty_primary() const;
   [[nodiscard]] bool knows_cluster() const;
   // Returns whether this node agrees to replicate the sender. Replication starts once this node has finished
@@ -86,24 +86,24 @@ class Forming final : public Part {
   // Sends MEET to the seeds that match `wanted`. Returns true once they all know this node and it knows them.
   template <typename Wanted>
   bool meet_seeds(Wanted&& wanted, MonoTime now);
-  [[nodiscard]] std::optional<forming::SurveyFinding> find_own_obstacle(bool is_apart) const;
+  [[nodiscard]] std::optional<forming::SurveyFinding> find_own_obstacle(bool is_alone) const;
   void note_obstacle(std::optional<forming::SurveyFinding> finding, Now now);
 
   // Combines the arguments of CLUSTER BOOTSTRAP with the configured defaults.
-  [[nodiscard]] Result<forming::Wish> wish_of(const BootstrapOrder& order) const;
+  [[nodiscard]] Result<forming::ClusterSpec> spec_of(const BootstrapRequest& order) const;
   // Returns true if the pending CLUSTER BOOTSTRAP should now plan or join. Completes dry runs and failed
   // requests.
-  bool follow_order(const forming::SurveyFinding& finding, Now now);
-  void end_order(Result<std::string> outcome, MonoTime now);
+  bool check_request(const forming::SurveyFinding& finding, Now now);
+  void complete(Result<std::string> outcome, MonoTime now);
 
   const Uses uses_;
-  forming::Memory memory_;
+  forming::FormingState state_;
   forming::Planner planner_;
-  std::optional<Order> order_;
+  std::optional<Request> request_;
   bool was_reset_ = false;
-  MonoTime woken_{};        // When a peer last proposed or announced a plan.
-  MonoTime rests_until_{};  // The end of the backoff after losing a ballot or looking for a primary.
-  MonoTime met_{};          // When this node last sent MEET.
+  MonoTime plan_seen_{};  // When a peer last proposed or announced a plan.
+  MonoTime retry_at_{};   // The end of the backoff after losing a ballot or looking for a primary.
+  MonoTime met_{};        // When this node last sent MEET.
   // When a node of an existing cluster (`seeker_`) last queried this node to find unreachable peers.
   MonoTime sought_{};
   std::string seeker_;
@@ -112,7 +112,7 @@ class Forming final : public Part {
   std::size_t members_seen_ = 0;
   std::optional<forming::SurveyFinding> obstacle_;
   MonoTime obstacle_since_{};
-  bool is_obstacle_told_ = false;
+  bool is_obstacle_logged_ = false;
 };
 
 }  // namespace skein::member

@@ -2,15 +2,15 @@
 #include <utility>
 
 #include "members/links.h"
+#include "members/node_editor.h"
 #include "members/own_address.h"
-#include "members/rows.h"
 
 namespace skein::member {
 
 namespace {
 
 // This matches the limit on inbound bus links from unknown peers.
-constexpr std::size_t kMostCallers = 128;
+constexpr std::size_t kMaxUnknownPeers = 128;
 
 bool has_address(const Node& node) {
   return !node.flags.has(NodeFlag::kNoAddress) && !node.address.ip.empty() && node.address.bus_port != 0;
@@ -34,7 +34,7 @@ bool Links::open_link(NodeIndex index, MonoTime now) {
   if (index == kSelf || !links(index).out.is_none() || !has_address(node)) return false;
   // Do not connect to this node's own address, except in a handshake, which detects a MEET to itself from the
   // reply.
-  if (!node.in_handshake() && uses_.own_address.is_own_place(node.address)) {
+  if (!node.in_handshake() && uses_.own_address.is_own_endpoint(node.address)) {
     lose_address(index, now);
     return false;
   }
@@ -121,7 +121,7 @@ void Links::note_out_link_down(LinkId link, MonoTime now) {
 }
 
 std::vector<NodeIndex> Links::note_inbound_link_down(LinkId link) {
-  std::erase_if(callers_, [&](const Caller& caller) { return caller.link == link; });
+  std::erase_if(unknown_, [&](const UnknownPeer& caller) { return caller.link == link; });
   std::vector<NodeIndex> members;
   each_other([&](NodeIndex index) {
     if (links(index).in != link) return;
@@ -134,7 +134,7 @@ std::vector<NodeIndex> Links::note_inbound_link_down(LinkId link) {
 void Links::note_inbound_link(const Arrival& arrival) {
   const LinkId id = arrival.origin.link;
   if (!id.is_inbound() || arrival.sender == kSelf) return;
-  if (arrival.sender.is_none()) return note_caller(arrival);
+  if (arrival.sender.is_none()) return note_unknown_peer(arrival);
   auto& link = links(arrival.sender);
   if (link.in == id) return;
   // Close the sender's previous link. It must be half-open, or the sender would not have reconnected.
@@ -145,30 +145,30 @@ void Links::note_inbound_link(const Arrival& arrival) {
   if (arrival.sender_is_settled) outbox_.push(TrustLink{id});
 }
 
-void Links::note_caller(const Arrival& arrival) {
+void Links::note_unknown_peer(const Arrival& arrival) {
   const LinkId link = arrival.origin.link;
-  const auto known = std::find_if(callers_.begin(), callers_.end(),
-                                  [&](const Caller& caller) { return caller.link == link; });
-  if (known != callers_.end()) {
+  const auto known = std::find_if(unknown_.begin(), unknown_.end(),
+                                  [&](const UnknownPeer& caller) { return caller.link == link; });
+  if (known != unknown_.end()) {
     known->name = arrival.packet.sender;
     return;
   }
-  if (callers_.size() == kMostCallers) callers_.pop_front();
-  callers_.push_back({link, arrival.packet.sender, arrival.now.mono, std::string(arrival.origin.local_ip)});
+  if (unknown_.size() == kMaxUnknownPeers) unknown_.pop_front();
+  unknown_.push_back({link, arrival.packet.sender, arrival.now.mono, std::string(arrival.origin.local_ip)});
 }
 
 // Adopts a link that the node opened before it was known. Waiting for its next ping could take seconds,
 // during which its messages would be treated as coming from an unknown peer.
-void Links::trust_caller(NodeIndex index) {
+void Links::trust_inbound(NodeIndex index) {
   auto& link = links(index);
-  const auto is_caller = [&](const Caller& caller) { return caller.name == topology_.node(index).id; };
-  const auto newest = std::find_if(callers_.rbegin(), callers_.rend(), is_caller);
-  if (link.in.is_none() && newest != callers_.rend()) {
+  const auto is_caller = [&](const UnknownPeer& caller) { return caller.name == topology_.node(index).id; };
+  const auto newest = std::find_if(unknown_.rbegin(), unknown_.rend(), is_caller);
+  if (link.in.is_none() && newest != unknown_.rend()) {
     link.in = newest->link;
     link.in_created = newest->since;
     link.in_at = newest->at;
   }
-  std::erase_if(callers_, is_caller);
+  std::erase_if(unknown_, is_caller);
   if (!link.in.is_none()) outbox_.push(TrustLink{link.in});
 }
 

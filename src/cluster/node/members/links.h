@@ -8,7 +8,7 @@
 namespace skein::member {
 
 class OwnAddress;
-class Rows;
+class NodeEditor;
 
 // Returns whether the state of the bus links allows this node to support promoting `replica`. Clients may be
 // unable to reach a replica that accepts no connection from here, so other replicas that do are preferred.
@@ -18,7 +18,7 @@ class Links final : public Part {
  public:
   struct Uses {
     const OwnAddress& own_address;
-    Rows& rows;
+    NodeEditor& rows;
   };
   Links(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -43,21 +43,21 @@ class Links final : public Part {
   [[nodiscard]] NodeIndex node_of_out_link(LinkId link) const;
   void note_inbound_link(const Arrival& arrival);
   // Marks the inbound link of a newly verified node as trusted.
-  void trust_caller(NodeIndex index);
+  void trust_inbound(NodeIndex index);
 
  private:
   // An inbound link from a node that is not known yet. It is matched by node ID once that node is verified.
-  struct Caller {
+  struct UnknownPeer {
     LinkId link;
     NodeId name;
     MonoTime since;
     std::string at;  // The local IP address that the peer connected to.
   };
   void set_in_link(NodeIndex index, LinkId link);
-  void note_caller(const Arrival& arrival);
+  void note_unknown_peer(const Arrival& arrival);
 
   const Uses uses_;
-  std::deque<Caller> callers_;
+  std::deque<UnknownPeer> unknown_;
   std::uint64_t last_link_ = 0;
 };
 

@@ -15,20 +15,20 @@ namespace {
 constexpr seconds kSilentFor{1};
 // Searches are rate-limited because each one makes a DNS query.
 constexpr seconds kSearchEvery{2};
-constexpr std::size_t kMostSearches = 16;
+constexpr std::size_t kMaxSearches = 16;
 // The timeout allows for the five seconds that the resolver waits for an unresponsive DNS server.
-constexpr seconds kLongestSearch{10};
+constexpr seconds kSearchTimeout{10};
 
 }  // namespace
 
 void NameSearch::on_tick(MonoTime now) {
   std::erase_if(searches_, [&](const Search& search) {
-    if (now - search.begun < kLongestSearch) return false;
+    if (now - search.begun < kSearchTimeout) return false;
     outbox_.push(CloseLink{search.link});
     return true;
   });
   const std::size_t places = topology_.index_limit();
-  for (std::size_t i = 0; i < places && searches_.size() < kMostSearches; ++i) {
+  for (std::size_t i = 0; i < places && searches_.size() < kMaxSearches; ++i) {
     const NodeIndex index{static_cast<std::uint16_t>(next_++ % places)};
     if (index != kSelf && topology_.contains(index) && is_missing(index, now)) begin(index, now);
   }

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "members/node_editor.h"
 #include "members/own_address.h"
-#include "members/rows.h"
 
 #include <skein/base/host_text.h>
 
@@ -33,35 +33,35 @@ std::string_view host_in(std::string_view announce_ip) {
 
 void OwnAddress::start() {
   uses_.rows.announce_self(announced_host());
-  doubt_own_ip();
+  recheck_own_ip();
 }
 
 void OwnAddress::on_settings(std::string_view former_announce_ip) {
   if (!host_in(former_announce_ip).empty() && announced_host().empty()) uses_.rows.set_own_ip({});
   uses_.rows.announce_self(announced_host());
-  if (former_announce_ip != settings_.announce_ip) doubt_own_ip();
+  if (former_announce_ip != settings_.announce_ip) recheck_own_ip();
 }
 
 std::string_view OwnAddress::announced_host() const { return host_in(settings_.announce_ip); }
 
 void OwnAddress::set_own_ip(std::string_view ip) {
-  own_ip_is_sure_ = !ip.empty();
+  is_confirmed_ = !ip.empty();
   if (ip == self().address.ip) return;
   uses_.rows.set_own_ip(ip);
   if (!ip.empty()) log(EventLevel::kWarning, fmt::format("IP address for this node updated to {}", ip));
   save_lazily();
 }
 
-void OwnAddress::doubt_own_ip() {
-  own_ip_is_sure_ = !announced_host().empty();
-  if (!own_ip_is_sure_ && !settings_.announce_ip.empty()) {
+void OwnAddress::recheck_own_ip() {
+  is_confirmed_ = !announced_host().empty();
+  if (!is_confirmed_ && !settings_.announce_ip.empty()) {
     log(EventLevel::kWarning,
         fmt::format("cluster-announce-ip is neither an IP address nor a host name of at most {} bytes: "
                     "ignoring it and using the address that peers connect to",
                     kMaxHostText));
   }
   const auto& bound = settings_.bound_ips;
-  if (own_ip_is_sure_ || self().address.ip.empty() || bound.empty()) return;
+  if (is_confirmed_ || self().address.ip.empty() || bound.empty()) return;
   const bool is_bound = std::find(bound.begin(), bound.end(), self().address.ip) != bound.end();
   set_own_ip(is_bound ? self().address.ip : choose_bound(bound));
 }
@@ -88,8 +88,8 @@ void OwnAddress::learn_own_ip(const Arrival& arrival) {
   if (!is_reached) set_own_ip(ip);
 }
 
-bool OwnAddress::is_own_place(const NodeAddress& address) const {
-  return own_ip_is_sure_ && same_place(address, self().address);
+bool OwnAddress::is_own_endpoint(const NodeAddress& address) const {
+  return is_confirmed_ && same_endpoint(address, self().address);
 }
 
 }  // namespace skein::member

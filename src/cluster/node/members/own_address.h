@@ -7,17 +7,17 @@
 
 namespace skein::member {
 
-class Rows;
+class NodeEditor;
 
 // Returns whether both addresses have the same host and bus port.
-[[nodiscard]] inline bool same_place(const NodeAddress& a, const NodeAddress& b) {
+[[nodiscard]] inline bool same_endpoint(const NodeAddress& a, const NodeAddress& b) {
   return a.ip == b.ip && a.bus_port == b.bus_port;
 }
 
 class OwnAddress final : public Part {
  public:
   struct Uses {
-    Rows& rows;
+    NodeEditor& rows;
   };
   OwnAddress(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -27,14 +27,14 @@ class OwnAddress final : public Part {
 
   // Returns cluster-announce-ip, or an empty string if it is unset or invalid.
   [[nodiscard]] std::string_view announced_host() const;
-  [[nodiscard]] bool is_own_place(const NodeAddress& address) const;
+  [[nodiscard]] bool is_own_endpoint(const NodeAddress& address) const;
 
  private:
-  void doubt_own_ip();  // Rechecks an address that came from nodes.conf or from earlier settings.
+  void recheck_own_ip();  // Rechecks an address that came from nodes.conf or from earlier settings.
   void set_own_ip(std::string_view ip);
 
   const Uses uses_;
-  bool own_ip_is_sure_ = false;
+  bool is_confirmed_ = false;
 };
 
 }  // namespace skein::member

@@ -1,11 +1,11 @@
 #include "members/removal.h"
-#include "failure/inquiries.h"
 #include "failure/open_votes.h"
+#include "failure/role_checker.h"
 #include "members/handshake_places.h"
-#include "members/hearsay.h"
 #include "members/links.h"
-#include "members/rows.h"
-#include "messages.h"
+#include "members/node_editor.h"
+#include "members/unverified_nodes.h"
+#include "pubsub_relay.h"
 #include "shown/decisions.h"
 #include "slots/epochs.h"
 #include "slots/roles.h"
@@ -18,7 +18,7 @@ void Removal::remove_node(NodeIndex index) {
   if (topology_.node(index).slot_count > 0) save_first();
   if (!topology_.node(index).in_handshake() && !health(index).hearsay) save_lazily();
   uses_.decisions.note_removal(index);
-  uses_.inquiries.forget(index);
+  uses_.role_checker.forget(index);
   uses_.bus_links.close_links(index);
   uses_.rows.remove(index);
   uses_.epochs.forget(index);

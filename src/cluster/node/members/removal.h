@@ -9,13 +9,13 @@ namespace skein::member {
 
 class Decisions;
 class Epochs;
-class Hearsay;
-class Inquiries;
+class UnverifiedNodes;
+class RoleChecker;
 class Links;
-class Messages;
+class PubSubRelay;
 class OpenVotes;
 class Roles;
-class Rows;
+class NodeEditor;
 
 class Removal final : public Part {
  public:
@@ -23,13 +23,13 @@ class Removal final : public Part {
     Links& bus_links;
     Decisions& decisions;
     Epochs& epochs;
-    Hearsay& hearsay;
-    Inquiries& inquiries;
-    Messages& messages;
+    UnverifiedNodes& hearsay;
+    RoleChecker& role_checker;
+    PubSubRelay& messages;
     OpenVotes& open_votes;
     HandshakePlaces& places;
     Roles& roles;
-    Rows& rows;
+    NodeEditor& rows;
   };
   Removal(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -20,9 +20,9 @@ constexpr seconds kLookEvery{2};
 constexpr seconds kMissedAfter{1};
 // Limits concurrent queries, because a seed accepts a limited number of links from unknown peers and all
 // other seeds query it too.
-constexpr std::ptrdiff_t kMostAskings = 16;
+constexpr std::ptrdiff_t kMaxQueries = 16;
 // The timeout is long because a seed may have to fsync nodes.conf before it replies.
-constexpr seconds kLongestAsking{10};
+constexpr seconds kQueryTimeout{10};
 
 }  // namespace
 
@@ -31,37 +31,37 @@ void Seeds::ask(std::span<const ServerAddress> seeds, std::optional<forming::Que
   if (!std::ranges::equal(seeds, resolver_.seeds())) restart({seeds.begin(), seeds.end()});
   // Discard replies collected while this node was in a cluster, because they may be stale.
   if (question && !question_) forget();
-  if (question && question != question_) hurry();
+  if (question && question != question_) query_soon();
   question_ = std::move(question);
-  for (Asking& asking : askings_) {
-    if (!asking.link.is_none() && now - asking.begun > kLongestAsking) end(asking, std::nullopt);
+  for (Query& query : queries_) {
+    if (!query.link.is_none() && now - query.begun > kQueryTimeout) end(query, std::nullopt);
   }
-  if (askings_.empty() || (!question_ && !misses_members(now))) return;
+  if (queries_.empty() || (!question_ && !misses_members(now))) return;
   const seconds interval = question_ ? kAskEvery : kLookEvery;
   resolver_.refresh(interval, now);
-  auto open = std::ranges::count_if(askings_, [](const Asking& one) { return !one.link.is_none(); });
-  for (std::size_t turns = 0; turns < askings_.size() && open < kMostAskings; ++turns) {
-    Asking& asking = askings_[next_++ % askings_.size()];
-    const forming::SeedView& view = asking.view;
-    const bool is_due = asking.is_due || now - asking.begun >= interval;
-    if (view.ip.empty() || !asking.link.is_none() || !is_due || (!question_ && is_linked(view))) continue;
-    asking.link = uses_.bus_links.new_link(kSelf);
-    asking.begun = now;
-    asking.is_due = false;
-    outbox_.push(OpenLink{asking.link, {}, view.ip, view.seed.bus_port, view.seed.host});
+  auto open = std::ranges::count_if(queries_, [](const Query& one) { return !one.link.is_none(); });
+  for (std::size_t turns = 0; turns < queries_.size() && open < kMaxQueries; ++turns) {
+    Query& query = queries_[next_++ % queries_.size()];
+    const forming::SeedView& view = query.view;
+    const bool is_due = query.is_due || now - query.begun >= interval;
+    if (view.ip.empty() || !query.link.is_none() || !is_due || (!question_ && is_linked(view))) continue;
+    query.link = uses_.bus_links.new_link(kSelf);
+    query.begun = now;
+    query.is_due = false;
+    outbox_.push(OpenLink{query.link, {}, view.ip, view.seed.bus_port, view.seed.host});
     ++open;
   }
 }
 
-void Seeds::hurry() {
-  for (Asking& asking : askings_) asking.is_due = true;
+void Seeds::query_soon() {
+  for (Query& query : queries_) query.is_due = true;
 }
 
 void Seeds::forget() { restart(resolver_.seeds()); }
 
 void Seeds::restart(std::vector<ServerAddress> seeds) {
-  for (Asking& asking : askings_) close_link(asking);
-  askings_.clear();
+  for (Query& query : queries_) close_link(query);
+  queries_.clear();
   resolver_.reset(std::move(seeds));
   update_addresses();
 }
@@ -73,23 +73,23 @@ void Seeds::on_resolved(ResolvedName result) {
 // Rebuilds the query list from the DNS results. An address that is still listed keeps its link and last
 // reply.
 void Seeds::update_addresses() {
-  std::vector<Asking> former = std::exchange(askings_, {});
+  std::vector<Query> former = std::exchange(queries_, {});
   auto addresses = resolver_.addresses();
   for (std::size_t seed = 0; seed < addresses.size(); ++seed) {
     for (forming::SeedView& view : addresses[seed]) {
-      const auto kept = std::ranges::find_if(former, [&](const Asking& one) {
+      const auto kept = std::ranges::find_if(former, [&](const Query& one) {
         return one.seed == seed && !view.ip.empty() && one.view.ip == view.ip;
       });
-      askings_.push_back(kept != former.end() ? std::exchange(*kept, {}) : Asking{std::move(view), seed});
+      queries_.push_back(kept != former.end() ? std::exchange(*kept, {}) : Query{std::move(view), seed});
     }
   }
-  for (Asking& asking : former) close_link(asking);
+  for (Query& query : former) close_link(query);
   rebuild_survey();
 }
 
 void Seeds::rebuild_survey() {
   std::vector<std::vector<forming::SeedView>> by_seed(seeds().size());
-  for (const Asking& asking : askings_) by_seed[asking.seed].push_back(asking.view);
+  for (const Query& query : queries_) by_seed[query.seed].push_back(query.view);
   survey_.clear();
   for (auto& addresses : by_seed)
     std::ranges::move(forming::choose_one_address_per_node(std::move(addresses)),
@@ -97,17 +97,16 @@ void Seeds::rebuild_survey() {
 }
 
 bool Seeds::is_complete() const {
-  return resolver_.is_complete() && std::ranges::all_of(askings_, [](const Asking& one) {
-           return one.has_ended || one.view.ip.empty();
-         });
+  return resolver_.is_complete() &&
+         std::ranges::all_of(queries_, [](const Query& one) { return one.has_ended || one.view.ip.empty(); });
 }
 
 bool Seeds::misses_members(MonoTime now) const {
   bool misses = false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake() || links(index).out_is_up) return;
-    const NodeHealth& heard = health_.at(index);
-    misses = misses || (heard.ping_pending() && now - heard.ping_sent >= kMissedAfter);
+    const NodeHealth& peer = health_.at(index);
+    misses = misses || (peer.ping_pending() && now - peer.ping_sent >= kMissedAfter);
   });
   return misses;
 }
@@ -115,51 +114,51 @@ bool Seeds::misses_members(MonoTime now) const {
 // Returns whether the seed last answered as this node or as a node that is connected now, so that it need not
 // be queried.
 bool Seeds::is_linked(const forming::SeedView& view) const {
-  const NodeIndex index = view.heard ? topology_.find(view.heard->id) : kNoNode;
+  const NodeIndex index = view.reply ? topology_.find(view.reply->id) : kNoNode;
   return !index.is_none() && (index == kSelf || links(index).out_is_up);
 }
 
-Seeds::Asking* Seeds::find_asking(LinkId link) {
-  const auto found = std::ranges::find(askings_, link, &Asking::link);
-  return found == askings_.end() ? nullptr : &*found;
+Seeds::Query* Seeds::find_query(LinkId link) {
+  const auto found = std::ranges::find(queries_, link, &Query::link);
+  return found == queries_.end() ? nullptr : &*found;
 }
 
-void Seeds::close_link(Asking& asking) {
-  if (const LinkId link = std::exchange(asking.link, {}); !link.is_none()) outbox_.push(CloseLink{link});
+void Seeds::close_link(Query& query) {
+  if (const LinkId link = std::exchange(query.link, {}); !link.is_none()) outbox_.push(CloseLink{link});
 }
 
-void Seeds::end(Asking& asking, std::optional<forming::Heard> heard) {
-  close_link(asking);
-  asking.has_ended = true;
-  const auto identity = [](const std::optional<forming::Heard>& one) {
+void Seeds::end(Query& query, std::optional<forming::SeedReply> reply) {
+  close_link(query);
+  query.has_ended = true;
+  const auto identity = [](const std::optional<forming::SeedReply>& one) {
     return std::pair(one ? one->id : NodeId{},
                      one && one->answer ? one->answer->machine_ips : std::vector<std::string>());
   };
-  const bool is_same_node = identity(heard) == identity(asking.view.heard);
-  asking.view.heard = std::move(heard);
+  const bool is_same_node = identity(reply) == identity(query.view.reply);
+  query.view.reply = std::move(reply);
   if (!is_same_node) return rebuild_survey();
   // Rebuilding after every answer would copy each seed's plan, which is slow with hundreds of seeds.
   for (forming::SeedView& view : survey_) {
-    if (view.seed == asking.view.seed && view.ip == asking.view.ip) view.heard = asking.view.heard;
+    if (view.seed == query.view.seed && view.ip == query.view.ip) view.reply = query.view.reply;
   }
 }
 
 void Seeds::on_link_up(LinkId link) {
-  if (find_asking(link) == nullptr) return;
+  if (find_query(link) == nullptr) return;
   // Send the PING under a random ID. A seed that knows this node would close our existing link if it saw our
   // ID on a new one.
   auto bytes = encode_ping_of_nobody(random_, settings_,
                                      forming::encode(question_.value_or(
-                                         forming::Question{.asker = self().id, .is_of_member = true})));
+                                         forming::Question{.asker = self().id, .from_member = true})));
   outbox_.push(SendPacket{link, MessageType::kPing, std::make_shared<const std::string>(std::move(bytes))});
 }
 
 void Seeds::on_link_down(LinkId link) {
-  if (Asking* const seed = find_asking(link)) end(*seed, std::nullopt);
+  if (Query* const seed = find_query(link)) end(*seed, std::nullopt);
 }
 
 bool Seeds::on_packet(const Arrival& arrival) {
-  Asking* const seed = find_asking(arrival.origin.link);
+  Query* const seed = find_query(arrival.origin.link);
   if (seed == nullptr) return false;
   const Packet& packet = arrival.packet;
   const NodeAddress address = arrival.sender_address(settings_);
@@ -170,7 +169,7 @@ bool Seeds::on_packet(const Arrival& arrival) {
   }
   if (packet.forming.empty()) answer.reset();
   end(*seed,
-      forming::Heard{packet.sender, address, packet.current_epoch, packet.state_ok, std::move(answer)});
+      forming::SeedReply{packet.sender, address, packet.current_epoch, packet.state_ok, std::move(answer)});
   if (resolver_.on_seed_reached(arrival.origin)) update_addresses();
   const bool is_member = !arrival.sender.is_none() && arrival.sender != kSelf;
   if (is_member && !links(arrival.sender).out_is_up)

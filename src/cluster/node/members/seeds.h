@@ -28,8 +28,8 @@ class Seeds final : public Part {
   // Sends the queries that are due. A changed seed list discards earlier replies, and a changed question is
   // sent immediately. Without a question, seeds are queried only to locate unreachable nodes.
   void ask(std::span<const ServerAddress> seeds, std::optional<forming::Question> question, MonoTime now);
-  void hurry();   // Makes the next `ask` query every seed without waiting.
-  void forget();  // Discards all replies, so that every seed is queried again.
+  void query_soon();  // Makes the next `ask` query every seed without waiting.
+  void forget();      // Discards all replies, so that every seed is queried again.
 
   void on_resolved(ResolvedName result);
   // These handlers ignore links that were not opened to query a seed.
@@ -45,7 +45,7 @@ class Seeds final : public Part {
   [[nodiscard]] bool is_complete() const;
 
  private:
-  struct Asking {
+  struct Query {
     forming::SeedView view;
     std::size_t seed = 0;  // The index of this address's seed in seeds().
     LinkId link{};
@@ -55,16 +55,16 @@ class Seeds final : public Part {
   };
   [[nodiscard]] bool misses_members(MonoTime now) const;
   [[nodiscard]] bool is_linked(const forming::SeedView& view) const;
-  [[nodiscard]] Asking* find_asking(LinkId link);
-  void end(Asking& asking, std::optional<forming::Heard> heard);
-  void close_link(Asking& asking);
+  [[nodiscard]] Query* find_query(LinkId link);
+  void end(Query& query, std::optional<forming::SeedReply> reply);
+  void close_link(Query& query);
   void restart(std::vector<ServerAddress> seeds);
   void update_addresses();
   void rebuild_survey();
 
   const Uses uses_;
   SeedResolver resolver_;
-  std::vector<Asking> askings_;  // There is one entry per address, in seed order.
+  std::vector<Query> queries_;  // There is one entry per address, in seed order.
   std::vector<forming::SeedView> survey_;
   std::optional<forming::Question> question_;
   std::size_t next_ = 0;  // The round-robin position of the next address to query.

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/forming/talk.h>
+#include <skein/cluster/forming/protocol.h>
 #include <skein/cluster/node/doctor.h>
 
 #include "heartbeats.h"
@@ -64,7 +64,7 @@ bool SpareSearch::expects_replica(MonoTime now) const {
 }
 
 void SpareSearch::on_tick(Now now) {
-  if (!search_ || now.mono >= search_->deadline || !self().is_voter() || data_.replicas_copying > 0) return;
+  if (!search_ || now.mono >= search_->deadline || !self().is_voter() || data_.replicas_syncing > 0) return;
   const NodeIndex index = choose_node_to_ask(now.mono);
   if (index.is_none() || topology_.node(index).is_replica()) return;
   const NodeId& id = topology_.node(index).id;
@@ -79,7 +79,7 @@ void SpareSearch::on_heartbeat(const Arrival& arrival) {
   if (packet.forming.empty()) return;
   if (packet.type != MessageType::kPong) {
     const auto question = forming::parse_question(packet.forming);
-    if (!question || question->is_of_member || !topology_.find(question->asker).is_none()) return;
+    if (!question || question->from_member || !topology_.find(question->asker).is_none()) return;
     joiner_ = question->asker;
     joiner_expected_until_ = arrival.now.mono + kJoinerTimeout;
     return;
@@ -96,7 +96,7 @@ void SpareSearch::on_heartbeat(const Arrival& arrival) {
   // The spare needs the votes of the other primaries, which may not have heard of it yet.
   each_other([&](NodeIndex index) {
     if (topology_.node(index).is_voter() && links(index).out_is_up)
-      uses_.heartbeats.tell_about(MessageType::kPong, index, std::array{arrival.sender}, arrival.now);
+      uses_.heartbeats.send_gossip(MessageType::kPong, index, std::array{arrival.sender}, arrival.now);
   });
 }
 

@@ -3,7 +3,7 @@
 
 #include <deque>
 
-#include <skein/base/log_pace.h>
+#include <skein/base/log_limiter.h>
 #include <skein/cluster/node/doctor.h>
 
 #include "member_part.h"
@@ -67,7 +67,7 @@ class Decisions final : public Part {
   std::vector<LostHandshake> lost_handshakes_;
   std::vector<TwinSighting> twins_;
   std::vector<LeftAddress> left_addresses_;
-  LogPace lost_meet_pace_;
+  LogLimiter lost_meet_pace_;
 };
 
 }  // namespace skein::member

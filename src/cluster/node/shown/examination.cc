@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "failure/lost_data/caution_state.h"
+#include "failure/lost_data/guard_state.h"
 #include "failure/write_lease.h"
 #include "members/forming.h"
 #include "shown/decisions.h"
@@ -21,7 +21,7 @@ LinkFacts Examination::link_facts(NodeIndex index) const {
 
 template <typename Look>
 auto Examination::look_at_self(MonoTime now, Look&& look) const {
-  DataFacts data = data_;
+  DataStatus data = data_;
   // A link that is new, to another primary perhaps, says nothing of how old the data is.
   if (self().is_replica()) data.primary_silence = data_age_.at(now);
   return look(Patient{.topology = topology_,
@@ -31,8 +31,8 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .data = data,
                       .write_lease_end = uses_.write_lease.write_lease_end(),
                       .voted_out = lease_.voted_out(),
-                      .holding_back = uses_.caution_state.is_holding_back(),
-                      .has_old_data = uses_.caution_state.has_old_data(),
+                      .holding_back = uses_.guard_state.is_active(),
+                      .has_old_data = uses_.guard_state.has_old_data(),
                       .links = [this](NodeIndex index) { return link_facts(index); },
                       .lost_handshakes = uses_.decisions.lost_handshakes(),
                       .twins = uses_.decisions.twins(),

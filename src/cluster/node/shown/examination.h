@@ -8,7 +8,7 @@
 
 namespace skein::member {
 
-class CautionState;
+class GuardState;
 class Decisions;
 class Forming;
 class WriteLease;
@@ -16,7 +16,7 @@ class WriteLease;
 class Examination final : public Part {
  public:
   struct Uses {
-    const CautionState& caution_state;
+    const GuardState& guard_state;
     Decisions& decisions;
     const Forming& forming;
     const WriteLease& write_lease;

@@ -53,7 +53,7 @@ std::vector<SlotsEntry> Views::slots_view(bool client_uses_tls) const {
   std::vector<std::vector<NodeIndex>> replicas(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || node.primary.is_none() || node.has_failed() || !is_shown(index)) return;
-    if (shown_offset(index) > DataFacts::kPlaceless) replicas[node.primary.value].push_back(index);
+    if (shown_offset(index) > DataStatus::kUnknownOffset) replicas[node.primary.value].push_back(index);
   });
 
   std::vector<SlotsEntry> entries;
@@ -90,7 +90,7 @@ ShardNode Views::shard_node(NodeIndex index) const {
   shown.offset = shown_offset(index);
   if (node.has_failed()) {
     shown.health = ShardHealth::kFailed;
-  } else if (node.is_replica() && shown.offset <= DataFacts::kPlaceless) {
+  } else if (node.is_replica() && shown.offset <= DataStatus::kUnknownOffset) {
     shown.health = ShardHealth::kLoading;
   }
   return shown;

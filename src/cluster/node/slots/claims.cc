@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
-#include "failure/lost_data/caution_state.h"
-#include "failure/takeover_state.h"
+#include "failure/lost_data/guard_state.h"
+#include "failure/manual_failover_state.h"
 #include "failure/write_lease.h"
 #include "heartbeats.h"
 #include "slots/claims.h"
@@ -19,7 +19,7 @@ bool Claims::on_heartbeat(const Arrival& arrival) {
   uses_.epochs.learn_config_epoch(arrival);
   uses_.roles.learn_role(arrival);
   learn_claim(arrival, former);
-  note_heir(former, arrival.sender, arrival.now.mono);
+  note_successor(former, arrival.sender, arrival.now.mono);
   return true;
 }
 
@@ -33,7 +33,7 @@ void Claims::drop_old_claim(const Arrival& arrival) {
     return;
   if (was_just_assigned(arrival.sender, arrival.now.mono)) return;
   links(arrival.sender).told_epoch = epoch;
-  drop_unnamed(arrival.sender, arrival.packet.slots);
+  drop_unclaimed(arrival.sender, arrival.packet.slots);
 }
 
 // Returns whether CLUSTER SETSLOT recently gave `owner` a slot. Its packets may then predate that command.
@@ -42,7 +42,7 @@ bool Claims::was_just_assigned(NodeIndex owner, MonoTime now) const {
   return assigned != MonoTime{} && now - assigned < settings_.node_timeout;
 }
 
-void Claims::drop_unnamed(NodeIndex owner, std::string_view slots) {
+void Claims::drop_unclaimed(NodeIndex owner, std::string_view slots) {
   if (topology_.node(owner).slot_count == 0) return;
   const SlotBitmap claimed = SlotBitmap::from_wire(slots);
   topology_.slots_of(owner).for_each([&](Slot slot) {
@@ -67,24 +67,24 @@ void Claims::learn_claim(const Arrival& arrival, NodeIndex former) {
   }
 
   const NodeIndex newer = find_newer_owner(arrival);
-  auto& judged = links(arrival.sender);
+  auto& cached = links(arrival.sender);
   if (!newer.is_none()) {
     log(EventLevel::kVerbose,
         fmt::format("Node {} has old slots configuration, sending an UPDATE message about {}",
                     packet.sender.view(), topology_.node(newer).id.view()));
     uses_.heartbeats.send_update(arrival.sender, newer, arrival.now.mono);
     // Do not cache a stale claim, so that the UPDATE is repeated until the sender corrects it.
-    judged.claim_stamp = 0;
+    cached.claim_stamp = 0;
     return;
   }
-  if (judged.claim_epoch != packet.config_epoch || !judged.claim.equals(packet.slots)) {
-    judged.claim = SlotRuns(packet.slots);
-    judged.claim_epoch = packet.config_epoch;
-    judged.claim_since = arrival.now.mono;
+  if (cached.claim_epoch != packet.config_epoch || !cached.claim.equals(packet.slots)) {
+    cached.claim = SlotRuns(packet.slots);
+    cached.claim_epoch = packet.config_epoch;
+    cached.claim_since = arrival.now.mono;
   }
   // Store the stamp from before the claim was applied, so that a claim that changed anything is evaluated
   // again. It may win more slots once an importing state has been cleared.
-  judged.claim_stamp = stamp;
+  cached.claim_stamp = stamp;
 }
 
 // Packets of one node arrive on two links and can overtake each other. If the late one were believed, the new
@@ -134,10 +134,10 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
   uses_.roles.set_primary(about);
   // Unassign the slots that the UPDATE omits. Otherwise they would get the new epoch, and this node's own
   // UPDATEs would take them from their real owner.
-  if (!was_just_assigned(about, arrival.now.mono)) drop_unnamed(about, body.slots);
+  if (!was_just_assigned(about, arrival.now.mono)) drop_unclaimed(about, body.slots);
   uses_.epochs.assign_epoch(about, body.config_epoch);
   take_claim({about, body.config_epoch, former, arrival.now}, body.slots);
-  note_heir(former, about, arrival.now.mono);
+  note_successor(former, about, arrival.now.mono);
 }
 
 NodeIndex Claims::find_newer_owner(const Arrival& arrival) const {
@@ -182,34 +182,34 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
   });
   uses_.moves.claim_arrived(arrived, claim.now);
   const bool lost_some = taken_from_us > 0;
-  const bool is_heir = !claim.former.is_none() && claim.former == own_primary && claimed > 0;
-  if (lost_some && is_heir) {
-    uses_.roles.remember_heir(claim.claimant);
-    if (own_primary == kSelf && claim.now.mono >= uses_.write_lease.write_lease_end()) leave_all_to_heir();
+  const bool is_successor = !claim.former.is_none() && claim.former == own_primary && claimed > 0;
+  if (lost_some && is_successor) {
+    uses_.roles.set_successor(claim.claimant);
+    if (own_primary == kSelf && claim.now.mono >= uses_.write_lease.write_lease_end()) release_all_slots();
   }
   if (lost_some && topology_.node(own_primary).slot_count == 0) {
     if (follow_winner(claim.claimant, claimed == taken_from_us, claim.now.mono)) return;
   }
   uses_.moves.keep_keys(open_with_keys, claim.claimant);
-  if (!follow_above(claim, is_heir) && !lost_with_keys.empty())
+  if (!follow_above(claim, is_successor) && !lost_with_keys.empty())
     outbox_.push(SlotsLost{std::move(lost_with_keys)});
 }
 
 // Called when this shard has lost its last slot. Returns true if this node becomes a replica of the new owner
 // or completes its handover. `took_ours_alone` means that the winner claims only slots taken from this shard.
 bool Claims::follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now) {
-  const NodeIndex heir = uses_.roles.find_heir();
-  const NodeIndex next = heir.is_none() ? winner : heir;
-  if (self().is_primary() && uses_.takeover.is_handing_over()) {
-    uses_.takeover.on_all_slots_lost_to(next);
+  const NodeIndex successor = uses_.roles.find_successor();
+  const NodeIndex next = successor.is_none() ? winner : successor;
+  if (self().is_primary() && uses_.mf_state.is_handing_over()) {
+    uses_.mf_state.on_all_slots_lost_to(next);
     return true;
   }
-  if (!settings_.allow_replica_migration && heir.is_none() && !took_ours_alone) return false;
+  if (!settings_.allow_replica_migration && successor.is_none() && !took_ours_alone) return false;
   log(EventLevel::kWarning,
       fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
                   topology_.node(next).id.view()));
   if (self().is_primary()) announce_winner(next, now);
-  uses_.roles.become_replica_of(next, heir.is_none() ? Successor::kStranger : Successor::kHeir, now);
+  uses_.roles.become_replica_of(next, successor.is_none() ? Successor::kStranger : Successor::kHeir, now);
   return true;
 }
 
@@ -227,14 +227,14 @@ void Claims::announce_winner(NodeIndex winner, MonoTime now) {
 
 // If this replica's primary has itself become a replica, switches to that node's primary and returns true.
 // `is_successor` means that the claimant was a replica in this shard until now.
-bool Claims::follow_above(const Claim& claim, bool is_heir) {
+bool Claims::follow_above(const Claim& claim, bool is_successor) {
   const NodeIndex primary = self().is_replica() ? self().primary : kNoNode;
   const NodeIndex above = primary.is_none() ? kNoNode : topology_.node(primary).primary;
   if (above.is_none() || above == kSelf || !topology_.node(primary).is_replica()) return false;
   log(EventLevel::kNotice, fmt::format("I'm a sub-replica! Reconfiguring myself from {} to {}",
                                        topology_.node(primary).id.view(), topology_.node(above).id.view()));
-  const bool has_place = (is_heir && claim.claimant == above) || uses_.roles.find_heir() == above;
-  uses_.roles.become_replica_of(above, has_place ? Successor::kHeir : Successor::kStranger, claim.now.mono);
+  const bool same_shard = (is_successor && claim.claimant == above) || uses_.roles.find_successor() == above;
+  uses_.roles.become_replica_of(above, same_shard ? Successor::kHeir : Successor::kStranger, claim.now.mono);
   return true;
 }
 
@@ -257,7 +257,7 @@ bool Claims::is_newer(const Claim& claim, Slot slot) const {
 // Unassigns this node's remaining slots after it was replaced while unreachable. The new primary does not
 // claim them because they moved just before the failover. If this node kept them, it would stay a primary
 // next to its successor and could override what clients have written there.
-void Claims::leave_all_to_heir() { uses_.owners.move_all_slots(kSelf, kNoNode); }
+void Claims::release_all_slots() { uses_.owners.move_all_slots(kSelf, kNoNode); }
 
 // Returns whether the slot's owner is up but has not claimed the slot for a node timeout. An operator has
 // then run DELSLOTS there, and may have given the slot to a node with a lower epoch. Only nodes outside the
@@ -265,30 +265,30 @@ void Claims::leave_all_to_heir() { uses_.owners.move_all_slots(kSelf, kNoNode); 
 // reports from other nodes can be newer than that heartbeat and must not be undone.
 bool Claims::is_disowned(const Claim& claim, Slot slot) const {
   const NodeIndex owner = topology_.owner(slot);
-  const NodeLinks& told = links(owner);
-  if (told.claim_stamp == 0 || told.claim_stamp != claim.stamp) return false;
-  if (told.claim_epoch != topology_.node(owner).config_epoch || topology_.node(owner).is_suspected())
+  const NodeLinks& peer = links(owner);
+  if (peer.claim_stamp == 0 || peer.claim_stamp != claim.stamp) return false;
+  if (peer.claim_epoch != topology_.node(owner).config_epoch || topology_.node(owner).is_suspected())
     return false;
   const bool is_new =
-      told.claim_since != MonoTime{} && claim.now.mono - told.claim_since < settings_.node_timeout;
-  return !is_new && !was_just_assigned(owner, claim.now.mono) && !told.claim.has(slot);
+      peer.claim_since != MonoTime{} && claim.now.mono - peer.claim_since < settings_.node_timeout;
+  return !is_new && !was_just_assigned(owner, claim.now.mono) && !peer.claim.has(slot);
 }
 
 // `successor` was a replica of `former` and now reports that it is a primary. That counts as a failover if
 // its config epoch is higher and `former` has failed or has no slots left.
-void Claims::note_heir(NodeIndex former, NodeIndex heir, MonoTime now) {
-  if (former.is_none() || !topology_.contains(former) || !topology_.node(heir).is_primary()) return;
+void Claims::note_successor(NodeIndex former, NodeIndex successor, MonoTime now) {
+  if (former.is_none() || !topology_.contains(former) || !topology_.node(successor).is_primary()) return;
   const Node& before = topology_.node(former);
-  if (before.config_epoch >= topology_.node(heir).config_epoch) return;
+  if (before.config_epoch >= topology_.node(successor).config_epoch) return;
   // A primary that is still importing its first slots has none to lose, so only this shows that it was
   // replaced.
   if (former == kSelf && uses_.moves.has_only_arriving_slots() && may_have_been_replaced(now)) {
     log(EventLevel::kWarning,
         fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
-                    topology_.node(heir).id.view()));
-    return uses_.roles.become_replica_of(heir, Successor::kHeir, now);
+                    topology_.node(successor).id.view()));
+    return uses_.roles.become_replica_of(successor, Successor::kHeir, now);
   }
-  if (before.has_failed() || before.slot_count == 0) uses_.moves.redirect_open_slots(former, heir);
+  if (before.has_failed() || before.slot_count == 0) uses_.moves.redirect_open_slots(former, successor);
 }
 
 // Returns whether this node was recently restarted, stalled or partitioned. If not, a replica that turns into
@@ -297,8 +297,8 @@ bool Claims::may_have_been_replaced(MonoTime now) const {
   const auto is_recent = [&](MonoTime at) {
     return at != MonoTime{} && now - at <= 4 * settings_.node_timeout;
   };
-  return uses_.caution_state.is_holding_back() || is_recent(shared_.restarted) ||
-         is_recent(shared_.stood_still_at) || is_recent(shared_.minority_at);
+  return uses_.guard_state.is_active() || is_recent(shared_.restarted) || is_recent(shared_.stood_still_at) ||
+         is_recent(shared_.minority_at);
 }
 
 }  // namespace skein::member

@@ -5,25 +5,25 @@
 
 namespace skein::member {
 
-class CautionState;
+class GuardState;
 class Epochs;
 class Heartbeats;
 class Owners;
 class Roles;
 class SlotMoves;
-class TakeoverState;
+class ManualFailoverState;
 class WriteLease;
 
 class Claims final : public Part {
  public:
   struct Uses {
-    const CautionState& caution_state;
+    const GuardState& guard_state;
     Epochs& epochs;
     Heartbeats& heartbeats;
     SlotMoves& moves;
     Owners& owners;
     Roles& roles;
-    TakeoverState& takeover;
+    ManualFailoverState& mf_state;
     const WriteLease& write_lease;
   };
   Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
@@ -38,19 +38,19 @@ class Claims final : public Part {
   void learn_role_swap(const Arrival& arrival);
   void on_update(const Arrival& arrival, const UpdateBody& body);
   // Handles a possible failover from `former` to `successor`. Called after the latter's claim is applied.
-  void note_heir(NodeIndex former, NodeIndex heir, MonoTime now);
+  void note_successor(NodeIndex former, NodeIndex successor, MonoTime now);
 
  private:
   void take_claim(const Claim& claim, std::string_view slots);
   void drop_old_claim(const Arrival& arrival);
   [[nodiscard]] bool was_just_assigned(NodeIndex owner, MonoTime now) const;
-  void drop_unnamed(NodeIndex owner, std::string_view slots);
+  void drop_unclaimed(NodeIndex owner, std::string_view slots);
   bool follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now);
   void announce_winner(NodeIndex winner, MonoTime now);
-  bool follow_above(const Claim& claim, bool is_heir);
+  bool follow_above(const Claim& claim, bool is_successor);
   [[nodiscard]] bool is_newer(const Claim& claim, Slot slot) const;
   [[nodiscard]] bool is_disowned(const Claim& claim, Slot slot) const;
-  void leave_all_to_heir();
+  void release_all_slots();
   [[nodiscard]] NodeIndex find_newer_owner(const Arrival& arrival) const;
   [[nodiscard]] bool may_have_been_replaced(MonoTime now) const;
 

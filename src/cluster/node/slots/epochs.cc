@@ -4,7 +4,7 @@
 
 #include <skein/cluster/failover/epochs.h>
 
-#include "failure/takeover_state.h"
+#include "failure/manual_failover_state.h"
 #include "slots/epochs.h"
 
 namespace skein::member {
@@ -44,8 +44,8 @@ void Epochs::learn_config_epoch(const Arrival& arrival) {
   const Node& sender = topology_.node(arrival.sender);
   // A replica advertises its primary's config epoch and is stored with it. When it becomes a primary, accept
   // its own epoch even if that is lower. The stored one would otherwise let it win against newer claims.
-  const bool speaks_for_itself = sender.is_replica() && arrival.packet.replica_of.is_none();
-  if (!speaks_for_itself && arrival.packet.config_epoch <= sender.config_epoch) return;
+  const bool became_primary = sender.is_replica() && arrival.packet.replica_of.is_none();
+  if (!became_primary && arrival.packet.config_epoch <= sender.config_epoch) return;
   if (sender.is_primary()) save_lazily();
   set_config_epoch_of(arrival.sender, arrival.packet.config_epoch);
 }
@@ -56,10 +56,10 @@ void Epochs::assign_epoch(NodeIndex index, Epoch epoch) {
   save_first();
 }
 
-void Epochs::leave_shared_epoch(NodeIndex other, Epoch others_epoch) {
+void Epochs::resolve_collision(NodeIndex other, Epoch others_epoch) {
   if (!must_leave_epoch(topology_, other, others_epoch)) return;
   // A primary that may have been replaced must not win its slots back by a new epoch.
-  if (uses_.takeover.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
+  if (uses_.mf_state.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
   take_unvoted_epoch();
   log(EventLevel::kVerbose, fmt::format("WARNING: configEpoch collision with node {}. configEpoch set to {}",
                                         topology_.node(other).id.view(), voter_.current_epoch.value));
@@ -94,7 +94,7 @@ void Epochs::forget_own_epoch() {
 
 // While the lease is held, none of this node's replicas is running an election. A replica that reports the
 // epoch has therefore learned it from this node, and will use a later one for its next election.
-void Epochs::watch_own_epoch() {
+void Epochs::update_unheard_epoch() {
   if (!unheard_epoch_ || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
   bool all_know = true;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

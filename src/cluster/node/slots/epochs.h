@@ -6,12 +6,12 @@
 
 namespace skein::member {
 
-class TakeoverState;
+class ManualFailoverState;
 
 class Epochs final : public Editor {
  public:
   struct Uses {
-    const TakeoverState& takeover;
+    const ManualFailoverState& mf_state;
   };
   Epochs(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
@@ -26,12 +26,12 @@ class Epochs final : public Editor {
   void assign_epoch(NodeIndex index, Epoch epoch);
 
   // These two give this node a new config epoch without an election. The first resolves an epoch collision.
-  void leave_shared_epoch(NodeIndex other, Epoch others_epoch);
+  void resolve_collision(NodeIndex other, Epoch others_epoch);
   Result<Epoch> take_new_epoch();
   // Returns the config epoch that this node took without an election, while a replica may not have seen it
   // yet.
   [[nodiscard]] const std::optional<Epoch>& unheard_epoch() const { return unheard_epoch_; }
-  void watch_own_epoch();  // Clears `unheard_epoch()` once all replicas have seen that epoch.
+  void update_unheard_epoch();  // Clears `unheard_epoch()` once all replicas have seen that epoch.
 
   // Advances the current epoch for a vote request, skipping `gap` epochs that other candidates may use.
   void begin_election(std::uint64_t gap);

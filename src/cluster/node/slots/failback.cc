@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "failure/takeover_state.h"
-#include "failure/takeovers.h"
+#include "failure/manual_failover.h"
+#include "failure/manual_failover_state.h"
 #include "heartbeats.h"
 #include "shown/decisions.h"
 #include "slots/failback.h"
@@ -33,7 +33,7 @@ void Failback::apply_zone() {
 
 // Redis does not tell a returning node that it was marked FAIL, so a handover to Redis is final.
 void Failback::remember_handover(MonoTime now) {
-  const NodeId& successor = uses_.takeover.gone_to();
+  const NodeId& successor = uses_.mf_state.successor();
   if (successor.is_none()) return;
   const NodeIndex index = topology_.find(successor);
   if (index.is_none() || !health(index).marks_packets) return;
@@ -81,7 +81,7 @@ FailbackMode Failback::applicable_mode() const {
 }
 
 bool Failback::is_in_sync() const {
-  return data_.primary_link_up && data_.is_whole && !data_.is_awaiting_copy && !data_.disk_fails &&
+  return data_.primary_link_up && data_.is_whole && !data_.awaits_full_sync && !data_.disk_fails &&
          !data_.lacks_writes;
 }
 
@@ -89,7 +89,7 @@ bool Failback::is_in_sync() const {
 bool Failback::is_cluster_stable() {
   bool is_stable = std::exchange(stable_revision_, topology_.revision()) == topology_.revision() &&
                    shared_.state == ClusterState::kOk && topology_.census().suspected == 0 &&
-                   topology_.census().failed_owners == 0 && !uses_.takeover.has_bid();
+                   topology_.census().failed_owners == 0 && !uses_.mf_state.has_bid();
   each_other([&](NodeIndex index) {
     if (!topology_.node(index).is_voter()) return;
     const NodeLinks& link = links(index);
@@ -115,7 +115,7 @@ std::optional<NodeId> Failback::choose_replica(FailbackMode widest) const {
 }
 
 void Failback::on_tick(Now now) {
-  if (!uses_.takeover.gone_to().is_none()) return;
+  if (!uses_.mf_state.successor().is_none()) return;
   review_handover(now);
   if (shared_.ticks % kTicksPerFailbackCheck != 0) return;
   state_ = advance(now);
@@ -129,7 +129,7 @@ Failback::State Failback::advance(Now now) {
     return State::kNone;
   }
   if (state_ == State::kInProgress)
-    return uses_.takeover.has_bid() ? state_ : back_off("the manual failover did not complete", now);
+    return uses_.mf_state.has_bid() ? state_ : back_off("the manual failover did not complete", now);
   if (!is_cluster_stable() || !is_in_sync()) stable_since_ = now.mono;
   if (now.mono < backoff_.retry_at()) return State::kBackoff;
   if (!is_in_sync()) return State::kSyncing;
@@ -156,7 +156,7 @@ Failback::State Failback::advance(Now now) {
           "Starting a manual failover from {} to even out the primaries across hosts. Set cluster-failback to no to keep roles where they are",
           name_node(topology_.node(primary))),
       now);
-  uses_.takeovers.request_failover(now);
+  uses_.manual_failover.request_failover(now);
   return State::kInProgress;
 }
 
@@ -179,7 +179,7 @@ void Failback::announce(Now now) {
   if (std::exchange(health(kSelf).failback, mode) == mode) return;
   each_other([&](NodeIndex index) {
     if (topology_.node(index).is_replica() && health(index).marks_packets && links(index).can_send())
-      uses_.heartbeats.tell_about(MessageType::kPing, index, {}, now);
+      uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
   });
 }
 

@@ -16,16 +16,16 @@ namespace skein::member {
 
 class Decisions;
 class Heartbeats;
-class TakeoverState;
-class Takeovers;
+class ManualFailoverState;
+class ManualFailover;
 
 class Failback final : public Part {
  public:
   struct Uses {
     Decisions& decisions;
     Heartbeats& heartbeats;
-    const TakeoverState& takeover;
-    Takeovers& takeovers;
+    const ManualFailoverState& mf_state;
+    ManualFailover& manual_failover;
   };
   Failback(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

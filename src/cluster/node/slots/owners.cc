@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "members/hearsay.h"
+#include "members/unverified_nodes.h"
 #include "shown/decisions.h"
 #include "slots/owners.h"
 
@@ -15,7 +15,7 @@ void Owners::move_slot(Slot slot, NodeIndex to) {
     std::erase_if(taken_, [&](const Taken& taken) { return taken.slot == slot; });
   }
   edited_topology_.set_owner(slot, to);
-  if (!to.is_none()) uses_.hearsay.end_hearsay(to);
+  if (!to.is_none()) uses_.hearsay.mark_verified(to);
   save_first();
 }
 

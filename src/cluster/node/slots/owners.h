@@ -7,13 +7,13 @@
 namespace skein::member {
 
 class Decisions;
-class Hearsay;
+class UnverifiedNodes;
 
 class Owners final : public Editor {
  public:
   struct Uses {
     Decisions& decisions;
-    Hearsay& hearsay;
+    UnverifiedNodes& hearsay;
   };
   Owners(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 

@@ -1,9 +1,9 @@
 #include <fmt/format.h>
 
 #include "failure/elections.h"
-#include "failure/takeover_state.h"
-#include "failure/urgent_news.h"
-#include "members/hearsay.h"
+#include "failure/manual_failover_state.h"
+#include "failure/urgent_gossip.h"
+#include "members/unverified_nodes.h"
 #include "slots/open_slots.h"
 #include "slots/owners.h"
 #include "slots/roles.h"
@@ -61,21 +61,21 @@ void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
   }
   if (!primary.is_none()) {
     edited_topology_.edit(primary, [](Node& node) { node.flags.set(NodeFlag::kMigrateTo); });
-    if (index == kSelf) uses_.hearsay.end_hearsay(primary);
+    if (index == kSelf) uses_.hearsay.mark_verified(primary);
   }
   ++shared_.epoch_changes;
   save_lazily();
 }
 
 void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime now) {
-  uses_.takeover.end_takeovers();
+  uses_.mf_state.end_failover();
   if (primary != self().primary) {
     successor == Successor::kHeir ? data_age_.on_heir(primary_dead_for(now), now) : data_age_.on_lost();
     // Cancel any election, because votes still in transit are for replacing the previous primary. With them
     // this node would take the slots of its new primary, which is up and whose data it does not have.
     uses_.elections.end_election();
   }
-  heir_ = {};
+  promoted_ = {};
   shared_.replaced.reset();
   uses_.news.note_new_primary();
   if (self().is_primary()) {
@@ -101,10 +101,11 @@ nanoseconds Roles::primary_dead_for(MonoTime now) const {
 // Returns the replica that recently took over this shard, or kNoNode. It does not claim slots that the shard
 // gave away just before the failover, so this node may lose its last slot to another shard. This node must
 // still replicate from the successor, not from that slot's new owner.
-NodeIndex Roles::find_heir() const {
-  const bool is_one = !heir_.index.is_none() && topology_.node(heir_.index).is_primary() &&
-                      topology_.node(heir_.index).slot_count > 0;
-  return is_one && shared_.last_tick - heir_.since <= 4 * settings_.node_timeout ? heir_.index : kNoNode;
+NodeIndex Roles::find_successor() const {
+  const bool is_one = !promoted_.index.is_none() && topology_.node(promoted_.index).is_primary() &&
+                      topology_.node(promoted_.index).slot_count > 0;
+  return is_one && shared_.last_tick - promoted_.since <= 4 * settings_.node_timeout ? promoted_.index
+                                                                                     : kNoNode;
 }
 
 }  // namespace skein::member

@@ -8,23 +8,23 @@
 namespace skein::member {
 
 class Elections;
-class Hearsay;
+class UnverifiedNodes;
 class OpenSlots;
 class Owners;
 class SlotMoves;
-class TakeoverState;
-class UrgentNews;
+class ManualFailoverState;
+class UrgentGossip;
 
 class Roles final : public Editor {
  public:
   struct Uses {
     Elections& elections;
-    Hearsay& hearsay;
+    UnverifiedNodes& hearsay;
     SlotMoves& moves;
-    UrgentNews& news;
+    UrgentGossip& news;
     OpenSlots& open_slots;
     Owners& owners;
-    TakeoverState& takeover;
+    ManualFailoverState& mf_state;
   };
   Roles(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
@@ -33,14 +33,14 @@ class Roles final : public Editor {
   void become_replica_of(NodeIndex primary, Successor successor, MonoTime now);
 
   // Records that a former replica in this node's shard has taken over slots of the shard.
-  void remember_heir(NodeIndex index) { heir_ = {index, shared_.last_tick}; }
-  [[nodiscard]] NodeIndex find_heir() const;
+  void set_successor(NodeIndex index) { promoted_ = {index, shared_.last_tick}; }
+  [[nodiscard]] NodeIndex find_successor() const;
   void forget(NodeIndex index) {
-    if (heir_.index == index) heir_ = {};
+    if (promoted_.index == index) promoted_ = {};
   }
 
  private:
-  struct Heir {
+  struct Promoted {
     NodeIndex index = kNoNode;
     MonoTime since{};
   };
@@ -48,7 +48,7 @@ class Roles final : public Editor {
   [[nodiscard]] nanoseconds primary_dead_for(MonoTime now) const;
 
   const Uses uses_;
-  Heir heir_;
+  Promoted promoted_;
 };
 
 }  // namespace skein::member

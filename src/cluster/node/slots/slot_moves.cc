@@ -59,7 +59,7 @@ void SlotMoves::note_told_owner(Slot slot, const NodeId& owner) {
   is_ours ? told_.note_arrived(slot) : note_told_slot(slot, ShownSlot{slot, false, owner});
 }
 
-void SlotMoves::note_told_move(const WholeMove& move) {
+void SlotMoves::note_told_move(const AtomicMove& move) {
   if (goes_by_stream()) told_.on_move(move);
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "member_part.h"
-#include "slots/told_slots.h"
+#include "slots/streamed_moves.h"
 
 namespace skein::member {
 
@@ -26,11 +26,11 @@ class SlotMoves final : public Part {
   // Or says in its stream, as Valkey does: `open` is the slot's state from now on, none for a stable one.
   void note_told_slot(Slot slot, const std::optional<ShownSlot>& open);
   void note_told_owner(Slot slot, const NodeId& owner);
-  void note_told_move(const WholeMove& move);
+  void note_told_move(const AtomicMove& move);
   // A claim takes the slot from our primary, or gives it to that one.
   void note_claimed(Slot slot, NodeIndex claimant);
   void forget_told_slots() { told_ = {}; }
-  [[nodiscard]] ToldSlots take_told_slots() { return std::exchange(told_, {}); }
+  [[nodiscard]] StreamedMoves take_told_slots() { return std::exchange(told_, {}); }
   void forget_shown_slots() { shown_slots_.clear(), given_slots_ = {}, shown_by_ = {}, told_ = {}; }
   [[nodiscard]] bool has_arriving_slots_shown() const;
   [[nodiscard]] std::vector<ShownSlot> take_shown_slots() { return std::exchange(shown_slots_, {}); }
@@ -72,7 +72,7 @@ class SlotMoves final : public Part {
   std::vector<ShownSlot> shown_slots_;  // by our primary
   SlotBitmap given_slots_;              // our primary has stopped claiming them
   LinkId shown_by_;                     // the link that the shown slots came by
-  ToldSlots told_;
+  StreamedMoves told_;
 };
 
 }  // namespace skein::member

@@ -18,14 +18,14 @@ namespace {
 
 // Concurrent version probes are limited, because each uses a file descriptor that `maxclients` does not
 // count.
-constexpr std::ptrdiff_t kQuestionsAtOnce = 16;
+constexpr std::ptrdiff_t kMaxProbes = 16;
 // A refusal is reported for this long. A refused replica that is still running retries every second.
 constexpr seconds kRefusalLasts{10};
 constexpr std::size_t kCheckedPieces = 64;
 
 // Returns the address for the version probe. Only the connection's source IP is probed, never one that the
 // replica announces. If it announces a different IP, its port belongs to that IP and there is no probe.
-std::optional<asio::ip::tcp::endpoint> place_to_ask(const Session& session) {
+std::optional<asio::ip::tcp::endpoint> probe_address(const Session& session) {
   asio::error_code error;
   const auto address = asio::ip::make_address(real_ip_of(session), error);
   if (error || session.unix_socket || session.replica->listening_port == 0) return std::nullopt;
@@ -34,7 +34,7 @@ std::optional<asio::ip::tcp::endpoint> place_to_ask(const Session& session) {
   return asio::ip::tcp::endpoint(address, session.replica->listening_port);
 }
 
-std::string cure_for_refusal(const Follower& follower, const NewerData& data) {
+std::string fix_for_refusal(const Follower& follower, const NewerData& data) {
   const PeerAge age = follower.audience.age;
   std::string cure =
       fmt::format("upgrade the replica; or CONFIG SET oldest-peer {} here, and {}", name_of(age),
@@ -79,12 +79,11 @@ void Replicas::State::identify(Follower& follower) {
 }
 
 bool Replicas::State::ask_port(Follower& follower) {
-  const auto place = place_to_ask(follower.session);
+  const auto place = probe_address(follower.session);
   const auto is_asked = [](const auto& other) { return other->question != nullptr; };
-  if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kQuestionsAtOnce)
-    return false;
+  if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kMaxProbes) return false;
   const DialWay way{.source = parts_.config->bind_source_addr, .uses_tls = follower.session.uses_tls};
-  follower.question = std::make_shared<PeerQuestion>(parts_.loop.get_executor());
+  follower.question = std::make_shared<VersionProbe>(parts_.loop.get_executor());
   follower.question->ask(*place, way, [this, &follower](std::optional<RdbAudience> audience) {
     follower.question.reset();
     if (audience) {
@@ -101,7 +100,7 @@ bool Replicas::State::ask_port(Follower& follower) {
 // back to SYNC without logging the reason.
 bool Replicas::State::refuse_if_too_old(Follower& follower) {
   const NewerData data = newer_data();
-  const std::string beyond = data_beyond(follower.audience.age, data);
+  const std::string beyond = unsupported_data(follower.audience.age, data);
   if (follower.is_tool() || beyond.empty()) return false;
   const MonoTime now = read_boot_clock();
   refused_at_ = now;
@@ -110,7 +109,7 @@ bool Replicas::State::refuse_if_too_old(Follower& follower) {
                                     follower.is_presumed ? "does not say what it is and counts as"
                                                          : "holds as much as",
                                     name_of(follower.audience.age), beyond),
-              .cure = cure_for_refusal(follower, data)};
+              .cure = fix_for_refusal(follower, data)};
   if (refusal_log_.next(now)) {
     parts_.logger.warning(fmt::format("Replica {} is refused: {}. Fix: {}", refusal_->replica,
                                       refusal_->reason, refusal_->cure));
@@ -158,7 +157,7 @@ PeerAge Replicas::State::oldest_at(const Follower& follower) const {
   const PeerAge own =
       follower.is_presumed ? std::min(follower.audience.age, presumed_age()) : follower.audience.age;
   const PeerAge behind = follower.facts().oldest_behind;
-  return behind > own && data_beyond(behind, newer_data()).empty() ? behind : own;
+  return behind > own && unsupported_data(behind, newer_data()).empty() ? behind : own;
 }
 
 void Replicas::State::refresh_oldest() {
@@ -202,7 +201,7 @@ void Replicas::State::load_oldest_peer() {
 }
 
 void Replicas::State::inherit_oldest_peer(PeerAge age, const std::string& primary) {
-  if (data_beyond(age, newer_data()).empty()) lower(age, primary);
+  if (unsupported_data(age, newer_data()).empty()) lower(age, primary);
   refresh_oldest();
 }
 

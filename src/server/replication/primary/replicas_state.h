@@ -33,8 +33,8 @@
 #include <skein/server/replication/replicas.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "peer_note.h"
-#include "peer_question.h"
+#include "oldest_peer_file.h"
+#include "version_probe.h"
 
 namespace skein {
 
@@ -70,7 +70,7 @@ struct Follower {
   std::string asked_id;
   std::int64_t asked_byte = -1;
 
-  std::shared_ptr<PeerQuestion> question;  // while its port is being asked
+  std::shared_ptr<VersionProbe> question;  // while its port is being asked
   RdbAudience audience;
   bool is_presumed = false;  // `audience` is neither told nor answered
   bool is_admitted = false;
@@ -176,13 +176,13 @@ class Replicas::State {
   static constexpr int kLinesAtOnce = 64;
   // A replica that is in sync again is told though others ask in vain.
   void synchronized(std::string_view text) {
-    parts_.logger.outsider("replicas in sync", LogLevel::kNotice, text, kLinesAtOnce);
+    parts_.logger.rate_limited("replicas in sync", LogLevel::kNotice, text, kLinesAtOnce);
   }
   void notice(std::string_view text) {
-    parts_.logger.outsider("replicas", LogLevel::kNotice, text, kLinesAtOnce);
+    parts_.logger.rate_limited("replicas", LogLevel::kNotice, text, kLinesAtOnce);
   }
   void warning(std::string_view text) {
-    parts_.logger.outsider("replicas", LogLevel::kWarning, text, kLinesAtOnce);
+    parts_.logger.rate_limited("replicas", LogLevel::kWarning, text, kLinesAtOnce);
   }
 
   // replicas_peers.cc
@@ -260,10 +260,10 @@ class Replicas::State {
   FullSyncPlan plan_;
   SnapshotPace pace_;
   SyncBackoff backoff_;
-  PeerNote note_{parts_.config.settings()};
+  OldestPeerFile note_{parts_.config.settings()};
   std::optional<ReplicationFacts::Refusal> refusal_;  // the last one
   MonoTime refused_at_{};
-  LogPace refusal_log_{seconds{60}};
+  LogLimiter refusal_log_{seconds{60}};
   std::optional<PeerAge> told_oldest_;                // by the stream, since the last Skein has come
   bool has_told_oldest_ = false;                      // ever
   std::shared_ptr<SyncSnapshot> current_;             // whose child runs

@@ -129,7 +129,7 @@ Result<void> FullSync::take(std::string_view bytes) {
 
 Error FullSync::refuse(const Error& error) {
   const bool cannot_hold = loader_->cannot_hold();
-  trouble_ = cannot_hold ? SyncTrouble::kCannotHold : SyncTrouble::kDamaged;
+  trouble_ = cannot_hold ? SyncFailure::kCannotHold : SyncFailure::kDamaged;
   return error.within(cannot_hold ? "the data set cannot be held here" : "the data set is damaged");
 }
 
@@ -357,7 +357,7 @@ void FullSync::on_loaded(Loading::Loaded loaded) {
   if (!loaded.outcome) {
     // Half of a data set is none.
     parts_.node.free_later(empty_keyspace());
-    end({.outcome = loaded.outcome, .facts = {}, .trouble = SyncTrouble::kDamaged, .data_lost = true});
+    end({.outcome = loaded.outcome, .facts = {}, .trouble = SyncFailure::kDamaged, .data_lost = true});
     return;
   }
   parts_.logger.notice(

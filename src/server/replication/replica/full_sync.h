@@ -24,7 +24,7 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/replication/history.h>
-#include <skein/replication/sync_patience.h>
+#include <skein/replication/sync_retry.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/server/replication/replication_owner.h>
 #include <skein/server/snapshots/loading.h>
@@ -51,7 +51,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   struct Installed {
     Result<void> outcome{};
     RdbFacts facts{};
-    SyncTrouble trouble = SyncTrouble::kInterrupted;  // where the outcome is an error
+    SyncFailure trouble = SyncFailure::kInterrupted;  // where the outcome is an error
     bool data_lost = false;  // the old data is gone and the new is not there: the set is empty
   };
 
@@ -71,7 +71,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   [[nodiscard]] Result<void> begin();
   // After an error nothing more is taken, and `trouble` says of what kind it is.
   [[nodiscard]] Result<void> take(std::string_view bytes);
-  [[nodiscard]] SyncTrouble trouble() const { return trouble_; }
+  [[nodiscard]] SyncFailure trouble() const { return trouble_; }
   // No more comes. `done` is told once, now or later.
   void complete(std::function<void(Installed)> done);
   // The old data is gone, the new not there yet.
@@ -108,7 +108,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   DumpPlace place_;
   Way way_;
   Stage stage_ = Stage::kReceiving;
-  SyncTrouble trouble_ = SyncTrouble::kInterrupted;
+  SyncFailure trouble_ = SyncFailure::kInterrupted;
   bool began_foreign_ = false;  // the gate is ours, not of a file being loaded
   std::unique_ptr<Keyspace> beside_;
   std::unique_ptr<RdbLoader> loader_;

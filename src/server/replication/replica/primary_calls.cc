@@ -26,7 +26,7 @@ constexpr seconds kFailsAgainWithin{3600};
 
 // Returns true if the configuration lets this replica diverge from its primary, by accepting writes or
 // evicting keys.
-bool is_told_to_differ(const Settings& settings) {
+bool may_diverge(const Settings& settings) {
   return !settings.replica_read_only || (settings.maxmemory != 0 && !settings.replica_ignore_maxmemory);
 }
 
@@ -247,7 +247,7 @@ bool PrimaryCalls::goes_on_after_failures() {
 }
 
 bool PrimaryCalls::bears_difference() {
-  if (is_told_to_differ(parts_.settings)) return true;
+  if (may_diverge(parts_.settings)) return true;
   const MonoTime now = parts_.facts.now.mono;
   const auto before = std::exchange(differed_at_, now);
   if (!before || now - *before > kFailsAgainWithin) return false;

@@ -117,10 +117,10 @@ class PrimaryCalls final : public Peer {
   std::deque<std::pair<ReplOffset, ReplOffset>> asides_;
   bool has_work_ = false;
   bool running_ = false;
-  bool abandoned_ = false;  // reset while running
-  LogPace error_window_;    // It restarts `errors_logged_` once per second.
+  bool abandoned_ = false;   // reset while running
+  LogLimiter error_window_;  // It restarts `errors_logged_` once per second.
   int errors_logged_ = 0;
-  LogPace disk_error_log_{seconds{10}};
+  LogLimiter disk_error_log_{seconds{10}};
   std::optional<MonoTime> differed_at_;  // when a write last failed for what its keys hold
   std::uint64_t lacking_writes_ = 0;
   bool told_of_producers_ = false;

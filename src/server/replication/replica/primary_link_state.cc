@@ -257,7 +257,7 @@ void PrimaryLink::State::carry_out(const link_effect::BeginFullSync& effect) {
                                                       .at = parts_.log.end()},
                                      read_wall_clock());
   if (const auto begun = sync_->begin(); !begun)
-    fail_sync(SyncTrouble::kInterrupted, begun.error().message());
+    fail_sync(SyncFailure::kInterrupted, begun.error().message());
 }
 
 void PrimaryLink::State::carry_out(const link_effect::Payload& effect) {
@@ -275,7 +275,7 @@ void PrimaryLink::State::carry_out(const link_effect::PayloadComplete&) {
 
 void PrimaryLink::State::carry_out(const link_effect::AbandonFullSync&) { sync_.reset(); }
 
-void PrimaryLink::State::fail_sync(SyncTrouble trouble, const std::string& why) {
+void PrimaryLink::State::fail_sync(SyncFailure trouble, const std::string& why) {
   ++round_;
   carry_out(link_.on_sync_failed(trouble, why, read_boot_clock()));
 }
@@ -489,7 +489,7 @@ void PrimaryLink::State::fill(ReplicationFacts::Primary& facts, Now now) const {
   }
   if (!is_up() && down_since_ != MonoTime{}) facts.link_down_seconds = seconds_since(down_since_);
   facts.lacking_writes = stream_.lacking_writes();
-  const SyncPatience& patience = link_.patience();
+  const SyncRetry& patience = link_.patience();
   if (patience.is_over(now.mono)) return;
   facts.sync_failures = patience.failures();
   facts.sync_failure = one_line(patience.why());

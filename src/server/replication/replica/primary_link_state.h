@@ -75,7 +75,7 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Re
   void carry_out(const link_effect::TakeOverAnswered& effect);
   void carry_out(const link_effect::Say& effect);
 
-  void fail_sync(SyncTrouble trouble, const std::string& why);
+  void fail_sync(SyncFailure trouble, const std::string& why);
   void on_installed(FullSync::Installed installed);
   void new_data(const RdbFacts& facts);
   void forget_history();

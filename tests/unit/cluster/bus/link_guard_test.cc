@@ -96,7 +96,7 @@ TEST(LinkGuard, TwoWhoWereCalledDoNotSignForEachOther) {
 TEST(LinkGuard, TheFirstSecretSignsAndBothAreTaken) {
   SignedLink link('b', {"two", "one"});
   EXPECT_EQ(link.called.hear(link.caller.send(ping())), GuardVerdict::kSigned);
-  EXPECT_EQ(link.called.guard.peers_standing(), link.caller.secrets.standing());
+  EXPECT_EQ(link.called.guard.peer_secrets(), link.caller.secrets.info());
   EXPECT_EQ(link.caller.hear(link.called.send(ping())), GuardVerdict::kWrongSecret);
 }
 
@@ -112,7 +112,7 @@ TEST(LinkGuard, WhatGoesToRedisIsUnchanged) {
   End caller(true, {"one"}, false, 'a');
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(caller.send(ping(i)), *ping(i));
-    EXPECT_EQ(caller.hear(*ping(i, false)), GuardVerdict::kUnproven);
+    EXPECT_EQ(caller.hear(*ping(i, false)), GuardVerdict::kUnverified);
     EXPECT_FALSE(caller.guard.take_challenge(caller.secrets));
   }
 }
@@ -120,8 +120,8 @@ TEST(LinkGuard, WhatGoesToRedisIsUnchanged) {
 TEST(LinkGuard, AnOfferIsAPacketToASkeinWithoutASecret) {
   End caller(true, {"one"}, false, 'a');
   End called(false, {}, true, 'b');
-  EXPECT_EQ(caller.hear(called.send(ping())), GuardVerdict::kUnproven);
-  EXPECT_EQ(called.hear(caller.send(ping())), GuardVerdict::kUnproven);
+  EXPECT_EQ(caller.hear(called.send(ping())), GuardVerdict::kUnverified);
+  EXPECT_EQ(called.hear(caller.send(ping())), GuardVerdict::kUnverified);
   EXPECT_NE(called.heard, *ping());
   EXPECT_TRUE(std::holds_alternative<Packet>(decode_packet(called.heard)));
   EXPECT_FALSE(called.guard.take_challenge(called.secrets));
@@ -131,11 +131,11 @@ TEST(LinkGuard, AnOfferIsAPacketToASkeinWithoutASecret) {
 TEST(LinkGuard, TwoThatAcceptComeToSignAndThenInsist) {
   End caller(true, {"one"}, false, 'a');
   End called(false, {"one"}, false, 'b');
-  EXPECT_EQ(called.hear(caller.send(ping())), GuardVerdict::kUnproven);
-  EXPECT_EQ(caller.hear(called.send(ping())), GuardVerdict::kUnproven);
+  EXPECT_EQ(called.hear(caller.send(ping())), GuardVerdict::kUnverified);
+  EXPECT_EQ(caller.hear(called.send(ping())), GuardVerdict::kUnverified);
   const std::string under_way = called.send(ping(7));
   EXPECT_TRUE(caller.challenge(called).empty());
-  EXPECT_EQ(caller.hear(under_way), GuardVerdict::kUnproven);
+  EXPECT_EQ(caller.hear(under_way), GuardVerdict::kUnverified);
   EXPECT_TRUE(called.challenge(caller).empty());
   EXPECT_EQ(caller.hear(called.send(ping())), GuardVerdict::kSigned);
   EXPECT_EQ(caller.hear(*ping()), GuardVerdict::kUnsigned);
@@ -144,7 +144,7 @@ TEST(LinkGuard, TwoThatAcceptComeToSignAndThenInsist) {
 TEST(LinkGuard, ExactlyWhatWasDroppedIsSentAgain) {
   End caller(true, {"one"}, false, 'a');
   End called(false, {"one"}, false, 'b');
-  EXPECT_EQ(called.hear(caller.send(ping(1))), GuardVerdict::kUnproven);
+  EXPECT_EQ(called.hear(caller.send(ping(1))), GuardVerdict::kUnverified);
   EXPECT_EQ(called.hear(caller.send(ping(2)), true), GuardVerdict::kDropped);
   EXPECT_EQ(called.hear(caller.send(ping(3))), GuardVerdict::kDropped);
   const auto again = called.challenge(caller);

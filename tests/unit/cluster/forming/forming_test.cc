@@ -17,8 +17,8 @@ using ::testing::HasSubstr;
 NodeId id_of(std::size_t number) { return *NodeId::parse(fmt::format("{:040x}", number + 1)); }
 
 // So many nodes on each host.
-std::vector<Place> nodes_on(const std::vector<int>& hosts) {
-  std::vector<Place> nodes;
+std::vector<PlanNode> nodes_on(const std::vector<int>& hosts) {
+  std::vector<PlanNode> nodes;
   for (std::size_t host = 0; host < hosts.size(); ++host) {
     for (int i = 0; i < hosts[host]; ++i)
       nodes.push_back({id_of(nodes.size()), *parse_seed(fmt::format("10.0.0.{}:{}", host + 1, 7000 + i)), 0});
@@ -28,8 +28,8 @@ std::vector<Place> nodes_on(const std::vector<int>& hosts) {
 
 std::size_t count_shared_hosts(const Plan& plan) {
   std::set<std::pair<std::size_t, std::string>> seen;
-  for (const Place& place : plan.places) seen.emplace(place.shard, place.address.host);
-  return plan.places.size() - seen.size();
+  for (const PlanNode& place : plan.nodes) seen.emplace(place.shard, place.address.host);
+  return plan.nodes.size() - seen.size();
 }
 
 TEST(Plans, ThreeShardsHaveTheRangesOfRedisCli) {
@@ -60,8 +60,8 @@ TEST(Plans, NoShardHasTwoNodesOnAHostWhereThereAreHostsEnough) {
     const Plan plan = choose_plan(nodes_on(hosts), shards, {1});
     EXPECT_EQ(count_shared_hosts(plan), 0U) << plan.describe();
     std::map<std::size_t, std::size_t> sizes;
-    for (const Place& place : plan.places) ++sizes[place.shard];
-    for (const auto& [shard, size] : sizes) EXPECT_EQ(size, plan.places.size() / shards);
+    for (const PlanNode& place : plan.nodes) ++sizes[place.shard];
+    for (const auto& [shard, size] : sizes) EXPECT_EQ(size, plan.nodes.size() / shards);
   }
 }
 
@@ -74,7 +74,7 @@ TEST(Plans, TheOrderOfTheSeedsDoesNotMatter) {
 
 TEST(Plans, ShardsByDefault) {
   const auto shards = [](std::size_t seeds, std::size_t replicas) {
-    return Wish{std::vector<ServerAddress>(seeds), 0, replicas}.shards_or_default();
+    return ClusterSpec{std::vector<ServerAddress>(seeds), 0, replicas}.shards_or_default();
   };
   EXPECT_EQ(shards(1, 1), 1U);
   EXPECT_EQ(shards(3, 1), 3U);
@@ -89,7 +89,7 @@ Topology seen_from(const ServerAddress& own, const std::vector<int>& hosts) {
   Topology topology(Node{.id = id_of(99),
                          .address = {own.host, own.port},
                          .flags = NodeFlag::kMyself | NodeFlag::kPrimary});
-  for (const Place& place : nodes_on(hosts)) {
+  for (const PlanNode& place : nodes_on(hosts)) {
     const auto index = topology.add(
         {.id = place.id, .address = {place.address.host, place.address.port}, .flags = NodeFlag::kPrimary});
     topology.set_owner(Slot{index->value}, *index);
@@ -158,15 +158,15 @@ TEST(Talk, IsReadAsItWasWritten) {
                       3,
                       2};
   EXPECT_EQ(parse_answer(encode(answer)), answer);
-  EXPECT_EQ(parse_memory("currentEpoch 4" + encode(answer.memory) + " later 1"), answer.memory);
-  EXPECT_EQ(encode(Memory{}), "");
+  EXPECT_EQ(parse_forming_state("currentEpoch 4" + encode(answer.memory) + " later 1"), answer.memory);
+  EXPECT_EQ(encode(FormingState{}), "");
 }
 
 TEST(Talk, APlanThatCannotBeCarriedOutIsNotRead) {
   const std::string a = id_of(1).str();
   const std::string b = id_of(2).str();
   const auto is_read = [](const std::string& plan) {
-    return parse_memory("formStage planned formPlan " + plan).has_value();
+    return parse_forming_state("formStage planned formPlan " + plan).has_value();
   };
   EXPECT_TRUE(is_read(fmt::format("1,1,{},h:1,0,{},h:2,0", a, b)));
   for (const std::string& plan :
@@ -176,26 +176,26 @@ TEST(Talk, APlanThatCannotBeCarriedOutIsNotRead) {
         fmt::format("1,1,{},h:0,0", a), fmt::format("1,1,{},h;rm:1,0", a),
         fmt::format("{},1,{},h:1,0", ~0ULL, a)})
     EXPECT_FALSE(is_read(plan)) << plan;
-  EXPECT_FALSE(parse_memory("formStage planned"));
+  EXPECT_FALSE(parse_forming_state("formStage planned"));
 }
 
 // Six free seeds that all answer.
 class Surveys : public ::testing::Test {
  protected:
   Surveys() {
-    for (const Place& node : nodes_on({2, 2, 2})) {
+    for (const PlanNode& node : nodes_on({2, 2, 2})) {
       wish.seeds.push_back(node.address);
       survey.push_back(
-          {node.address, Heard{node.id,
-                               {node.address.host, node.address.port, 0, node.address.bus_port},
-                               {},
-                               false,
-                               Answer{.would_plan = true, .seeds = 6, .shards = 3, .replicas = 1}}});
+          {node.address, SeedReply{node.id,
+                                   {node.address.host, node.address.port, 0, node.address.bus_port},
+                                   {},
+                                   false,
+                                   Answer{.would_plan = true, .seeds = 6, .shards = 3, .replicas = 1}}});
     }
   }
-  Answer& answer(std::size_t seed) { return *survey[seed].heard->answer; }
+  Answer& answer(std::size_t seed) { return *survey[seed].reply->answer; }
   SurveyFinding judged_by(std::size_t seed, Quorum quorum = Quorum::kAll) {
-    return judge_survey(survey, {id_of(seed), wish, quorum, quorum == Quorum::kMajority});
+    return check_survey(survey, {id_of(seed), wish, quorum, quorum == Quorum::kMajority});
   }
   void make_member(std::size_t seed, std::size_t cluster) {
     answer(seed).members = 3;
@@ -203,13 +203,13 @@ class Surveys : public ::testing::Test {
   }
   // The planner's question reaches these seeds.
   void put(const Planner& planner, std::initializer_list<std::size_t> seeds) {
-    for (const std::size_t seed : seeds) take_question(answer(seed).memory, planner.question());
+    for (const std::size_t seed : seeds) apply_question(answer(seed).memory, planner.question());
   }
   Planner::Step step(Planner& planner, std::size_t seed) {
     return planner.on_survey(survey, {id_of(seed), wish}, answer(seed).memory);
   }
 
-  Wish wish;
+  ClusterSpec wish;
   std::vector<SeedView> survey;
 };
 
@@ -222,13 +222,13 @@ TEST_F(Surveys, TheLowestIdThatIsWillingPlans) {
 }
 
 TEST_F(Surveys, AllSeedsAreNeededOrByOrderMoreThanHalf) {
-  survey[5].heard.reset();
+  survey[5].reply.reset();
   EXPECT_EQ(judged_by(0).reason, "1 of 6 seeds do not answer at their bus port: 10.0.0.3:7001");
-  survey[4].heard.reset();
+  survey[4].reply.reset();
   EXPECT_EQ(judged_by(1, Quorum::kMajority).verdict, SurveyVerdict::kPlan);
-  EXPECT_EQ(plan_for(survey, wish).places.size(), 4U);
+  EXPECT_EQ(plan_for(survey, wish).nodes.size(), 4U);
   EXPECT_EQ(plan_for(survey, wish).shards, 3U);
-  survey[3].heard.reset();
+  survey[3].reply.reset();
   EXPECT_EQ(judged_by(1, Quorum::kMajority).verdict, SurveyVerdict::kSilent);
 }
 
@@ -238,10 +238,10 @@ TEST_F(Surveys, EachRefusalNamesItsSeed) {
       {SurveyVerdict::kLoading, [&] { answer(3).is_loading = true; }},
       {SurveyVerdict::kOtherCluster, [&] { answer(3).members = 2; }},
       {SurveyVerdict::kOtherCluster, [&] { make_member(3, 77); }},
-      {SurveyVerdict::kNoSkein, [&] { survey[3].heard->answer.reset(); }},
-      {SurveyVerdict::kSameNode, [&] { survey[3].heard->id = id_of(2); }},
-      {SurveyVerdict::kSameNode, [&] { survey[3].heard->address = survey[2].heard->address; }},
-      {SurveyVerdict::kOtherWish, [&] { answer(3).shards = 2; }}};
+      {SurveyVerdict::kUnsupported, [&] { survey[3].reply->answer.reset(); }},
+      {SurveyVerdict::kSameNode, [&] { survey[3].reply->id = id_of(2); }},
+      {SurveyVerdict::kSameNode, [&] { survey[3].reply->address = survey[2].reply->address; }},
+      {SurveyVerdict::kSpecMismatch, [&] { answer(3).shards = 2; }}};
   for (const auto& [verdict, spoil] : spoilers) {
     const SeedView before = survey[3];
     spoil();
@@ -281,7 +281,7 @@ TEST_F(Surveys, AClusterOfOneNodeIsJoinedWithALongerSeedList) {
                .seeds = 1,
                .seeds_digest = digest_of({&wish.seeds[2], 1})};
   EXPECT_EQ(judged_by(5).verdict, SurveyVerdict::kHasData);
-  survey[2].heard->current_epoch = {1};
+  survey[2].reply->current_epoch = {1};
   EXPECT_EQ(judged_by(5).verdict, SurveyVerdict::kJoin);
 }
 
@@ -304,7 +304,7 @@ TEST_F(Surveys, QuorumsOfASharedNameAreCountedAgainstTheConfiguredSize) {
 TEST(SeedNames, EachNodeCountsOnce) {
   const auto silent = [](const char* ip) { return SeedView{{}, std::nullopt, ip}; };
   const auto node = [](std::size_t number, const char* ip) {
-    return SeedView{{}, Heard{id_of(number), {}, {}, false, Answer{.machine_ips = {"10.9.0.1"}}}, ip};
+    return SeedView{{}, SeedReply{id_of(number), {}, {}, false, Answer{.machine_ips = {"10.9.0.1"}}}, ip};
   };
   const auto chosen = [](std::vector<SeedView> addresses) {
     std::string ips;
@@ -328,7 +328,7 @@ TEST(Talk, MachineAddressesAreValidatedAndLimited) {
 }
 
 TEST_F(Surveys, EpochsOfNodesThatWereResetAreLeftBehind) {
-  survey[2].heard->current_epoch = {41};
+  survey[2].reply->current_epoch = {41};
   EXPECT_EQ(plan_for(survey, wish).first_epoch, Epoch{42});
 }
 
@@ -351,7 +351,7 @@ TEST_F(Surveys, ASecondPlannerTakesOverWhatTheFirstMayHaveAgreedOn) {
   put(first, {0, 1, 2, 3, 4, 5});
   (void)step(first, 0);
   put(first, {0, 1, 2, 3, 4, 5});
-  survey[0].heard.reset();
+  survey[0].reply.reset();
   Planner second;
   (void)step(second, 1);
   put(second, {1, 2, 3, 4, 5});
@@ -368,13 +368,13 @@ TEST_F(Surveys, AnOlderBallotIsNotTakenAfterAPromise) {
   (void)step(second, 1);
   put(second, {1});
   put(first, {0, 1, 2, 3, 4, 5});
-  EXPECT_TRUE(answer(1).memory.plan.places.empty());
-  EXPECT_EQ(step(first, 0), Planner::Step::kOutbid);
+  EXPECT_TRUE(answer(1).memory.plan.nodes.empty());
+  EXPECT_EQ(step(first, 0), Planner::Step::kPreempted);
 }
 
 TEST(Ballots, AStrangerCannotUseThemUp) {
-  Memory memory;
-  EXPECT_TRUE(take_question(memory, {id_of(1), {std::uint64_t{1} << 54, id_of(1)}}));
+  FormingState memory;
+  EXPECT_TRUE(apply_question(memory, {id_of(1), {std::uint64_t{1} << 54, id_of(1)}}));
   EXPECT_EQ(memory.promised.round, 1U << 16);
 }
 

@@ -46,8 +46,8 @@ class Loopback {
     bool is_hidden = false;  // nobody connects to its bus port, while it connects to others
     std::map<LinkId, std::pair<std::size_t, LinkId>> outbound;  // to which host, as which inbound link
     std::map<LinkId, std::pair<std::size_t, LinkId>> inbound;
-    std::optional<DataFacts> data;  // what the owner tells of it, if it does
-    bool reaches_primary = true;    // else its link to whom it is to follow never comes up
+    std::optional<DataStatus> data;  // what the owner tells of it, if it does
+    bool reaches_primary = true;     // else its link to whom it is to follow never comes up
     std::int64_t written_before_pause = 0;
     bool is_mute = false;                // what it sends is lost
     std::optional<std::size_t> mute_to;  // the same, to this one

@@ -14,7 +14,8 @@ class Shards : public Loopback {
         hosts_(primaries * (1 + replicas_each)) {
     form(primaries);
     for (std::size_t i = 0; i < hosts_; ++i) {
-      host(i).data = DataFacts{.offset = {1000}, .primary_link_up = true, .primary_silence = milliseconds{0}};
+      host(i).data =
+          DataStatus{.offset = {1000}, .primary_link_up = true, .primary_silence = milliseconds{0}};
       if (i < primaries) continue;
       EXPECT_TRUE(node(i).replicate(id(i % primaries), now()));
     }

@@ -1,10 +1,10 @@
 // Turns of clients on a whole node: batches, calls that wait, and replies that may not leave yet.
-#include "rooms_fixture.h"
+#include "components_fixture.h"
 
 namespace skein {
 namespace {
 
-using TurnsOfClients = RoomsTest;
+using TurnsOfClients = ComponentsTest;
 
 // Simulates an AOF that commits nothing until the test calls `commit`.
 class SlowFile final : public CommitSource {

@@ -1,10 +1,10 @@
 // Large values that a deep pipeline is lent across several batches.
-#include "rooms_fixture.h"
+#include "components_fixture.h"
 
 namespace skein {
 namespace {
 
-class LoansOfAPipeline : public RoomsTest {
+class LoansOfAPipeline : public ComponentsTest {
  protected:
   static std::string request(std::initializer_list<std::string_view> words) {
     std::string text = fmt::format("*{}\r\n", words.size());

@@ -1,5 +1,5 @@
 // The append-only folder without a node: what counts as its data, its lock, and copies kept in it.
-#include "append_only/folder.h"
+#include "append_only/aof_directory.h"
 
 #include <cstdint>
 #include <string>
@@ -7,7 +7,7 @@
 
 #include <skein/server/process/process.h>
 
-#include "append_only/folder_note.h"
+#include "append_only/lock_record.h"
 #include "files/test_folder.h"
 
 namespace skein::test_files {
@@ -23,7 +23,7 @@ class AppendFolders : public InFolder {
     settings_.appendfilename = "x";
   }
 
-  [[nodiscard]] AppendFolder folder() const { return AppendFolder(settings_); }
+  [[nodiscard]] AofDirectory folder() const { return AofDirectory(settings_); }
   // The names of the files to be loaded, "nothing", or the error with relative paths.
   [[nodiscard]] std::string found() const {
     const auto manifest = folder().read();
@@ -41,8 +41,8 @@ class AppendFolders : public InFolder {
   append_only::Manifest make_files() const {
     append_only::Manifest manifest = folder().empty_manifest();
     put(folder().path_of(manifest.replace_base(true, 0)), "base");
-    put(folder().path_of(manifest.add_increment()), "first");
-    put(folder().path_of(manifest.add_increment()), "second");
+    put(folder().path_of(manifest.add_incr_file()), "first");
+    put(folder().path_of(manifest.add_incr_file()), "second");
     EXPECT_TRUE(folder().write(manifest));
     return manifest;
   }
@@ -131,7 +131,7 @@ TEST_F(AppendFolders, ASingleFileBesideAFolderWithDataIsLeftAlone) {
 
 TEST_F(AppendFolders, AManifestThatCannotBeWrittenLeavesTheOldOne) {
   append_only::Manifest manifest = make_files();
-  manifest.add_increment();
+  manifest.add_incr_file();
   obstruct("aof/temp-x.manifest");
   EXPECT_FALSE(folder().write(manifest));
   EXPECT_EQ(found(), "x.1.base.rdb x.1.incr.aof x.2.incr.aof");
@@ -141,7 +141,7 @@ TEST_F(AppendFolders, TheLockKeepsASecondServerOutAndNamesItsHolder) {
   {
     auto lock = folder().lock();
     ASSERT_TRUE(lock);
-    ASSERT_TRUE(lock->write(text_of_lock_file(std::nullopt, "far", 12), false));
+    ASSERT_TRUE(lock->write(encode_lock_file(std::nullopt, "far", 12), false));
     EXPECT_TRUE(holds(relative(failure_of(folder().lock())),
                       "aof/.x.lock: another server has it (process 12 on host far)."));
   }

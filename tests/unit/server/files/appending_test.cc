@@ -26,13 +26,13 @@ class Appending : public DrivenNode {
     }
     return all;
   }
-  static bool ends_sealed() {
+  static bool ends_with_record() {
     const std::string bytes = read_file(kFirstIncrement);
     return bytes.substr(bytes.rfind('\n', bytes.size() - 2) + 1).starts_with("#SKEIN:");
   }
   bool is_syncing() { return node_->append_only.append_only_facts().syncing; }
   void await_trouble(bool is_there) {
-    run_until([&] { return node_->append_only.trouble().empty() != is_there; });
+    run_until([&] { return node_->append_only.write_error().empty() != is_there; });
   }
 };
 
@@ -72,9 +72,9 @@ TEST_F(Appending, TimestampsStandInFrontOfWritesWhereTheyAreWanted) {
 TEST_F(Appending, EverysecSealsAndSyncsOnceASecondHasPassedAndThenRests) {
   ASSERT_TRUE(start_syncing("everysec"));
   ASSERT_EQ(say("SET a 1"), kOk);
-  ASSERT_FALSE(ends_sealed());
+  ASSERT_FALSE(ends_with_record());
   tick_files(seconds{1});
-  EXPECT_TRUE(ends_sealed());
+  EXPECT_TRUE(ends_with_record());
   EXPECT_TRUE(is_syncing());
   await_files();
   tick_files(seconds{2});
@@ -85,7 +85,7 @@ TEST_F(Appending, NoSealsAndLeavesSyncingToTheSystem) {
   ASSERT_TRUE(start_syncing("no"));
   ASSERT_EQ(say("SET a 1"), kOk);
   tick_files(seconds{1});
-  EXPECT_TRUE(ends_sealed());
+  EXPECT_TRUE(ends_with_record());
   EXPECT_FALSE(is_syncing());
 }
 

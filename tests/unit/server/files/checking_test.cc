@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "checking/file_mending.h"
+#include "checking/aof_repair.h"
 #include "files/sealed_text.h"
 #include "life/driven_node.h"
 
@@ -220,22 +220,22 @@ TEST_F(MendingFiles, FlawsAndTheTailGoAndTheFileStaysTheSameOne) {
   put("x", "aa--bbb---c--tail--");
   fs::create_hard_link("x", "same");
   ASSERT_TRUE(
-      mend_file("x", 11, {{.begin = 2, .end = 4}, {.begin = 7, .end = 10}, {.begin = 17, .end = 19}}));
+      repair_file("x", 11, {{.begin = 2, .end = 4}, {.begin = 7, .end = 10}, {.begin = 17, .end = 19}}));
   EXPECT_EQ(read_file("same"), "aabbbc");
 }
 
 TEST_F(MendingFiles, NoEarlierCopyIsOverwritten) {
   put("x", "abcd");
-  EXPECT_EQ(mend_file("x", 3, {}).value(), "x.before-fix");
-  EXPECT_EQ(mend_file("x", 2, {}).value(), "x.before-fix-2");
-  EXPECT_EQ(mend_file("x", 1, {}).value(), "x.before-fix-3");
+  EXPECT_EQ(repair_file("x", 3, {}).value(), "x.before-fix");
+  EXPECT_EQ(repair_file("x", 2, {}).value(), "x.before-fix-2");
+  EXPECT_EQ(repair_file("x", 1, {}).value(), "x.before-fix-3");
   EXPECT_EQ(read_file("x.before-fix") + " " + read_file("x.before-fix-2"), "abcd abc");
 }
 
 TEST_F(MendingFiles, WithoutRoomForTheCopyTheFileStaysAsItIs) {
   put("x", std::string(100'000, 'x'));
   const SizeLimit full(50'000);
-  EXPECT_TRUE(holds(failure_of(mend_file("x", 10, {})), "cannot create the backup x.before-fix"));
+  EXPECT_TRUE(holds(failure_of(repair_file("x", 10, {})), "cannot create the backup x.before-fix"));
   EXPECT_EQ(fs::file_size("x"), 100'000U);
   EXPECT_EQ(names_in("."), "x");
 }

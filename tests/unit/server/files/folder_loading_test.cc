@@ -17,7 +17,7 @@ class LoadingAFolder : public DrivenNode {
   // A folder of these increments, without a base. `boot`: the start of the machine that they were written in.
   static void put_increments(std::initializer_list<std::string> files, const std::string& boot = "") {
     append_only::Manifest manifest("appendonly.aof");
-    for (const std::string& bytes : files) put("appendonlydir/" + manifest.add_increment().name, bytes);
+    for (const std::string& bytes : files) put("appendonlydir/" + manifest.add_incr_file().name, bytes);
     manifest.set_boot(boot);
     put(kManifest, manifest.text());
   }

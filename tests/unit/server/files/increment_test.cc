@@ -1,11 +1,11 @@
 // What an increment writes around the stream's bytes, and what a power cut leaves of it.
-#include "append_only/increment.h"
+#include "append_only/incr_file.h"
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "append_only/power_cut.h"
+#include "append_only/torn_write.h"
 #include "files/sealed_text.h"
 
 namespace skein::test_files {
@@ -27,9 +27,9 @@ class Increments : public InFolder {
   }
 
   static constexpr const char* kSecret = SealedText::kSecret;
-  const std::string begin_ = append_only::Seal::begin_line(kSecret);
-  const Increment::Stand stand_{ReplicationId::parse(SealedText::kHistory).value(), ReplOffset{77}};
-  std::optional<Increment> file_;
+  const std::string begin_ = append_only::ChecksumRecord::begin_line(kSecret);
+  const IncrFile::Position stand_{ReplicationId::parse(SealedText::kHistory).value(), ReplOffset{77}};
+  std::optional<IncrFile> file_;
 };
 
 TEST_F(Increments, TheFileStaysEmptyUntilTheFirstWriteWhichNamesTheDatabase) {
@@ -45,9 +45,9 @@ TEST_F(Increments, TheFileStaysEmptyUntilTheFirstWriteWhichNamesTheDatabase) {
 TEST_F(Increments, EachSealStandsForWhatCameSinceTheOneBefore) {
   open();
   ASSERT_TRUE(write("one", true));
-  EXPECT_TRUE(file_->is_sealed());
+  EXPECT_TRUE(file_->has_checksum());
   ASSERT_TRUE(write("two", false));
-  EXPECT_FALSE(file_->is_sealed());
+  EXPECT_FALSE(file_->has_checksum());
   ASSERT_TRUE(write("three", true));
   EXPECT_EQ(read_file("incr"), begin_ + "one" + seal_of("one") + "twothree" + seal_of("twothree"));
 }
@@ -66,9 +66,9 @@ TEST_F(Increments, ZerosThatCouldPassForALostSectorAreSealedAtOnce) {
   open();
   for (const std::size_t in_front : {0U, 1U, 255U, 256U, 700U}) {
     ASSERT_TRUE(write(std::string(in_front, 'x') + std::string(255, '\0') + "x", false));
-    EXPECT_FALSE(file_->is_sealed()) << in_front;
+    EXPECT_FALSE(file_->has_checksum()) << in_front;
     ASSERT_TRUE(write(std::string(in_front, 'x') + std::string(256, '\0') + "x", false));
-    EXPECT_TRUE(file_->is_sealed()) << in_front;
+    EXPECT_TRUE(file_->has_checksum()) << in_front;
   }
 }
 
@@ -156,7 +156,7 @@ TEST_F(PowerCuts, ZerosThatWereSealedOrThatAnotherServerWroteAreAValue) {
 TEST_F(PowerCuts, WhatIsCutOffIsKeptBesideTheFile) {
   const std::string tail = std::string(1024UL * 1024, 'x') + "more than one piece";
   put("incr", "sound" + tail);
-  ASSERT_TRUE(cut_off("incr", 5));
+  ASSERT_TRUE(truncate_tail("incr", 5));
   EXPECT_EQ(read_file("incr"), "sound");
   EXPECT_TRUE(read_file("incr.torn") == tail);
   EXPECT_EQ(names_in("."), "incr incr.torn");
@@ -165,7 +165,7 @@ TEST_F(PowerCuts, WhatIsCutOffIsKeptBesideTheFile) {
 TEST_F(PowerCuts, NothingIsCutOffThatCannotBeKept) {
   put("incr", "sound and torn");
   obstruct("incr.torn");
-  EXPECT_FALSE(cut_off("incr", 5));
+  EXPECT_FALSE(truncate_tail("incr", 5));
   EXPECT_EQ(read_file("incr"), "sound and torn");
 }
 

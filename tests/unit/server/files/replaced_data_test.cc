@@ -6,7 +6,7 @@
 
 #include <skein/server/append_only/unloaded_data.h>
 
-#include "append_only/folder_keeper.h"
+#include "append_only/aof_lock.h"
 #include "life/driven_node.h"
 
 namespace skein::test_files {
@@ -110,29 +110,29 @@ class OwingACopy : public DrivenNode {
   void SetUp() override {
     ASSERT_TRUE(start());
     keeper_.emplace(node_->snapshots, log_);
-    ASSERT_TRUE(keeper_->take(AppendFolder(node_->config.settings())));
+    ASSERT_TRUE(keeper_->take(AofDirectory(node_->config.settings())));
     next_.replace_base(true, 0);
-    next_.add_increment();
+    next_.add_incr_file();
     put(kFirstBase, "base");
-    keeper_->keep_once(next_);
-    ASSERT_TRUE(keeper_->owes_copy());
+    keeper_->preserve_once(next_);
+    ASSERT_TRUE(keeper_->preserve_failed());
     next_.replace_base(true, 0);
   }
 
-  std::optional<FolderKeeper> keeper_;
+  std::optional<AofLock> keeper_;
   append_only::Manifest next_{"appendonly.aof"};
 };
 
 TEST_F(OwingACopy, ItIsTriedOnceMoreBeforeTheFilesAreReplaced) {
   put(kFirstIncrement, "increment");
-  keeper_->keep_owed_copy(next_);
+  keeper_->retry_preserve(next_);
   EXPECT_EQ(keeper_->kept().size(), 1U);
-  EXPECT_FALSE(keeper_->owes_copy());
+  EXPECT_FALSE(keeper_->preserve_failed());
   EXPECT_EQ(next_.history().size(), 2U) << "the old names may go";
 }
 
 TEST_F(OwingACopy, WhereThatFailsTooTheOldFilesAreNamedInTheLogAndNotRemoved) {
-  keeper_->keep_owed_copy(next_);
+  keeper_->retry_preserve(next_);
   EXPECT_EQ(next_.history().size(), 0U);
   EXPECT_TRUE(has_logged("Delete them if not needed: appendonly.aof.1.incr.aof appendonly.aof.1.base.rdb"));
 }

@@ -1,21 +1,21 @@
 // What clients were told of and a file that cannot be written lacks.
 #include <gtest/gtest.h>
 
-#include "append_only/replies_ahead.h"
+#include "append_only/unwritten_acks.h"
 
 namespace skein {
 namespace {
 
 TEST(RepliesAheadTest, AreCountedFromWhereTheFileIsWhole) {
-  RepliesAhead ahead;
+  UnwrittenAcks ahead;
   EXPECT_EQ(ahead.bytes(ReplOffset{50}), 0U);
-  ahead.on_trouble(ReplOffset{100});
+  ahead.on_error(ReplOffset{100});
   EXPECT_EQ(ahead.bytes(ReplOffset{100}), 0U) << "replies wait";
-  ahead.let_go(ReplOffset{130});
+  ahead.acknowledge(ReplOffset{130});
   EXPECT_EQ(ahead.bytes(ReplOffset{100}), 30U);
-  ahead.on_trouble(ReplOffset{120});
+  ahead.on_error(ReplOffset{120});
   EXPECT_EQ(ahead.bytes(ReplOffset{120}), 30U) << "the file that takes its place is not whole either";
-  ahead.on_trouble(ReplOffset{80});
+  ahead.on_error(ReplOffset{80});
   EXPECT_EQ(ahead.bytes(ReplOffset{120}), 50U)
       << "a sync has failed: the disk may have less than was written";
   ahead.on_written();
@@ -23,11 +23,11 @@ TEST(RepliesAheadTest, AreCountedFromWhereTheFileIsWhole) {
 }
 
 TEST(RepliesAheadTest, BesideASlowSyncTheyAreAheadOfWhatIsWritten) {
-  RepliesAhead ahead;
-  ahead.let_go(ReplOffset{130});
+  UnwrittenAcks ahead;
+  ahead.acknowledge(ReplOffset{130});
   EXPECT_EQ(ahead.bytes(ReplOffset{100}), 30U);
-  ahead.let_go(ReplOffset{110});
-  EXPECT_EQ(ahead.told(), ReplOffset{130}) << "what was told is not taken back";
+  ahead.acknowledge(ReplOffset{110});
+  EXPECT_EQ(ahead.acked(), ReplOffset{130}) << "what was told is not taken back";
 }
 
 }  // namespace

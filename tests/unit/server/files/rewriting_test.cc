@@ -1,7 +1,7 @@
 // BGREWRITEAOF, rewrites by growth, and switching the append-only file on and off.
 #include <string>
 
-#include "append_only/folder.h"
+#include "append_only/aof_directory.h"
 #include "life/driven_node.h"
 
 namespace skein::test_files {
@@ -150,7 +150,7 @@ TEST_F(RewritingFiles, WithTheFileOffItLeavesABaseForALaterStartAndNoLock) {
   start_with_one_write({});
   rewrite();
   EXPECT_EQ(files(), "1.base.rdb manifest");
-  EXPECT_TRUE(AppendFolder(node_->config.settings()).lock());
+  EXPECT_TRUE(AofDirectory(node_->config.settings()).lock());
   ASSERT_EQ(say("INCR n"), ":2\r\n");
   EXPECT_EQ(values_after_kill(), "1");
 }
@@ -165,7 +165,7 @@ TEST_F(RewritingFiles, AKillBeforeTheFirstBaseIsFinishedLeavesTheDumpInForce) {
 TEST_F(RewritingFiles, SwitchedOffTheFileKeepsWhatItHasAndGetsNoMore) {
   start_with_one_write();
   switch_file("no");
-  EXPECT_TRUE(AppendFolder(node_->config.settings()).lock());
+  EXPECT_TRUE(AofDirectory(node_->config.settings()).lock());
   ASSERT_EQ(say("INCR n"), ":2\r\n");
   EXPECT_EQ(values_after_kill(), "1");
 }
@@ -195,7 +195,7 @@ TEST_F(RewritingFiles, SwitchedOnOverFilesThatWereNotLoadedItKeepsThem) {
 
 TEST_F(RewritingFiles, AFolderThatAnotherServerHasIsNeitherLoadedNorSwitchedOn) {
   ASSERT_TRUE(start());
-  const auto others = AppendFolder(node_->config.settings()).lock();
+  const auto others = AofDirectory(node_->config.settings()).lock();
   ASSERT_TRUE(others);
   EXPECT_TRUE(holds(say("CONFIG SET appendonly yes"), "-ERR CONFIG SET failed"));
   EXPECT_EQ(info("aof_enabled"), "0");

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include <skein/append_only/seal.h>
+#include <skein/append_only/checksum_record.h>
 
 #include "files/test_folder.h"
 
@@ -35,7 +35,7 @@ class SealedText {
   }
 
  private:
-  std::string bytes_ = append_only::Seal::begin_line(kSecret);
+  std::string bytes_ = append_only::ChecksumRecord::begin_line(kSecret);
   std::int64_t offset_ = 0;
 };
 

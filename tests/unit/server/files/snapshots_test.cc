@@ -214,7 +214,7 @@ TEST_F(SavingDumps, TheStartRemovesWhatAKilledSaveHasLeft) {
   const std::string name = "temp-" + std::to_string(::getpid()) + ".rdb";
   put(name, "REDIS0010");
   ASSERT_TRUE(start());
-  node_->data_at_start.prepare();
+  node_->loader.prepare();
   EXPECT_EQ(names_in("."), "log");
   EXPECT_TRUE(has_logged("Removed " + name + ", 9 bytes"));
 }

@@ -10,13 +10,13 @@
 #include <string>
 #include <string_view>
 
+#include "components_fixture.h"
 #include "files/test_folder.h"
 #include "life/far_end.h"
-#include "rooms_fixture.h"
 
 namespace skein::test_files {
 
-class DrivenNode : public RoomsTest {
+class DrivenNode : public ComponentsTest {
  protected:
   static constexpr const char* kOk = "+OK\r\n";
   static constexpr const char* kManifest = "appendonlydir/appendonly.aof.manifest";

@@ -17,7 +17,7 @@ class ShardMember : public DrivenNode {
 
   [[nodiscard]] std::string address() const { return "127.0.0.1:" + own_.port(); }
   [[nodiscard]] std::string bus_address() const { return address() + "@" + bus_.port(); }
-  [[nodiscard]] Rooms& rooms() { return *node_; }
+  [[nodiscard]] Components& rooms() { return *node_; }
 
   void start_member(const std::string& nodes, const std::string& may_not_stand = "no") {
     const std::string file = folder_ / "nodes.conf";
@@ -31,7 +31,7 @@ class ShardMember : public DrivenNode {
                        {"repl-diskless-sync-delay", "0"},
                        {"hz", "100"}},
                       [&] {
-                        ASSERT_EQ(failure_of(node_->front.listen()), "");
+                        ASSERT_EQ(failure_of(node_->acceptor.listen()), "");
                         ASSERT_EQ(failure_of(node_->add_cluster_member()), "");
                       }));
     node_->cron.start();
@@ -94,7 +94,7 @@ TEST_F(HandingOverSlots, WhereTheEndFailsBehindTheHandoverTheNodeFollowsItsHeir)
   obstruct_saves();
   Caller& stopper = connect();
   ASSERT_EQ(stopper("SHUTDOWN SAVE"), "");
-  run_both_until([&] { return node_->departure.refused_at.has_value(); });
+  run_both_until([&] { return node_->stopping.refused_at.has_value(); });
   EXPECT_TRUE(holds(stopper.take(), "The final RDB snapshot could not be saved"));
   run_both_until([&] { return node_->replication.is_link_up(); });
   EXPECT_EQ(say("SET foo 2"), "-MOVED 12182 " + heir_.address() + "\r\n");
@@ -106,7 +106,7 @@ TEST_F(HandingOverSlots, AnAbortBeforeTheReplicaHasHeardOfItLetsWritersGoOn) {
   Caller& writer = connect();
   ASSERT_EQ(writer("SET foo 2"), "");
   ASSERT_EQ(say("SHUTDOWN ABORT"), kOk);
-  EXPECT_FALSE(node_->departure.ending.is_under_way());
+  EXPECT_FALSE(node_->stopping.ending.is_under_way());
   std::string reply;
   run_both_until([&] { return !(reply = writer.take()).empty(); });
   EXPECT_EQ(reply, kOk);

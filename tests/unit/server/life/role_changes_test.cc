@@ -9,19 +9,19 @@ namespace {
 
 class TakingARole : public DrivenNode {
  protected:
-  static constexpr const char* kResignation = ".resigned-6379";
+  static constexpr const char* kFenceFile = ".resigned-6379";
 
   [[nodiscard]] std::string primary() const { return "127.0.0.1 " + primary_.port(); }
   void start_resigned() {
-    put(kResignation, replica_.port() + " 127.0.0.1\n");
+    put(kFenceFile, replica_.port() + " 127.0.0.1\n");
     ASSERT_TRUE(start());
     ASSERT_FALSE(takes_writes());
   }
   bool takes_writes() { return say("SET probe 1") == kOk; }
-  void judge_resignation(seconds later) {
+  void update_write_fence(seconds later) {
     node_->turn.begin();
     node_->facts.now.mono += later;
-    node_->role_changes.judge_resignation();
+    node_->role_changes.update_write_fence();
   }
 };
 
@@ -68,33 +68,33 @@ TEST_F(TakingARole, APrimaryThatStartsAgainLetsItsReplicasGoOnUnderANewId) {
 TEST_F(TakingARole, AResignationRefusesWritesForThirtySecondsAndNoReads) {
   start_resigned();
   EXPECT_EQ(values("probe"), "-");
-  const MonoTime until = node_->sentinels.resignation().refuses_until().value();
+  const MonoTime until = node_->sentinels.write_fence().refuses_until().value();
   EXPECT_LE(until, read_boot_clock() + seconds{30});
   node_->facts.now.mono = until - milliseconds{1};
-  node_->role_changes.judge_resignation();
+  node_->role_changes.update_write_fence();
   EXPECT_FALSE(takes_writes());
   node_->facts.now.mono = until;
-  node_->role_changes.judge_resignation();
+  node_->role_changes.update_write_fence();
   EXPECT_TRUE(takes_writes());
-  EXPECT_FALSE(fs::exists(kResignation));
+  EXPECT_FALSE(fs::exists(kFenceFile));
 }
 
 TEST_F(TakingARole, AResignationEndsWhenTheHeirIsAReplicaAgainAndNotForAnyOther) {
   start_resigned();
   const HeldPort other;
   attach_replica(other);
-  judge_resignation(seconds{0});
+  update_write_fence(seconds{0});
   EXPECT_FALSE(takes_writes());
   attach_replica(replica_);
-  judge_resignation(seconds{0});
+  update_write_fence(seconds{0});
   EXPECT_TRUE(takes_writes());
 }
 
 TEST_F(TakingARole, AResignationEndsWhenTheNodeIsMadeAReplica) {
   start_resigned();
   follow_primary();
-  judge_resignation(seconds{0});
-  EXPECT_FALSE(fs::exists(kResignation));
+  update_write_fence(seconds{0});
+  EXPECT_FALSE(fs::exists(kFenceFile));
   EXPECT_FALSE(has_logged("accepts writes again"));
 }
 
@@ -106,35 +106,35 @@ TEST_F(TakingARole, AResignationDoesNotRunOutWhileTheNodeIsEnding) {
   ASSERT_EQ(replica("REPLCONF capa eof"), kOk);
   replica("PSYNC ? -1");
   ASSERT_FALSE(shut_down());
-  judge_resignation(seconds{31});
-  EXPECT_TRUE(fs::exists(kResignation));
+  update_write_fence(seconds{31});
+  EXPECT_TRUE(fs::exists(kFenceFile));
 }
 
 TEST_F(TakingARole, ANodeThatStartsAsAReplicaDropsItsResignation) {
-  put(kResignation, "0 \n");
+  put(kFenceFile, "0 \n");
   ASSERT_TRUE(start({{"replicaof", primary()}}));
-  EXPECT_FALSE(fs::exists(kResignation));
+  EXPECT_FALSE(fs::exists(kFenceFile));
   EXPECT_FALSE(has_logged("It refuses writes"));
 }
 
 TEST_F(TakingARole, AResignationOfMinutesAgoCountsNoMore) {
-  put(kResignation, "0 \n");
-  fs::last_write_time(kResignation, fs::file_time_type::clock::now() - std::chrono::minutes{2});
+  put(kFenceFile, "0 \n");
+  fs::last_write_time(kFenceFile, fs::file_time_type::clock::now() - std::chrono::minutes{2});
   ASSERT_TRUE(start());
   EXPECT_TRUE(takes_writes());
-  EXPECT_FALSE(fs::exists(kResignation));
+  EXPECT_FALSE(fs::exists(kFenceFile));
 }
 
 TEST_F(TakingARole, TheResignationOfAnotherServerInTheFolderIsLeftAlone) {
-  put(kResignation, "0 \n");
+  put(kFenceFile, "0 \n");
   ASSERT_TRUE(start({{"port", "0"}}));
   EXPECT_TRUE(takes_writes());
-  EXPECT_TRUE(fs::exists(kResignation));
+  EXPECT_TRUE(fs::exists(kFenceFile));
 }
 
 TEST_F(TakingARole, TheEndRenewsAResignationForTheNextStart) {
   start_resigned();
-  fs::last_write_time(kResignation, fs::file_time_type::clock::now() - std::chrono::minutes{2});
+  fs::last_write_time(kFenceFile, fs::file_time_type::clock::now() - std::chrono::minutes{2});
   ASSERT_TRUE(shut_down());
   ASSERT_TRUE(start());
   EXPECT_FALSE(takes_writes());

@@ -43,7 +43,7 @@ class LeavingToAnHeir : public DrivenNode {
   [[nodiscard]] std::string message(const std::string& word) const {
     return as_arrays("message __sentinel__:hello skein-" + word + "," + node_->process.run_id);
   }
-  [[nodiscard]] std::string resignation() const { return ".resigned-" + own_.port(); }
+  [[nodiscard]] std::string write_fence() const { return ".resigned-" + own_.port(); }
 
   HeldPort own_;
   FarEnd sentinel_;
@@ -63,7 +63,7 @@ TEST_F(LeavingToAnHeir, ItEndsOnceTheSentinelNamesAnotherPrimaryAndTakesNoWriteM
   await_end();
   EXPECT_EQ(writer.take(), "");
   EXPECT_TRUE(has_logged("The Sentinel reports 127.0.0.1:" + replica_.port() + " as the new primary."));
-  EXPECT_EQ(read_file(resignation()), replica_.port() + " 127.0.0.1\n");
+  EXPECT_EQ(read_file(write_fence()), replica_.port() + " 127.0.0.1\n");
 }
 
 TEST_F(LeavingToAnHeir, ARefusalTakesTheGoodbyeBackAndTheNodeEndsAsAPrimary) {
@@ -72,7 +72,7 @@ TEST_F(LeavingToAnHeir, ARefusalTakesTheGoodbyeBackAndTheNodeEndsAsAPrimary) {
   await_end();
   EXPECT_EQ(listener_->take(), message("goodbye") + message("stay"));
   EXPECT_TRUE(has_logged("without a handover to a replica: no Sentinel accepted the failover request"));
-  EXPECT_FALSE(fs::exists(resignation()));
+  EXPECT_FALSE(fs::exists(write_fence()));
 }
 
 TEST_F(LeavingToAnHeir, AnAbortBeforeTheFailoverIsAskedForTakesTheGoodbyeBack) {
@@ -97,7 +97,7 @@ TEST_F(LeavingToAnHeir, ASentinelThatIsLostDuringTheFailoverLeavesTheGoodbyeStan
   sentinel_.hang_up();
   await_end();
   EXPECT_EQ(listener_->take(), message("goodbye"));
-  EXPECT_TRUE(fs::exists(resignation()));
+  EXPECT_TRUE(fs::exists(write_fence()));
 }
 
 TEST_F(LeavingToAnHeir, TheSentinelIsAskedOnlyOnceTheReplicaHasEverything) {
@@ -136,7 +136,7 @@ TEST_F(LeavingToAnHeir, WhereTheEndFailsAfterAllItFollowsItsHeir) {
   EXPECT_TRUE(holds(stopper.await(), "The final RDB snapshot could not be saved"));
   EXPECT_TRUE(holds(writer.await(), "-READONLY"));
   EXPECT_EQ(next_request(replica_), "PING");
-  EXPECT_FALSE(fs::exists(resignation()));
+  EXPECT_FALSE(fs::exists(write_fence()));
 }
 
 TEST_F(LeavingToAnHeir, WhereItFailsWithTheFailoverInDoubtWritesAreRefused) {

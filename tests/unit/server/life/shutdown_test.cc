@@ -74,7 +74,7 @@ TEST_F(ShuttingDown, TheTimeoutEndsTheWaitAndTheLogSaysHowMuchTheReplicaLacks) {
   ASSERT_TRUE(node_->shutdown.begin({}));
   run_ready();
   ASSERT_FALSE(has_ended());
-  node_->shutdown.judge();
+  node_->shutdown.update();
   run_ready();
   EXPECT_TRUE(has_ended());
   EXPECT_TRUE(
@@ -204,7 +204,7 @@ TEST_F(ShuttingDown, ASaveThatFailsBehindTheWaitIsToldToTheCallerAndHeldWritesGo
 
 TEST_F(ShuttingDown, ClientsAndReplicasAreLetGoAndTheSocketFileIsRemoved) {
   ASSERT_TRUE(start({{"port", "0"}, {"unixsocket", "node.sock"}}));
-  ASSERT_TRUE(node_->front.listen());
+  ASSERT_TRUE(node_->acceptor.listen());
   ASSERT_EQ(names_in(".", "node.sock"), "node.sock");
   Caller& replica = attach_replica(replica_);
   Caller& blocked = connect();

@@ -23,7 +23,7 @@ class Signalled : public DrivenNode {
     // The stage is the process's, and other tests have ended their nodes.
     serve_on();
     signals_.emplace(Signals::Parts{node_->loop, node_->config, log_, node_->turn, node_->shutdown,
-                                    node_->departure, node_->settings_effects, node_->role, node_->status});
+                                    node_->stopping, node_->settings_effects, node_->role, node_->status});
     ASSERT_TRUE(signals_->start());
     ASSERT_EQ(say("SET a 1"), kOk);
   }

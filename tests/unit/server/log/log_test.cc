@@ -45,22 +45,22 @@ TEST_F(LogFile, NoTextFillsTheDisk) {
 
 TEST_F(LogFile, OutsidersGetALineASecond) {
   for (int i = 0; i < 1000; ++i)
-    log.outsider("protocol errors", LogLevel::kVerbose, "Protocol error from client");
+    log.rate_limited("protocol errors", LogLevel::kVerbose, "Protocol error from client");
   // Not one, in case a second ended meanwhile.
   EXPECT_LE(lines().size(), 20U);
   EXPECT_GE(lines().size(), 1U);
 }
 
 TEST_F(LogFile, EachCauseHasItsOwnRateLimit) {
-  log.outsider("protocol errors", LogLevel::kVerbose, "first");
-  log.outsider("refused connections", LogLevel::kVerbose, "second");
+  log.rate_limited("protocol errors", LogLevel::kVerbose, "first");
+  log.rate_limited("refused connections", LogLevel::kVerbose, "second");
   EXPECT_EQ(lines().size(), 2U);
 }
 
 TEST_F(LogFile, WhatIsBelowTheLevelIsNotCounted) {
-  for (int i = 0; i < 10; ++i) log.outsider("details", LogLevel::kDebug, "detail");
+  for (int i = 0; i < 10; ++i) log.rate_limited("details", LogLevel::kDebug, "detail");
   log.set_level(LogLevel::kDebug);
-  log.outsider("details", LogLevel::kDebug, "detail");
+  log.rate_limited("details", LogLevel::kDebug, "detail");
   EXPECT_EQ(lines().size(), 1U);
 }
 

@@ -94,12 +94,12 @@ TEST_F(ConditionOfNode, ReplicasThatCopyAreNotInSync) {
   const NodeCondition copying = condition();
   EXPECT_EQ(copying.replicas, 2U);
   EXPECT_EQ(copying.replicas_in_sync, 1U);
-  EXPECT_EQ(copying.replicas_copying, 1U);
+  EXPECT_EQ(copying.replicas_syncing, 1U);
   EXPECT_EQ(copying.replicas_wanted, 2U);
   acknowledge(second, 0);
   const NodeCondition done = condition();
   EXPECT_EQ(done.replicas_in_sync, 2U);
-  EXPECT_EQ(done.replicas_copying, 0U);
+  EXPECT_EQ(done.replicas_syncing, 0U);
   EXPECT_EQ(done.replicas_wanted, 0U);
 }
 
@@ -148,17 +148,17 @@ TEST_F(ConditionOfNode, AFailoverAndAShutdownThatWaitAreTold) {
   EXPECT_TRUE(condition().is_failing_over);
   ASSERT_EQ(run("FAILOVER ABORT"), "+OK");
   EXPECT_FALSE(condition().is_failing_over);
-  EXPECT_FALSE(condition().ends_within);
+  EXPECT_FALSE(condition().shutdown_in);
   waiting_client("SHUTDOWN");
-  EXPECT_GT(condition().ends_within.value(), seconds{500});
+  EXPECT_GT(condition().shutdown_in.value(), seconds{500});
 }
 
 TEST_F(ConditionOfNode, ARefusedShutdownIsNewsForAnHour) {
   boot();
-  node_->departure.refused_at = read_boot_clock() - std::chrono::minutes{50};
-  EXPECT_GE(condition().end_refused_before.value(), std::chrono::minutes{50});
-  node_->departure.refused_at = read_boot_clock() - std::chrono::minutes{61};
-  EXPECT_FALSE(condition().end_refused_before);
+  node_->stopping.refused_at = read_boot_clock() - std::chrono::minutes{50};
+  EXPECT_GE(condition().shutdown_refused_ago.value(), std::chrono::minutes{50});
+  node_->stopping.refused_at = read_boot_clock() - std::chrono::minutes{61};
+  EXPECT_FALSE(condition().shutdown_refused_ago);
 }
 
 }  // namespace

@@ -71,10 +71,10 @@ TEST_F(RunningCron, StartsTheSnapshotThatAReplicaWaitsFor) {
 
 TEST_F(RunningCron, EndsAResignationWhoseTimeIsOver) {
   boot();
-  node_->sentinels.resignation().sign();
+  node_->sentinels.write_fence().arm();
   boot();
   ASSERT_EQ(code_of(run("SET a 1")), "-READONLY");
-  node_->sentinels.resignation().take_effect(read_boot_clock() - Resignation::kRefusesFor);
+  node_->sentinels.write_fence().take_effect(read_boot_clock() - WriteFence::kRefusesFor);
   start_cron();
   EXPECT_TRUE(wait_for([&] { return run("SET a 1") == "+OK"; }));
   boot();

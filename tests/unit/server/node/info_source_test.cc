@@ -85,7 +85,7 @@ TEST_F(InfoOfNode, TheTimeIsTheWallClocksAndTheUptimeBeginsWithTheNode) {
 
 TEST_F(InfoOfNode, ListsWhereTheNodeListens) {
   boot({{"bind", "127.0.0.1"}, {"port", port_.text()}, {"unixsocket", "node.sock"}});
-  ASSERT_TRUE(node_->front.listen());
+  ASSERT_TRUE(node_->acceptor.listen());
   EXPECT_EQ(info("listener0"), "name=tcp,bind=127.0.0.1,port=" + port_.text());
   EXPECT_EQ(info("listener1"), "name=unix,bind=node.sock");
   EXPECT_EQ(info("listener2"), "(none)");
@@ -93,7 +93,7 @@ TEST_F(InfoOfNode, ListsWhereTheNodeListens) {
 
 TEST_F(InfoOfNode, CountsConnectionsThatWereTakenAndRefused) {
   boot({{"bind", "127.0.0.1"}, {"port", port_.text()}, {"maxclients", "2"}});
-  ASSERT_TRUE(node_->front.listen());
+  ASSERT_TRUE(node_->acceptor.listen());
   Wire& first = wire(port_.dial());
   EXPECT_EQ(first.call("PING"), "+PONG");
   EXPECT_EQ(wire(port_.dial()).call("PING"), "+PONG");
@@ -181,11 +181,11 @@ TEST_F(InfoOfNode, AShutdownThatWaitsShowsItsTimeLeftInMilliseconds) {
 TEST_F(InfoOfNode, AResignedPrimaryShowsASecondAtLeastWhileItRefusesWrites) {
   boot();
   EXPECT_EQ(info("master_resigned_seconds_left"), "(none)");
-  Resignation& resignation = node_->sentinels.resignation();
-  resignation.take_effect(read_boot_clock() + seconds{1000});
+  WriteFence& write_fence = node_->sentinels.write_fence();
+  write_fence.take_effect(read_boot_clock() + seconds{1000});
   EXPECT_GT(figure("master_resigned_seconds_left"), 500);
   EXPECT_LE(figure("master_resigned_seconds_left"), 1030);
-  resignation.take_effect(read_boot_clock() - Resignation::kRefusesFor - seconds{5});
+  write_fence.take_effect(read_boot_clock() - WriteFence::kRefusesFor - seconds{5});
   EXPECT_EQ(info("master_resigned_seconds_left"), "1");
 }
 

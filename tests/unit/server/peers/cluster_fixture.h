@@ -80,9 +80,9 @@ class MemberTest : public WiredTest {
     set("cluster-node-timeout", "600000");
     set("repl-diskless-sync-delay", "0");
     ASSERT_TRUE(neighbours_log_.open(loaded.config.settings()));
-    neighbour_.emplace(std::move(loaded), ProcessFacts{}, unheard_, neighbours_log_, commands_);
+    neighbour_.emplace(std::move(loaded), ProcessInfo{}, unheard_, neighbours_log_, commands_);
     neighbour_->turn.begin();
-    ASSERT_TRUE(neighbour_->front.listen());
+    ASSERT_TRUE(neighbour_->acceptor.listen());
     ASSERT_TRUE(neighbour_->add_cluster_member());
     neighbour_->role_changes.begin();
     neighbours_client_ = &client_of(*neighbour_);
@@ -97,7 +97,7 @@ class MemberTest : public WiredTest {
   std::string run_there(std::string_view commands) { return neighbours_client_->call(commands); }
 
   // A primary serves nothing for two seconds after its start.
-  static void skip_start_delay(Rooms& node) {
+  static void skip_start_delay(Components& node) {
     node.cluster->node().on_tick({read_boot_clock() + seconds{3}, read_wall_clock()});
     node.cluster->carry_out_effects(false);
   }
@@ -112,19 +112,19 @@ class MemberTest : public WiredTest {
     start_neighbour();
     wait_for([&] { return serves(*node_) && serves(*neighbour_); });
   }
-  static bool serves(Rooms& node) {
+  static bool serves(Components& node) {
     return node.cluster->node().state() == ClusterState::kOk && !node.gates.shuts(gate::kLease);
   }
 
   Seat ours_{std::string(40, '1')};
   Seat theirs_{std::string(40, '2')};
-  std::optional<Rooms> neighbour_;
+  std::optional<Components> neighbour_;
 
  private:
   struct Unheard final : skein::ProcessEvents {
     void on_settings_changed(const Settings&) override {}
     void on_ready() override {}
-    void on_given_up(std::string_view) override {}
+    void on_startup_failed(std::string_view) override {}
   };
 
   Unheard unheard_;

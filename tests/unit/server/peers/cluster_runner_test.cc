@@ -116,7 +116,7 @@ using LeaseOfMember = MemberTest;
 
 TEST_F(LeaseOfMember, TheOnlyPrimaryNeedsNone) {
   boot_with_all_slots();
-  node_->lease.judge(read_boot_clock() + std::chrono::hours{1000});
+  node_->lease.update_gate(read_boot_clock() + std::chrono::hours{1000});
   EXPECT_FALSE(shuts(gate::kLease));
   EXPECT_TRUE(node_->turn.may_acknowledge());
 }
@@ -136,9 +136,9 @@ TEST_F(LeaseOfMember, WritersWaitUntilTheOtherPrimaryHasAnswered) {
 TEST_F(LeaseOfMember, TheGateShutsAtItsEndAndTheNextTurnJudgesByTheClock) {
   boot_two_primaries();
   const MonoTime end = node_->cluster->node().write_lease_end();
-  node_->lease.judge(end - nanoseconds{1});
+  node_->lease.update_gate(end - nanoseconds{1});
   EXPECT_FALSE(shuts(gate::kLease));
-  node_->lease.judge(end);
+  node_->lease.update_gate(end);
   EXPECT_TRUE(shuts(gate::kLease));
   node_->turn.begin();
   EXPECT_FALSE(shuts(gate::kLease));
@@ -185,7 +185,7 @@ TEST_F(TwoMembers, AManualFailoverSwapsTheRolesWithoutAFullSyncOrALostWrite) {
     if (serves(*neighbour_) && run("ROLE").ends_with(" connect :-1")) pass(seconds{1});
     return info("master_link_status") == "up";
   }));
-  ASSERT_TRUE(node_->front.listen());
+  ASSERT_TRUE(node_->acceptor.listen());
   ASSERT_EQ(run_there("SET a 1"), "+OK");
   ASSERT_EQ(run("CLUSTER FAILOVER"), "+OK");
   ASSERT_TRUE(wait_for([&] { return neighbour_->replication.is_link_up(); }));

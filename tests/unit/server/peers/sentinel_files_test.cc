@@ -4,16 +4,16 @@
 #include <string>
 #include <vector>
 
-#include <skein/server/sentinel/resignation.h>
+#include <skein/server/sentinel/write_fence.h>
 
-#include "rooms_fixture.h"
+#include "components_fixture.h"
 #include "sentinel/state_store.h"
 
 namespace skein {
 namespace {
 
 // A configuration file that is missing stands for one that cannot be written: root may write any.
-class StateOfSentinel : public RoomsTest {
+class StateOfSentinel : public ComponentsTest {
  protected:
   using Statements = SentinelStateStore::Statements;
 
@@ -103,15 +103,15 @@ TEST_F(StateOfSentinel, ALinkInItsPlaceIsNotFollowed) {
   EXPECT_EQ(read_file("elsewhere"), before);
 }
 
-class ResignationOfPrimary : public RoomsTest {
+class ResignationOfPrimary : public ComponentsTest {
  protected:
   ResignationOfPrimary() {
     settings_.dir = folder_;
     settings_.port = 7001;
   }
 
-  Resignation at_next_start() {
-    Resignation found(settings_);
+  WriteFence at_next_start() {
+    WriteFence found(settings_);
     found.load();
     return found;
   }
@@ -120,64 +120,64 @@ class ResignationOfPrimary : public RoomsTest {
   }
 
   Settings settings_;
-  Resignation resignation_{settings_};
+  WriteFence write_fence_{settings_};
   const std::vector<sentinel::Address> heir_{{"127.0.0.1", {}, 7002}};
 };
 
 TEST_F(ResignationOfPrimary, IsFoundByTheNextStartUnlessItWasWithdrawn) {
   EXPECT_FALSE(at_next_start().is_signed());
-  resignation_.sign();
+  write_fence_.arm();
   EXPECT_TRUE(at_next_start().is_signed());
-  resignation_.take_effect(read_boot_clock());
-  resignation_.withdraw();
-  EXPECT_FALSE(resignation_.refuses_until());
+  write_fence_.take_effect(read_boot_clock());
+  write_fence_.disarm();
+  EXPECT_FALSE(write_fence_.refuses_until());
   EXPECT_FALSE(at_next_start().is_signed());
 }
 
 TEST_F(ResignationOfPrimary, IsNotThatOfAnotherServerInTheSameFolder) {
-  resignation_.sign();
+  write_fence_.arm();
   settings_.port = 7003;
   EXPECT_FALSE(at_next_start().is_signed());
 }
 
 TEST_F(ResignationOfPrimary, OneOlderThanAMinuteIsRemoved) {
-  resignation_.sign();
+  write_fence_.arm();
   date_back(seconds{61});
   EXPECT_FALSE(at_next_start().is_signed());
   EXPECT_FALSE(std::filesystem::exists(".resigned-7001"));
 }
 
 TEST_F(ResignationOfPrimary, OneFromTheFutureOfAClockThatWasSetBackDoesNotCount) {
-  resignation_.sign();
+  write_fence_.arm();
   date_back(seconds{-3600});
   EXPECT_FALSE(at_next_start().is_signed());
 }
 
 TEST_F(ResignationOfPrimary, IsRenewedAfterALongSaveWithItsHeir) {
-  resignation_.renew();
+  write_fence_.renew();
   EXPECT_FALSE(at_next_start().is_signed());
-  resignation_.sign(heir_[0]);
+  write_fence_.arm(heir_[0]);
   date_back(seconds{61});
-  resignation_.renew();
+  write_fence_.renew();
   EXPECT_TRUE(at_next_start().is_over(heir_, read_boot_clock()));
 }
 
 TEST_F(ResignationOfPrimary, EndsAfterThirtySeconds) {
   const MonoTime now = read_boot_clock();
-  resignation_.sign();
-  resignation_.take_effect(now);
-  EXPECT_FALSE(resignation_.is_over({}, now + milliseconds{29'999}));
-  EXPECT_TRUE(resignation_.is_over({}, now + seconds{30}));
+  write_fence_.arm();
+  write_fence_.take_effect(now);
+  EXPECT_FALSE(write_fence_.is_over({}, now + milliseconds{29'999}));
+  EXPECT_TRUE(write_fence_.is_over({}, now + seconds{30}));
 }
 
 TEST_F(ResignationOfPrimary, EndsSoonerOnlyWhenTheHeirIsAReplicaAgain) {
   const MonoTime now = read_boot_clock();
   const std::vector<sentinel::Address> others{{"127.0.0.1", {}, 7003}, {"", {}, 0}};
-  resignation_.sign();
-  EXPECT_FALSE(resignation_.is_over(others, now));
-  resignation_.sign(heir_[0]);
-  EXPECT_FALSE(resignation_.is_over(others, now));
-  EXPECT_TRUE(resignation_.is_over(heir_, now));
+  write_fence_.arm();
+  EXPECT_FALSE(write_fence_.is_over(others, now));
+  write_fence_.arm(heir_[0]);
+  EXPECT_FALSE(write_fence_.is_over(others, now));
+  EXPECT_TRUE(write_fence_.is_over(heir_, now));
 }
 
 }  // namespace

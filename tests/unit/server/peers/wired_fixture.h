@@ -10,12 +10,12 @@
 #include <string>
 #include <string_view>
 
+#include "components_fixture.h"
 #include "peers/wire.h"
-#include "rooms_fixture.h"
 
 namespace skein {
 
-class WiredTest : public RoomsTest {
+class WiredTest : public ComponentsTest {
  protected:
   // Keeps the node's helper thread busy, so that its work stays undone.
   class BusyThread {
@@ -63,7 +63,7 @@ class WiredTest : public RoomsTest {
                                descriptor);
   }
   // The socket holds little, so that a peer which does not read is soon behind.
-  Wire& client_of(Rooms& node) {
+  Wire& client_of(Components& node) {
     int both[2];
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, both), 0);
     const int room = 32 * 1024;

@@ -23,7 +23,7 @@
 #include <skein/server/process/watchdog.h>
 
 #include "files/test_folder.h"
-#include "snapshots/place_warnings.h"
+#include "snapshots/path_warnings.h"
 
 namespace skein::test_files {
 namespace {
@@ -182,7 +182,7 @@ TEST_F(OwnProcess, EndedChildrenOfOthersAreCollectedAndItsOwnLeftToTheirWaiter) 
               };
               const pid_t orphans[] = {ended_child(), ended_child()};
               const pid_t own = ended_child();
-              collect_orphans([&](pid_t child) { return child == own; });
+              reap_orphans([&](pid_t child) { return child == own; });
               for (const pid_t child : {orphans[0], orphans[1], own})
                 tell(::waitpid(child, nullptr, WNOHANG) == child ? "left" : "collected");
             }),
@@ -216,9 +216,9 @@ TEST_F(OwnProcess, AListOfProcessorsBindsTheThreadAndAnEmptyOrWrongOneDoesNot) {
                 return CPU_COUNT(&set);
               };
               const int before = processors();
-              tell(failure_of(run_on("")) + failure_of(run_on("0-")));
+              tell(failure_of(set_affinity("")) + failure_of(set_affinity("0-")));
               tell(before - processors());
-              tell(run_on(std::to_string(::sched_getcpu())) ? processors() : -1);
+              tell(set_affinity(std::to_string(::sched_getcpu())) ? processors() : -1);
             }),
             "'0-' is not a valid CPU list (example: 0-3,8-14:2) 0 1 exit 0");
 }
@@ -254,7 +254,7 @@ TEST_F(OwnProcess, AFolderThatItsUserMayNotWriteIsWarnedOfWhereThereAreSavePoint
     for (const char* points : {"", "3600 1"}) {
       (void)config_.set("save", points);
       tell(std::string("save ") + points + ":");
-      for (const std::string& line : warn_of_dump_place(config_.settings(), "data/dump.rdb", false))
+      for (const std::string& line : rdb_path_warnings(config_.settings(), "data/dump.rdb", false))
         tell(line);
     }
   });

@@ -8,8 +8,8 @@
 
 #include <skein/cluster/node/doctor.h>
 
-#include "failure/lost_data/caution.h"
-#include "failure/lost_data/caution_state.h"
+#include "failure/lost_data/guard_state.h"
+#include "failure/lost_data/restart_guard.h"
 #include "shown/decisions.h"
 
 namespace skein::member {
@@ -22,23 +22,23 @@ constexpr milliseconds kAnswerLimit{2000};
 
 }  // namespace
 
-void Caution::compare_data(const DataPlace& place, Now now) {
-  if (!self().is_voter() || uses_.caution_state.is_holding_back()) return;
+void RestartGuard::compare_data(const DataPlace& place, Now now) {
+  if (!self().is_voter() || uses_.guard_state.is_active()) return;
   if (topology_.replicas_of(kSelf).empty() && !waits_for_unheard()) return;
-  uses_.caution_state.set_own_place(place);
+  uses_.guard_state.set_position(place);
   compared_at_ = now.mono;
   asked_at_ = {};
-  told_.clear();
+  reports_.clear();
 }
 
-bool Caution::is_replica_ahead() const {
-  return std::any_of(told_.begin(), told_.end(), [](const Told& told) { return told.is_ahead; });
+bool RestartGuard::is_replica_ahead() const {
+  return std::any_of(reports_.begin(), reports_.end(), [](const Report& report) { return report.is_ahead; });
 }
 
 // Returns whether a node that may belong to this shard has yet to show its role. The previous primary and its
 // replicas are awaited until they replicate from this node, and are then asked like any replica. The wait
 // also ends if the node is, or replicates from, a primary with a valid claim.
-bool Caution::waits_for_unheard() const {
+bool RestartGuard::waits_for_unheard() const {
   bool waits = false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!may_be_of_shard(index)) return;
@@ -50,7 +50,7 @@ bool Caution::waits_for_unheard() const {
   return waits;
 }
 
-bool Caution::waits_for_answers(MonoTime now) const {
+bool RestartGuard::waits_for_answers(MonoTime now) const {
   if (now - compared_at_ >= kAnswerLimit) return false;
   if (waits_for_unheard()) return true;
   const auto replicas = topology_.replicas_of(kSelf);
@@ -58,38 +58,39 @@ bool Caution::waits_for_answers(MonoTime now) const {
     // Do not wait for a Redis replica, which does not understand the question.
     const NodeHealth& heard = health_.at(replica);
     if (heard.data_received > shared_.started && !heard.marks_packets) return false;
-    return std::none_of(told_.begin(), told_.end(),
-                        [&](const Told& told) { return told.replica == topology_.node(replica).id; });
+    return std::none_of(reports_.begin(), reports_.end(),
+                        [&](const Report& report) { return report.replica == topology_.node(replica).id; });
   });
 }
 
-bool Caution::is_comparing(MonoTime now) const {
-  return uses_.caution_state.has_own_place() && !uses_.caution_state.is_holding_back() &&
+bool RestartGuard::is_comparing(MonoTime now) const {
+  return uses_.guard_state.has_position() && !uses_.guard_state.is_active() &&
          (is_replica_ahead() || waits_for_answers(now));
 }
 
-bool Caution::refuses_replicas() const {
-  return uses_.caution_state.is_holding_back() || is_comparing(shared_.last_tick);
+bool RestartGuard::refuses_replicas() const {
+  return uses_.guard_state.is_active() || is_comparing(shared_.last_tick);
 }
 
-void Caution::watch_comparison(Now now) {
-  if (!uses_.caution_state.has_own_place()) return;
+void RestartGuard::update_comparison(Now now) {
+  if (!uses_.guard_state.has_position()) return;
   const bool waits = waits_for_answers(now.mono);
-  if (self().is_voter() && !waits && is_replica_ahead()) return hold_back_with_old_data(now);
+  if (self().is_voter() && !waits && is_replica_ahead()) return on_old_data(now);
   // Stop comparing once this node serves clients, because it then has writes that no replica has.
   if (!self().is_voter() || (!waits && shared_.state == ClusterState::kOk)) {
-    uses_.caution_state.set_own_place(std::nullopt);
-    told_.clear();
+    uses_.guard_state.set_position(std::nullopt);
+    reports_.clear();
   } else {
     ask_replicas(now);
   }
 }
 
-void Caution::hold_back_with_old_data(Now now) {
-  const auto ahead = std::find_if(told_.begin(), told_.end(), [](const Told& told) { return told.is_ahead; });
+void RestartGuard::on_old_data(Now now) {
+  const auto ahead =
+      std::find_if(reports_.begin(), reports_.end(), [](const Report& report) { return report.is_ahead; });
   const NodeIndex replica = topology_.find(ahead->replica);
   if (replica.is_none()) {
-    told_.erase(ahead);
+    reports_.erase(ahead);
     return;
   }
   uses_.decisions.decide(
@@ -99,14 +100,14 @@ void Caution::hold_back_with_old_data(Now now) {
           name_node(topology_.node(replica))),
       now);
   // Only replicas that were heard since this time are candidates, so it must include all the answers.
-  uses_.caution_state.start().begin({}, compared_at_);
-  uses_.caution_state.start().speak_again();
+  uses_.guard_state.start().begin({}, compared_at_);
+  uses_.guard_state.start().speak_again();
   offered_to_ = {};
   copies_from_ = {};
-  spoke_at_ = told_waiting_ = now.mono;
+  rejoined_at_ = logged_at_ = now.mono;
 }
 
-std::string Caution::served_old_data() const {
+std::string RestartGuard::old_data_warning() const {
   return fmt::format(
       "A replica with newer data has not responded for {} ms: this node now serves its slots with the OLD data. When the replica returns, it will resync and lose the newer data. To keep that data, stop this node before starting the replica",
       CautiousStart::longest_wait(settings_.node_timeout).count());

@@ -101,7 +101,7 @@ class Doctor : public testing::Test {
   HealthTable health_;
   NodeSettings settings_{.port = 7000, .node_timeout = 2000ms};
   ClusterState state_ = ClusterState::kOk;
-  DataFacts data_{.offset = {1000}};
+  DataStatus data_{.offset = {1000}};
   MonoTime lease_end_ = MonoTime::max();
   bool holding_back_ = false;
   std::vector<LinkFacts> links_{LinkFacts{}};
@@ -305,7 +305,7 @@ TEST_F(Doctor, AReplicaWithoutItsPrimary) {
   data_.primary_silence = milliseconds::max();
   EXPECT_THAT(found(Ailment::kPrimaryLinkDown).text, HasSubstr("has not synced since"));
   EXPECT_THAT(found(Ailment::kPrimaryLinkDown).cure, HasSubstr("masterauth"));
-  data_.is_awaiting_copy = true;
+  data_.awaits_full_sync = true;
   EXPECT_THAT(names(), Not(testing::Contains("kPrimaryLinkDown"))) << "a new replica is being given its data";
   // Its data comes, and cannot be taken.
   data_.sync_trouble =

@@ -176,8 +176,8 @@ TEST(DoctorText, AReplicaWhoseOffsetStandsStillIsSeenByAll) {
   Loopback net(6);
   net.form(3);
   for (std::size_t i = 3; i < 6; ++i) {
-    net.host(i).data = DataFacts{.offset = {1000}, .primary_link_up = true, .primary_silence = 0ms};
-    net.host(i - 3).data = DataFacts{.offset = {1000}};
+    net.host(i).data = DataStatus{.offset = {1000}, .primary_link_up = true, .primary_silence = 0ms};
+    net.host(i - 3).data = DataStatus{.offset = {1000}};
     ASSERT_TRUE(net.node(i).replicate(net.id(i - 3), net.now()));
   }
   net.run_for(5s);

@@ -77,7 +77,7 @@ TEST_F(Caution, JoinsANewOwnerOfItsSlots) {
 
 // Where nobody knows to look for it nobody tells it anything, unless it asks.
 TEST_F(Caution, AtAnotherAddressItHearsOfItsHeir) {
-  net.host(kReplica).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+  net.host(kReplica).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
   net.crash(kPrimary);
   net.host(kPrimary).settings.port = 7700;
   net.restart(kPrimary);
@@ -136,7 +136,7 @@ TEST_F(Caution, ServesAtLastWhenNobodyTakesOver) {
 // It dies before it has heard that the one it has replaced follows, and comes back to copy from it.
 TEST_F(Caution, WhomItHasJustReplacedMayHaveTheData) {
   net.host(kPrimary).data = net.host(kReplica).data =
-      DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+      DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
   net.host(kPrimary).is_frozen = true;
   const auto& heir = net.node(kReplica);
   ASSERT_TRUE(
@@ -158,7 +158,7 @@ TEST_F(Caution, WhomItHasJustReplacedMayHaveTheData) {
 TEST_F(Caution, WhomItHasJustReplacedMayHaveNewerData) {
   net.host(kPrimary).keys.counts[0] = net.host(kReplica).keys.counts[0] = 5;
   net.host(kPrimary).data = net.host(kReplica).data =
-      DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+      DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
   net.host(kPrimary).is_frozen = true;
   const auto& heir = net.node(kReplica);
   ASSERT_TRUE(
@@ -167,7 +167,7 @@ TEST_F(Caution, WhomItHasJustReplacedMayHaveNewerData) {
   net.host(kPrimary).is_frozen = false;
   net.run_finely(500ms);
   ASSERT_TRUE(net.node(kPrimary).topology().self().is_replica());
-  net.host(kReplica).data = DataFacts{.offset = ReplOffset{50}};
+  net.host(kReplica).data = DataStatus{.offset = ReplOffset{50}};
   net.restart(kReplica);
   net.node(kReplica).compare_data(data_up_to(50), net.now());
   EXPECT_TRUE(net.node(kReplica).refuses_replicas());
@@ -183,7 +183,7 @@ class Siblings : public testing::Test {
     net.form(3);
     for (const std::size_t i : {kWinner, kSibling}) {
       EXPECT_TRUE(net.node(i).replicate(net.id(kPredecessor), net.now()));
-      net.host(i).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+      net.host(i).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
       net.host(i).keys.counts[0] = 5;
     }
     net.run_for(4000ms);
@@ -194,7 +194,7 @@ class Siblings : public testing::Test {
                                [&] { return winner.topology().self().is_primary() && !winner.is_saving(); }));
   }
   void start_empty(std::size_t i) {
-    net.host(i).data = DataFacts{};
+    net.host(i).data = DataStatus{};
     net.host(i).keys.counts[0] = 0;
     net.restart(i);
     net.node(i).hold_back_without_data(net.now());
@@ -252,7 +252,7 @@ TEST(Predecessors, OneWithoutAnEpochMayHaveTheData) {
   for (const std::size_t i : {1, 2, 3}) net.meet(0, i);
   net.run_for(8000ms);
   ASSERT_TRUE(net.node(kWinner).replicate(net.id(0), net.now()));
-  net.host(kWinner).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+  net.host(kWinner).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
   net.run_for(4000ms);
   ASSERT_EQ(net.node(0).topology().self().config_epoch, Epoch{});
   net.crash(0);
@@ -310,8 +310,8 @@ TEST(LostPlaces, AreOfferedToReplicasWithTheData) {
   }
   net.run_for(4000ms);
   for (const std::size_t shard : {0, 1}) {
-    net.host(shard + 3).data = DataFacts{.offset = ReplOffset{100}};
-    net.host(shard).data = DataFacts{};
+    net.host(shard + 3).data = DataStatus{.offset = ReplOffset{100}};
+    net.host(shard).data = DataStatus{};
     net.crash(shard);
   }
   net.run_for(5000ms);
@@ -333,11 +333,11 @@ TEST(LostPlaces, DoNotGoToAnEmptierReplicaThatAsks) {
     net.form(3);
     for (const std::size_t replica : {3, 4}) ASSERT_TRUE(net.node(replica).replicate(net.id(0), net.now()));
     net.run_for(4000ms);
-    net.host(3).data = DataFacts{.offset = ReplOffset{100}};
+    net.host(3).data = DataStatus{.offset = ReplOffset{100}};
     net.host(3).keys.counts[0] = 5;
-    net.host(4).data = DataFacts{.offset = ReplOffset{offset}};
+    net.host(4).data = DataStatus{.offset = ReplOffset{offset}};
     net.host(4).keys.counts[0] = offset == 0 ? 0 : 2;
-    net.host(0).data = DataFacts{};
+    net.host(0).data = DataStatus{};
     net.run_for(1500ms);
     net.crash(0);
     net.restart(0);
@@ -355,8 +355,8 @@ TEST(LostPlaces, DoNotGoToAnEmptierReplicaThatAsks) {
 // Killed, and back with its last save before anybody called it FAIL.
 TEST_F(Caution, OffersItsPlaceToAReplicaWithNewerData) {
   net.host(kReplica).keys.counts[0] = 5;
-  net.host(kReplica).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
-  net.host(kPrimary).data = DataFacts{.offset = ReplOffset{50}};
+  net.host(kReplica).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
+  net.host(kPrimary).data = DataStatus{.offset = ReplOffset{50}};
   net.run_for(200ms);
   net.crash(kPrimary);
   net.restart(kPrimary);
@@ -368,7 +368,7 @@ TEST_F(Caution, OffersItsPlaceToAReplicaWithNewerData) {
 
 TEST_F(Caution, StaysWhereNoReplicaHasNewerData) {
   net.host(kReplica).keys.counts[0] = 5;
-  net.host(kReplica).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+  net.host(kReplica).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
   net.run_for(200ms);
   net.crash(kPrimary);
   net.restart(kPrimary);
@@ -382,11 +382,11 @@ TEST_F(Caution, StaysWhereNoReplicaHasNewerData) {
 // A primary that was replaced and one that has replaced it, as their files say, each wait to hear the other.
 TEST_F(Caution, TwoThatAreSilentDoNotWaitForEachOther) {
   for (const std::size_t i : {kPrimary, kOther, std::size_t{2}}) {
-    net.host(i).data = DataFacts{};
+    net.host(i).data = DataStatus{};
     net.host(i).keys.counts[0] = 0;
     net.crash(i);
   }
-  net.host(kReplica).data = DataFacts{};
+  net.host(kReplica).data = DataStatus{};
   for (const std::size_t i : {kPrimary, kOther, std::size_t{2}}) {
     net.restart(i);
     net.node(i).hold_back_without_data(net.now());

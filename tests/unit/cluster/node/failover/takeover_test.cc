@@ -409,7 +409,7 @@ TEST(Handover, AReplicaOfRedisIsNamedToBeAsked) {
   Shards net(3, 1);
   net.host(3).settings.mark_packets = false;
   net.restart(3);
-  net.host(3).data = DataFacts{.offset = {1000}, .primary_silence = 0ms};
+  net.host(3).data = DataStatus{.offset = {1000}, .primary_silence = 0ms};
   net.run_for(6s);
   net.node(0).begin_handover(net.now());
   net.pump();

@@ -18,7 +18,7 @@ class Addresses : public testing::Test {
     net.form(3);
     for (std::size_t i = 3; i < 6; ++i) {
       EXPECT_TRUE(net.node(i).replicate(net.id(i - 3), net.now()));
-      net.host(i).data = DataFacts{.offset = ReplOffset{100}, .primary_silence = 0ms};
+      net.host(i).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
     }
     net.run_for(4000ms);
   }

@@ -47,7 +47,7 @@ TEST_F(DeferredForget, DoesNotWaitWithoutAMajority) {
 }
 
 TEST_F(DeferredForget, EndsAtADeadlineThatRepeatingDoesNotExtend) {
-  net_.host(3).data = DataFacts{.primary_link_up = false, .is_whole = false};
+  net_.host(3).data = DataStatus{.primary_link_up = false, .is_whole = false};
   net_.kill(0);
   forget_at(1);
   net_.run_for(seconds{10});

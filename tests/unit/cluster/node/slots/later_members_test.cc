@@ -66,9 +66,9 @@ class LaterMembers : public OpenSlots {
     net_.node(replica).follow_set_slot({words.begin(), words.size()});
   }
   // Member 4 hears of a step of a move of slot 5, from member 0 to its primary, and holds keys of that slot.
-  void tell_move(WholeMove::Step step) {
-    WholeMove move{step, "job", {}};
-    if (step == WholeMove::Step::kCopying) move.slots.set(Slot{5});
+  void tell_move(AtomicMove::Step step) {
+    AtomicMove move{step, "job", {}};
+    if (step == AtomicMove::Step::kCopying) move.slots.set(Slot{5});
     net_.host(4).keys.counts[5] = 3;
     net_.node(4).follow_move(move);
   }
@@ -173,14 +173,14 @@ TEST_F(LaterMembers, ASlotThatValkeyGivesAwayIsOpenUntilItsNewOwnerClaimsIt) {
 
 TEST_F(LaterMembers, AnHeirDropsTheCopiesOfAMoveThatDidNotEnd) {
   become_valkey_to_replica(1);
-  tell_move(WholeMove::Step::kCopying);
+  tell_move(AtomicMove::Step::kCopying);
   net_.host(4).keys.counts[6] = 1;  // of a move key by key, which Redis does not tell
   EXPECT_EQ(dropped_by_heir(), std::vector{Slot{5}});
 }
 
 TEST_F(LaterMembers, AnHeirKeepsTheCopiesOfASlotThatItsSourceHasGivenUp) {
   become_valkey_to_replica(1);
-  tell_move(WholeMove::Step::kCopying);
+  tell_move(AtomicMove::Step::kCopying);
   net_.host(1).is_mute = true;
   ASSERT_TRUE(set_slot(0, "node", 1, Slot{5}));
   EXPECT_TRUE(dropped_by_heir().empty());
@@ -188,8 +188,8 @@ TEST_F(LaterMembers, AnHeirKeepsTheCopiesOfASlotThatItsSourceHasGivenUp) {
 
 TEST_F(LaterMembers, AnHeirTakesASlotThatHasArrivedInOnePiece) {
   become_valkey_to_replica(1);
-  tell_move(WholeMove::Step::kCopying);
-  tell_move(WholeMove::Step::kArrived);
+  tell_move(AtomicMove::Step::kCopying);
+  tell_move(AtomicMove::Step::kArrived);
   net_.host(1).is_mute = true;
   ASSERT_TRUE(set_slot(0, "node", 1, Slot{5}));
   EXPECT_TRUE(dropped_by_heir().empty());
@@ -198,14 +198,14 @@ TEST_F(LaterMembers, AnHeirTakesASlotThatHasArrivedInOnePiece) {
 
 TEST_F(LaterMembers, KeysThatComeAfterAMoveIsOverAreNoCopies) {
   become_valkey_to_replica(1);
-  tell_move(WholeMove::Step::kCopying);
-  tell_move(WholeMove::Step::kOver);
+  tell_move(AtomicMove::Step::kCopying);
+  tell_move(AtomicMove::Step::kOver);
   EXPECT_TRUE(dropped_by_heir().empty());
 }
 
 TEST_F(LaterMembers, NorAreThoseOfAFullSync) {
   become_valkey_to_replica(1);
-  tell_move(WholeMove::Step::kCopying);
+  tell_move(AtomicMove::Step::kCopying);
   net_.node(4).forget_followed_moves();
   EXPECT_TRUE(dropped_by_heir().empty());
 }

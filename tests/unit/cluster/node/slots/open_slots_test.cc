@@ -145,7 +145,7 @@ class FirstSlots : public testing::Test {
     net_.form(3);
     for (std::size_t i = 0; i < 6; ++i) {
       net_.host(i).data =
-          DataFacts{.offset = {1000}, .primary_link_up = true, .primary_silence = milliseconds{0}};
+          DataStatus{.offset = {1000}, .primary_link_up = true, .primary_silence = milliseconds{0}};
     }
     EXPECT_TRUE(net_.node(4).replicate(net_.id(3), net_.now()));
     EXPECT_TRUE(net_.node(5).replicate(net_.id(0), net_.now()));

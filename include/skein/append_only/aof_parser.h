@@ -1,0 +1,137 @@
+// An incremental AOF parser. The file contains RESP commands, and annotation lines that start with `#`.
+//
+// The parser reports the length of the valid prefix. In a truncated file, that prefix ends before the
+// incomplete command, or before a MULTI without EXEC, so that commands appended later do not become part of
+// it.
+//
+// The block between two checksum records is intact, edited or corrupt. An edited block is parsable but has a
+// different length than recorded. Corruption does not move bytes: either the length matches and the checksum
+// does not, or the block contains another record that was damaged or has become part of a value.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <skein/append_only/checksum_record.h>
+#include <skein/append_only/edits.h>
+#include <skein/resp/request_parser.h>
+
+namespace skein::append_only {
+
+class AofParser {
+ public:
+  // Receives each parsed command. The arguments are valid only during the call.
+  using Take = std::function<void(const Arguments& command)>;
+  // Returns the first offset of `text` in a range of the file. It is called for blocks that may have been
+  // edited.
+  using Find = std::function<std::optional<std::uint64_t>(std::uint64_t from, std::uint64_t until,
+                                                          std::string_view text)>;
+  // A byte range that must be removed to make the file loadable.
+  struct Flaw {
+    std::uint64_t begin = 0;
+    std::uint64_t end = 0;
+    std::uint64_t suspect_from = 0;  // The data from this offset on may differ from what was written.
+  };
+
+  // `edits` holds the edits that were found in the preceding files of the AOF.
+  explicit AofParser(Edits edits = {}) : edits_(std::move(edits)) { edits_.begin_file(); }
+  // Makes the parser continue past corruption while it can parse commands, and collect the bad ranges in
+  // flaws().
+  void collect_flaws() { collects_flaws_ = true; }
+
+  // Parses `input` and returns the number of bytes consumed. The caller must pass the incomplete remainder
+  // again at the start of the next chunk. After an error, nothing more is consumed.
+  std::size_t read(std::string_view input, const Take& take, const Find& find = nullptr);
+
+  // Returns the total number of bytes consumed so far.
+  [[nodiscard]] std::uint64_t offset() const { return offset_; }
+  // Returns the length of the prefix that has only complete commands and transactions and no detected
+  // corruption.
+  [[nodiscard]] std::uint64_t valid_until() const { return multi_at_.value_or(command_begin()); }
+  // Returns whether parsing stopped at offset() because of an error other than truncation.
+  [[nodiscard]] bool is_broken() const { return !error_.empty(); }
+  [[nodiscard]] const std::string& trouble() const { return error_; }
+  // Returns whether the file is corrupt rather than truncated. Call it at the end of the file, with the bytes
+  // that read() did not consume. A corrupt length prefix looks like truncation, but a later checksum record
+  // proves that the command was written completely.
+  [[nodiscard]] bool is_damaged(std::string_view rest) const;
+  [[nodiscard]] const std::vector<Flaw>& flaws() const { return flaws_; }
+  [[nodiscard]] const Edits& edits() const { return edits_; }
+
+  // Returns the last checksum record. If an unedited file ends with it, replication can resume at its offset.
+  [[nodiscard]] const std::optional<ChecksumRecord>& last_record() const { return last_record_; }
+  [[nodiscard]] bool ends_with_record() const {
+    return last_record_ && block_size_ == 0 && !edits_.are_new();
+  }
+  // Returns the Unix time in seconds from the last #TS annotation (aof-timestamp-enabled), or 0 if there was
+  // none.
+  [[nodiscard]] std::int64_t timestamp() const { return timestamp_; }
+  // Returns the file offset of the last #TS annotation.
+  [[nodiscard]] std::uint64_t timestamp_at() const { return timestamp_at_; }
+  // Returns the secret of the last `begin` record. It is empty if there was no such record or it had the old
+  // format.
+  [[nodiscard]] const std::string& secret() const { return secret_; }
+  // Returns whether Skein wrote the bytes after the last #SKEIN record. Redis appends without a `begin`
+  // record.
+  [[nodiscard]] bool is_ours() const { return is_ours_; }
+  // Returns the offset after the last #SKEIN record, where the block that the next checksum covers starts.
+  [[nodiscard]] std::uint64_t block_begin() const { return offset_ - block_size_; }
+
+ private:
+  enum class Step : std::uint8_t { kGoOn, kIncomplete };
+  // An annotation line that is neither a timestamp nor a checksum record.
+  struct Line {
+    std::uint64_t begin;
+    std::uint64_t end;
+    bool has_zeros;  // NUL bytes indicate lost disk sectors, which may have held commands.
+  };
+
+  // Returns the offset of the current command, including an incomplete annotation line just before it. Such a
+  // line is valid only while a command follows it.
+  [[nodiscard]] std::uint64_t command_begin() const { return torn_line_.value_or(offset_); }
+
+  Step read_line(std::string_view input, std::size_t& at, const Find& find);
+  Step read_blank(std::string_view input, std::size_t& at);
+  void note_line(std::string_view line);
+  void take_begin(std::string_view line);
+  Step take_record(std::string_view line, const Find& find);
+  // Given a block whose length differs from its checksum record, returns whether the cause is corruption that
+  // hid an earlier record, rather than an edit.
+  bool hides_damage(const ChecksumRecord& seal, const Find& find);
+  Step read_command(std::string_view input, std::size_t& at, const Take& take);
+  void track_multi(std::string_view name);
+  Step fail(std::string trouble);
+  Step fail_in_block(const char* what);
+  // Adds the input up to `at` to the current block's length and checksum.
+  void add_to_block(std::string_view input, std::size_t at);
+  void begin_block(std::size_t at);
+
+  RequestParser parser_;
+  Arguments arguments_;
+  std::uint64_t offset_ = 0;
+  std::optional<std::uint64_t> torn_line_;
+  std::optional<std::uint64_t> multi_at_;
+  // The offset of the MULTI that was open at the start of the current block, if any.
+  std::optional<std::uint64_t> multi_at_block_;
+  std::string error_;
+  std::vector<Flaw> flaws_;
+  bool collects_flaws_ = false;
+  Edits edits_;
+  std::optional<ChecksumRecord> last_record_;
+  std::string secret_;
+  bool is_ours_ = false;
+  std::int64_t timestamp_ = 0;
+  std::uint64_t timestamp_at_ = 0;
+  // These fields hold the current block's length, its checksum, and how much of the current input chunk they
+  // cover.
+  std::uint64_t block_size_ = 0;
+  std::uint64_t sum_ = 0;
+  std::size_t summed_ = 0;
+  std::vector<Line> lines_;
+};
+
+}  // namespace skein::append_only

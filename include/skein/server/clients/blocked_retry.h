@@ -1,0 +1,36 @@
+// Retries blocked commands when the reason for blocking ends or one of their keys changes. The caller must
+// call these functions between Turn::begin and Turn::end.
+#pragma once
+
+#include <skein/command/waiting_room.h>
+#include <skein/server/clients/reply_gate.h>
+#include <skein/server/clients/time_budget.h>
+
+namespace skein {
+
+class BlockedRetry {
+ public:
+  struct Parts {
+    WaitingRoom& room;
+    Dispatcher& dispatcher;
+    Clients& clients;
+    ReplyGate& gate;
+    const Turn& turn;
+    TimeBudget& time;
+  };
+  explicit BlockedRetry(Parts parts) : parts_(parts) {}
+
+  void resume(SuspendReason reason);
+  [[nodiscard]] bool has_ready_keys() const {
+    return parts_.room.keys().has_ready() && !parts_.turn.is_held();
+  }
+  void serve_ready_keys();
+
+ private:
+  // Retries one command. Sets `may_have_written` if the lease allowed a write, and never clears it.
+  void retry(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written);
+
+  Parts parts_;
+};
+
+}  // namespace skein

@@ -1,0 +1,58 @@
+// Makes a primary refuse writes for a while after it has asked a Sentinel for a failover.
+//
+// The primary may have been replaced, but its configuration does not say so. If it keeps running or restarts
+// at once, clients could write to it until the Sentinels demote it, and those writes would be lost. A marker
+// file in `dir` carries the state across a restart.
+//
+// The node does not make itself a replica of the new primary, because if both were restarted with their
+// original configurations, each would replicate the other.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include <skein/base/time.h>
+#include <skein/config/settings.h>
+#include <skein/sentinel/address.h>
+
+namespace skein {
+
+class WriteFence {
+ public:
+  // Writes are refused for this long. Sentinels need 8 s plus one or two INFO periods to demote an old
+  // primary.
+  static constexpr seconds kRefusesFor{30};
+
+  explicit WriteFence(const Settings& settings) : settings_(settings) {}
+
+  // Writes the marker file, because a failover may now be in progress. It is called again once the new
+  // primary is known. If the file cannot be written, the next start behaves as after a crash.
+  void arm(const sentinel::Address& promoted = {});
+  // Refreshes the marker file's timestamp, because the final save at shutdown may have taken long.
+  void renew() {
+    if (is_armed()) arm(promoted_);
+  }
+  // Removes the marker file and allows writes. It is called when no failover happened or this node's role has
+  // been decided.
+  void disarm();
+  // Reads the marker file at startup. A file older than a minute is deleted and has no effect.
+  void load();
+  [[nodiscard]] bool is_armed() const { return !path_.empty(); }
+
+  // Starts the period of refusing writes. It is called when the node starts or resumes serving as a primary.
+  void take_effect(MonoTime now) { until_ = now + kRefusesFor; }
+  [[nodiscard]] const std::optional<MonoTime>& refuses_until() const { return until_; }
+  // Returns true if the period has expired, or if the promoted node is one of this node's `replicas` again.
+  [[nodiscard]] bool is_over(std::span<const sentinel::Address> replicas, MonoTime now) const;
+
+ private:
+  [[nodiscard]] std::string file_path() const;
+
+  const Settings& settings_;
+  std::string path_;  // The path of the marker file. It is empty unless the fence is armed.
+  sentinel::Address promoted_;
+  std::optional<MonoTime> until_;
+};
+
+}  // namespace skein

@@ -1,0 +1,176 @@
+#include <skein/cluster/forming/protocol.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <skein/base/checksums.h>
+#include <skein/base/host_text.h>
+#include <skein/base/text.h>
+
+namespace skein::forming {
+
+namespace {
+
+constexpr std::array<std::string_view, 4> kStageNames{"none", "planned", "joining", "spare"};
+// The upper limit for parsed rounds and epochs. It leaves room to increment an epoch without exceeding what
+// the cluster bus accepts.
+constexpr std::uint64_t kMaxCounter = std::uint64_t{1} << 55;
+
+// Returns the text before the next `separator`, and removes both from `rest`.
+std::string_view take_until(char separator, std::string_view& rest) {
+  const std::string_view piece = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(piece.size() + 1, rest.size()));
+  return piece;
+}
+
+std::string print(std::uint64_t number) { return std::to_string(number); }
+std::string print(bool flag) { return flag ? "1" : "0"; }
+std::string print(const NodeId& id) { return std::string(id.view()); }
+std::string print(Stage stage) { return std::string(kStageNames[static_cast<std::size_t>(stage)]); }
+std::string print(const Ballot& ballot) { return fmt::format("{},{}", ballot.round, ballot.planner.view()); }
+std::string print(const std::vector<std::string>& ips) { return fmt::format("{}", fmt::join(ips, ",")); }
+std::string print(const Plan& plan) {
+  std::string text = fmt::format("{},{}", plan.first_epoch.value, plan.shards);
+  for (const PlanNode& place : plan.nodes)
+    text += fmt::format(",{},{},{}", place.id.view(), place.address.text(), place.shard);
+  return text;
+}
+
+bool read(std::string_view text, std::uint64_t& number) {
+  const auto parsed = parse_uint64(text);
+  number = parsed.value_or(0);
+  return parsed.has_value();
+}
+bool read(std::string_view text, bool& flag) {
+  flag = text == "1";
+  return flag || text == "0";
+}
+bool read(std::string_view text, NodeId& id) {
+  id = NodeId::parse(text).value_or(NodeId{});
+  return !id.is_none();
+}
+bool read(std::string_view text, Stage& stage) {
+  const auto* const found = std::ranges::find(kStageNames, text);
+  if (found != kStageNames.end()) stage = static_cast<Stage>(found - kStageNames.begin());
+  return found != kStageNames.end();
+}
+bool read(std::string_view text, Ballot& ballot) {
+  return read(take_until(',', text), ballot.round) && ballot.round > 0 && ballot.round < kMaxCounter &&
+         read(text, ballot.planner);
+}
+bool read(std::string_view text, std::vector<std::string>& ips) {
+  ips.clear();
+  while (!text.empty() && ips.size() < kMaxMachineIps) ips.emplace_back(take_until(',', text));
+  return text.empty() && std::ranges::all_of(ips, is_ip_address);
+}
+bool read(std::string_view text, Plan& plan) {
+  plan = {};
+  if (!read(take_until(',', text), plan.first_epoch.value) || !read(take_until(',', text), plan.shards))
+    return false;
+  std::set<NodeId> ids;
+  while (!text.empty() && plan.nodes.size() < kMostSeeds) {
+    PlanNode place;
+    if (!read(take_until(',', text), place.id) || !ids.insert(place.id).second) return false;
+    auto address = parse_seed(take_until(',', text));
+    if (!address || !is_host(address->host) || !read(take_until(',', text), place.shard)) return false;
+    const std::size_t number = plan.nodes.size();
+    if (number < plan.shards ? place.shard != number : place.shard >= plan.shards) return false;
+    place.address = std::move(*address);
+    plan.nodes.push_back(std::move(place));
+  }
+  return text.empty() && plan.shards > 0 && plan.shards <= plan.nodes.size() && plan.first_epoch.value > 0 &&
+         plan.first_epoch.value < kMaxCounter;
+}
+
+// Each of these visitors calls `field(name, value)` for every serialized field of its struct.
+constexpr auto kStateFields = [](auto& memory, auto&& field) {
+  field("formStage", memory.stage);
+  field("formPromised", memory.promised);
+  field("formAccepted", memory.accepted);
+  field("formPlan", memory.plan);
+};
+constexpr auto kQuestionFields = [](auto& question, auto&& field) {
+  field("asker", question.asker);
+  field("ballot", question.ballot);
+  field("plan", question.plan);
+  field("news", question.has_agreed_plan);
+  field("member", question.from_member);
+  field("needsReplica", question.needs_replica);
+};
+constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
+  kStateFields(answer.memory, field);
+  field("members", answer.members);
+  field("cluster", answer.cluster);
+  field("keys", answer.has_keys);
+  field("loading", answer.is_loading);
+  field("knows", answer.knows_asker);
+  field("plans", answer.would_plan);
+  field("seeds", answer.seeds);
+  field("digest", answer.seeds_digest);
+  field("shards", answer.shards);
+  field("replicas", answer.replicas);
+  field("spare", answer.is_spare);
+  field("ips", answer.machine_ips);
+};
+
+template <typename Whole, typename Fields>
+std::string encode_fields(const Whole& whole, const Fields& fields) {
+  std::string text;
+  fields(whole, [&]<typename Value>(std::string_view name, const Value& value) {
+    if (value != Value{}) text += fmt::format(" {} {}", name, print(value));
+  });
+  return text;
+}
+
+template <typename Whole, typename Fields>
+std::optional<Whole> parse_fields(std::string_view text, const Fields& fields) {
+  Whole whole;
+  bool is_valid = true;
+  while (is_valid && !text.empty()) {
+    const std::string_view given = take_until(' ', text);
+    if (given.empty()) continue;
+    const std::string_view its_value = take_until(' ', text);
+    fields(whole, [&](std::string_view name, auto& value) {
+      if (name == given) is_valid = read(its_value, value);
+    });
+  }
+  return is_valid ? std::optional(std::move(whole)) : std::nullopt;
+}
+
+bool has_its_plan(const FormingState& memory) {
+  const bool needs_one = memory.stage == Stage::kPlanned || memory.accepted != Ballot{};
+  return needs_one != memory.plan.nodes.empty();
+}
+
+}  // namespace
+
+std::uint64_t digest_of(std::span<const ServerAddress> seeds) {
+  std::uint64_t sum = 0;
+  for (const ServerAddress& seed : seeds) sum += crc64(0, seed.text());
+  return sum;
+}
+
+std::string encode(const FormingState& memory) { return encode_fields(memory, kStateFields); }
+std::string encode(const Question& question) { return encode_fields(question, kQuestionFields); }
+std::string encode(const Answer& answer) { return encode_fields(answer, kAnswerFields); }
+
+std::optional<FormingState> parse_forming_state(std::string_view text) {
+  auto memory = parse_fields<FormingState>(text, kStateFields);
+  return memory && has_its_plan(*memory) ? memory : std::nullopt;
+}
+
+std::optional<Question> parse_question(std::string_view text) {
+  auto question = parse_fields<Question>(text, kQuestionFields);
+  return question && !question->asker.is_none() ? question : std::nullopt;
+}
+
+std::optional<Answer> parse_answer(std::string_view text) {
+  auto answer = parse_fields<Answer>(text, kAnswerFields);
+  return answer && answer->members > 0 && has_its_plan(answer->memory) ? answer : std::nullopt;
+}
+
+}  // namespace skein::forming

@@ -1,0 +1,57 @@
+// Adds nodes to the node table, through MEET handshakes or as unverified nodes from gossip
+// (unverified_nodes.h).
+#pragma once
+
+#include "member_part.h"
+#include "members/bans.h"
+#include "members/handshake_places.h"
+#include "members/hearsay_rate.h"
+
+namespace skein::member {
+
+class Addresses;
+class Decisions;
+class UnverifiedNodes;
+class Heartbeats;
+class Links;
+class Removal;
+class NodeEditor;
+
+class Discovery final : public Part {
+ public:
+  struct Uses {
+    Addresses& addresses;
+    Bans& bans;
+    Links& bus_links;
+    Decisions& decisions;
+    UnverifiedNodes& hearsay;
+    Heartbeats& heartbeats;
+    HandshakePlaces& places;
+    Removal& removal;
+    NodeEditor& rows;
+  };
+  Discovery(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void meet(const NodeAddress& address, MonoTime now);
+  void start_handshake_with_sender(const Arrival& arrival);
+  // Returns true if the handshake added a new member. On false, the caller must stop processing the packet.
+  bool finish_handshake(Arrival& arrival);
+  void expire_handshake(NodeIndex index, MonoTime now);
+
+  // These two return false if a size or rate limit prevents adding another unverified node.
+  bool on_gossip_about_unknown(const Arrival& arrival, const GossipEntry& entry);
+  bool add_unverified(Node node, MonoTime now);
+  void expire_unverified(NodeIndex index, MonoTime now);
+
+ private:
+  [[nodiscard]] bool is_handshake_under_way(const NodeAddress& address) const;
+  // Sends the new node gossip about the other members immediately. Heartbeats carry only a few entries each,
+  // and a tool that adds a replica sends CLUSTER REPLICATE about a second after MEET.
+  void introduce_members_to(NodeIndex newcomer, Now now);
+  [[nodiscard]] NodeIndex choose_node_to_evict(MonoTime now) const;
+
+  const Uses uses_;
+  HearsayRate hearsay_rate_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,181 @@
+// Commands that newer Redis and Valkey primaries send to their replicas during atomic slot migration. CLUSTER
+// SYNCSLOTS reports progress. TRIMSLOTS (Redis) and CLUSTER FLUSHSLOT (Valkey) delete all keys in the given
+// slots.
+#include <algorithm>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include <skein/base/text.h>
+#include <skein/cluster/topology/slot_bitmap.h>
+
+#include "family.h"
+
+namespace skein {
+
+namespace {
+
+// Adds the slots from `first` to `last` to `slots`. Returns false if the range is invalid.
+bool add_named_slots(std::string_view first, std::string_view last, SlotBitmap& slots) {
+  const auto from = parse_uint64(first);
+  const auto to = parse_uint64(last);
+  if (!from || !to || *from > *to || *to >= kSlotCount) return false;
+  for (std::uint64_t slot = *from; slot <= *to; ++slot) slots.set({static_cast<std::uint16_t>(slot)});
+  return true;
+}
+
+void note_whole_move(Call& call, const AtomicMove& move) {
+  if (ClusterNode* const member = following_member(call)) member->follow_move(move);
+  call.reply.ok();
+}
+
+void drop_keys_of_slots(Call& call, const SlotBitmap& slots) {
+  if (!call.keyspace.context().rules.cluster_mode) {
+    call.reply.error(fmt::format("ERR '{}' needs cluster-enabled", call.command.name));
+    return;
+  }
+  slots.for_each([&](Slot slot) { call.keyspace.db(0).erase_slot(slot); });
+  note_whole_move(call, {AtomicMove::Step::kOver, {}, slots});
+}
+
+// TRIMSLOTS RANGES count first last [first last ...]
+void trimslots(Call& call) {
+  constexpr std::size_t kRangesAt = 3;
+  const std::size_t numbers = call.size() - kRangesAt;
+  bool is_valid = call.is_word(1, "ranges") && numbers % 2 == 0 && parse_uint64(call.arg(2)) == numbers / 2;
+  SlotBitmap slots;
+  for (std::size_t at = kRangesAt; is_valid && at < call.size(); at += 2)
+    is_valid = add_named_slots(call.arg(at), call.arg(at + 1), slots);
+  is_valid ? drop_keys_of_slots(call, slots) : call.reply.error(errors::kSyntax);
+}
+
+// CLUSTER FLUSHSLOT slot [ASYNC | SYNC]
+void flushslot(Call& call) {
+  const bool has_mode = call.size() == 4 && (call.is_word(3, "async") || call.is_word(3, "sync"));
+  SlotBitmap slots;
+  const bool is_valid = (call.size() == 3 || has_mode) && add_named_slots(call.arg(2), call.arg(2), slots);
+  is_valid ? drop_keys_of_slots(call, slots) : call.reply.error(errors::kSyntax);
+}
+
+// Returns the value that follows the option `word` in a SYNCSLOTS command, or an empty string.
+std::string_view value_of_step(const Call& call, std::string_view word) {
+  for (std::size_t at = 3; at + 1 < call.size(); at += 2) {
+    if (call.is_word(at, word)) return call.arg(at + 1);
+  }
+  return {};
+}
+
+// A Valkey primary that starts importing slots sends this to its replicas:
+// CLUSTER SYNCSLOTS ESTABLISH SOURCE id NAME job SLOTSRANGE first last [first last ...]
+void establish_move(Call& call) {
+  AtomicMove move{AtomicMove::Step::kCopying, value_of_step(call, "name"), {}};
+  std::size_t at = 3;
+  while (at < call.size() && !call.is_word(at, "slotsrange")) at += 2;
+  for (++at; at + 1 < call.size() && add_named_slots(call.arg(at), call.arg(at + 1), move.slots);) at += 2;
+  note_whole_move(call, move);
+}
+
+// CLUSTER SYNCSLOTS FINISH STATE SUCCESS|FAILED NAME job [MESSAGE text]
+// On failure, the primary has already deleted the imported keys.
+void finish_move(Call& call) {
+  const bool has_arrived = equals_ignore_case(value_of_step(call, "state"), "success");
+  note_whole_move(call, {has_arrived ? AtomicMove::Step::kArrived : AtomicMove::Step::kOver,
+                         value_of_step(call, "name"),
+                         {}});
+}
+
+std::string_view take_part(std::string_view& text, char end) {
+  const std::string_view part = text.substr(0, text.find(end));
+  text.remove_prefix(std::min(text.size(), part.size() + 1));
+  return part;
+}
+
+// In Redis, both the source and the target of a slot migration send this to their replicas:
+// CLUSTER SYNCSLOTS CONF ASM-TASK "id:source:target:import|migrate:state:first-last ..."
+void follow_task(Call& call) {
+  std::string_view text = call.arg(4);
+  for (int ids = 0; ids < 3; ++ids) take_part(text, ':');
+  const bool imports = take_part(text, ':') == "import";
+  const std::string_view state = take_part(text, ':');
+  SlotBitmap slots;
+  while (!text.empty()) {
+    const std::string_view first = take_part(text, '-');
+    add_named_slots(first, take_part(text, ' '), slots);
+  }
+  if (!call.keyspace.context().rules.cluster_mode) return call.reply.ok();
+  const bool is_completed = state == "completed";
+  if (is_completed && imports) return note_whole_move(call, {AtomicMove::Step::kArrived, {}, slots});
+  if (!is_completed && state != "failed" && state != "canceled")
+    return note_whole_move(call, {AtomicMove::Step::kCopying, {}, slots});
+  // If this shard still has keys of a slot that it does not own, the migration stays open until the primary
+  // sends TRIMSLOTS.
+  SlotBitmap over;
+  slots.for_each([&](Slot slot) {
+    if (imports == is_completed || call.keyspace.db(0).count_in_slot(slot) == 0) over.set(slot);
+  });
+  note_whole_move(call, {AtomicMove::Step::kOver, {}, over});
+}
+
+constexpr CommandTraits kStepTraits{.said_by_primaries = true, .is_for_replicas = true};
+constexpr CommandSpec kEstablishStep{
+    .name = "ESTABLISH",
+    .group = Group::kCluster,
+    .arity = at_least(3),
+    .traits = kStepTraits,
+    .handler = establish_move,
+};
+constexpr CommandSpec kFinishStep{
+    .name = "FINISH",
+    .group = Group::kCluster,
+    .arity = at_least(3),
+    .traits = kStepTraits,
+    .handler = finish_move,
+};
+constexpr CommandSpec kTaskStep{
+    .name = "ASM-TASK",
+    .group = Group::kCluster,
+    .arity = at_least(5),
+    .traits = kStepTraits,
+    .handler = follow_task,
+};
+constexpr const CommandSpec* kConfSteps[] = {&kTaskStep};
+constexpr CommandSpec kConfStep{
+    .name = "CONF",
+    .group = Group::kCluster,
+    .arity = at_least(4),
+    .traits = kStepTraits,
+    .subcommands = kConfSteps,
+};
+constexpr const CommandSpec* kMoveSteps[] = {&kConfStep, &kEstablishStep, &kFinishStep};
+
+}  // namespace
+
+// SYNCSLOTS subcommands that do not affect which keys are valid have no spec and are ignored. See
+// is_passed_over.
+constexpr CommandSpec kClusterSyncslots{
+    .name = "SYNCSLOTS",
+    .group = Group::kCluster,
+    .arity = at_least(3),
+    .traits = kStepTraits,
+    .subcommands = kMoveSteps,
+};
+
+constexpr CommandSpec kTrimslots{
+    .name = "TRIMSLOTS",
+    .group = Group::kCluster,
+    .arity = at_least(5),
+    .flags = flag::kWrite,
+    .traits = {.said_by_primaries = true},
+    .handler = trimslots,
+};
+
+constexpr CommandSpec kClusterFlushslot{
+    .name = "FLUSHSLOT",
+    .group = Group::kCluster,
+    .arity = at_least(3),
+    .flags = flag::kWrite,
+    .traits = {.said_by_primaries = true},
+    .handler = flushslot,
+};
+
+}  // namespace skein

@@ -1,0 +1,103 @@
+#include <skein/sentinel/conflict.h>
+
+#include <algorithm>
+
+#include <skein/sentinel/shard.h>
+
+namespace skein::sentinel {
+
+namespace {
+
+// The tolerance for comparing start times, because INFO reports uptime in whole seconds and arrives with a
+// delay.
+constexpr seconds kSameStart{2};
+// The start time tolerance for a server without a previous replication ID. It is either a promoted replica
+// that dropped the ID after repl-backlog-ttl, or it started at about the same time as its primary, as after a
+// power failure.
+constexpr seconds kStartedTogether{60};
+
+// Returns whether `replica` has all the writes of the other replicas that report the primary role.
+bool has_all_of_others(const Instance& replica) {
+  const auto& replicas = replica.shard.replicas;
+  return std::all_of(replicas.begin(), replicas.end(), [&](const auto& other) {
+    return other.get() == &replica || other->role == Role::kReplica || other->past.was_replaced ||
+           !other->history || other->history->is_blank() || replica.history->holds(*other->history);
+  });
+}
+
+// Returns whether the replica was promoted while the primary was down, or unreachable from this Sentinel or
+// from the replica.
+bool promoted_manually(const Instance& replica, const Instance& primary) {
+  const RoleHistory& past = replica.past;
+  if (past.promoted_manually) return true;
+  if (past.was_replaced) return false;
+  if (past.followed_until)
+    return primary.last_silent >= *past.followed_until || replica.last_silent >= *past.followed_until;
+  // This Sentinel never saw the process as a replica, so infer the answer from replication IDs and uptimes.
+  // If both servers have the same previous ID, the older process was promoted and the newer one was
+  // restarted.
+  const History& own = *replica.history;
+  const History& other = *primary.history;
+  if (other.previous_id == own.id) return false;
+  if (own.previous_id == other.id) return true;
+  return replica.started + (own.previous_id.empty() ? kStartedTogether : kSameStart) < primary.started;
+}
+
+// Checks a promoted replica while the primary is unavailable for comparison. If clients have written to it,
+// no other replica should be promoted. It may also have been promoted by a Sentinel that has not announced
+// that yet.
+Conflict check_without_primary(const Instance& replica) {
+  const RoleHistory& past = replica.past;
+  if (replica.conflict == Conflict::kDiverged) return Conflict::kDiverged;
+  if (past.was_replaced || !past.followed_until || !replica.history->has_grown()) return Conflict::kNone;
+  return has_all_of_others(replica) ? Conflict::kHasAll : Conflict::kDiverged;
+}
+
+}  // namespace
+
+bool History::reaches(const std::string& history, std::uint64_t offset) const {
+  return (history == id && offset <= end) ||
+         (!previous_id.empty() && history == previous_id && offset <= previous_end);
+}
+
+bool History::holds(const History& other) const {
+  if (!other.has_grown() && reaches(other.previous_id, other.previous_end)) return true;
+  return other.has_backlog && reaches(other.id, other.end);
+}
+
+Conflict check_conflict(const Instance& replica) {
+  const Instance& primary = *replica.shard.primary;
+  // Servers before Redis 4.0 report no replication ID.
+  if (replica.role != Role::kPrimary || !replica.history || replica.history->is_blank())
+    return Conflict::kNone;
+  // There is no conflict if the old primary already replicates from this server.
+  if (primary.follows(replica.address)) return Conflict::kNone;
+  if (primary.is_down || primary.is_loading || primary.role != Role::kPrimary)
+    return check_without_primary(replica);
+  if (!primary.history) return Conflict::kNone;
+  const History& own = *replica.history;
+  const History& other = *primary.history;
+  if (other.holds(own)) return Conflict::kNone;
+  if (other.is_blank()) return has_all_of_others(replica) ? Conflict::kHasAll : Conflict::kDiverged;
+  if (!promoted_manually(replica, primary)) return Conflict::kNone;
+  if (own.holds(other) && has_all_of_others(replica)) return Conflict::kHasAll;
+  return own.has_grown() || replica.past.promoted_manually ? Conflict::kDiverged : Conflict::kNone;
+}
+
+bool follows_promoted(const Instance& replica) {
+  const auto& replicas = replica.shard.replicas;
+  return std::any_of(replicas.begin(), replicas.end(), [&](const auto& other) {
+    return other->conflict != Conflict::kNone && replica.follows(other->address);
+  });
+}
+
+std::shared_ptr<Instance> find_manual_primary(const Shard& shard) {
+  for (const auto& replica : shard.replicas) {
+    const bool is_decided = replica->conflict == Conflict::kHasAll ||
+                            (replica->conflict == Conflict::kDiverged && shard.is_forced);
+    if (is_decided && !replica->is_down && replica->link->is_open()) return replica;
+  }
+  return nullptr;
+}
+
+}  // namespace skein::sentinel

@@ -1,0 +1,82 @@
+#include "hello_handler.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace skein::sentinel {
+
+void HelloHandler::on_hello(std::string_view text) {
+  const auto hello = read_hello(text);
+  if (!hello) return;
+  if (hello->run_id == state_.run_id) return note_duplicate_id(*hello);
+  if (!elections_.is_credible(hello->current_epoch) || !elections_.is_credible(hello->config_epoch)) return;
+  Shard* const shard = members_.find(hello->shard);
+  if (shard == nullptr) return;
+  Instance* const sentinel = find_or_add(*shard, *hello);
+  // The current epoch must never be lower than a config epoch.
+  elections_.learn_epoch(std::max(hello->current_epoch, hello->config_epoch), *shard);
+  if (sentinel == nullptr) return;
+  sentinel->hello_heard = state_.now.mono;
+  if (shard->config_epoch < hello->config_epoch) follow(*shard, *sentinel, *hello);
+}
+
+// Handles a hello message with this Sentinel's own ID. It is normally an echo, but if the port differs,
+// another Sentinel is running with a copy of this one's configuration file.
+void HelloHandler::note_duplicate_id(const Hello& hello) {
+  if (hello.port == state_.own_port()) return;
+  const std::string duplicate = fmt::format("{}:{}", hello.host, hello.port);
+  if (state_.own.duplicate == duplicate) return;
+  state_.own.duplicate = duplicate;
+  state_.warn(fmt::format("The Sentinel at {} has the same ID, so the two count as one. See SENTINEL DOCTOR",
+                          duplicate));
+}
+
+// Returns the Sentinel that sent `hello`, adding it if it is new. Returns null if its address is unusable or
+// too many Sentinels are known.
+Instance* HelloHandler::find_or_add(Shard& shard, const Hello& hello) {
+  const auto address = members_.read_address(hello.host, hello.port);
+  if (!address) return nullptr;
+  const auto same_address = [&](const auto& one) { return one->address.is_same_endpoint(*address); };
+  const auto known = std::find_if(shard.sentinels.begin(), shard.sentinels.end(), [&](const auto& one) {
+    return one->run_id == hello.run_id && same_address(one);
+  });
+  if (known != shard.sentinels.end()) return known->get();
+
+  const bool has_moved = members_.forget_sentinel(shard, hello.run_id);
+  if (has_moved) {
+    state_.emit(Level::kNotice, "+sentinel-address-switch", *shard.primary,
+                fmt::format("ip {} port {} for {}", hello.host, hello.port, hello.run_id));
+  } else if (const auto other = std::find_if(shard.sentinels.begin(), shard.sentinels.end(), same_address);
+             other != shard.sentinels.end()) {
+    // Two Sentinels cannot share an address, so remove the previous one from every monitored primary.
+    state_.emit(Level::kNotice, "+sentinel-invalid-addr", **other);
+    const std::string gone = (*other)->run_id;
+    for (const auto& each : state_.shards) members_.forget_sentinel(*each, gone);
+  }
+  Instance* const sentinel = members_.add_sentinel(shard, *address, hello.run_id);
+  if (sentinel == nullptr) return nullptr;
+  if (has_moved) {
+    members_.move_sentinel(*sentinel);
+  } else {
+    state_.emit(Level::kNotice, "+sentinel", *sentinel);
+  }
+  state_.save_soon();
+  return sentinel;
+}
+
+void HelloHandler::follow(Shard& shard, const Instance& sentinel, const Hello& hello) {
+  const auto to = members_.read_address(hello.primary_host, hello.primary_port);
+  if (!to) return;
+  shard.config_epoch = hello.config_epoch;
+  const Address from = shard.current_address();
+  if (from.is_same_endpoint(*to)) return;
+  state_.emit(Level::kWarning, "+config-update-from", sentinel);
+  state_.emit_text(Level::kWarning, "+switch-master", &shard,
+                   fmt::format("{} {} {} {} {}", shard.name, state_.shown(from), from.port,
+                               hello.primary_host, hello.primary_port));
+  members_.switch_primary(shard, *to);
+  failovers_.run_reconfig_script(shard, "observer", from, *to);
+}
+
+}  // namespace skein::sentinel

@@ -1,0 +1,298 @@
+#include "aof_loader.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
+#include <asio/post.hpp>
+
+#include <skein/base/clock.h>
+#include <skein/persist/rdb_loader.h>
+#include <skein/server/log/log.h>
+#include <skein/server/process/job_thread.h>
+#include <skein/server/process/process.h>
+
+#include "aof_directory.h"
+#include "torn_write.h"
+
+namespace skein {
+
+namespace {
+
+constexpr std::chrono::milliseconds kSlice{2};
+
+}  // namespace
+
+void AofLoader::begin(const AofDirectory& folder, const append_only::Manifest& manifest,
+                      std::function<void(Loaded)> done) {
+  done_ = std::move(done);
+  files_.clear();
+  next_ = done_bytes_ = 0;
+  facts_ = {};
+  secret_.clear();
+  edits_ = {};
+  edited_.clear();
+  needs_new_id_ = false;
+  is_whole_ = true;
+  is_changed_ = is_changed_ || manifest.lacks_checksum();
+  manifest_ = fmt::format("{}{}.manifest", folder.path(), parts_.settings.appendfilename);
+  const auto add = [&](const append_only::ListedFile& file) {
+    files_.push_back({.path = folder.path_of(file), .size = folder.size_of(file)});
+  };
+  const auto& base = manifest.base();
+  has_base_ = base.has_value();
+  if (base) add(*base);
+  for (const auto& file : manifest.increments()) add(file);
+  if (base && begins_with_snapshot(files_[0].path)) {
+    load_base(files_[0].path, !base->name.ends_with(".rdb"));
+  } else {
+    replay_next();
+  }
+}
+
+void AofLoader::begin_at_start(const AofDirectory& folder, const append_only::Manifest& manifest,
+                               std::function<void(Loaded)> done) {
+  is_changed_ = false;
+  if (manifest.increments().empty()) return begin(folder, manifest, std::move(done));
+  const std::string path = folder.path_of(manifest.increments().back());
+  const std::uint64_t size = folder.size_of(manifest.increments().back());
+  if (size < manifest.closed_size()) {
+    is_changed_ = true;
+    parts_.logger.warning(
+        fmt::format("!!! Warning: the AOF file {} is {} bytes shorter than at shutdown. Writes may be lost",
+                    path, manifest.closed_size() - size));
+  }
+  // A torn write is possible only if the machine has rebooted since the manifest was written. It can affect
+  // only the last file, because each earlier file was fsynced before the next was created.
+  const bool may_be_torn = !manifest.boot().empty() && manifest.boot() != boot_id();
+  if (!may_be_torn) return begin(folder, manifest, std::move(done));
+  // Scanning the file is slow, so a background thread does it. Meanwhile clients get -LOADING, and the
+  // cluster bus keeps running.
+  parts_.loading.begin_foreign(false, size);
+  auto torn = std::make_shared<Result<std::optional<std::uint64_t>>>(std::nullopt);
+  parts_.jobs.submit([path, torn] { *torn = find_torn_end(path); },
+                     [this, folder, manifest, path, torn, done = std::move(done)] {
+                       parts_.loading.end_foreign(0, 0);
+                       const auto repaired = *torn ? repair_torn_end(path, **torn) : torn->error();
+                       if (repaired) return begin(folder, manifest, done);
+                       done({.outcome = repaired, .facts = {}});
+                     });
+}
+
+Result<void> AofLoader::repair_torn_end(const std::string& path, std::optional<std::uint64_t> torn) const {
+  if (!torn) return {};
+  std::error_code unknown;
+  const std::uint64_t size = std::filesystem::file_size(path, unknown);
+  if (!parts_.settings.aof_load_truncated) {
+    return Error(
+        fmt::format("{}: a power failure or system crash left a torn write. The file is valid "
+                    "up to offset {} of {}. Set 'aof-load-truncated yes' to truncate it there",
+                    path, *torn, size));
+  }
+  parts_.logger.warning(fmt::format(
+      "!!! Warning: a power failure or system crash left a torn write in the AOF file {}!!! Truncating "
+      "the AOF at offset {}: the last {} bytes did not all reach the disk. They are saved in {}.torn",
+      path, *torn, size - *torn, path));
+  return truncate_tail(path, *torn);
+}
+
+AofLoader::Loaded AofLoader::load_now(const AofDirectory& folder, const append_only::Manifest& manifest) {
+  Loaded outcome;
+  blocking_ = true;
+  begin(folder, manifest, [&](Loaded loaded) { outcome = std::move(loaded); });
+  blocking_ = false;
+  return outcome;
+}
+
+void AofLoader::load_base(const std::string& path, bool may_go_on) {
+  // Load expired keys too, because later commands in the AOF may modify them. They expire after loading.
+  const RdbLoadOptions options{.now = read_wall_clock(),
+                               .drop_expired = false,
+                               .verify_checksum = parts_.settings.rdbchecksum,
+                               .may_go_on = may_go_on,
+                               .skips_unsupported = parts_.settings.rdb_skip_unsupported && !blocking_};
+  if (blocking_) return on_base(parts_.loading.load_file_now(path, options));
+  parts_.loading.load_file(path, options, [this](const Loading::Loaded& loaded) { on_base(loaded); });
+}
+
+void AofLoader::on_base(const Loading::Loaded& loaded) {
+  if (!loaded.outcome) return end(loaded.outcome.error());
+  facts_ = loaded.facts;
+  is_whole_ = loaded.skipped.empty();
+  files_[0].at = loaded.end;
+  if (loaded.end == files_[0].size) ++next_;  // No commands follow the RDB snapshot.
+  replay_next();
+}
+
+void AofLoader::replay_next() {
+  if (next_ == files_.size()) return end({});
+  if (!std::exchange(replays_, true)) {
+    std::uint64_t total = 0;
+    for (std::size_t i = next_; i < files_.size(); ++i) total += files_[i].size - files_[i].at;
+    parts_.loading.begin_foreign(false, total);
+  }
+  auto replay = AofReplay::open(parts_.replay, files_[next_].path, files_[next_].at, edits_);
+  if (!replay) return end(replay.error());
+  replay_ = std::move(*replay);
+  resume();
+}
+
+void AofLoader::resume() {
+  const MonoTime until = read_boot_clock() + kSlice;
+  do {
+    const auto at_end = replay_->step();
+    if (!at_end) {
+      return end(refuse_file(files_[next_], at_end.error().message()));
+    }
+    if (*at_end) {
+      if (auto valid = end_file(); !valid) return end(valid);
+      ++next_;
+      return replay_next();
+    }
+  } while (blocking_ || read_boot_clock() < until);
+  parts_.loading.note_foreign(done_bytes_ + replay_->file().read());
+  asio::post(parts_.loop, [this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) resume();
+  });
+}
+
+// Returns true if all later files are empty, so that a crash could have truncated the current one. A base
+// file that other files follow never qualifies, because it was complete before they were listed.
+bool AofLoader::is_last() const {
+  if (next_ == 0 && has_base_ && files_.size() > 1) return false;
+  return std::all_of(files_.begin() + static_cast<std::ptrdiff_t>(next_) + 1, files_.end(),
+                     [](const File& file) { return file.size == 0; });
+}
+
+// Suggests skein-check-aof only for a corrupt file, because the tool cannot fix an unsupported command.
+Error AofLoader::refuse_file(const File& file, std::string_view why) const {
+  const bool is_repairable = replay_->file().is_damaged();
+  return Error(
+      fmt::format("Bad file format reading the append only file {}: {}{}", file.path, why,
+                  is_repairable
+                      ? fmt::format(". Run 'skein-check-aof --fix {}' to repair it. The tool backs up "
+                                    "the file and keeps everything before the first unreadable command",
+                                    manifest_)
+                      : ""));
+}
+
+namespace {
+
+// In cluster mode the bytes after the last checksum record are those of the replication stream (incr_file.h).
+std::optional<RdbFacts::Replication> find_unsealed_end(const append_only::AofParser& reader) {
+  const auto& seal = reader.last_record();
+  const auto id = seal ? ReplicationId::parse(seal->replid) : std::nullopt;
+  if (!id || reader.valid_until() < reader.block_begin()) return std::nullopt;
+  const auto tail = static_cast<std::int64_t>(reader.valid_until() - reader.block_begin());
+  return RdbFacts::Replication{.id = *id, .offset = seal->offset + tail};
+}
+
+}  // namespace
+
+Result<void> AofLoader::end_file() {
+  const File& file = files_[next_];
+  const append_only::AofParser& reader = replay_->file().reader();
+  const std::uint64_t whole = replay_->file().valid_until();
+  // If keys were skipped, a failed command is fatal. For example, a RENAME of a skipped key fails, and the
+  // value that it had overwritten would reappear.
+  if (replay_->errors() > 0 && !is_whole_) {
+    return Error(fmt::format("{} may need keys that were skipped in the base file: {}. {}", file.path,
+                             replay_->first_error(), kUnsupportedAdvice));
+  }
+  if (replay_->errors() > 0) {
+    parts_.logger.warning(fmt::format("{}: {} commands failed during AOF loading, the first {}", file.path,
+                                      replay_->errors(), replay_->first_error()));
+  }
+  if (whole < file.size && (is_last() || !replay_->file().ends_blank())) {
+    if (replay_->file().is_damaged())
+      return refuse_file(file, fmt::format("at offset {}: the data from there on is corrupt", whole));
+    // If an edit removed an EXEC, truncating at the MULTI would also discard unrelated later commands.
+    if (reader.edits().are_new() && replay_->file().offset() > whole) {
+      return Error(fmt::format(
+          "{} was edited, and the MULTI at offset {} has no EXEC: add an EXEC or remove the MULTI", file.path,
+          whole));
+    }
+    if (auto truncate_tail = cut(file, whole); !truncate_tail) return truncate_tail;
+  }
+  done_bytes_ += replay_->file().read();
+  secret_ = reader.secret();
+  note_edits(file, reader.edits());
+  if (file.size == file.at) return {};
+  facts_.replication.reset();
+  facts_.unsealed_end = find_unsealed_end(reader);
+  if (whole == file.size) restore_position(reader);
+  return {};
+}
+
+void AofLoader::restore_position(const append_only::AofParser& reader) {
+  const auto& seal = reader.last_record();
+  const auto id = seal ? ReplicationId::parse(seal->replid) : std::nullopt;
+  const auto db = replay_->selected_db();
+  if (!id || !db || !reader.ends_with_record()) return;
+  needs_new_id_ = is_changed_;
+  if (is_changed_) return;
+  facts_.replication = {.id = *id, .offset = seal->offset, .selected_db = *db};
+}
+
+void AofLoader::note_edits(const File& file, const append_only::Edits& edits) {
+  edits_ = edits;
+  if (edits.first_at()) edited_.push_back(fmt::format("{} (up to offset {})", file.path, *edits.first_at()));
+}
+
+// Handles a file that ends inside a command or transaction: truncates it if allowed, or returns an error.
+Result<void> AofLoader::cut(const File& file, std::uint64_t whole) const {
+  const auto refuse = [&](std::string_view why) {
+    return Error(
+        fmt::format("Unexpected end of file reading the append only file {}: valid up to offset {} of {}{}",
+                    file.path, whole, file.size, why));
+  };
+  if (!is_last()) return refuse(", and other files follow it");
+  if (!parts_.settings.aof_load_truncated) {
+    return refuse(fmt::format(
+        ". To truncate it at that offset, set 'aof-load-truncated yes' or run 'skein-check-aof --fix {}'",
+        manifest_));
+  }
+  // A single partial command is not worth saving. But an edited length prefix can make later commands look
+  // like part of it, so the removed bytes are saved if they seem to contain other commands.
+  const auto reader = FileReader::open(file.path);
+  if (!reader) return reader.error();
+  const bool has_others = find_in_file(*reader, whole, file.size, "\r\n*").has_value();
+  parts_.logger.warning(
+      fmt::format("!!! Warning: short read while loading the AOF file {}!!! Truncating the AOF {} "
+                  "at offset {}: {} bytes of an incomplete command or transaction are removed{}",
+                  file.path, file.path, whole, file.size - whole,
+                  has_others ? fmt::format(". They are saved in {}.torn", file.path) : ""));
+  if (has_others) return truncate_tail(file.path, whole);
+  std::error_code failed;
+  std::filesystem::resize_file(file.path, whole, failed);
+  if (failed) return Error(failed.message()).within("truncate");
+  return {};
+}
+
+void AofLoader::end(Result<void> outcome) {
+  replay_.reset();
+  if (std::exchange(replays_, false)) {
+    std::uint64_t keys = 0;
+    for (int i = 0; i < parts_.replay.keyspace.count(); ++i) keys += parts_.replay.keyspace.db(i).size();
+    parts_.loading.end_foreign(keys, 0);
+  }
+  const bool needs_new_id = outcome && (edits_.are_new() || needs_new_id_);
+  if (needs_new_id) {
+    if (edited_.empty()) edited_.push_back(manifest_ + ", or the end of its last file,");
+    parts_.logger.warning(fmt::format(
+        "!!! Warning: {} was edited. The edited AOF was loaded, and replicas will need a full sync",
+        fmt::join(edited_, ", ")));
+  }
+  // A partially loaded dataset does not correspond to any replication offset.
+  if (!is_whole_) facts_.replication.reset();
+  if (!is_whole_ || needs_new_id || facts_.replication) facts_.unsealed_end.reset();
+  const auto done = std::exchange(done_, {});
+  done({.outcome = std::move(outcome),
+        .facts = std::move(facts_),
+        .secret = secret_,
+        .edit_line = needs_new_id ? edits_.line() : "",
+        .is_whole = is_whole_});
+}
+
+}  // namespace skein

@@ -1,0 +1,68 @@
+// Holds the lock on the AOF directory and maintains the record in the lock file, which the next process
+// reads. It also preserves copies of AOF files that are about to be replaced.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <skein/append_only/manifest.h>
+#include <skein/disk/lock_file.h>
+#include <skein/server/log/log.h>
+#include <skein/server/snapshots/snapshots.h>
+
+#include "aof_directory.h"
+#include "lock_record.h"
+
+namespace skein {
+
+class AofLock {
+ public:
+  AofLock(Snapshots& snapshots, Log& logger) : snapshots_(snapshots), logger_(logger) {}
+
+  // Locks the directory and reads the lock file's record. Fails if another server holds the lock.
+  [[nodiscard]] Result<void> take(const AofDirectory& folder);
+  void release();
+
+  // Registers the RDB file that the lock file records as belonging to this server. If there is no record, it
+  // registers the existing RDB file, which an older version may have written.
+  void adopt_rdb();
+  // Records the most recently saved RDB file in the lock file.
+  void record_rdb();
+
+  // Returns true if these files are outdated because a full sync replaced the dataset.
+  [[nodiscard]] bool is_outdated(const append_only::Manifest& manifest) const;
+  // Marks the files as outdated and fsyncs the marker. `is_in_dump` means that the RDB file has the new
+  // dataset.
+  void mark_outdated(const append_only::Manifest& manifest, bool is_in_dump);
+  // Clears the outdated marker once the new dataset has its own AOF.
+  void clear_outdated();
+  // Returns true if the AOF is outdated and the RDB file contains the new dataset or a later one.
+  [[nodiscard]] bool rdb_has_data() const;
+
+  // Preserves the files under other names, unless such a copy already exists.
+  void preserve_once(const append_only::Manifest& manifest);
+  // Returns true if an attempt to preserve the files has failed, usually because the disk is full.
+  [[nodiscard]] bool preserve_failed() const { return unpreserved_.has_value(); }
+  // Retries a failed attempt to preserve the files, just before `next` replaces their manifest. If it fails
+  // again, the files are removed from the history entries of `next`, so that they are not deleted.
+  void retry_preserve(append_only::Manifest& next);
+  // Returns the path prefixes of the preserved copies that still exist, oldest first.
+  [[nodiscard]] std::vector<std::string> kept() const;
+
+ private:
+  [[nodiscard]] bool is_rdb_newer() const;
+  void write(bool sync);
+  [[nodiscard]] bool keep(const append_only::Manifest& manifest);
+
+  Snapshots& snapshots_;
+  Log& logger_;
+  std::optional<AofDirectory> dir_;
+  std::optional<LockFile> lock_;
+  bool has_record_ = false;  // The lock file contained a valid record when the lock was acquired.
+  LockRecord record_;
+  std::vector<std::string> kept_;
+  std::optional<append_only::Manifest> unpreserved_;
+};
+
+}  // namespace skein

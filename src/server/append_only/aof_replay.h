@@ -1,0 +1,67 @@
+// Executes the commands of one AOF file in chunks, in the same way as a replica applies its primary's stream.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <skein/command/session.h>
+#include <skein/dispatch/request_batch.h>
+#include <skein/server/append_only/command_file.h>
+
+namespace skein {
+
+class AofReplay final : public Peer {
+ public:
+  struct Parts {
+    Keyspace& keyspace;
+    Dispatcher& dispatcher;
+    const NodeFacts& facts;
+  };
+  // Opens the file for replay from offset `at`. `edits` describes the manual edits found in the preceding
+  // files.
+  static Result<std::unique_ptr<AofReplay>> open(Parts parts, const std::string& path, std::uint64_t at,
+                                                 append_only::Edits edits);
+
+  // Replays about one megabyte, and returns true at the end of the file. An error includes the file offset.
+  Result<bool> step();
+
+  [[nodiscard]] const CommandFile& file() const { return file_; }
+  // Returns nullopt if the last SELECT named a database that this server does not have.
+  [[nodiscard]] std::optional<int> selected_db() const {
+    return failed_select_ ? std::nullopt : std::optional(session_.db);
+  }
+  // Returns the number of commands that failed. This is normally 0, because only successful writes are
+  // logged.
+  [[nodiscard]] std::uint64_t errors() const { return errors_; }
+  [[nodiscard]] const std::string& first_error() const { return first_error_; }
+
+  void close(bool) override { session_.closing = true; }
+  [[nodiscard]] InputFigures input_figures() const override { return {}; }
+  void wake() override {}
+
+ private:
+  AofReplay(Parts parts, CommandFile file);
+  void take(const Arguments& command);
+  void run_batch();
+  void run(const Prepared& request, std::uint64_t offset);
+  // Counts a failed command. An unsupported option or payload aborts loading, as an unknown command does.
+  void note_failure(const FailedCall& failed, std::uint64_t offset);
+  [[nodiscard]] Error at_offset(std::string_view what) const;
+
+  Parts parts_;
+  CommandFile file_;
+  Session session_;
+  RequestBatch batch_;
+  std::uint64_t errors_ = 0;
+  std::string first_error_;
+  std::string refusal_;
+  struct FailedSelect {
+    FailedCall call;
+    std::uint64_t offset = 0;
+  };
+  std::optional<FailedSelect> failed_select_;
+};
+
+}  // namespace skein

@@ -1,0 +1,91 @@
+// Decides when replies wait for the AOF, how long they wait, and what happens to them after a write error.
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "aof_writer.h"
+
+namespace skein {
+
+bool AofWriter::ignores_errors() const {
+  return owner_.follows_primary() && parts_.settings.replica_ignore_disk_write_errors;
+}
+
+// Returns whether replies are sent after a write error although the AOF lacks their data. Without `always`
+// they are, because a primary refuses new writes, so little data is at risk, and its clients would otherwise
+// hang. A replica that ignores disk errors also sends them, because its primary has the data.
+bool AofWriter::acks_unwritten() const { return !is_always() || ignores_errors(); }
+
+// During a write error, returns the offset up to which clients may have seen the stream's writes.
+ReplOffset AofWriter::last_visible() const {
+  return owner_.follows_primary() ? end_of_stream() : last_write_;
+}
+
+std::uint64_t AofWriter::unwritten_acked() const {
+  if (!is_on()) return 0;
+  UnwrittenAcks acks = acks_;
+  if (slow_sync_.is_on() && !holds_replies_) acks.acknowledge(end_of_stream());
+  return acks.bytes(written_);
+}
+
+std::string AofWriter::describe_wait() const {
+  if (!acks_unwritten()) {
+    return fmt::format(
+        "Waiting clients are disconnected without a reply after {} seconds. Their writes may not be durable.",
+        UnwrittenAcks::kLongestWait.count());
+  }
+  const std::uint64_t bytes = unwritten_acked();
+  if (bytes == 0) return "The AOF contains all acknowledged writes.";
+  return fmt::format(
+      "{} bytes of acknowledged writes are not in the AOF. They will be written "
+      "when the disk recovers, and are lost if the process is killed first.",
+      bytes);
+}
+
+// Limits how long clients wait for a full or unresponsive disk. On a replica, an unresponsive disk counts as
+// an error only when too much data is buffered, because a replica cannot refuse its primary's writes.
+void AofWriter::check_timeouts(MonoTime now) {
+  const auto is_stuck = [&](std::shared_ptr<AofJob>& running) {
+    return running != nullptr && running->is_overdue(now) && !wait_for(running, AofJob::kTimeout);
+  };
+  const bool answers = !is_stuck(write_) && !is_stuck(sync_);
+  if (!answers && (!owner_.follows_primary() || waiting() > kMaxBuffered))
+    fail(timeout_error(AofJob::kTimeout));
+  if (is_always() && (!answers || !error_.empty()))
+    parts_.turns.drop_uncommitted(now - UnwrittenAcks::kLongestWait);
+}
+
+void AofWriter::apply_settings() {
+  if (!is_on()) return;
+  // Writes that one policy has acknowledged stay acknowledged under another.
+  if (!std::exchange(was_always_, is_always())) acks_.acknowledge(written_);
+  update_gate();
+  report_commit();
+  if (error_.empty() || !acks_unwritten()) return;
+  acks_.acknowledge(last_visible());
+  parts_.turns.on_committed(end_of_stream());
+}
+
+CommitSource::Progress AofWriter::progress() const {
+  const ReplOffset committed = std::max(committed_, acks_.acked());
+  if (error_.empty()) return {.committed = committed, .end = end_of_stream()};
+  // While writes are refused, only Pub/Sub messages and expiry extend the stream. Replies do not wait for
+  // those.
+  return {.committed = ignores_errors() ? kAllOffsets : committed, .end = last_write_, .is_failing = true};
+}
+
+// Registers with the reply gate only while replies must wait, so that requests pay nothing at other times.
+void AofWriter::update_gate() {
+  const bool always = is_on() && is_always();
+  const bool waits_for_job = error_.empty() && write_ != nullptr && !slow_sync_.allows_early_ack(waiting());
+  holds_replies_ = is_on() && (waits_for_base_ ? always && !error_.empty() : always || waits_for_job);
+  parts_.turns.gate().set_source(holds_replies_ ? this : nullptr);
+  parts_.turns.gate().keys().set_tracking(always);
+}
+
+bool AofWriter::refuses_dirty_reads() const {
+  return is_on() && !error_.empty() && !acks_unwritten() && !parts_.turns.gate().keys().empty();
+}
+
+}  // namespace skein

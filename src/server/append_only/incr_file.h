@@ -1,0 +1,68 @@
+// Appends to the last incremental AOF file. It writes the replication stream in blocks, each followed by a
+// checksum record (skein/append_only/checksum_record.h).
+//
+// Only one thread may use the object at a time, except that `sync` may run concurrently with `write`.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <skein/append_only/checksum_record.h>
+#include <skein/base/ids.h>
+#include <skein/base/result.h>
+#include <skein/disk/append_file.h>
+
+namespace skein {
+
+class IncrFile {
+ public:
+  // Prepares to append to `file`, whose checksum records contain `secret`. The first write starts with a
+  // SELECT of `db`. A negative `db` means that the stream will contain its own SELECT.
+  IncrFile(AppendFile file, std::string secret, int db);
+
+  // This is the replication ID and offset at the end of a write.
+  struct Position {
+    ReplicationId id;
+    ReplOffset offset;
+  };
+  // Appends all of `pieces`, or appends nothing and returns an error. It adds a checksum record on request,
+  // and also if the data has a run of zeros that could be mistaken for a torn write. `pieces` is restored on
+  // return.
+  Result<void> write(std::vector<std::string_view>& pieces, const Position& end, bool checksums);
+  // Appends a final record saying that the file is fully fsynced, which the caller must have ensured. Any
+  // damage found later is then treated as corruption and not as a torn write.
+  Result<void> close(const Position& end);
+  // Makes every later write add a checksum record if its length differs from the stream range that it covers,
+  // as when pings are skipped. After a crash, the last record and the number of bytes after it then give the
+  // exact replication offset.
+  void keep_offset_exact() { keeps_offset_exact_ = true; }
+  // Returns the stream offset at the end of the last write, or nullopt before the first.
+  [[nodiscard]] std::optional<ReplOffset> end_offset() const { return end_offset_; }
+  // Writes a checksum record with this position, even if there are no new commands.
+  Result<void> record_position(const Position& end);
+  [[nodiscard]] bool has_checksum() const { return has_checksum_; }
+  // Fsyncs the file. `size` is the file size before the call, because a `write` may run concurrently. The
+  // file must not be written again after an error.
+  Result<void> sync(std::uint64_t size);
+  [[nodiscard]] std::uint64_t size() const { return file_.size(); }
+  [[nodiscard]] bool has_name() const { return file_.has_name(); }
+
+ private:
+  AppendFile file_;
+  std::string secret_;
+  append_only::Block block_;
+  std::string begin_;  // This is the #SKEIN:begin line that precedes the first write.
+  std::string select_;
+  bool has_begun_ = false;
+  std::atomic<std::uint64_t> synced_{0};
+  bool has_checksum_ = false;
+  bool keeps_offset_exact_ = false;
+  std::optional<ReplOffset> end_offset_;
+};
+
+}  // namespace skein

@@ -1,0 +1,61 @@
+#include "aof_files.h"
+
+#include <filesystem>
+#include <future>
+#include <utility>
+
+namespace skein {
+
+namespace fs = std::filesystem;
+
+AofFiles::AofFiles(const AppendOnly::Parts& parts, AofWriter& stream)
+    : replication_(parts.replication),
+      config_(parts.config),
+      jobs_(parts.jobs),
+      lock_(parts.snapshots, parts.logger),
+      stream_(stream) {}
+
+Result<void> AofFiles::lock_directory() {
+  dir_.emplace(config_.settings());
+  return lock_.take(*dir_);
+}
+
+void AofFiles::write_stream(std::unique_ptr<IncrFile> file, bool waits_for_base) {
+  skipped_.clear();
+  stream_.begin({.stream = replication_.read_stream(skipped_),
+                 .asides = skipped_,
+                 .history = replication_.history()},
+                std::move(file), waits_for_base);
+}
+
+void AofFiles::wait_for_jobs() {
+  std::promise<void> idle;
+  jobs_.submit([&idle] { idle.set_value(); });
+  idle.get_future().wait();
+}
+
+void AofFiles::measure(const append_only::Manifest& manifest, bool has_new_base) {
+  closed_size_ = manifest.base() ? dir_->size_of(*manifest.base()) : 0;
+  for (std::size_t i = 0; i + 1 < manifest.increments().size(); ++i)
+    closed_size_ += dir_->size_of(manifest.increments()[i]);
+  if (has_new_base) base_size_ = size();
+}
+
+Result<std::unique_ptr<IncrFile>> make_incr_file(const std::string& path, int db) {
+  // If an existing file has another hard link, unlink it first, so that the preserved copy is not truncated.
+  std::error_code unknown;
+  const auto names = fs::hard_link_count(path, unknown);
+  if (!unknown && names > 1) fs::remove(path, unknown);
+  auto file = AppendFile::create(path);
+  if (!file) return file.error();
+  return std::make_unique<IncrFile>(std::move(*file), append_only::ChecksumRecord::make_secret(), db);
+}
+
+void remove_unlisted(const AofDirectory& folder, const append_only::ListedFile& file) {
+  const auto manifest = folder.read();
+  if (!manifest || (*manifest && (*manifest)->names(file.name))) return;
+  std::error_code ignored;
+  fs::remove(folder.path_of(file), ignored);
+}
+
+}  // namespace skein

@@ -1,0 +1,188 @@
+#include "aof_startup.h"
+
+#include <array>
+#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/disk/folder_sync.h>
+#include <skein/disk/leftovers.h>
+#include <skein/server/process/process.h>
+
+#include "aof_files.h"
+#include "rewrite_runner.h"
+
+namespace skein {
+
+namespace fs = std::filesystem;
+using append_only::Manifest;
+
+namespace {
+
+// Hard-links the RDB file to `to`, or copies it if that fails. Sharing is safe because a save replaces the
+// RDB file and never modifies it.
+Result<void> share_file(const std::string& from, const std::string& to) {
+  std::error_code failed;
+  fs::remove(to, failed);
+  // Resolve symbolic links, because one would point to whatever is saved at its target later.
+  const fs::path file = fs::canonical(from, failed);
+  if (!failed) fs::create_hard_link(file, to, failed);
+  if (failed) fs::copy_file(from, to, failed);
+  if (failed) return Error(failed.message()).within(to);
+  // Fsync the file, because an operator who copied it here may not have done so.
+  return sync_content(to);
+}
+
+}  // namespace
+
+AofStartup::AofStartup(const AppendOnly::Parts& parts, AofFiles& files, RewriteRunner& rewriting)
+    : parts_(parts),
+      files_(files),
+      rewriter_(rewriting),
+      loading_({.loop = parts.loop,
+                .settings = parts.config.settings(),
+                .replay = {.keyspace = parts.keyspace, .dispatcher = parts.dispatcher, .facts = parts.facts},
+                .loading = parts.loading,
+                .jobs = parts.jobs,
+                .logger = parts.logger}) {}
+
+void AofStartup::load(std::function<void(AppendOnly::Loaded)> done) {
+  if (auto taken = files_.lock_directory(); !taken)
+    return done({.outcome = taken.error(), .found = true, .facts = {}});
+  const AofDirectory& folder = files_.folder();
+  (void)remove_leftovers(folder.path(), "");
+  auto manifest = folder.read();
+  if (!manifest) return done({.outcome = manifest.error(), .found = true, .facts = {}});
+  files_.lock().adopt_rdb();
+  if (!*manifest) return done({});
+  if (files_.lock().is_outdated(**manifest)) return done(skip_outdated(std::move(**manifest)));
+  rewriter_.machine().set_manifest(std::move(**manifest));
+  loading_.begin_at_start(
+      folder, *rewriter_.machine().manifest(), [this, done = std::move(done)](AofLoader::Loaded loaded) {
+        secret_ = loaded.secret;
+        edit_line_ = loaded.edit_line;
+        // Reset the command statistics, which have counted the replayed commands.
+        parts_.stats.reset();
+        if (loaded.outcome && !loaded.is_whole) loaded.outcome = keep_originals();
+        done({.outcome = std::move(loaded.outcome), .found = true, .facts = std::move(loaded.facts)});
+      });
+}
+
+// Preserves the AOF under other names because some of its keys were skipped. `begin` then creates a new AOF.
+Result<void> AofStartup::keep_originals() {
+  replaced_ = *rewriter_.machine().manifest();
+  files_.lock().preserve_once(*replaced_);
+  if (files_.lock().preserve_failed()) {
+    return Error(
+        "unsupported keys were skipped, but a copy of the original AOF cannot be kept. Free disk "
+        "space, or move the AOF directory away and start from an RDB file of the server that wrote it");
+  }
+  return {};
+}
+
+// Skips loading an AOF that is outdated because a full sync had replaced its dataset.
+AppendOnly::Loaded AofStartup::skip_outdated(Manifest manifest) {
+  const bool is_in_dump = files_.lock().rdb_has_data();
+  parts_.logger.warning(fmt::format(
+      "Not loading the outdated AOF in {}: the server stopped after a full sync, before it had rewritten the AOF. {}",
+      files_.folder().path(),
+      is_in_dump ? "Loading the RDB file instead."
+                 : "The server starts without data. As a replica, it will request another full sync."));
+  if (!is_in_dump) files_.lock().preserve_once(manifest);
+  replaced_ = std::move(manifest);
+  return {.outcome = {}, .found = false, .is_lost = !is_in_dump, .facts = {}};
+}
+
+Result<void> AofStartup::begin(const std::string& dump) {
+  append_only::RewriteMachine& machine = rewriter_.machine();
+  auto begun = machine.manifest() && !replaced_ ? resume(*machine.manifest()) : create_files(dump);
+  if (!begun) return begun;
+  machine.on_started();
+  files_.measure(*machine.manifest(), true);
+  return {};
+}
+
+// Resumes appending to the AOF that the previous process wrote.
+Result<void> AofStartup::resume(Manifest next) {
+  const AofDirectory& folder = files_.folder();
+  // This process holds the directory lock. If the last file is still locked from another boot, an operator
+  // must have removed the directory lock of a machine that is off. A lock from the current boot, in contrast,
+  // belongs to a running process.
+  const bool is_new_boot = next.boot() != boot_id();
+  const bool is_left_locked = is_new_boot && !next.increments().empty() &&
+                              AppendFile::is_held(folder.path_of(next.increments().back()));
+  if (is_left_locked) {
+    parts_.logger.warning(
+        fmt::format("{} is locked by another machine, assumed to be off. Starting a new incremental AOF",
+                    folder.path_of(next.increments().back())));
+  }
+  const bool is_new = next.increments().empty() || is_left_locked;
+  if (is_new) {
+    (void)next.add_incr_file();
+    next.set_closed_size(0);
+  }
+  const std::string path = folder.path_of(next.increments().back());
+  auto file = is_new ? AppendFile::create(path) : AppendFile::open(path);
+  if (!file) return file.error();
+  // Append the line that invalidates the file's replication ID first, because rewriting the manifest removes
+  // the evidence of the edit.
+  const bool was_edited = !edit_line_.empty() && file->append(std::array{std::string_view(edit_line_)});
+  if (was_edited) next.set_closed_size(0);
+  // Reuse the file's secret, because a reader that searches for checksum records knows only the first one.
+  if (is_new || secret_.empty()) secret_ = append_only::ChecksumRecord::make_secret();
+  auto increment = std::make_unique<IncrFile>(std::move(*file), secret_, parts_.replication.selected_db());
+  const bool has_history = !next.history().empty() && !parts_.config->aof_disable_auto_gc;
+  if (has_history) {
+    folder.remove(next.history());
+    next.forget_history();
+  }
+  if (is_new || has_history || is_new_boot || was_edited) {
+    // Ignore a write error unless a file was added, so that the server can start on a full disk.
+    if (auto written = folder.write(next); !written && is_new) return written;
+  }
+  rewriter_.machine().set_manifest(std::move(next));
+  files_.write_stream(std::move(increment), false);
+  return {};
+}
+
+Result<void> AofStartup::create_files(const std::string& dump) {
+  const AofDirectory& folder = files_.folder();
+  // Continue the sequence numbers of the outdated files, so that the new names do not collide with them.
+  Manifest next = replaced_.value_or(folder.empty_manifest());
+  if (!replaced_) {
+    if (auto written = folder.write(next); !written) return written;
+  }
+  const bool is_snapshot = parts_.snapshots.base_is_snapshot();
+  const std::string base = folder.path_of(next.replace_base(is_snapshot, 0));
+  if (auto made = dump.empty() || !is_snapshot ? parts_.snapshots.write_base(base) : share_file(dump, base);
+      !made)
+    return made;
+  auto increment = make_incr_file(folder.path_of(next.add_incr_file()), parts_.replication.selected_db());
+  if (!increment) return increment.error();
+  files_.lock().retry_preserve(next);
+  if (auto written = folder.write(next); !written) return written;
+  rewriter_.machine().set_manifest(std::move(next));
+  files_.write_stream(std::move(*increment), false);
+  if (!std::exchange(replaced_, std::nullopt)) return {};
+  files_.lock().clear_outdated();
+  if (parts_.config->aof_disable_auto_gc) return {};
+  return rewriter_.try_run(rewriter_.machine().forget_history());
+}
+
+Result<void> AofStartup::reload() {
+  if (files_.stream().is_on()) {
+    if (auto written = files_.stream().flush(false); !written) return written;
+  }
+  const AofDirectory folder(parts_.config.settings());
+  const auto manifest = folder.read();
+  if (!manifest) return manifest.error();
+  if (!*manifest) return Error("there is no append-only file");
+  (void)parts_.keyspace.flush(-1);
+  parts_.keyspace.libraries().clear();
+  const auto uncounted = parts_.keyspace.context().unsaved.uncounted();
+  auto outcome = loading_.load_now(folder, **manifest).outcome;
+  return outcome;
+}
+
+}  // namespace skein

@@ -1,0 +1,41 @@
+// Counts the bytes that were acknowledged to clients but are not in the AOF. Killing the process loses them.
+// After a write error, the amount depends on `appendfsync`:
+// - With `everysec` and `no`, replies are sent immediately and new writes are refused. The amount is limited
+//   to the writes of one event loop iteration, plus those buffered during a slow fsync (slow_fsync.h).
+// - With `always`, replies are held, and their clients are disconnected after kLongestWait without learning
+//   the outcome. Only writes that were acknowledged under an earlier policy can be missing.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
+
+namespace skein {
+
+class UnwrittenAcks {
+ public:
+  // This timeout is longer than a busy but healthy disk needs, and shorter than most client timeouts.
+  static constexpr seconds kLongestWait{5};
+
+  // Records that replies have been sent for the writes up to offset `end`.
+  void acknowledge(ReplOffset end) { acked_ = std::max(acked_, end); }
+  [[nodiscard]] ReplOffset acked() const { return acked_; }
+
+  // Records a write error. The AOF is known to be complete up to the given offset.
+  void on_error(ReplOffset whole) { valid_until_ = std::min(valid_until_.value_or(whole), whole); }
+  void on_written() { valid_until_.reset(); }
+  // Returns the number of acknowledged bytes after offset `written`, or during an error, after the offset up
+  // to which the AOF is complete.
+  [[nodiscard]] std::uint64_t bytes(ReplOffset written) const {
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(0, acked_ - valid_until_.value_or(written)));
+  }
+
+ private:
+  ReplOffset acked_;
+  std::optional<ReplOffset> valid_until_;  // This offset is set only during a write error.
+};
+
+}  // namespace skein

@@ -1,0 +1,31 @@
+#include <skein/server/clients/blocked_retry.h>
+
+namespace skein {
+
+void BlockedRetry::resume(SuspendReason reason) {
+  bool may_have_written = parts_.gate.may_write();
+  parts_.room.each(reason, [&](SuspendedCall& wait) { retry(wait, nullptr, may_have_written); });
+  if (has_ready_keys()) serve_ready_keys();
+}
+
+void BlockedRetry::serve_ready_keys() {
+  // Refresh the cached time, because a key may have expired during a slow command.
+  parts_.time.refresh_if_over();
+  bool may_have_written = parts_.gate.may_write();
+  parts_.room.keys().serve(
+      [&](SuspendedCall& wait, std::string_view key) { retry(wait, &key, may_have_written); });
+}
+
+void BlockedRetry::retry(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written) {
+  Client& client = Client::of(wait.session);
+  if (client.session.closing) return;
+  const bool still_blocked = parts_.dispatcher.resume(client.session, ready_key) == Dispatched::kSuspended;
+  parts_.clients.count_queued(client);
+  if (still_blocked) return;
+  may_have_written = may_have_written || parts_.gate.may_write();
+  if (may_have_written) ReplyGate::note_write(client, client.session.last_command);
+  parts_.gate.after_wait(client);
+  client.wake();
+}
+
+}  // namespace skein

@@ -1,0 +1,124 @@
+#include "components.h"
+
+#include <cstdlib>
+
+#include <fmt/format.h>
+
+#include <skein/base/assert.h>
+#include <skein/base/memory.h>
+#include <skein/commands/renaming.h>
+
+namespace skein {
+
+// The log takes a burst of this many lines about refused logins or refused commands, and then one a second.
+constexpr int kAuditBurst = 10;
+
+Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEvents& process_events,
+                       Log& logger, std::span<const CommandSpec* const> specs)
+    : log(logger),
+      events(process_events),
+      process(std::move(process_info)),
+      config(loaded.config),
+      sentinel_lines(std::move(loaded.sentinel_lines)),
+      keyspace(config->databases, config->cluster_enabled, Random::from_system().next()),
+      scripts(config.settings(), keyspace, Random::from_system().next(),
+              [this](std::string_view line) { log.warning(line); }),
+      commands(specs),
+      access(config.settings(), commands,
+             [this](std::string_view cause, std::string_view line) {
+               log.rate_limited(cause, LogLevel::kNotice, line, kAuditBurst);
+             }),
+      turns({loop, dispatcher, keyspace, sessions, watch, waiting, config.settings(), facts, turn,
+             [this](std::string_view cause, LogLevel level, std::string_view line) {
+               log.rate_limited(cause, level, line);
+             }}),
+      loading(loop, config.settings(), keyspace, log, [this] { role_changes.on_loading_changed(); }),
+      append_only({loop, config, keyspace, dispatcher, facts, turns, stats, snapshots, loading, replication,
+                   jobs, log},
+                  [this] { gatekeeper.refresh(); }),
+      settings_effects({config, log, process, role, acceptor, commands, stats, sessions, facts, access,
+                        replication, append_only, memory_limit, tuning, certificates},
+                       {std::move(loaded.as_read), loaded.renamed_commands, loaded.files},
+                       [this](const SettingsChange& change) { on_settings_applied(change); }) {
+  const auto bind_all = [this](auto&... adapter) { (adapter->bind(*this), ...); };
+  bind_all(node_turn, snapshot_owner, replication_owner, memory_owner, cluster_owner, actions);
+  turns.tell_of_closing(*this);
+  tls.on_link_failed = [this](std::string_view peer, std::string_view why) {
+    log.rate_limited("failed TLS connections to other servers", LogLevel::kWarning,
+                     fmt::format("Could not establish a TLS connection with {}: {}", peer, why));
+  };
+  services.long_calls = &long_call;
+  services.debug_forks = &debug_forks;
+  keyspace.context().owed.collects_discarded = true;
+  dispatcher.set_node(services);
+  facts.is_memory_short = [this] {
+    memory_limit.hold();
+    return memory_limit.refuses();
+  };
+  facts.shows_unwritten = [this](int db, const Command& command,
+                                 std::span<const std::string_view> arguments) {
+    return turns.gate().keys().used_by(db, command, arguments);
+  };
+  facts.lacks_room = [this](std::size_t bytes, std::size_t in_one_piece) {
+    return !memory_limit.fits(bytes) || !can_allocate(in_one_piece);
+  };
+  process.run_id = Random::from_system().hex(40);
+  const bool renamed = rename_commands(commands, loaded.renamed_commands).has_value();
+  SKEIN_ASSERT(renamed);
+  auto users = users_at_start(loaded, commands);
+  SKEIN_ASSERT(users.has_value());
+  if (const std::string notice = requirepass_notice(*users, config.settings()); !notice.empty())
+    log.warning(notice);
+  access.users().replace_all(std::move(*users));
+  replication.name_commands(commands);
+  facts.now = read_clocks();
+  apply_limits();
+  add_periodic_tasks();
+}
+
+Components::~Components() = default;
+
+void Components::on_closed(Session& session) {
+  channels.forget(session);
+  tracking.stop(session);
+  monitors.forget(session);
+}
+
+Result<void> Components::add_cluster_member() {
+  auto runner = ClusterRunner::start(loop, config, keyspace, jobs, *cluster_owner);
+  if (!runner) return runner.error();
+  cluster = std::move(*runner);
+  role.set_cluster(*cluster);
+  services.cluster = &cluster->node();
+  services.cluster_actions = cluster.get();
+  facts.router = &cluster->router();
+  facts.served_slots = cluster->router().served_slots();
+  gatekeeper.refresh();
+  return {};
+}
+
+Result<void> Components::add_sentinel() {
+  if (process.config_file.empty())
+    return Error("Sentinel needs config file on disk to save state. Exiting...");
+  sentinel = std::make_unique<SentinelRunner>(
+      loop, config.settings(), log, process.config_file,
+      SentinelRunner::Hooks{.publish =
+                                [this](std::string_view channel, std::string_view text) {
+                                  (void)channels.publish(channel, text);
+                                },
+                            .crash = [] { std::_Exit(99); },
+                            .with_users =
+                                [this](std::string text) {
+                                  return access.users().have_changed() ? settings_effects.with_users(text)
+                                                                       : std::move(text);
+                                }});
+  if (auto read = sentinel->read(std::move(sentinel_lines)); !read) return read;
+  services.sentinel = sentinel.get();
+  if (auto started = sentinel->start(); !started) {
+    return Error(fmt::format("Sentinel config file {} is not writable, nor is its directory: {}. Exiting...",
+                             process.config_file, started.error().message()));
+  }
+  return {};
+}
+
+}  // namespace skein

@@ -1,0 +1,174 @@
+// Owns all components of one node and connects them. No port is opened and no timer runs until Daemon starts
+// them, so a test can build a whole node in process.
+//
+// Members are declared in dependency order: each one receives references only to members above it. Calls in
+// the other direction go through a callback or an adapter (owners/adapter.h), and only after construction.
+#pragma once
+
+#include <memory>
+
+#include <asio/io_context.hpp>
+
+#include <skein/base/clock.h>
+#include <skein/command/access.h>
+#include <skein/command/session_registry.h>
+#include <skein/command/watch.h>
+#include <skein/config/parse.h>
+#include <skein/dispatch/dispatcher.h>
+#include <skein/listening/channels.h>
+#include <skein/listening/key_notices.h>
+#include <skein/listening/monitors.h>
+#include <skein/listening/tracking.h>
+#include <skein/net/tls.h>
+#include <skein/scripting/scripts.h>
+#include <skein/server/append_only/append_only.h>
+#include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/wait_clock.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/server/migrations/migrations.h>
+#include <skein/server/process/tick_clock.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/sentinel/sentinel_runner.h>
+#include <skein/services/services.h>
+#include <skein/stats/command_stats.h>
+#include <skein/stats/slowlog.h>
+
+#include "client_acceptor.h"
+#include "cron.h"
+#include "life/final_save.h"
+#include "life/role_changes.h"
+#include "life/service_status.h"
+#include "life/shutdown.h"
+#include "life/shutdown_state.h"
+#include "life/startup_loader.h"
+#include "node/active_expiry.h"
+#include "node/certificates.h"
+#include "node/forked_debugging.h"
+#include "node/function_copy.h"
+#include "node/gatekeeper.h"
+#include "node/lazy_free.h"
+#include "node/lease_watch.h"
+#include "node/long_call.h"
+#include "node/memory_limit.h"
+#include "node/process_tuning.h"
+#include "node/role.h"
+#include "owners/adapter.h"
+#include "process_info.h"
+#include "reports/condition_source.h"
+#include "reports/info_source.h"
+#include "setting_effects.h"
+
+namespace skein {
+
+struct Components final : private ClosingListener {
+  // Requires a validated configuration: each rename-command names an existing command and an unused new name,
+  // and the ACL user definitions are valid.
+  Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEvents& process_events, Log& logger,
+             std::span<const CommandSpec* const> specs);
+  ~Components() override;
+
+  // These functions start cluster mode or Sentinel mode. They are separate from the constructor because they
+  // lock files and open ports.
+  [[nodiscard]] Result<void> add_cluster_member();
+  [[nodiscard]] Result<void> add_sentinel();
+
+  Log& log;
+  ProcessEvents& events;
+  ProcessInfo process;
+  Config config;
+  std::vector<ForeignLine> sentinel_lines;  // Holds the `sentinel` directives for `add_sentinel`.
+  asio::io_context loop{1};
+  JobThread jobs{loop};
+  TickClock tick_clock;
+  Keyspace keyspace;
+  Scripts scripts;
+
+  // The constructor binds these adapters after it has built all other members.
+  std::unique_ptr<Adapter<Turn>> node_turn = make_node_turn();
+  std::unique_ptr<Adapter<Snapshots::Owner>> snapshot_owner = make_snapshot_owner();
+  std::unique_ptr<Adapter<ReplicationOwner>> replication_owner = make_replication_owner();
+  std::unique_ptr<Adapter<MemoryLimit::Owner>> memory_owner = make_memory_owner();
+  std::unique_ptr<Adapter<ClusterOwner>> cluster_owner = make_cluster_owner();
+  std::unique_ptr<Adapter<ProcessActions>> actions = make_node_actions();
+  Turn& turn = *node_turn;
+
+  // These components execute commands and keep the state of clients.
+  CommandTable commands;
+  CommandStats stats{commands.all().size()};
+  Slowlog slowlog;
+  SessionRegistry sessions;
+  Channels channels{keyspace.context().rules.hash_seed};
+  KeyNotices key_notices{keyspace.context().events, channels};
+  CallListeners call_listeners;
+  Tracking tracking{keyspace, sessions, call_listeners};
+  Monitors monitors{call_listeners, read_wall_micros};
+  WatchTable watch{keyspace};
+  WaitingRoom waiting;
+  NodeFacts facts;
+  GateMask gates{facts};
+  Access access;
+  Dispatcher dispatcher{{commands, keyspace, stats, slowlog, facts, call_listeners}};
+  ClientTurns turns;
+  WaitClock wait_clock{loop, waiting};
+  Tls& tls = Tls::of(loop.get_executor());
+
+  // These components persist, replicate, migrate, evict and expire data.
+  Loading loading;
+  Snapshots snapshots{loop, config, keyspace, loading, log, *snapshot_owner};
+  Replication replication{{loop, config, keyspace, dispatcher, sessions, turns, waiting, snapshots, loading,
+                           log, facts, turn},
+                          *replication_owner};
+  AppendOnly append_only;
+  Migrations migrations{{loop, config, keyspace, dispatcher, turns, waiting, facts, gates, turn}};
+  MemoryLimit memory_limit{{loop, config.settings(), keyspace, turn}, *memory_owner};
+  LazyFree lazy_free{{keyspace, jobs}};
+  ActiveExpiry expiry{{config, keyspace}};
+
+  // These components manage the node as a whole: its role, ports, settings, startup and shutdown.
+  SentinelHandover sentinels{loop, config.settings(), log};
+  Role role{replication, process.command_line.sentinel};
+  ShutdownState stopping;
+  LeaseWatch lease{{role, gates, turns, waiting}};
+  ClientAcceptor acceptor{{loop, config, log, role, access, turns, tls}};
+  ProcessTuning tuning{{config, log, jobs, role}};
+  Certificates certificates{{loop, config, log, jobs}};
+  FunctionCopy function_copy{{loop, config, log, keyspace, role, facts, dispatcher}};
+  Gatekeeper gatekeeper{{loop, config, log, keyspace, role, facts, gates, access, turns, replication,
+                         append_only, migrations, lease, tuning, expiry}};
+  RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
+                            replication, sentinels, gatekeeper, stopping}};
+  StartupLoader loader{
+      {config, log, keyspace, role, facts, turn, loading, snapshots, replication, append_only, sentinels}};
+  FinalSave final_save{
+      {config, log, process, keyspace, role, loading, snapshots, replication, append_only, stopping}};
+  Shutdown shutdown{{loop, config, log, process, keyspace, role, acceptor, channels, waiting, facts, turns,
+                     turn, replication, sentinels, gatekeeper, role_changes, final_save, stopping}};
+  ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
+  Cron cron{{loop, config, facts, turns, turn}};
+  InfoSource info{{config, process, keyspace, role, acceptor, turns, snapshots, replication, migrations,
+                   memory_limit, sentinels, lazy_free, expiry, cron, status, stopping, certificates}};
+  SettingEffects settings_effects;
+  std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.
+  std::unique_ptr<SentinelRunner> sentinel;  // This is null unless the node runs as a Sentinel.
+  Services services{{config.settings(), access, facts, watch, waiting},
+                    {config, commands, stats, slowlog, sessions, channels, tracking, monitors, dispatcher,
+                     gatekeeper, settings_effects, *actions, replication, snapshots, append_only, migrations,
+                     scripts}};
+  ForkedDebugging debug_forks{{loop, log, sessions}};
+  // The destructor of `long_call` aborts a running script, which still refers to the members above.
+  LongCall long_call{{loop, config, log, keyspace, role, facts, gates, dispatcher, turns, wait_clock, turn,
+                      loading, replication, stopping}};
+  ConditionSource condition{{config, role, acceptor, facts, gates, access, loading, snapshots, replication,
+                             append_only, memory_limit, sentinels, stopping, long_call, certificates}};
+
+ private:
+  void add_periodic_tasks();
+  // Copies limits and thresholds from the settings into the components. It is cheap and safe to repeat.
+  void apply_limits();
+  void on_settings_applied(const SettingsChange& change);
+  void on_closed(Session& session) override;
+};
+
+}  // namespace skein

@@ -1,0 +1,62 @@
+// Saves the RDB file and fsyncs the AOF at shutdown, and decides whether the server may exit if that fails.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include <skein/base/ids.h>
+#include <skein/base/result.h>
+#include <skein/base/time.h>
+#include <skein/disk/file_stamp.h>
+
+namespace skein {
+
+class AppendOnly;
+class Config;
+class Keyspace;
+class Loading;
+class Log;
+class Replication;
+class Role;
+class Snapshots;
+struct ShutdownState;
+struct ProcessInfo;
+struct ShutdownRequest;
+
+class FinalSave {
+ public:
+  struct Parts {
+    const Config& config;
+    Log& log;
+    const ProcessInfo& process;
+    Keyspace& keyspace;
+    const Role& role;
+    Loading& loading;
+    Snapshots& snapshots;
+    Replication& replication;
+    AppendOnly& append_only;
+    const ShutdownState& stopping;
+  };
+  explicit FinalSave(Parts parts) : parts_(parts) {}
+
+  // Returns an error if the server must not exit. The error text is the reply to SHUTDOWN.
+  [[nodiscard]] Result<void> save(const ShutdownRequest& request);
+  // Returns true, once, when the file that made `save` fail has been written or is no longer wanted.
+  [[nodiscard]] bool take_recovery();
+
+ private:
+  enum class Failure : std::uint8_t { kNone, kRdb, kAof };
+
+  [[nodiscard]] bool has_recovered();
+  [[nodiscard]] Result<void> save_rdb(const ShutdownRequest& request);
+  [[nodiscard]] Result<void> flush_aof(const ShutdownRequest& request);
+  [[nodiscard]] bool is_data_elsewhere() const;
+  [[nodiscard]] bool is_rdb_current();
+  [[nodiscard]] Error refuse_exit(std::string_view why);
+
+  Parts parts_;
+  Failure failure_ = Failure::kNone;
+  std::optional<FileStamp> dump_at_failure_;
+};
+
+}  // namespace skein

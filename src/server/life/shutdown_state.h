@@ -1,0 +1,23 @@
+// Records the progress of a shutdown. Only Shutdown modifies it; other components read it.
+#pragma once
+
+#include <optional>
+
+#include <skein/sentinel/address.h>
+
+#include "ending.h"
+
+namespace skein {
+
+struct ShutdownState {
+  Ending ending;
+  bool handed_over = false;                      // A replica has taken over this node's slots.
+  std::optional<sentinel::Address> new_primary;  // A Sentinel reported this new primary.
+  bool is_final = false;                         // The data is saved; the shutdown cannot be aborted.
+  std::optional<MonoTime> refused_at;            // The last shutdown failed to save at this time.
+
+  [[nodiscard]] bool is_handing_over() const { return ending.stage() == Ending::Stage::kHandingOver; }
+  [[nodiscard]] bool has_new_primary() const { return handed_over || new_primary.has_value(); }
+};
+
+}  // namespace skein

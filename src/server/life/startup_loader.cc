@@ -1,0 +1,190 @@
+#include "startup_loader.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <skein/base/clock.h>
+#include <skein/command/node_facts.h>
+#include <skein/config/config.h>
+#include <skein/disk/dump_place.h>
+#include <skein/disk/leftovers.h>
+#include <skein/keyspace/keyspace.h>
+#include <skein/persist/rdb_loader.h>
+#include <skein/server/append_only/unloaded_data.h>
+#include <skein/server/clients/turn.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/snapshots/dump_keeper.h>
+#include <skein/server/snapshots/snapshots.h>
+
+#include "node/role.h"
+#include "slots_with_keys.h"
+
+namespace skein {
+
+void StartupLoader::prepare() {
+  const Settings& settings = parts_.config.settings();
+  remove_unfinished_dumps(settings.dir, settings.dbfilename);
+  if (const DumpPlace place(parts_.snapshots.path()); place.kind() == DumpPlace::Kind::kOwnLink)
+    remove_unfinished_dumps(place.folder(), place.file().substr(place.folder().size()));
+  if (parts_.role.is_sentinel()) return;
+  parts_.snapshots.look_at_place();
+  parts_.replication.replicas().load_oldest_peer();
+}
+
+void StartupLoader::remove_unfinished_dumps(const std::string& folder, std::string_view dump) {
+  for (const Leftover& file : remove_leftovers(folder, dump)) {
+    parts_.log.notice(fmt::format("Removed {}, {} bytes, an incomplete file left by a killed process",
+                                  file.name, file.bytes));
+  }
+}
+
+void StartupLoader::load(Done done) {
+  done_ = std::move(done);
+  if (parts_.role.is_sentinel()) return done_({});
+  parts_.sentinels.write_fence().load();
+  if (!parts_.config->appendonly) return load_rdb();
+  // Repair a bind-mounted RDB file whose save was interrupted by a crash, even though the data is loaded from
+  // the AOF.
+  if (!parts_.config->dbfilename.empty()) (void)parts_.snapshots.find_dump();
+  const MonoTime begun = read_boot_clock();
+  parts_.append_only.load([this, begun](const AppendOnly::Loaded& loaded) { on_aof_loaded(loaded, begun); });
+}
+
+void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime begun) {
+  parts_.turn.begin();
+  if (!loaded.outcome) {
+    // Leave the AOF unchanged, so that the operator can decide how to repair it.
+    done_(Error(fmt::format("Fatal error loading the append-only file: {}. Exiting.",
+                            loaded.outcome.error().message())));
+    return;
+  }
+  // If there is no AOF yet, load the RDB file: the operator may have just enabled appendonly.
+  if (!loaded.found) return loaded.is_lost ? finish({}) : load_rdb();
+  parts_.replication.on_loaded(loaded.facts, starts_as_replica());
+  parts_.log.notice(fmt::format("DB loaded from append only file: {:.3f} seconds",
+                                std::chrono::duration<double>(read_boot_clock() - begun).count()));
+  if (parts_.keyspace.total_keys() > 0) warn_unloaded_rdb();
+  finish({});
+}
+
+// Completes loading and opens the AOF for new writes. `dump` is the RDB file that was loaded, or empty if
+// none was.
+void StartupLoader::finish(const std::string& dump, bool can_be_base) {
+  if (parts_.keyspace.total_keys() == 0) warn_unloaded_data(dump);
+  Result<void> outcome =
+      parts_.role.is_in_cluster()
+          ? claim_slots_with_keys(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log)
+          : Result<void>{};
+  if (outcome && parts_.config->appendonly) {
+    if (auto begun = parts_.append_only.begin(can_be_base ? dump : ""); !begun)
+      outcome = Error(
+          fmt::format("Fatal error opening the AOF for writing: {}. Exiting.", begun.error().message()));
+  }
+  done_(outcome);
+}
+
+void StartupLoader::warn_unloaded_data(const std::string& dump) {
+  const auto found = find_unloaded_data(parts_.config.settings(), dump);
+  if (found.empty()) return;
+  parts_.log.warning(fmt::format(
+      "Starting with an empty dataset. Found data files that the configuration does not refer to; they were not loaded or modified: {}. Check "
+      "'appendonly', 'dbfilename', 'appenddirname' and 'appendfilename'.",
+      fmt::join(found, ", ")));
+}
+
+// Warns if an RDB file from elsewhere was ignored in favour of the AOF. An operator who copied a backup there
+// would otherwise get the old data without notice.
+void StartupLoader::warn_unloaded_rdb() {
+  const std::string dump = parts_.snapshots.path();
+  if (parts_.config->dbfilename.empty() || parts_.snapshots.dumps().check(dump) != OldDump::kForeign) return;
+  parts_.log.warning(fmt::format(
+      "{} was not loaded. It was copied here, or saved by another server or with the AOF off, but with "
+      "'appendonly yes' the data is loaded from '{}'. To load the RDB file instead, run "
+      "SHUTDOWN NOSAVE, move that directory away, and restart.",
+      dump, parts_.config->appenddirname));
+}
+
+bool StartupLoader::starts_as_replica() const {
+  return parts_.role.is_in_cluster() ? parts_.role.is_replica() : !parts_.config->replicaof.host.empty();
+}
+
+void StartupLoader::load_rdb() {
+  if (parts_.config->dbfilename.empty()) return finish({});
+  const std::string path = parts_.snapshots.find_dump();
+  struct stat facts {};
+  if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT) return finish({});
+  const MonoTime begun = read_boot_clock();
+  // A replica keeps expired keys. It resumes replication at the RDB file's offset, and its primary may have
+  // extended their TTL since then.
+  const bool drops_expired = parts_.keyspace.context().rules.delete_expired && !starts_as_replica();
+  parts_.loading.load_file(path,
+                           {.now = read_wall_clock(),
+                            .drop_expired = drops_expired,
+                            .owed_removals = drops_expired ? parts_.config->repl_backlog_size : 0,
+                            .verify_checksum = parts_.config->rdbchecksum,
+                            .allows_scraps = true,
+                            .skips_unsupported = parts_.config->rdb_skip_unsupported},
+                           [this, path, begun](const Loading::Loaded& loaded) {
+                             on_loaded(path, loaded, begun);
+                           });
+}
+
+void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun) {
+  parts_.turn.begin();
+  if (!loaded.outcome) {
+    // Leave the RDB file unchanged, so that the operator can decide how to repair it.
+    done_(Error(fmt::format("Fatal error loading the DB: {}. Exiting.", loaded.outcome.error().message())));
+    return;
+  }
+  const bool is_whole = loaded.skipped.empty();
+  if (const auto kept = is_whole ? Result<void>() : parts_.snapshots.keep_original(dump); !kept) {
+    done_(Error(
+        fmt::format("Fatal error keeping a backup of {}, whose unsupported keys were skipped: {}. Exiting.",
+                    dump, kept.error().message())));
+    return;
+  }
+  if (!loaded.facts.writer.empty())
+    parts_.log.notice(fmt::format("Loading RDB produced by version {}", loaded.facts.writer));
+  if (loaded.facts.created.value > 0) {
+    parts_.log.notice(
+        fmt::format("RDB age {} seconds",
+                    std::max<std::int64_t>(0,
+                                           (parts_.facts.now.wall - loaded.facts.created).count() / 1000)));
+  }
+  if (loaded.facts.used_memory > 0) {
+    parts_.log.notice(fmt::format("RDB memory usage when created {:.2f} Mb",
+                                  static_cast<double>(loaded.facts.used_memory) / (1024 * 1024)));
+  }
+  parts_.log.notice(
+      fmt::format("Done loading RDB, keys loaded: {}, keys expired: {}.", loaded.keys, loaded.expired));
+  if (loaded.scraps > 0)
+    parts_.log.warning(
+        fmt::format("{} has {} bytes after the end of the RDB data. They were ignored", dump, loaded.scraps));
+  // Do not mark the RDB file as safe to overwrite if all its keys had expired or it has a lot of trailing
+  // data. The operator may want to inspect it.
+  if ((loaded.keys > 0 || loaded.expired == 0) && loaded.scraps <= RdbLoadOptions::kFewScraps)
+    parts_.snapshots.dumps().note(dump, loaded.keys);
+  auto& owed = parts_.keyspace.context().owed.removals;
+  const bool as_replica = starts_as_replica();
+  // Restore the replication ID and offset only if a partial resync would be correct. That requires that no
+  // keys were skipped and, on a primary, that the backlog can hold a DEL for every key that expired during
+  // loading.
+  if (is_whole && (as_replica || owed.size() == loaded.expired))
+    parts_.replication.on_loaded(loaded.facts, as_replica);
+  as_replica ? owed.clear() : parts_.replication.tell_owed_removals();
+  parts_.log.notice(fmt::format("DB loaded from disk: {:.3f} seconds",
+                                std::chrono::duration<double>(read_boot_clock() - begun).count()));
+  // An RDB file with trailing bytes cannot become the AOF base, because those bytes would be parsed as
+  // commands.
+  finish(dump, loaded.scraps == 0 && is_whole);
+}
+
+}  // namespace skein

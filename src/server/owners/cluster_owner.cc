@@ -1,0 +1,139 @@
+// Connects the callbacks of the cluster code to the other components.
+#include <fmt/format.h>
+
+#include <skein/server/replication/takeover_request.h>
+
+#include "components.h"
+
+namespace skein {
+
+namespace {
+
+LogLevel log_level(EventLevel level) {
+  switch (level) {
+    case EventLevel::kDebug: return LogLevel::kDebug;
+    case EventLevel::kVerbose: return LogLevel::kVerbose;
+    case EventLevel::kNotice: return LogLevel::kNotice;
+    case EventLevel::kWarning: break;
+  }
+  return LogLevel::kWarning;
+}
+
+// The rate limit for verbose cluster bus logging allows a burst that is large enough for a healthy cluster.
+constexpr std::string_view kBusDetails = "details of the cluster bus";
+constexpr int kBusBurst = 200;
+
+class ClusterAdapter final : public Adapter<ClusterOwner> {
+ public:
+  void log(EventLevel level, std::string_view text) override {
+    switch (level) {
+      // These levels are rate limited because unknown peers on the bus port can trigger them.
+      case EventLevel::kDebug:
+      case EventLevel::kVerbose:
+        node_->log.rate_limited(kBusDetails, log_level(level), text, kBusBurst);
+        break;
+      case EventLevel::kNotice: node_->log.notice(text); break;
+      case EventLevel::kWarning: node_->log.warning(text); break;
+    }
+  }
+
+  void log_outsider(std::string_view cause, EventLevel level, std::string_view text) override {
+    node_->log.rate_limited(cause, log_level(level), text);
+  }
+
+  void on_cluster_changed() override {
+    node_->shutdown.on_cluster_changed();
+    node_->gatekeeper.refresh();
+    if (node_->role.is_in_cluster()) {
+      const auto left = node_->role.cluster().router().take_left_slots();
+      if (!left.empty()) node_->watch.on_slots_left(left);
+      const auto moved = node_->role.cluster().router().take_moved_slots();
+      if (!moved.empty()) node_->channels.on_slots_moved(moved);
+      // Retry the clients that are blocked on keys. They get a redirection if their slot has moved, or an
+      // error if the cluster is down.
+      const bool must_retry = !left.empty() || node_->role.cluster().node().state() != ClusterState::kOk;
+      if (must_retry && node_->waiting.has(SuspendReason::kKeys))
+        node_->turns.resume_later(SuspendReason::kKeys);
+      node_->function_copy.on_cluster_changed();
+    }
+    node_->lease.update_clients();
+    node_->role_changes.route_key_notices();
+  }
+
+  void on_source_changed() override { node_->role_changes.follow_cluster(); }
+
+  [[nodiscard]] DataStatus data_facts() const override {
+    DataStatus facts{.offset = node_->replication.offset(),
+                     .primary_link_up = node_->replication.is_link_up(),
+                     .primary_silence = node_->replication.primary_silence(),
+                     .awaits_full_sync = node_->replication.is_awaiting_data(),
+                     .sync_trouble = node_->replication.sync_trouble(),
+                     .is_whole = !node_->loading.shuts_gate() && !node_->replication.is_data_lost(),
+                     .replicas_in_sync = node_->replication.replicas_in_sync(node_->facts.now),
+                     .replicas_syncing = node_->replication.replicas_syncing(),
+                     .disk_fails = node_->gates.shuts(gate::kDisk),
+                     .lacks_writes = node_->replication.lacks_writes(),
+                     .last_write = node_->replication.last_write(),
+                     .has_functions = !node_->keyspace.libraries().all().empty()};
+    // A replica can have data but no replication offset, while it loads or if its RDB file had none. It
+    // reports a special offset so that a primary that has lost its data does not consider this replica empty.
+    const bool has_offset = facts.offset != ReplOffset{} || facts.primary_link_up;
+    if (node_->role.is_replica() &&
+        (node_->loading.shuts_gate() ||
+         (!has_offset && (node_->loading.is_loading() || node_->keyspace.total_keys() > 0))))
+      facts.offset = DataStatus::kUnknownOffset;
+    return facts;
+  }
+
+  [[nodiscard]] bool continues_from(const DataPlace& place) const override {
+    return node_->replication.last_write() > place.offset &&
+           node_->replication.history().includes(place.history, place.offset);
+  }
+
+  void on_slot_lost(Slot slot) override { node_->replication.tell_removal_of(slot); }
+
+  void discard_data() override { node_->replication.discard_data(); }
+
+  void pause_writers(MonoTime until) override { node_->gatekeeper.pause_for_manual_failover(until); }
+
+  void resume_writers() override { node_->gatekeeper.pause_writes(GateCause::kManualFailover, false); }
+
+  void on_handover_ended(const HandoverEnded& outcome) override {
+    node_->shutdown.on_handover_ended(outcome);
+  }
+
+  void ask_to_take_over(const AskToTakeOver& whom) override {
+    const std::string name = fmt::format("{}:{}", whom.ip, whom.port);
+    node_->log.notice(fmt::format(
+        "Asking {} to take over as primary, because that replica has the data that this node has lost",
+        name));
+    takeover_request_ = TakeoverRequest::send(
+        node_->loop,
+        {.host = whom.ip,
+         .port = whom.port,
+         .way = {.source = node_->config->bind_source_addr, .uses_tls = node_->config->tls_replication},
+         .user = node_->config->masteruser,
+         .password = node_->config->masterauth,
+         .without_primary = true},
+        [this, name](const std::string& why) {
+          node_->log.warning(fmt::format("The request for replica {} to take over failed: {}", name, why));
+        });
+  }
+
+  void on_published(const MessageHeard& message) override {
+    message.to_shard ? node_->channels.publish_to_shard(message.channel, message.text)
+                     : node_->channels.publish(message.channel, message.text);
+  }
+
+  [[nodiscard]] bool hears_key_events() const override { return node_->channels.has_key_event_listeners(); }
+
+ private:
+  // The pending request that asks a replica to take over because this node has lost its data.
+  std::shared_ptr<TakeoverRequest> takeover_request_;
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<ClusterOwner>> make_cluster_owner() { return std::make_unique<ClusterAdapter>(); }
+
+}  // namespace skein

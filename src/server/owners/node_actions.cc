@@ -1,0 +1,63 @@
+// Forwards the requests of commands such as SHUTDOWN, INFO and DEBUG to the components that handle them.
+#include <csignal>
+#include <cstdlib>
+#include <ctime>
+
+#include <skein/base/clock.h>
+
+#include "../components.h"
+
+namespace skein {
+
+namespace {
+
+class NodeActions final : public Adapter<ProcessActions> {
+ public:
+  Result<void> shut_down(const ShutdownRequest& request) override { return node_->shutdown.begin(request); }
+  [[nodiscard]] bool waits_to_shut_down() const override { return node_->stopping.ending.is_under_way(); }
+  bool abort_shutdown() override { return node_->shutdown.abort(); }
+  void on_sentinel_hello(std::string_view text) override {
+    node_->sentinels.watchers().on_hello(text, node_->facts.now.mono);
+  }
+  void on_told_to_be_primary() override { node_->role_changes.end_resignation(); }
+  void free_later(std::vector<DetachedTables> tables) override {
+    node_->lazy_free.free_tables(std::move(tables));
+  }
+
+  InfoFacts info_facts() override { return node_->info.facts(); }
+  void reset_statistics() override { node_->info.reset_statistics(); }
+  NodeCondition condition() override { return node_->condition.condition(); }
+
+  // DEBUG SLEEP also blocks the cluster bus, because other nodes are meant to see this node as failed.
+  void sleep(microseconds time) override {
+    timespec left{time.count() / 1'000'000, (time.count() % 1'000'000) * 1000};
+    while (nanosleep(&left, &left) != 0) {
+    }
+  }
+
+  [[noreturn]] void crash(bool by_assert) override {
+    if (by_assert) std::abort();
+    std::raise(SIGSEGV);
+    std::_Exit(1);
+  }
+
+  void log_notice(std::string_view line) override { node_->log.notice(line); }
+  void log_warning(std::string_view line) override { node_->log.warning(line); }
+  void log_of_script(int level, std::string_view line) override {
+    constexpr void (Log::*kByLevel[])(std::string_view) = {&Log::debug, &Log::verbose, &Log::notice,
+                                                           &Log::warning};
+    (node_->log.*kByLevel[level])(line);
+  }
+  void log_outsider(std::string_view cause, std::string_view line) override {
+    node_->log.rate_limited(cause, LogLevel::kWarning, line);
+  }
+  std::int64_t wall_micros() override { return read_wall_micros(); }
+  void set_active_expire(bool on) override { node_->expiry.set_on(on); }
+  void pause_cron(bool on) override { node_->cron.pause(on); }
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<ProcessActions>> make_node_actions() { return std::make_unique<NodeActions>(); }
+
+}  // namespace skein

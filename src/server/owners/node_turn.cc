@@ -1,0 +1,56 @@
+// Lists the work at the start and at the end of each event loop iteration that executes commands.
+#include <asio/post.hpp>
+
+#include <skein/base/clock.h>
+
+#include "components.h"
+
+namespace skein {
+
+namespace {
+
+class NodeTurn final : public Adapter<Turn> {
+ public:
+  // The clocks are read once per iteration. A state change by a command, such as a pause or a new role,
+  // affects other clients from the next iteration on, unless the command applies it immediately.
+  void begin() override {
+    node_->facts.now = read_clocks();
+    // The expiry clock is frozen during a script, so that a key cannot expire while the script uses it.
+    if (!is_held()) node_->keyspace.context().now = node_->facts.now.wall;
+    node_->keyspace.context().caller = 0;
+    node_->lease.update_gate(node_->facts.now.mono);
+    node_->memory_limit.hold();
+  }
+
+  void begin_batch() override { node_->memory_limit.hold(); }
+
+  void end() override {
+    if (node_->role.is_in_cluster()) node_->role.cluster().carry_out_effects(false);
+    node_->replication.on_end_of_turn();
+    node_->append_only.on_end_of_turn();
+    if (node_->tracking.has_news()) [[unlikely]]
+      node_->tracking.tell_prefixes();
+    // A manual failover waits for a replication offset, so report progress now instead of on the next cluster
+    // tick.
+    if (node_->role.is_in_cluster() && node_->role.cluster().node().wants_data())
+      node_->role.cluster().tell_data();
+    node_->wait_clock.follow();
+    // The replication stream or an expiry may have changed a key that a client is blocked on.
+    if (!is_held() && node_->waiting.keys().has_ready()) [[unlikely]]
+      asio::post(node_->loop, [this] { node_->turns.serve_waiting(); });
+    if (!node_->keyspace.context().owed.discarded.empty()) [[unlikely]]
+      node_->lazy_free.free_discarded();
+  }
+
+  [[nodiscard]] bool may_acknowledge() const override { return node_->lease.may_acknowledge(); }
+
+  [[nodiscard]] bool is_held() const override { return node_->keyspace.context().rules.is_held_by_call; }
+
+  void postpone(std::function<void()> again) override { node_->long_call.postpone(std::move(again)); }
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<Turn>> make_node_turn() { return std::make_unique<NodeTurn>(); }
+
+}  // namespace skein

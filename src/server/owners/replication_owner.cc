@@ -1,0 +1,68 @@
+// Connects the callbacks of Replication to the other components.
+#include "components.h"
+
+namespace skein {
+
+namespace {
+
+class ReplicationAdapter final : public Adapter<ReplicationOwner> {
+ public:
+  void on_replication_changed() override { node_->gatekeeper.refresh(); }
+
+  void on_following(const PrimaryAddress& primary) override {
+    if (!node_->config->cluster_enabled) node_->config.found_primary(primary);
+    // Rewrite the AOF when a writable replica is promoted. Its AOF has only the primary's stream, but the
+    // writes of its own clients must now be durable too.
+    if (primary.host.empty() && node_->config->appendonly && !node_->config->replica_read_only)
+      node_->append_only.rewrite(true);
+  }
+
+  void on_oldest_peer_found(PeerAge age) override { node_->config.found_oldest_peer(age); }
+
+  void on_acknowledged() override { node_->shutdown.update(); }
+
+  void before_new_data(const DataReplacement& by) override { node_->append_only.before_new_data(by); }
+
+  void on_stream_restarts() override { node_->append_only.on_stream_restarts(); }
+
+  void on_new_data(const RdbFacts& facts) override {
+    node_->keyspace.libraries().clear();
+    node_->keyspace.libraries().add_texts(facts.functions);
+    node_->append_only.on_new_data();
+    if (node_->role.is_in_cluster()) node_->role.cluster().node().forget_followed_moves();
+  }
+
+  void free_later(std::vector<DetachedTables> tables) override {
+    node_->lazy_free.free_tables(std::move(tables));
+  }
+
+  void pause_writers(bool on) override { node_->gatekeeper.pause_writes(GateCause::kFailover, on); }
+
+  [[nodiscard]] bool writers_wait() const override { return node_->gates.holds_writers(); }
+
+  [[nodiscard]] bool refuses_replicas() const override {
+    return node_->role.is_in_cluster() && node_->role.cluster().node().refuses_replicas();
+  }
+
+  [[nodiscard]] bool syncs_without_link() const override {
+    return node_->role.is_in_cluster() && node_->role.cluster().node().gives_data_to_primary();
+  }
+
+  [[nodiscard]] NodeId own_id() const override {
+    return node_->role.is_in_cluster() ? node_->role.cluster().node().id() : NodeId{};
+  }
+
+  [[nodiscard]] NodeId source_id() const override {
+    if (!node_->role.is_in_cluster()) return {};
+    const auto& source = node_->role.cluster().replication_source();
+    return source ? source->primary : NodeId{};
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Adapter<ReplicationOwner>> make_replication_owner() {
+  return std::make_unique<ReplicationAdapter>();
+}
+
+}  // namespace skein
