@@ -20,38 +20,44 @@ skein_layer(cluster/forming SELDOM SEES base cluster/topology)
 skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/failover cluster/forming
             FOLDERS members failure failure/lost_data slots shown doctor)
 skein_layer(cluster/router SEES base cluster/topology)
-skein_layer(command SEES base resp config keyspace FOLDERS users)
-skein_layer(dispatch SEES base resp config stats keyspace command cluster/topology cluster/router)
-skein_layer(listening SEES base resp config keyspace command)
+
+# Commands and their callers. A spec stores pointers to its handler functions, so command/table/flags.h forward-declares their
+# parameter types, Call and NodeView. This is the only place where a layer may name a type of a higher layer.
+skein_layer(command/table SEES base)
+skein_layer(acl SEES base config command/table)
+skein_layer(session SEES base resp config keyspace command/table acl)
+skein_layer(command SEES base resp config keyspace command/table session)
+skein_layer(dispatch SEES base resp config stats keyspace command/table acl session command cluster/topology cluster/router)
+skein_layer(listening SEES base resp config keyspace command/table session command)
 skein_layer(scripting/engine SEES base resp LIBS skein_lua crypto FOLDERS libraries debugger)
-skein_layer(scripting SEES base resp config keyspace command scripting/engine)
-skein_layer(services SEES base doctor config stats keyspace command listening scripting dispatch sentinel cluster/topology cluster/node)
+skein_layer(scripting SEES base resp config keyspace command/table command scripting/engine)
+skein_layer(services SEES base doctor config stats keyspace command/table session command listening scripting dispatch sentinel cluster/topology cluster/node)
 
 # Commands, a family a folder. Those of data see their keyspace and nothing of the node.
-skein_layer(commands/strings SEES base resp keyspace command)
-skein_layer(commands/hashes SEES base resp keyspace command)
-skein_layer(commands/sets SEES base resp keyspace keyspace/packed command)
-skein_layer(commands/lists SEES base resp keyspace command)
-skein_layer(commands/zsets SEES base resp keyspace keyspace/packed command)
-skein_layer(commands/streams SEES base resp keyspace keyspace/values command)
-skein_layer(commands/bitmaps SEES base resp keyspace keyspace/values command)
-skein_layer(commands/hyperloglogs SEES base resp keyspace keyspace/values command)
-skein_layer(commands/geo SEES base resp keyspace keyspace/values command)
-skein_layer(commands/keys SEES base resp config keyspace command)
-skein_layer(commands/transfer SEES base resp keyspace persist command services)
-skein_layer(commands/transactions SEES base resp keyspace command dispatch services)
-skein_layer(commands/scripting SEES base resp config stats keyspace persist command listening dispatch scripting/engine scripting services)
-skein_layer(commands/connection SEES base resp config stats keyspace command listening services)
-skein_layer(commands/pubsub SEES base resp command listening services)
-skein_layer(commands/introspection SELDOM SEES base resp command services)
-skein_layer(commands/replication SELDOM SEES base resp command services cluster/topology cluster/node)
-skein_layer(commands/cluster SELDOM SEES base doctor resp keyspace command services cluster/topology cluster/node
+skein_layer(commands/strings SEES base resp keyspace command/table command)
+skein_layer(commands/hashes SEES base resp keyspace command/table command)
+skein_layer(commands/sets SEES base resp keyspace keyspace/packed command/table command)
+skein_layer(commands/lists SEES base resp keyspace command/table command)
+skein_layer(commands/zsets SEES base resp keyspace keyspace/packed command/table command)
+skein_layer(commands/streams SEES base resp keyspace keyspace/values command/table session command)
+skein_layer(commands/bitmaps SEES base resp keyspace keyspace/values command/table command)
+skein_layer(commands/hyperloglogs SEES base resp keyspace keyspace/values command/table command)
+skein_layer(commands/geo SEES base resp keyspace keyspace/values command/table command)
+skein_layer(commands/keys SEES base resp config keyspace command/table acl session command)
+skein_layer(commands/transfer SEES base resp keyspace persist command/table command services)
+skein_layer(commands/transactions SEES base resp keyspace command/table session command dispatch services)
+skein_layer(commands/scripting SEES base resp config stats keyspace persist command/table session command listening dispatch scripting/engine scripting services)
+skein_layer(commands/connection SEES base resp config stats keyspace command/table session command listening services)
+skein_layer(commands/pubsub SEES base resp command/table command listening services)
+skein_layer(commands/introspection SELDOM SEES base resp command/table command services)
+skein_layer(commands/replication SELDOM SEES base resp command/table session command services cluster/topology cluster/node)
+skein_layer(commands/cluster SELDOM SEES base doctor resp keyspace command/table command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
-skein_layer(commands/server SELDOM SEES base resp config stats keyspace command listening scripting services)
-skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command scripting services LIBS crypto)
-skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command listening scripting services sentinel cluster/node)
-skein_layer(commands/sentinel SELDOM SEES base resp command services sentinel)
-skein_layer(commands SEES base config command commands/strings commands/hashes commands/sets commands/lists commands/zsets
+skein_layer(commands/server SELDOM SEES base resp config stats keyspace command/table acl session command listening scripting services)
+skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command/table command scripting services LIBS crypto)
+skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command/table session command listening scripting services sentinel cluster/node)
+skein_layer(commands/sentinel SELDOM SEES base resp command/table command services sentinel)
+skein_layer(commands SEES base config command/table command commands/strings commands/hashes commands/sets commands/lists commands/zsets
                           commands/streams commands/bitmaps commands/hyperloglogs commands/geo commands/keys commands/transfer commands/transactions
                           commands/scripting commands/pubsub commands/connection commands/introspection commands/replication commands/cluster
                           commands/server commands/debug commands/reports commands/sentinel)
@@ -63,19 +69,19 @@ skein_layer(disk SELDOM SEES base)
 # The node that acts, a subject a folder; what joins them is in `server` itself.
 skein_layer(server/log SEES base config LIBS spdlog::spdlog)
 skein_layer(server/process SELDOM SEES base config)
-skein_layer(server/clients SEES base resp config keyspace replication command dispatch net)
+skein_layer(server/clients SEES base resp config keyspace replication command/table session command dispatch net)
 skein_layer(server/snapshots SELDOM SEES base config keyspace persist append_only services disk server/log server/process)
-skein_layer(server/replication SEES base resp config stats keyspace persist replication command dispatch services net disk
+skein_layer(server/replication SEES base resp config stats keyspace persist replication command/table session command dispatch services net disk
                                     server/log server/process server/clients server/snapshots
             FOLDERS primary replica)
-skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication command dispatch services disk
+skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication session command dispatch services disk
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
-skein_layer(server/checking SELDOM SEES base resp config keyspace persist append_only command dispatch scripting commands disk server/append_only)
+skein_layer(server/checking SELDOM SEES base resp config keyspace persist append_only command/table acl command dispatch scripting commands disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
-skein_layer(server SEES base doctor resp config stats keyspace persist command listening dispatch scripting services commands tls net disk server/log server/process server/clients
+skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command listening dispatch scripting services commands tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
             FOLDERS node life owners reports)
 

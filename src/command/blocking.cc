@@ -3,7 +3,7 @@
 #include <cmath>
 
 #include <skein/base/text.h>
-#include <skein/command/waiting_room.h>
+#include <skein/session/waiting_room.h>
 
 namespace skein {
 

@@ -2,7 +2,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/node_facts.h>
-#include <skein/command/waiting_room.h>
+#include <skein/session/waiting_room.h>
 
 namespace skein {
 

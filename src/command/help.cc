@@ -1,7 +1,7 @@
 #include <skein/base/text.h>
 #include <skein/command/call.h>
 #include <skein/command/handling/help.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 #include <skein/resp/reply_errors.h>
 
 namespace skein {

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
-#include <skein/command/command.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/spec.h>
 #include <skein/commands/table.h>
 
 namespace skein {

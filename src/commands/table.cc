@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include <skein/command/spec_list.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/bitmaps/specs.h>
 #include <skein/commands/cluster/specs.h>
 #include <skein/commands/connection/specs.h>

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
-#include <skein/command/key_finder.h>
+#include <skein/command/table/key_finder.h>
 #include <skein/resp/reply_errors.h>
 
 namespace skein {

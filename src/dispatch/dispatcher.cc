@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
+#include <skein/acl/verdict.h>
 #include <skein/base/text.h>
-#include <skein/command/later_commands.h>
-#include <skein/command/users/verdict.h>
-#include <skein/command/waiting_room.h>
+#include <skein/command/table/later_commands.h>
 #include <skein/dispatch/transactions.h>
+#include <skein/session/waiting_room.h>
 
 namespace skein {
 

@@ -5,10 +5,10 @@
 
 #include <skein/base/memory.h>
 #include <skein/base/wire_words.h>
-#include <skein/command/access.h>
-#include <skein/command/key_finder.h>
-#include <skein/command/waiting_room.h>
+#include <skein/command/table/key_finder.h>
 #include <skein/dispatch/transactions.h>
+#include <skein/session/access.h>
+#include <skein/session/waiting_room.h>
 
 namespace skein {
 

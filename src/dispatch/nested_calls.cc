@@ -1,6 +1,6 @@
-#include <skein/command/access.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/nested_calls.h>
+#include <skein/session/access.h>
 
 namespace skein {
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/resp/key_errors.h>
 

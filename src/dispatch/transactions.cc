@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <skein/command/node_facts.h>
-#include <skein/command/watch.h>
+#include <skein/session/watch.h>
 
 namespace skein {
 

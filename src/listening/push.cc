@@ -5,7 +5,7 @@
 #include <utility>
 
 #include <skein/base/text.h>
-#include <skein/command/session.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include <skein/command/call.h>
-#include <skein/command/key_finder.h>
+#include <skein/command/table/key_finder.h>
 #include <skein/listening/channels.h>
 
 namespace skein {

@@ -1,7 +1,7 @@
 #include <skein/scripting/refusals.h>
 
-#include <skein/command/command.h>
-#include <skein/command/gates.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/gates.h>
 #include <skein/resp/reply_errors.h>
 
 namespace skein {

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/command/access.h>
 #include <skein/config/config.h>
 #include <skein/net/tls.h>
 #include <skein/server/clients/client_room.h>
@@ -11,6 +10,7 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/services/info_facts.h>
+#include <skein/session/access.h>
 
 #include "listen_settings.h"
 #include "node/role.h"

@@ -10,9 +10,6 @@
 #include <asio/io_context.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/command/access.h>
-#include <skein/command/session_registry.h>
-#include <skein/command/watch.h>
 #include <skein/config/parse.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/listening/channels.h>
@@ -32,6 +29,9 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/sentinel/sentinel_runner.h>
 #include <skein/services/services.h>
+#include <skein/session/access.h>
+#include <skein/session/session_registry.h>
+#include <skein/session/watch.h>
 #include <skein/stats/command_stats.h>
 #include <skein/stats/slowlog.h>
 

@@ -11,7 +11,6 @@
 #include <fmt/ranges.h>
 
 #include <skein/base/memory.h>
-#include <skein/command/access.h>
 #include <skein/config/edited_text.h>
 #include <skein/config/user_lines.h>
 #include <skein/disk/safe_file.h>
@@ -21,6 +20,7 @@
 #include <skein/server/log/log.h>
 #include <skein/server/process/process.h>
 #include <skein/server/replication/replication.h>
+#include <skein/session/access.h>
 #include <skein/stats/command_stats.h>
 
 #include "client_acceptor.h"

@@ -1,10 +1,10 @@
 // Implements CONFIG RELOAD, which reads the config files as startup does and applies what has changed in
 // them.
-#include <skein/command/access.h>
+#include <skein/acl/declarations.h>
 #include <skein/command/node_facts.h>
-#include <skein/command/session_registry.h>
-#include <skein/command/users/declarations.h>
 #include <skein/server/log/log.h>
+#include <skein/session/access.h>
+#include <skein/session/session_registry.h>
 
 #include "config_files.h"
 #include "process_info.h"

@@ -23,10 +23,6 @@
 #include <vector>
 
 #include <skein/cluster/node/node.h>
-#include <skein/command/access.h>
-#include <skein/command/session_registry.h>
-#include <skein/command/waiting_room.h>
-#include <skein/command/watch.h>
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
@@ -40,6 +36,10 @@
 #include <skein/services/process_actions.h>
 #include <skein/services/services.h>
 #include <skein/services/snapshot_actions.h>
+#include <skein/session/access.h>
+#include <skein/session/session_registry.h>
+#include <skein/session/waiting_room.h>
+#include <skein/session/watch.h>
 
 #include "recorded_migrations.h"
 #include "recorded_replication.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include <skein/command/session.h>
 #include <skein/services/migration_actions.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

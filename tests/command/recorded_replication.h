@@ -8,10 +8,10 @@
 
 #include <fmt/format.h>
 
-#include <skein/command/session.h>
 #include <skein/services/append_only_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/snapshot_actions.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

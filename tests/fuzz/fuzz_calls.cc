@@ -2,7 +2,7 @@
 // sent what replicas are, and in the end both hold the same; each value can be dumped and taken back as well.
 // And calls as a primary says them, with the words that clients do not have.
 #include <skein/base/text.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 #include <skein/dispatch/stream_calls.h>
 
 #include <string>

@@ -1,8 +1,8 @@
 // The key finder refuses or finds positions that exist, for every command and any arguments.
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
-#include <skein/command/key_finder.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/key_finder.h>
+#include <skein/command/table/spec.h>
 
 #include <string>
 #include <vector>

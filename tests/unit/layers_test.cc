@@ -160,6 +160,9 @@ TEST_F(LayersTest, NoIncludePointsTheWrongWay) {
 TEST_F(LayersTest, NoDeclarationInAdvancePointsTheWrongWay) {
   ASSERT_FALSE(found_.in_advance.empty());
   for (const Declaration& named : found_.in_advance) {
+    // The parameter types of handlers are the one exception, which cmake/layers.cmake documents.
+    const bool is_handler_parameter = named.name == "Call" || named.name == "NodeView";
+    if (is_handler_parameter && named.layer == "command/table" && named.file.stem() == "flags") continue;
     bool ours = false;  // the system's have no layer
     bool seen = false;
     for (const Declaration& stands : found_.classes) {

@@ -10,12 +10,12 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/command/command.h>
 #include <skein/command/node_view.h>
-#include <skein/command/session.h>
+#include <skein/command/table/command.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/resp/reply_writer.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

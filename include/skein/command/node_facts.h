@@ -38,7 +38,7 @@ class Router {
 };
 
 struct NodeFacts {
-  // Gates the node shuts (skein/command/gates.h).
+  // Gates the node shuts (skein/command/table/gates.h).
   std::uint32_t gates = 0;
   Now now;
   // Cluster mode: one byte a slot, 1 where this node serves every request at once (its own

@@ -5,7 +5,7 @@
 
 namespace skein {
 
-struct CommandSpec;  // skein/command/spec.h
+struct CommandSpec;  // skein/command/table/spec.h
 
 // Every top-level spec of a server, family by family. Listed by hand in table.cc.
 [[nodiscard]] std::span<const CommandSpec* const> all_command_specs();

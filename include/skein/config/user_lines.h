@@ -1,5 +1,5 @@
 // The `user` lines of a configuration as words: which of them count at a start, and how CONFIG REWRITE writes
-// them. What the words mean is command/users/rules.h's.
+// them. What the words mean is acl/rules.h's.
 //
 // A user may be declared once. Where an included file or the command line declares one that has been changed
 // since, a comment in the file says that this line does not count, as long as it stays as it is.

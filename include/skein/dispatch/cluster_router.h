@@ -2,7 +2,7 @@
 // and words the answer for the client.
 //
 // The decision itself is cluster/router's, a function of the slot map; finding keys is
-// command/key_finder.h's. This joins the two, asks the keyspace which keys are there while a
+// command/table/key_finder.h's. This joins the two, asks the keyspace which keys are there while a
 // slot moves, and keeps the table that spares most calls the question.
 #pragma once
 
@@ -17,11 +17,11 @@
 
 #include <skein/base/ids.h>
 #include <skein/cluster/router/route.h>
-#include <skein/command/command.h>
 #include <skein/command/node_facts.h>
-#include <skein/command/session.h>
+#include <skein/command/table/command.h>
 #include <skein/config/settings.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

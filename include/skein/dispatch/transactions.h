@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/command/command.h>
-#include <skein/command/session.h>
+#include <skein/command/table/command.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

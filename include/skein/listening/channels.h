@@ -20,9 +20,9 @@
 
 #include <skein/base/hash.h>
 #include <skein/base/ids.h>
-#include <skein/command/session.h>
-#include <skein/command/subscriptions.h>
 #include <skein/listening/push.h>
+#include <skein/session/session.h>
+#include <skein/session/subscriptions.h>
 
 namespace skein {
 

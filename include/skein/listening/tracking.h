@@ -16,11 +16,11 @@
 
 #include <skein/base/random.h>
 #include <skein/command/call_listener.h>
-#include <skein/command/flags.h>
-#include <skein/command/session_registry.h>
-#include <skein/command/tracking_session.h>
+#include <skein/command/table/flags.h>
 #include <skein/keyspace/key_events.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/session/session_registry.h>
+#include <skein/session/tracking_session.h>
 
 namespace skein {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include <skein/base/time.h>
-#include <skein/command/flags.h>
+#include <skein/command/table/flags.h>
 
 namespace skein {
 

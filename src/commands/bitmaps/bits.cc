@@ -1,5 +1,5 @@
 // Single bits, and all of them: SETBIT, GETBIT, BITCOUNT, BITPOS.
-#include <skein/command/spec_list.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/bitmaps/specs.h>
 #include <skein/keyspace/values/bits.h>
 

@@ -1,9 +1,9 @@
 // Declarations that the files of the bitmap family share.
 #pragma once
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/room.h>
 #include <skein/command/handling/typed_key.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

@@ -1,6 +1,6 @@
 // Parses CLUSTER BOOTSTRAP and blocks the client until the result is available.
 #include <skein/base/text.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 #include "family.h"
 

@@ -4,8 +4,8 @@
 
 #include <skein/base/text.h>
 #include <skein/cluster/node/node.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>
+#include <skein/command/table/grammar.h>
 #include <skein/commands/cluster/specs.h>
 
 namespace skein {

@@ -1,6 +1,6 @@
 // CLUSTER DOCTOR: for people as text, for programs as JSON. Alone among its family it answers without a
 // cluster, too: what is wrong with the node itself.
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/doctor/condition.h>
 #include <skein/services/process_actions.h>
 

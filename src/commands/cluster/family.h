@@ -4,7 +4,7 @@
 #include <skein/cluster/node/node.h>
 #include <skein/command/call.h>
 #include <skein/command/node_facts.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/services.h>
 

@@ -1,7 +1,7 @@
 // CLUSTER subcommands about members: who belongs to the cluster, in which role and epoch.
 #include "family.h"
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/services/replication_actions.h>
 
 namespace skein {

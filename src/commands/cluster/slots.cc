@@ -1,7 +1,7 @@
 // CLUSTER subcommands about slots: who owns them, where they move, which keys are in them.
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/migration_actions.h>
 #include <skein/services/replication_actions.h>

@@ -2,7 +2,7 @@
 #include "family.h"
 
 #include <skein/base/wire_words.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/services/cluster_actions.h>
 
 namespace skein {

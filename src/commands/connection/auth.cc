@@ -2,10 +2,10 @@
 #include <skein/base/redis_version.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
-#include <skein/command/access.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/access.h>
 
 #include "client_names.h"
 #include "family.h"

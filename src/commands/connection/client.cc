@@ -4,12 +4,12 @@
 
 #include <skein/base/text.h>
 #include <skein/command/handling/help.h>
-#include <skein/command/session_line.h>
-#include <skein/command/session_registry.h>
-#include <skein/command/waiting_room.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/session_line.h>
+#include <skein/session/session_registry.h>
+#include <skein/session/waiting_room.h>
 #include <skein/stats/command_stats.h>
 
 #include "client_names.h"

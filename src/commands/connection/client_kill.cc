@@ -2,12 +2,12 @@
 #include "client_specs.h"
 
 #include <skein/base/text.h>
-#include <skein/command/access.h>
-#include <skein/command/session_line.h>
-#include <skein/command/session_registry.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/access.h>
+#include <skein/session/session_line.h>
+#include <skein/session/session_registry.h>
 
 namespace skein {
 

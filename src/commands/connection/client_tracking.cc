@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <span>
 
-#include <skein/command/grammar.h>
-#include <skein/command/session_registry.h>
+#include <skein/command/table/grammar.h>
 #include <skein/listening/tracking.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/services.h>
+#include <skein/session/session_registry.h>
 
 namespace skein {
 

@@ -1,14 +1,14 @@
 // The connection family: PING, ECHO, SELECT, QUIT, RESET here; logging in is in
 // auth.cc, CLIENT in client*.cc.
 #include <skein/base/text.h>
-#include <skein/command/access.h>
-#include <skein/command/watch.h>
 #include <skein/commands/connection/specs.h>
 #include <skein/listening/channels.h>
 #include <skein/listening/monitors.h>
 #include <skein/listening/tracking.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/access.h>
+#include <skein/session/watch.h>
 
 #include "family.h"
 #include "http_words.h"

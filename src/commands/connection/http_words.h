@@ -1,7 +1,7 @@
 // `POST` and `Host:` as the first word of a request: somebody made a browser send HTTP here.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <skein/command/call.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/odd_numbers.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/values/geohash.h>
 
 namespace skein {

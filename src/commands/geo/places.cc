@@ -1,6 +1,6 @@
 // Places by name: GEOADD, GEOPOS, GEODIST, GEOHASH.
 #include <skein/command/handling/typed_key.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/geo/specs.h>
 #include <skein/keyspace/zset_entry.h>
 

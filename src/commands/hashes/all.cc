@@ -1,10 +1,10 @@
 // Many fields at once: HGETALL, HKEYS, HVALS, HSCAN, HRANDFIELD.
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/sampling.h>
 #include <skein/command/handling/scan_options.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/grammar.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/hashes/specs.h>
 
 namespace skein {

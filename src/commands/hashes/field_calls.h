@@ -12,9 +12,9 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/expiry_options.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

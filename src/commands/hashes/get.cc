@@ -1,7 +1,7 @@
 // Single fields read: HGET, HMGET, HEXISTS, HSTRLEN, HLEN.
 #include "family.h"
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

@@ -4,7 +4,7 @@
 #include "field_calls.h"
 
 #include <skein/base/text.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/resp/key_errors.h>
 
 namespace skein {

@@ -1,7 +1,7 @@
 // Fields set and removed: HSET, HMSET, HSETNX, HDEL.
 #include "family.h"
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

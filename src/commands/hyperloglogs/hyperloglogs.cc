@@ -4,8 +4,8 @@
 
 #include <cmath>
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/typed_key.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/values/hyperloglog.h>
 #include <skein/resp/key_errors.h>
 

@@ -1,9 +1,9 @@
 // COMMAND: what commands there are and what they are like, told from their specs.
 #include <skein/base/text.h>
-#include <skein/command/command.h>
 #include <skein/command/handling/help.h>
-#include <skein/command/key_finder.h>
-#include <skein/command/spec_words.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/key_finder.h>
+#include <skein/command/table/spec_words.h>
 #include <skein/commands/introspection/specs.h>
 #include <skein/services/services.h>
 

@@ -2,8 +2,8 @@
 #include <bit>
 
 #include <skein/base/text.h>
-#include <skein/command/command.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/spec.h>
 #include <skein/resp/reply_writer.h>
 
 #include "replies.h"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <bit>
 
-#include <skein/command/command.h>
-#include <skein/command/spec.h>
-#include <skein/command/spec_words.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/spec.h>
+#include <skein/command/table/spec_words.h>
 #include <skein/resp/reply_writer.h>
 
 namespace skein {

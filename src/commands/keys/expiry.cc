@@ -3,9 +3,9 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/options.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

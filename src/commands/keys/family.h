@@ -1,7 +1,7 @@
 // The generic family: declarations that its files share.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,9 +1,9 @@
 // DEL, UNLINK, EXISTS, TOUCH, TYPE. Joins the family's other files: expiry.cc and so on.
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/key_batch.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/grammar.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/keys/specs.h>
 
 namespace skein {

@@ -1,9 +1,9 @@
 // Keys under other names and in other databases: RENAME, RENAMENX, COPY, MOVE, SWAPDB.
-#include <skein/command/grammar.h>
 #include <skein/command/handling/options.h>
 #include <skein/command/handling/room.h>
-#include <skein/command/waiting_room.h>
-#include <skein/command/watch.h>
+#include <skein/command/table/grammar.h>
+#include <skein/session/waiting_room.h>
+#include <skein/session/watch.h>
 
 #include "family.h"
 

@@ -1,8 +1,8 @@
 // OBJECT: how a value is kept and how often it is used.
 #include <skein/command/call.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/handling/object_facts.h>
+#include <skein/command/table/grammar.h>
 
 #include "family.h"
 

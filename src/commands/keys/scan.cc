@@ -3,9 +3,9 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
+#include <skein/acl/verdict.h>
 #include <skein/command/handling/scan_options.h>
-#include <skein/command/users/verdict.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

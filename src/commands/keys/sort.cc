@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
+#include <skein/acl/verdict.h>
 #include <skein/base/checksums.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/odd_numbers.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/node_view.h>
-#include <skein/command/users/verdict.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/list_entry.h>
 #include <skein/keyspace/set_entry.h>

@@ -1,8 +1,8 @@
 // Declarations that the files of the list family share.
 #pragma once
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/typed_key.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/list_entry.h>
 
 namespace skein {

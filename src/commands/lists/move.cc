@@ -1,8 +1,8 @@
 // Elements that go from one list to another: LMOVE, RPOPLPUSH, and what waits for one: BLMOVE, BRPOPLPUSH.
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/blocking.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

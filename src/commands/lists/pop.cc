@@ -1,8 +1,8 @@
 // Elements taken from the ends: LPOP, RPOP, LMPOP, and what waits for some: BLPOP, BRPOP, BLMPOP.
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/blocking.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

@@ -1,8 +1,8 @@
 // Elements that come in: LPUSH, RPUSH, LPUSHX, RPUSHX, LINSERT, LSET.
 #include "family.h"
 
-#include <skein/command/grammar.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/grammar.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/lists/specs.h>
 
 namespace skein {

@@ -3,8 +3,8 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/options.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

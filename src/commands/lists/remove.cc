@@ -1,7 +1,7 @@
 // Elements removed in place: LREM, LTRIM.
 #include "family.h"
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

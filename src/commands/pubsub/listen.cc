@@ -1,7 +1,7 @@
 // Listening to channels and leaving them, and publishing. PUBSUB, which reports on them, is in pubsub.cc.
 #include <skein/base/wire_words.h>
-#include <skein/command/grammar.h>
 #include <skein/command/node_facts.h>
+#include <skein/command/table/grammar.h>
 #include <skein/commands/pubsub/specs.h>
 #include <skein/listening/channels.h>
 #include <skein/services/cluster_actions.h>

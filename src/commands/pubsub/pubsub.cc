@@ -2,8 +2,8 @@
 #include <vector>
 
 #include <skein/base/text.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>
+#include <skein/command/table/grammar.h>
 #include <skein/listening/channels.h>
 #include <skein/services/services.h>
 

@@ -1,12 +1,12 @@
 // REPLICAOF and its old name: whose replica this node is, changed while it runs. How one
 // becomes a replica is the node's.
 #include <skein/base/host_text.h>
-#include <skein/command/grammar.h>
-#include <skein/command/session_line.h>
+#include <skein/command/table/grammar.h>
 #include <skein/commands/replication/specs.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/session_line.h>
 
 namespace skein {
 

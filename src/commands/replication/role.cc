@@ -1,6 +1,6 @@
 // ROLE, and FAILOVER, which exchanges two nodes' roles.
 #include <skein/base/wire_words.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/commands/replication/specs.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/replication_actions.h>

@@ -5,10 +5,10 @@
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
-#include <skein/command/waiting_room.h>
 #include <skein/commands/replication/specs.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/waiting_room.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // The specs of the reports family, each of which stands in a file of its own.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

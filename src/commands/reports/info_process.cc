@@ -2,13 +2,13 @@
 #include <algorithm>
 
 #include <skein/base/redis_version.h>
-#include <skein/command/session_line.h>
-#include <skein/command/session_registry.h>
-#include <skein/command/waiting_room.h>
 #include <skein/config/config.h>
 #include <skein/listening/tracking.h>
 #include <skein/scripting/scripts.h>
 #include <skein/services/replication_actions.h>
+#include <skein/session/session_line.h>
+#include <skein/session/session_registry.h>
+#include <skein/session/waiting_room.h>
 
 #include "info.h"
 #include "memory_figures.h"

@@ -3,9 +3,8 @@
 
 #include "info.h"
 
-#include <skein/command/access.h>
-#include <skein/command/command.h>
 #include <skein/command/node_facts.h>
+#include <skein/command/table/command.h>
 #include <skein/config/config.h>
 #include <skein/listening/channels.h>
 #include <skein/listening/tracking.h>
@@ -13,6 +12,7 @@
 #include <skein/services/append_only_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/snapshot_actions.h>
+#include <skein/session/access.h>
 #include <skein/stats/command_stats.h>
 
 namespace skein {

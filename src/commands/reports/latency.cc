@@ -1,8 +1,8 @@
 // LATENCY: how long the calls of each command took, and what took longer than latency-monitor-threshold.
 #include <skein/base/text.h>
-#include <skein/command/command.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/node_facts.h>
+#include <skein/command/table/command.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/services.h>
 #include <skein/stats/command_stats.h>

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include <skein/command/session_line.h>
-#include <skein/command/session_registry.h>
 #include <skein/scripting/scripts.h>
 #include <skein/services/replication_actions.h>
+#include <skein/session/session_line.h>
+#include <skein/session/session_registry.h>
 
 #include "info.h"
 

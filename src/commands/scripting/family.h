@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <optional>
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/commands/scripting/specs.h>
 #include <skein/services/services.h>
 

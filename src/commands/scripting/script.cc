@@ -1,6 +1,6 @@
 // SCRIPT and its subcommands.
 #include <skein/command/handling/help.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/spec_list.h>
 
 #include "family.h"
 #include "script_watch.h"

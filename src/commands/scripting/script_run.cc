@@ -2,13 +2,13 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/memory.h>
-#include <skein/command/access.h>
-#include <skein/command/key_finder.h>
 #include <skein/command/node_facts.h>
+#include <skein/command/table/key_finder.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/nested_calls.h>
 #include <skein/resp/reply_writer.h>
 #include <skein/scripting/refusals.h>
+#include <skein/session/access.h>
 #include <skein/stats/command_stats.h>
 
 namespace skein {

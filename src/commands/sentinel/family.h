@@ -1,7 +1,7 @@
 // The SENTINEL family: declarations that its files share.
 #pragma once
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/services/sentinel_actions.h>
 #include <skein/services/services.h>
 

@@ -1,6 +1,6 @@
 // SENTINEL itself, and what PUBLISH and ROLE are to a Sentinel.
 #include <skein/command/handling/help.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/sentinel/specs.h>
 #include <skein/sentinel/hello.h>
 

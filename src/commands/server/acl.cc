@@ -1,16 +1,16 @@
 // ACL itself, and its subcommands that only tell. Those that change users are in acl_changes.cc.
 #include <algorithm>
 
+#include <skein/acl/rules.h>
 #include <skein/base/secrets.h>
 #include <skein/base/text.h>
-#include <skein/command/access.h>
-#include <skein/command/command.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>
-#include <skein/command/spec_words.h>
-#include <skein/command/users/rules.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/grammar.h>
+#include <skein/command/table/spec_words.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/services.h>
+#include <skein/session/access.h>
 
 #include "family.h"
 

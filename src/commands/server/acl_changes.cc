@@ -1,13 +1,13 @@
 // The subcommands of ACL that change users, or their file.
-#include <skein/command/access.h>
-#include <skein/command/grammar.h>
-#include <skein/command/users/rules.h>
+#include <skein/acl/rules.h>
+#include <skein/command/table/grammar.h>
 #include <skein/config/edited_text.h>
 #include <skein/listening/channels.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/config_actions.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/access.h>
 
 #include "family.h"
 

@@ -1,6 +1,5 @@
 // CONFIG: the running server's configuration. The config layer decides which values are valid; here a value
 // is asked for, applied through the node, and taken back when that fails.
-#include <skein/command/access.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
@@ -9,6 +8,7 @@
 #include <skein/services/config_actions.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/services.h>
+#include <skein/session/access.h>
 #include <skein/stats/command_stats.h>
 
 #include "family.h"

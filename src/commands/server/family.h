@@ -1,7 +1,7 @@
 // The specs of the server family that stand in files of their own.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,9 +1,9 @@
 // MODULE: there are no modules. A client that loads one is told so.
-#include <skein/command/access.h>
 #include <skein/command/call.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/help.h>
+#include <skein/command/table/grammar.h>
 #include <skein/config/config.h>
+#include <skein/session/access.h>
 
 #include "family.h"
 

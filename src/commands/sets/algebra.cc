@@ -5,9 +5,9 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/gathered.h>
 #include <skein/command/handling/key_batch.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/packed/listpack_index.h>
 
 namespace skein {

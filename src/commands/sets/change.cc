@@ -3,9 +3,9 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/gathered.h>
 #include <skein/command/handling/sampling.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

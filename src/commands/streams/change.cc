@@ -3,7 +3,7 @@
 
 #include <skein/command/handling/options.h>
 #include <skein/command/handling/typed_key.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/streams/specs.h>
 #include <skein/resp/key_errors.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <skein/command/call.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/stream_entry.h>
 
 namespace skein {

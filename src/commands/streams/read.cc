@@ -3,7 +3,7 @@
 // A waiting call runs anew once one of its streams has changed, for that stream alone.
 #include <skein/command/handling/blocking.h>
 #include <skein/command/handling/typed_key.h>
-#include <skein/command/waiting_room.h>
+#include <skein/session/waiting_room.h>
 
 #include "family.h"
 

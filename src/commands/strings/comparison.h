@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include <skein/command/call.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <skein/command/handling/typed_key.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -2,10 +2,10 @@
 // GETSET. Joins the family's other files: set.cc and so on.
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/options.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/grammar.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/strings/specs.h>
 #include <skein/keyspace/strings.h>
 

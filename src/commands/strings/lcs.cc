@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <new>
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/options.h>
+#include <skein/command/table/grammar.h>
 
 #include "family.h"
 

@@ -1,11 +1,11 @@
 // MGET, MSET, MSETNX and MSETEX: many keys in one call.
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/key_batch.h>
 #include <skein/command/handling/options.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/strings.h>
 
 namespace skein {

@@ -2,7 +2,7 @@
 #include <cmath>
 
 #include <skein/base/text.h>
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/strings.h>
 
 #include "family.h"

@@ -1,8 +1,8 @@
 // Strings in part: APPEND, STRLEN, GETRANGE, SUBSTR, SETRANGE.
 #include <cstring>
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/room.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/strings.h>
 
 #include "family.h"

@@ -3,9 +3,9 @@
 #include "comparison.h"
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/options.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/strings.h>
 
 namespace skein {

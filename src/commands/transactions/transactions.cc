@@ -1,9 +1,9 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. Collecting calls is dispatch/transactions.h's.
-#include <skein/command/watch.h>
 #include <skein/commands/transactions/specs.h>
 #include <skein/dispatch/nested_calls.h>
 #include <skein/services/long_calls.h>
 #include <skein/services/services.h>
+#include <skein/session/watch.h>
 
 namespace skein {
 

@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/expiry_options.h>
 #include <skein/command/handling/peer_limits.h>
 #include <skein/command/handling/room.h>
+#include <skein/command/table/grammar.h>
 #include <skein/commands/transfer/specs.h>
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/stream_entry.h>

@@ -6,8 +6,8 @@
 
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/room.h>
+#include <skein/command/table/grammar.h>
 #include <skein/commands/transfer/specs.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/resp/request_text.h>

@@ -8,7 +8,7 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/packed/listpack_index.h>
 #include <skein/keyspace/set_entry.h>
 

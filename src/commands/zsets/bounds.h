@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include <skein/command/call.h>
-#include <skein/command/grammar.h>
 #include <skein/command/handling/odd_numbers.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/zset_entry.h>
 
 namespace skein {

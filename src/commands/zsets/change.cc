@@ -4,8 +4,8 @@
 
 #include "family.h"
 
-#include <skein/command/grammar.h>
-#include <skein/command/spec_list.h>
+#include <skein/command/table/grammar.h>
+#include <skein/command/table/spec_list.h>
 #include <skein/commands/zsets/specs.h>
 #include <skein/resp/key_errors.h>
 

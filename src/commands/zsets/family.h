@@ -1,9 +1,9 @@
 // Declarations that the files of the sorted-set family share.
 #pragma once
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/odd_numbers.h>
 #include <skein/command/handling/typed_key.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/zset_entry.h>
 
 namespace skein {

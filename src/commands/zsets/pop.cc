@@ -1,8 +1,8 @@
 // Members taken from the ends: ZPOPMIN, ZPOPMAX, ZMPOP, and what waits for some: BZPOPMIN, BZPOPMAX, BZMPOP.
 #include "family.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/blocking.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 

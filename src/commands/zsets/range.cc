@@ -1,7 +1,7 @@
 // Members within a range: ZRANGE with its older relatives, and ZRANGESTORE.
 #include "bounds.h"
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 #include "family.h"
 

@@ -2,9 +2,9 @@
 // ZLEXCOUNT, ZSCAN, ZRANDMEMBER.
 #include "bounds.h"
 
-#include <skein/command/grammar.h>
 #include <skein/command/handling/sampling.h>
 #include <skein/command/handling/scan_options.h>
+#include <skein/command/table/grammar.h>
 
 #include "family.h"
 

@@ -1,7 +1,7 @@
 // Ranges removed: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 #include "bounds.h"
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 #include "family.h"
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
-#include <skein/command/session.h>
 #include <skein/dispatch/request_batch.h>
 #include <skein/server/append_only/command_file.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/command/replica_session.h>
+#include <skein/session/replica_session.h>
 
 namespace skein {
 

@@ -13,7 +13,7 @@
 
 #include <skein/append_only/manifest.h>
 #include <skein/base/text.h>
-#include <skein/command/command.h>
+#include <skein/command/table/command.h>
 #include <skein/commands/table.h>
 #include <skein/dispatch/stream_calls.h>
 #include <skein/server/append_only/command_file.h>

@@ -1,8 +1,8 @@
 #include <skein/server/checking/config_check.h>
 
+#include <skein/acl/declarations.h>
 #include <skein/base/text.h>
-#include <skein/command/command.h>
-#include <skein/command/users/declarations.h>
+#include <skein/command/table/command.h>
 #include <skein/commands/renaming.h>
 #include <skein/commands/table.h>
 

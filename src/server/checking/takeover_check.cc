@@ -7,11 +7,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <skein/acl/declarations.h>
+#include <skein/acl/verdict.h>
 #include <skein/base/text.h>
-#include <skein/command/command.h>
-#include <skein/command/later_commands.h>
-#include <skein/command/users/declarations.h>
-#include <skein/command/users/verdict.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/later_commands.h>
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/config/later_directives.h>

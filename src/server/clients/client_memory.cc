@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/memory.h>
-#include <skein/command/session_line.h>
+#include <skein/session/session_line.h>
 
 namespace skein {
 

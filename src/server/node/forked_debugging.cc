@@ -10,11 +10,11 @@
 
 #include <fmt/format.h>
 
-#include <skein/command/session_registry.h>
 #include <skein/disk/child.h>
 #include <skein/resp/request_parser.h>
 #include <skein/resp/request_text.h>
 #include <skein/server/log/log.h>
+#include <skein/session/session_registry.h>
 
 namespace skein {
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <skein/base/clock.h>
-#include <skein/command/access.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/server/append_only/append_only.h>
@@ -12,6 +11,7 @@
 #include <skein/server/log/log.h>
 #include <skein/server/migrations/migrations.h>
 #include <skein/server/replication/replication.h>
+#include <skein/session/access.h>
 
 #include "active_expiry.h"
 #include "lease_watch.h"

@@ -6,7 +6,6 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
-#include <skein/command/access.h>
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
 #include <skein/server/append_only/append_only.h>
@@ -17,6 +16,7 @@
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/long_calls.h>
+#include <skein/session/access.h>
 
 #include "client_acceptor.h"
 #include "life/shutdown_state.h"

@@ -5,7 +5,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/random.h>
-#include <skein/command/key_finder.h>
+#include <skein/command/table/key_finder.h>
 #include <skein/commands/table.h>
 
 namespace skein {

@@ -1,5 +1,5 @@
 // rename-command takes every name of redis 7.0, and no other.
-#include <skein/command/command.h>
+#include <skein/command/table/command.h>
 #include <skein/commands/renaming.h>
 #include <skein/commands/strings/specs.h>
 #include <skein/commands/table.h>

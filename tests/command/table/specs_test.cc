@@ -5,8 +5,8 @@
 
 #include <skein/base/random.h>
 #include <skein/base/text.h>
-#include <skein/command/key_finder.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/key_finder.h>
+#include <skein/command/table/spec.h>
 #include <skein/dispatch/cluster_router.h>
 
 #include "fixture.h"

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include <skein/command/grammar.h>
+#include <skein/command/table/grammar.h>
 
 namespace skein {
 namespace {

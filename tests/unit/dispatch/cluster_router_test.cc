@@ -1,5 +1,5 @@
 // Calls with their keys against a slot map: what the client is told.
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 #include <skein/dispatch/cluster_router.h>
 
 #include <gtest/gtest.h>

@@ -1,16 +1,16 @@
 // The gates: what is refused, with which words, in which order; what is queued, paused and
 // counted. On commands made for the purpose.
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/strings.h>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <skein/command/access.h>
-#include <skein/command/waiting_room.h>
-#include <skein/command/watch.h>
 #include <skein/dispatch/nested_calls.h>
+#include <skein/session/access.h>
+#include <skein/session/waiting_room.h>
+#include <skein/session/watch.h>
 
 namespace skein {
 namespace gates_test {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include <skein/command/call.h>
-#include <skein/command/key_waits.h>
+#include <skein/session/key_waits.h>
 
 namespace skein {
 

@@ -19,7 +19,7 @@
 
 #include <skein/base/text.h>
 #include <skein/command/call.h>
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

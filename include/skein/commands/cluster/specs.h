@@ -1,7 +1,7 @@
 // CLUSTER, and what clients of a cluster say of themselves: READONLY, READWRITE, ASKING.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // Commands that ask about a client's connection or change it.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // DEBUG: looking into a server, and putting it into odd states.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // Commands of places on the earth, kept in sorted sets.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

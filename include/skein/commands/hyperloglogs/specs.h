@@ -1,7 +1,7 @@
 // Commands of HyperLogLogs.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // COMMAND: what commands there are.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // SUBSCRIBE, PUBLISH and their relatives.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

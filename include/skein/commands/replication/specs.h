@@ -1,7 +1,7 @@
 // Who follows whom, what replicas say to their primary, and WAIT.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // The figures of a server: INFO, LATENCY, MEMORY, SLOWLOG.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

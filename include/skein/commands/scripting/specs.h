@@ -1,7 +1,7 @@
 // EVAL, FCALL and what belongs to them.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // Commands of a Sentinel: those of its own, and with them the others that it takes.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // The server itself: its configuration, data on disk, and end.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // Values as payloads, and keys on their way from one server to another: DUMP, RESTORE, MIGRATE.
 #pragma once
 
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 
 namespace skein {
 

@@ -2,9 +2,9 @@
 // call these functions between Turn::begin and Turn::end.
 #pragma once
 
-#include <skein/command/waiting_room.h>
 #include <skein/server/clients/reply_gate.h>
 #include <skein/server/clients/time_budget.h>
+#include <skein/session/waiting_room.h>
 
 namespace skein {
 

@@ -1,10 +1,10 @@
 // A client of this node: its connection, its session and what lies between them.
 #pragma once
 
-#include <skein/command/session.h>
 #include <skein/net/client_net.h>
 #include <skein/replication/held_replies.h>
 #include <skein/resp/request_parser.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

@@ -8,10 +8,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include <skein/command/session_registry.h>
-#include <skein/command/watch.h>
 #include <skein/net/client_net.h>
 #include <skein/server/clients/client.h>
+#include <skein/session/session_registry.h>
+#include <skein/session/watch.h>
 
 namespace skein {
 

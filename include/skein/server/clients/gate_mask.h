@@ -7,9 +7,9 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/command/flags.h>
-#include <skein/command/gates.h>
 #include <skein/command/node_facts.h>
+#include <skein/command/table/flags.h>
+#include <skein/command/table/gates.h>
 
 namespace skein {
 

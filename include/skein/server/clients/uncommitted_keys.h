@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include <skein/command/key_finder.h>
+#include <skein/command/table/key_finder.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>
 

@@ -4,7 +4,7 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include <skein/command/waiting_room.h>
+#include <skein/session/waiting_room.h>
 
 namespace skein {
 

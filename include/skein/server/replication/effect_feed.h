@@ -8,7 +8,7 @@
 
 #include <skein/base/wire_words.h>
 #include <skein/command/call.h>
-#include <skein/command/command.h>
+#include <skein/command/table/command.h>
 #include <skein/replication/effect_encoder.h>
 #include <skein/replication/log.h>
 #include <skein/replication/stream_check.h>

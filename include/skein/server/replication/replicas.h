@@ -12,8 +12,8 @@
 
 #include <asio/io_context.hpp>
 
-#include <skein/command/session.h>
 #include <skein/services/replication_actions.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

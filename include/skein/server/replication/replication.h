@@ -8,7 +8,6 @@
 #include <asio/io_context.hpp>
 
 #include <skein/base/random.h>
-#include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>
@@ -24,6 +23,7 @@
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/replication_actions.h>
+#include <skein/session/session_registry.h>
 #include <skein/stats/rates.h>
 
 namespace skein {

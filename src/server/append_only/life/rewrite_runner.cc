@@ -6,7 +6,7 @@
 
 #include <skein/append_only/base_install.h>
 #include <skein/base/clock.h>
-#include <skein/command/replica_session.h>
+#include <skein/session/replica_session.h>
 
 #include "aof_files.h"
 

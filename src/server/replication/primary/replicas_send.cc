@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/command/command.h>
+#include <skein/command/table/command.h>
 #include <skein/config/config.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/replication/effect_feed.h>

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include <skein/base/result.h>
-#include <skein/command/flags.h>
-#include <skein/command/gates.h>
+#include <skein/command/table/flags.h>
+#include <skein/command/table/gates.h>
 #include <skein/disk/dump_place.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>

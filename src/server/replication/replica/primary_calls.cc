@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include <skein/command/handling/room.h>
-#include <skein/command/watch.h>
 #include <skein/dispatch/stream_calls.h>
+#include <skein/session/watch.h>
 
 namespace skein {
 

@@ -17,13 +17,13 @@
 #include <utility>
 #include <vector>
 
-#include <skein/command/session.h>
 #include <skein/config/settings.h>
 #include <skein/dispatch/request_batch.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/replication/log.h>
 #include <skein/resp/request_parser.h>
 #include <skein/server/log/log.h>
+#include <skein/session/session.h>
 
 namespace skein {
 

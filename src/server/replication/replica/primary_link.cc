@@ -4,10 +4,10 @@
 #include <utility>
 
 #include <skein/base/clock.h>
-#include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/snapshots/snapshots.h>
+#include <skein/session/session_registry.h>
 
 #include "primary_link_state.h"
 

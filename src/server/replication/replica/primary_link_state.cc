@@ -10,10 +10,10 @@
 #include <skein/base/random.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
-#include <skein/command/session_registry.h>
 #include <skein/config/config.h>
 #include <skein/resp/request_text.h>
 #include <skein/server/clients/turn.h>
+#include <skein/session/session_registry.h>
 
 namespace skein {
 

@@ -1,5 +1,5 @@
 // A call that runs long on a whole node: who is served meanwhile, and what waits for its end.
-#include <skein/command/spec.h>
+#include <skein/command/table/spec.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/nested_calls.h>
 

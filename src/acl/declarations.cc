@@ -1,0 +1,185 @@
+#include <skein/acl/declarations.h>
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include <skein/acl/rules.h>
+#include <skein/base/assert.h>
+#include <skein/base/sha256.h>
+#include <skein/config/edited_text.h>
+#include <skein/config/parse.h>
+
+namespace skein {
+
+namespace {
+
+void apply_known_rule(User& user, std::string_view rule, const RuleContext& context) {
+  const RuleFault fault = apply_rule(user, rule, context);
+  SKEIN_ASSERT(fault == RuleFault::kNone);
+}
+
+DeclaredUsers with_default_user(std::vector<User> users, const Settings& settings,
+                                const CommandTable& commands) {
+  if (std::ranges::find(users, kDefaultUserName, &User::name) != users.end()) return {std::move(users), true};
+  const RuleContext context = rule_context(settings, commands);
+  User& user = users.emplace_back(new_user(kDefaultUserName, context));
+  for (const std::string_view rule : {"on", "~*", "&*", "+@all"}) apply_known_rule(user, rule, context);
+  set_only_password(user, settings.requirepass);
+  return {std::move(users), false};
+}
+
+std::vector<std::string_view> split_at(char separator, std::string_view text) {
+  std::vector<std::string_view> pieces;
+  for (;;) {
+    const std::size_t end = text.find(separator);
+    pieces.push_back(text.substr(0, end));
+    if (end == std::string_view::npos) return pieces;
+    text.remove_prefix(end + 1);
+  }
+}
+
+// The ACL file knows no quotes, and words stand apart by single blanks. Its errors are redis's to the byte.
+class UserFileReader {
+ public:
+  UserFileReader(std::string_view file, RuleContext context) : file_(file), context_(context) {}
+
+  void read_line(std::string_view line) {
+    ++number_;
+    constexpr std::string_view kBlanks = " \t\r";
+    line.remove_prefix(std::min(line.find_first_not_of(kBlanks), line.size()));
+    line = line.substr(0, line.find_last_not_of(kBlanks) + 1);
+    if (line.empty() || line[0] == '#') return;
+    const auto words = split_at(' ', line);
+    if (words[0] != "user" || words.size() < 2) {
+      errors +=
+          fmt::format("{}:{} should start with user keyword followed by the username. ", file_, number_);
+    } else if (!is_one_word(words[1])) {
+      errors += fmt::format("'{}:{}: username '{}' contains invalid characters. ", file_, number_,
+                            words[1].substr(0, words[1].find('\0')));
+    } else if (!names_.insert(words[1]).second) {
+      errors += fmt::format("WARNING: Duplicate user '{}' found on line {}. ", words[1], number_);
+    } else {
+      read_rules(users.emplace_back(new_user(words[1], context_)), std::span(words).subspan(2));
+    }
+  }
+
+  std::vector<User> users;
+  std::string errors;
+
+ private:
+  void read_rules(User& user, std::span<const std::string_view> words) {
+    const JoinedRules joined = join_selectors(words);
+    if (!joined.unclosed.empty()) {
+      errors += fmt::format("{}:{}: Unmatched parenthesis in selector definition.", file_, number_);
+      return;
+    }
+    bool has_told_a_fault = false;
+    for (const std::string& rule : joined.rules) {
+      const RuleFault fault = apply_rule(user, rule, context_);
+      // Any other rule that is wrong may be a password, and is not shown.
+      if (fault == RuleFault::kUnknownName) {
+        errors += fmt::format("{}:{}: Error in applying operation '{}': {}. ", file_, number_, rule,
+                              text_of(fault));
+      } else if (fault != RuleFault::kNone && !std::exchange(has_told_a_fault, true)) {
+        errors += fmt::format("{}:{}: {}. ", file_, number_, text_of(fault));
+      }
+    }
+  }
+
+  std::string_view file_;
+  RuleContext context_;
+  std::set<std::string_view> names_;
+  int number_ = 0;
+};
+
+// The words behind `user` in a configuration.
+Result<User> read_user_line(const std::vector<std::string>& line, const RuleContext& context) {
+  const std::vector<std::string_view> words(line.begin() + 1, line.end());
+  if (!is_one_word(line[0])) return Error("Spaces not allowed in ACL usernames");
+  const JoinedRules joined = join_selectors(words);
+  if (!joined.unclosed.empty()) return Error("Unmatched parenthesis in selector definition");
+  User user = new_user(line[0], context);
+  if (user.name == kDefaultUserName) apply_known_rule(user, "reset", context);
+  for (std::size_t i = 0; i < joined.rules.size(); ++i) {
+    const RuleFault fault = apply_rule(user, joined.rules[i], context);
+    if (fault == RuleFault::kNone) continue;
+    const std::string shown =
+        fault == RuleFault::kUnknownName ? "'" + joined.rules[i] + "'" : std::to_string(i + 1);
+    return Error(fmt::format("Error in rule {}: {}", shown, text_of(fault)));
+  }
+  return user;
+}
+
+}  // namespace
+
+DeclaredUsers default_user_alone(const Settings& settings, const CommandTable& commands) {
+  return with_default_user({}, settings, commands);
+}
+
+Result<DeclaredUsers> parse_user_file(std::string_view text, const Settings& settings,
+                                      const CommandTable& commands) {
+  UserFileReader reader(settings.aclfile, rule_context(settings, commands));
+  for (const std::string_view line : split_at('\n', text)) reader.read_line(line);
+  if (reader.errors.empty()) return with_default_user(std::move(reader.users), settings, commands);
+  for (const ConfigNotice& hint : find_lookalikes(text, settings.aclfile))
+    reader.errors += fmt::format("{}: {}. ", hint.origin.str(), hint.text);
+  return Error(reader.errors +
+               "WARNING: ACL errors detected, no change to the previously active ACL rules was performed");
+}
+
+Result<DeclaredUsers> users_at_start(const LoadedConfig& loaded, const CommandTable& commands) {
+  const Settings& settings = loaded.config.settings();
+  if (!settings.aclfile.empty()) return parse_user_file(loaded.user_file, settings, commands);
+  std::vector<User> users;
+  std::set<std::string_view> names;
+  for (const UserLine& line : loaded.user_lines) {
+    if (!names.insert(line.name()).second) {
+      return config_error(
+          line.origin, "user",
+          fmt::format(
+              "Error in user declaration '{}': Duplicate user found. A user can only be defined once in config files",
+              line.name()));
+    }
+    auto user = read_user_line(line.words, rule_context(settings, commands));
+    if (!user) return config_error(line.origin, "user", user.error().message());
+    users.push_back(std::move(*user));
+  }
+  return with_default_user(std::move(users), settings, commands);
+}
+
+void set_only_password(User& user, std::string_view password) {
+  user.takes_any_password = password.empty();
+  user.digests.clear();
+  if (!password.empty()) user.digests.push_back(sha256_hex(password));
+}
+
+bool overrules_requirepass(const User& default_user, const Settings& settings) {
+  const auto& digests = default_user.digests;
+  return !settings.requirepass.empty() &&
+         std::ranges::find(digests, sha256_hex(settings.requirepass)) == digests.end();
+}
+
+bool is_requirepass_overruled(const DeclaredUsers& declared, const Settings& settings) {
+  return declared.names_default &&
+         overrules_requirepass(*std::ranges::find(declared.users, kDefaultUserName, &User::name), settings);
+}
+
+std::string requirepass_notice(const DeclaredUsers& declared, const Settings& settings) {
+  if (settings.requirepass.empty()) return {};
+  if (!declared.names_default) {
+    if (settings.aclfile.empty()) return {};
+    return fmt::format(
+        "{} does not define the default user, so that user requires the password from requirepass. redis-server would require no password with these files. Add a 'user default' line to make this explicit.",
+        settings.aclfile);
+  }
+  const User& user = *std::ranges::find(declared.users, kDefaultUserName, &User::name);
+  if (!overrules_requirepass(user, settings)) return {};
+  return fmt::format("requirepass has no effect: the 'user default' line in {} overrides it and {}.",
+                     settings.aclfile.empty() ? "the configuration" : settings.aclfile,
+                     !user.is_on               ? "disables that user"
+                     : user.takes_any_password ? "requires no password"
+                                               : "does not have this password");
+}
+
+}  // namespace skein

@@ -1,0 +1,40 @@
+#include <skein/acl/refusal_log.h>
+
+#include <algorithm>
+
+namespace skein {
+
+void RefusalLog::add(const Refusal& refusal, MonoTime now, std::size_t most) {
+  // Both as in redis.
+  constexpr std::size_t kEntriesCompared = 10;
+  constexpr seconds kRecent{60};
+
+  ++totals_[static_cast<std::size_t>(refusal.reason)];
+  const auto cut = [](std::string_view text) { return std::string(text.substr(0, kLongestText)); };
+  Entry entry{refusal.reason,    refusal.context,     cut(refusal.object),
+              cut(refusal.user), cut(refusal.client), now};
+  const auto end =
+      entries_.begin() + static_cast<std::ptrdiff_t>(std::min(kEntriesCompared, entries_.size()));
+  const auto same = std::find_if(entries_.begin(), end, [&](const Entry& old) {
+    return old.reason == entry.reason && old.context == entry.context && now - old.last <= kRecent &&
+           old.object == entry.object && old.user == entry.user;
+  });
+  if (same != end) {
+    entry.count += same->count;
+    entries_.erase(same);
+  }
+  entries_.push_front(std::move(entry));
+  while (entries_.size() > most) entries_.pop_back();
+}
+
+std::string_view name_of(RefusalLog::Reason reason) {
+  constexpr std::string_view kNames[] = {"auth", "command", "key", "channel"};
+  return kNames[static_cast<std::size_t>(reason)];
+}
+
+std::string_view name_of(RefusalLog::Context context) {
+  constexpr std::string_view kNames[] = {"toplevel", "multi", "lua"};
+  return kNames[static_cast<std::size_t>(context)];
+}
+
+}  // namespace skein

@@ -1,0 +1,135 @@
+#include <skein/acl/users.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <skein/acl/rules.h>
+#include <skein/base/assert.h>
+#include <skein/config/user_lines.h>
+
+namespace skein {
+
+namespace {
+
+// Of a user's description, whose words stand apart by one blank.
+std::string without_passwords(std::string_view text) {
+  std::string rest;
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, text.find(' '));
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+    if (word != "nopass" && !word.starts_with('#')) rest.append(word).push_back(' ');
+  }
+  return rest;
+}
+
+}  // namespace
+
+std::shared_ptr<const User> Users::find(std::string_view name) const {
+  const auto found = by_name_.find(name);
+  return found == by_name_.end() ? nullptr : found->second;
+}
+
+bool Users::has(const User& user) const { return find(user.name).get() == &user; }
+
+bool Users::has_sessions(std::string_view name) const {
+  const auto found = by_name_.find(name);
+  return found != by_name_.end() && found->second.use_count() > (found->second == default_ ? 2 : 1);
+}
+
+void Users::put(User user) {
+  changed_.insert(user.name);
+  std::shared_ptr<User>& place = by_name_[user.name];
+  if (place == nullptr) place = std::make_shared<User>();
+  *place = std::move(user);
+}
+
+bool Users::remove(std::string_view name) {
+  SKEIN_ASSERT(name != kDefaultUserName);
+  const auto found = by_name_.find(name);
+  if (found == by_name_.end()) return false;
+  found->second->selectors.assign(1, Selector{});
+  // Users that come and go must leave nothing behind.
+  if (declared_.contains(name)) {
+    changed_.insert(found->first);
+  } else {
+    changed_.erase(found->first);
+  }
+  by_name_.erase(found);
+  return true;
+}
+
+void Users::replace_all(DeclaredUsers declared) {
+  declared_.clear();
+  for (User& user : declared.users) {
+    declared_.insert(user.name);
+    put(std::move(user));
+  }
+  for (auto at = by_name_.begin(); at != by_name_.end();) {
+    const std::string name = (at++)->first;
+    if (!declared_.contains(name)) remove(name);
+  }
+  note_file_written();
+  default_ = find(kDefaultUserName);
+  SKEIN_ASSERT(default_ != nullptr);
+}
+
+Users::Reread Users::take_changed(DeclaredUsers declared) {
+  Reread reread;
+  const auto before = std::exchange(in_files_, {});
+  for (User& user : declared.users) {
+    const std::string name = user.name;
+    const std::string& wanted = in_files_[name] = describe_user(user);
+    declared_.insert(name);
+    const auto holds = find(name);
+    if (holds != nullptr && describe_user(*holds) == wanted) continue;
+    if (const auto last = before.find(name); last != before.end() && last->second == wanted) {
+      reread.kept.push_back(name);
+      continue;
+    }
+    // A new `requirepass` changes the password alone, as it does by CONFIG SET.
+    const bool is_by_requirepass = name == kDefaultUserName && !declared.names_default;
+    if (is_by_requirepass && without_passwords(before.at(name)) == without_passwords(wanted)) {
+      User changed = *holds;
+      changed.digests = user.digests;
+      changed.takes_any_password = user.takes_any_password;
+      put(std::move(changed));
+    } else {
+      put(std::move(user));
+      changed_.erase(name);
+    }
+    reread.taken.push_back(name);
+  }
+  for (auto at = by_name_.begin(); at != by_name_.end();) {
+    const std::string name = (at++)->first;
+    if (in_files_.contains(name)) continue;
+    (before.contains(name) ? reread.taken : reread.kept).push_back(name);
+    if (!before.contains(name)) continue;
+    declared_.erase(name);
+    remove(name);
+  }
+  return reread;
+}
+
+void Users::note_file_written() {
+  changed_.clear();
+  note_lines_written();
+}
+
+void Users::note_lines_written() {
+  in_files_.clear();
+  for (const auto& [name, user] : by_name_) in_files_[name] = describe_user(*user);
+}
+
+std::string Users::file_text() const {
+  std::string text;
+  for (const auto& [name, user] : by_name_) text += describe_user(*user) + "\n";
+  return text;
+}
+
+PresentUsers Users::present() const {
+  PresentUsers users{.rules = {}, .changed = changed_};
+  for (const auto& [name, user] : by_name_) users.rules[name] = rules_of(*user);
+  return users;
+}
+
+}  // namespace skein

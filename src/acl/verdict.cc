@@ -1,0 +1,165 @@
+#include <skein/acl/verdict.h>
+
+#include <tuple>
+
+#include <fmt/format.h>
+
+#include <skein/acl/user.h>
+#include <skein/base/text.h>
+#include <skein/command/table/command.h>
+#include <skein/command/table/key_finder.h>
+
+namespace skein {
+
+namespace {
+
+using CallWords = std::span<const std::string_view>;
+using Lack = Verdict::Lack;
+
+bool matches(const KeyPattern& pattern, std::string_view key) {
+  // In redis's rules no wildcard stands for an empty name.
+  if (key.empty()) return pattern.text.empty();
+  if (key.size() < pattern.literal) return false;
+  // Byte by byte, as prefixes are short and mostly differ early.
+  for (std::size_t i = 0; i < pattern.literal; ++i) {
+    if (key[i] != pattern.text[i]) return false;
+  }
+  if (pattern.form == KeyPattern::Form::kPrefix) return true;
+  if (pattern.form == KeyPattern::Form::kName) return key.size() == pattern.literal;
+  return glob_match(std::string_view(pattern.text).substr(pattern.literal), key.substr(pattern.literal));
+}
+
+// A use that neither shows nor changes the value (EXISTS, STRLEN) needs no right in particular: any pattern
+// will do.
+bool allows_key(const Selector& selector, std::string_view key, std::uint32_t use) {
+  if (selector.has_all_keys || (use & key_use::kNotKey) != 0) return true;
+  const int needed =
+      ((use & key_use::kAccess) != 0 ? key_right::kRead : 0) |
+      ((use & (key_use::kInsert | key_use::kUpdate | key_use::kDelete)) != 0 ? key_right::kWrite : 0);
+  for (const KeyPattern& pattern : selector.keys) {
+    if ((pattern.rights & needed) == needed && matches(pattern, key)) return true;
+  }
+  return false;
+}
+
+// A pattern may be listened to where a rule has the very same one.
+bool allows_channel(const Selector& selector, std::string_view channel, bool is_pattern) {
+  return selector.has_all_channels || std::ranges::any_of(selector.channels, [&](const std::string& allowed) {
+           return is_pattern || channel.empty() ? allowed == channel : glob_match(allowed, channel);
+         });
+}
+
+bool allows_command(const Selector& selector, const Command& command, CallWords arguments) {
+  if (selector.commands[command.index] || command.is(flag::kNoAuth)) return true;
+  return arguments.size() > 1 &&
+         std::ranges::any_of(selector.first_arguments, [&](const FirstArgument& first) {
+           return first.command == command.index && equals_ignore_case(first.word, arguments[1]);
+         });
+}
+
+Verdict lacking(Lack lack, std::size_t position) { return {lack, static_cast<std::uint32_t>(position)}; }
+
+Verdict judge_by_selector(const Selector& selector, const Command& command, CallWords arguments,
+                          std::span<const FoundKey> keys, const FoundChannels& channels) {
+  if (!allows_command(selector, command, arguments)) return lacking(Lack::kCommand, 0);
+  for (const FoundKey& key : keys) {
+    if (!allows_key(selector, arguments[key.position], key.use)) return lacking(Lack::kKey, key.position);
+  }
+  for (const std::string_view& channel : channels.names) {
+    if (!allows_channel(selector, channel, channels.are_patterns))
+      return lacking(Lack::kChannel, static_cast<std::size_t>(&channel - arguments.data()));
+  }
+  return {};
+}
+
+// Not inlined: the short way of judge_call would pay for its frame.
+[[gnu::noinline]] Verdict judge_by_selectors(std::span<const Selector> selectors, const Command& command,
+                                             CallWords arguments) {
+  std::vector<FoundKey> keys;
+  FoundChannels channels;
+  if (command.takes(arguments.size())) {
+    // A call whose keys cannot be found uses none: its handler refuses it.
+    if (!find_keys(command, arguments, keys)) keys.clear();
+    channels = find_channels(command, arguments);
+  } else if (command.first_key_use != 0 && command.first_key < arguments.size()) {
+    keys.push_back({command.first_key, command.first_key_use});
+  }
+  Verdict farthest;
+  for (const Selector& selector : selectors) {
+    const Verdict verdict = judge_by_selector(selector, command, arguments, keys, channels);
+    if (verdict.allows()) return verdict;
+    if (std::tie(verdict.lack, verdict.position) > std::tie(farthest.lack, farthest.position))
+      farthest = verdict;
+  }
+  return farthest;
+}
+
+bool reads_all_keys(const Selector& selector) {
+  return selector.has_all_keys || std::ranges::any_of(selector.keys, [](const KeyPattern& pattern) {
+           return pattern.text == "*" && (pattern.rights & key_right::kRead) != 0;
+         });
+}
+
+}  // namespace
+
+Verdict judge_call(const User& user, const Command& command, CallWords arguments) {
+  // Most calls have one key and are allowed, also for the most that their command may do with it (SET ...
+  // GET).
+  if (command.single_key && command.first_key < arguments.size() &&
+      command.traits.channels == NamedChannels::kNone) {
+    for (const Selector& selector : user.selectors) {
+      if (selector.commands[command.index] &&
+          allows_key(selector, arguments[command.first_key], command.first_key_use))
+        return {};
+    }
+  }
+  return judge_by_selectors(user.selectors, command, arguments);
+}
+
+bool may_read_any_key_in(const User& user, const Command& command, CallWords arguments) {
+  return std::ranges::any_of(user.selectors, [&](const Selector& selector) {
+    return reads_all_keys(selector) && judge_by_selectors({&selector, 1}, command, arguments).allows();
+  });
+}
+
+bool may_read_key(const User& user, std::string_view key) {
+  return std::ranges::any_of(user.selectors, [&](const Selector& selector) {
+    return allows_key(selector, key, key_use::kAccess);
+  });
+}
+
+bool may_listen(const User& user, std::string_view channel, bool is_pattern) {
+  return std::ranges::any_of(user.selectors, [&](const Selector& selector) {
+    return allows_channel(selector, channel, is_pattern);
+  });
+}
+
+std::string_view object_of(Verdict refusal, const Command& command, CallWords arguments) {
+  return refusal.lack == Lack::kCommand ? std::string_view(command.name) : arguments[refusal.position];
+}
+
+std::string refusal_for_client(Verdict refusal, const Command& command) {
+  if (refusal.lack == Lack::kCommand)
+    return fmt::format("NOPERM this user has no permissions to run the '{}' command", command.name);
+  return fmt::format("NOPERM this user has no permissions to access one of the {} used as arguments",
+                     refusal.lack == Lack::kKey ? "keys" : "channels");
+}
+
+std::string refusal_in_transaction(Verdict refusal) {
+  return fmt::format(
+      "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is "
+      "no longer allowed for the following reason: no permission to {}",
+      refusal.lack == Lack::kCommand ? "execute the command or subcommand"
+      : refusal.lack == Lack::kKey   ? "touch the specified keys"
+                                     : "access one of the channels used as arguments");
+}
+
+std::string_view refusal_for_script(Verdict refusal) {
+  if (refusal.lack == Lack::kCommand)
+    return "ERR The user executing the script can't run this command or subcommand";
+  if (refusal.lack == Lack::kKey)
+    return "ERR The user executing the script can't access at least one of the keys mentioned in the command arguments";
+  return "ERR The user executing the script can't publish to the channel mentioned in the command";
+}
+
+}  // namespace skein

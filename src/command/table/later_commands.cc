@@ -1,0 +1,76 @@
+#include <skein/command/table/later_commands.h>
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/base/text.h>
+
+namespace skein {
+
+namespace {
+
+constexpr LaterCommand kLater[] = {
+    {"cluster|myshardid", "Redis 7.2", "CLUSTER SHARDS", true},
+    {"vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim",
+     "Redis 8's vector sets"},
+    {"xdelex", "Redis 8.2", "XDEL"},
+    {"xackdel", "Redis 8.2", "XACK and XDEL in a transaction"},
+    {"cluster|slot-stats", "Redis 8.2 and Valkey 8.0", "CLUSTER COUNTKEYSINSLOT"},
+    {"cluster|migration", "Redis 8.4", "redis-cli --cluster reshard"},
+    {"hotkeys", "Redis 8.6", "redis-cli --hotkeys"},
+    {"xcfgset xidmprecord", "Redis 8.6"},
+    {"arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan "
+     "arseek arset",
+     "Redis 8.8's arrays"},
+    {"increx", "Redis 8.8", "INCRBY and EXPIRE in a transaction"},
+    {"xnack", "Redis 8.8"},
+    {"client|capa", "Valkey 8.0", {}, true},
+    {"script|show", "Valkey 8.0"},
+    {"client|import-source", "Valkey 8.1"},
+    {"commandlog", "Valkey 8.1", "SLOWLOG"},
+    {"cluster|migrateslots cluster|getslotmigrations cluster|cancelslotmigrations", "Valkey 9.0",
+     "redis-cli --cluster reshard"},
+    {"clusterscan", "Valkey 9.1", "SCAN at each primary"},
+    {"cluster|flushslot", "Valkey 9.0", "CLUSTER GETKEYSINSLOT and UNLINK"},
+    {"cluster|syncslots", "Redis 8.4 and Valkey 9.0", {}, true},
+    {"trimslots", "Redis 8.4", {}, true},
+    {"sentinel|primary sentinel|primaries sentinel|get-primary-addr-by-name sentinel|is-primary-down-by-addr",
+     "Valkey 8.0", "the subcommand with MASTER in its name"},
+    {"json.", "the JSON module"},
+    {"ft.", "the search module"},
+    {"ts.", "the time series module"},
+    {"bf. cf. cms. tdigest. topk.", "the Bloom module"},
+};
+
+constexpr std::string_view kLaterCategories = "array bloom cms cuckoo json search tdigest timeseries topk";
+
+bool has_name(std::string_view names, std::string_view wanted) {
+  while (!names.empty()) {
+    const std::string_view name = names.substr(0, names.find(' '));
+    names.remove_prefix(std::min(name.size() + 1, names.size()));
+    if (equals_ignore_case(name, name.ends_with('.') ? wanted.substr(0, name.size()) : wanted)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::span<const LaterCommand> later_commands() { return kLater; }
+
+const LaterCommand* find_later_command(std::string_view name) {
+  const std::string_view container = name.substr(0, name.find('|'));
+  const auto* const found = std::ranges::find_if(kLater, [&](const LaterCommand& later) {
+    return has_name(later.names, name) || (container != name && has_name(later.names, container));
+  });
+  return found == std::end(kLater) ? nullptr : found;
+}
+
+bool is_later_category(std::string_view name) { return has_name(kLaterCategories, name); }
+
+std::string describe(const LaterCommand& command) {
+  return fmt::format("a command of {} that Skein does not have{}{}", command.whose,
+                     command.instead.empty() ? "" : "; instead: ", command.instead);
+}
+
+}  // namespace skein

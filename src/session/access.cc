@@ -1,0 +1,133 @@
+#include <skein/session/access.h>
+
+#include <fmt/format.h>
+
+#include <skein/base/secrets.h>
+#include <skein/base/sha256.h>
+#include <skein/base/text.h>
+#include <skein/command/table/command.h>
+#include <skein/session/session_line.h>
+#include <skein/session/session_registry.h>
+
+namespace skein {
+
+namespace {
+
+// A login's duration tells neither which of the passwords fits nor whether there is such a user.
+bool takes_password(const User* user, std::string_view password) {
+  if (user != nullptr && user->takes_any_password) return true;
+  const std::string digest = sha256_hex(password);
+  if (user == nullptr) return false;
+  bool fits = false;
+  for (const std::string& known : user->digests) fits |= is_same_secret(known, digest);
+  return fits;
+}
+
+bool has_lost_a_channel(const Session& session) {
+  if (session.subscriptions == nullptr) return false;
+  for (const auto& of_one_kind : session.subscriptions->channels) {
+    for (const auto& [channel, place] : of_one_kind) {
+      if (!may_listen(*session.user, channel->name, channel->kind == ChannelKind::kPattern)) return true;
+    }
+  }
+  return false;
+}
+
+RefusalLog::Context refusal_context(const Session& session) {
+  return session.transaction != nullptr ? RefusalLog::Context::kTransaction : RefusalLog::Context::kTopLevel;
+}
+
+std::string quoted_briefly(std::string_view text) {
+  constexpr std::size_t kShown = 64;
+  return quote(text.substr(0, kShown)) + (text.size() > kShown ? "..." : "");
+}
+
+}  // namespace
+
+Access::Access(const Settings& settings, const CommandTable& commands, Audit audit)
+    : settings_(settings), audit_(std::move(audit)), users_(default_user_alone(settings, commands)) {}
+
+void Access::take_requirepass() {
+  User user = *users_.default_user();
+  set_only_password(user, settings_.requirepass);
+  users_.put(std::move(user));
+}
+
+void Access::set_gates(Session& session) const {
+  session.shut(gate::kAuth, !session.has_logged_in && !is_open());
+  session.shut(gate::kRights, !session.user->may_do_everything());
+}
+
+std::vector<Session*> Access::judge_sessions(const SessionRegistry& sessions) const {
+  std::vector<Session*> to_close;
+  for (Session* session : sessions.all()) {
+    if (session->user == nullptr) continue;
+    set_gates(*session);
+    if (!session->shuts(gate::kRights) || session->is_gone()) continue;
+    if (!users_.has(*session->user) || has_lost_a_channel(*session)) to_close.push_back(session);
+  }
+  return to_close;
+}
+
+void Access::admit(Session& session) const {
+  session.user = users_.default_user();
+  session.has_logged_in = is_open();
+  set_gates(session);
+}
+
+bool Access::log_in(Session& session, std::string_view name, std::string_view password, MonoTime now) {
+  auto user = users_.find(name);
+  if (takes_password(user.get(), password) && user->is_on) {
+    session.user = std::move(user);
+    session.has_logged_in = true;
+    set_gates(session);
+    return true;
+  }
+  add_refusal(session, {RefusalLog::Reason::kAuth, refusal_context(session), "AUTH", name, {}}, now);
+  // A name that is no user's may be a password in the wrong place.
+  const std::string why = user == nullptr
+                              ? "there is no such user"
+                              : fmt::format("the user {} {}", quoted_briefly(name),
+                                            user->is_on ? "gave a wrong password" : "is disabled");
+  audit_("refused logins", fmt::format("Login from {} refused: {}", session.address, why));
+  return false;
+}
+
+void Access::note(const Session& session, const RefusedCall& call, MonoTime now) {
+  using Reason = RefusalLog::Reason;
+  const Verdict::Lack lack = call.verdict.lack;
+  const Reason reason = lack == Verdict::Lack::kCommand ? Reason::kCommand
+                        : lack == Verdict::Lack::kKey   ? Reason::kKey
+                                                        : Reason::kChannel;
+  const std::string_view object = object_of(call.verdict, call.command, call.arguments);
+  const auto context = call.is_of_script ? RefusalLog::Context::kScript : refusal_context(session);
+  add_refusal(session, {reason, context, object, session.user->name, {}}, now);
+  const std::string right = reason == Reason::kCommand
+                                ? "+" + call.command.name
+                                : fmt::format("access to the {} {}", name_of(reason), quoted_briefly(object));
+  audit_("refused commands",
+         fmt::format("Command {} from {} refused: the user {} lacks {}", call.command.name, session.address,
+                     quoted_briefly(session.user->name), right));
+}
+
+void Access::add_refusal(const Session& session, RefusalLog::Refusal refusal, MonoTime now) {
+  std::string client = describe_session(session, now, 0);
+  client.pop_back();
+  refusal.client = client;
+  refusals_.add(refusal, now, settings_.acllog_max_len);
+}
+
+bool Access::allows(const Session& session, Guarded what) const {
+  return allows_everybody(what) || (permit(what) == Permit::kLocal && session.local);
+}
+
+Permit Access::permit(Guarded what) const {
+  switch (what) {
+    case Guarded::kDebug: return settings_.enable_debug_command;
+    case Guarded::kModules: return settings_.enable_module_command;
+    case Guarded::kProtectedSettings: return settings_.enable_protected_configs;
+  }
+  return Permit::kNo;
+}
+
+}  // namespace skein

@@ -1,0 +1,66 @@
+#include <skein/session/key_waits.h>
+
+#include <skein/session/session.h>
+
+namespace skein {
+
+void KeyWaits::enter(SuspendedCall& wait) {
+  const WantedKeys& wanted = *wait.wanted_keys;
+  if (waits_.empty()) wanted.keyspace.context().events.listen(*this);
+  for (const KeyPlace& place : wanted.keys) waits_[place].by_arrival.emplace(wait.arrival, &wait);
+}
+
+void KeyWaits::leave(const SuspendedCall& wait) {
+  const WantedKeys& wanted = *wait.wanted_keys;
+  for (const KeyPlace& place : wanted.keys) {
+    const auto at = waits_.find(place);
+    // It may have been named twice.
+    if (at == waits_.end()) continue;
+    at->second.by_arrival.erase(wait.arrival);
+    if (at->second.by_arrival.empty()) waits_.erase(at);
+  }
+  if (waits_.empty()) wanted.keyspace.context().events.stop(*this);
+}
+
+void KeyWaits::note(const KeyPlace& place, Waits& waits) {
+  if (!std::exchange(waits.is_noted, true)) ready_.push_back(place);
+}
+
+void KeyWaits::on_changed(const KeyChange& change) {
+  const auto at = waits_.find(KeyPlaceView{change.db, change.key.bytes, change.key.hash});
+  if (at != waits_.end()) note(at->first, at->second);
+}
+
+void KeyWaits::on_flushed(int db) {
+  for (auto& [place, waits] : waits_) {
+    if (db < 0 || place.db == db) note(place, waits);
+  }
+}
+
+void KeyWaits::on_swapped(int a, int b) {
+  for (auto& [place, waits] : waits_) {
+    if (place.db == a || place.db == b) note(place, waits);
+  }
+}
+
+SuspendedCall* KeyWaits::next(const KeyPlace& place, std::uint64_t& served) {
+  const auto at = waits_.find(place);
+  if (at == waits_.end()) return nullptr;
+  // What changes it from here on is one more change.
+  at->second.is_noted = false;
+  const auto& waits = at->second.by_arrival;
+  auto wait = waits.upper_bound(served);
+  if (wait == waits.end()) return nullptr;
+  const Database& db = wait->second->wanted_keys->keyspace.db(place.db);
+  const Entry* const entry = db.peek(db.ref(place.key));
+  for (; wait != waits.end(); ++wait) {
+    const WantedKeys& wanted = *wait->second->wanted_keys;
+    const bool is_there = entry != nullptr && entry->type() == wanted.type;
+    served = wait->first;
+    if (is_there ? !wanted.has_some || wanted.has_some(*entry) : wanted.loss == KeyLoss::kEndsWait)
+      return wait->second;
+  }
+  return nullptr;
+}
+
+}  // namespace skein
