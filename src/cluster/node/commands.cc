@@ -5,7 +5,7 @@
 
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
-#include <skein/cluster/failover/epochs.h>
+#include <skein/cluster/node/failover/epochs.h>
 
 #include "commands.h"
 #include "heartbeats.h"

@@ -1,4 +1,4 @@
-// The operator's commands, with redis's refusals. Taking over is failure/manual_failover.h's.
+// The operator's commands, with redis's refusals. Taking over is failover/manual_failover.h's.
 #pragma once
 
 #include "member_part.h"

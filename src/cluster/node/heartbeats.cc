@@ -3,9 +3,9 @@
 #include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/node/twin_probe.h>
 
-#include "failure/lost_data/guard_state.h"
-#include "failure/manual_failover_state.h"
-#include "failure/open_votes.h"
+#include "failover/lost_data/guard_state.h"
+#include "failover/manual_failover_state.h"
+#include "failover/open_votes.h"
 #include "heartbeats.h"
 #include "members/bans.h"
 #include "members/own_address.h"

@@ -15,10 +15,10 @@
 
 #include <skein/base/random.h>
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/failover/data_age.h>
-#include <skein/cluster/failover/lease.h>
-#include <skein/cluster/failover/voting.h>
 #include <skein/cluster/gossip/health.h>
+#include <skein/cluster/node/failover/data_age.h>
+#include <skein/cluster/node/failover/lease.h>
+#include <skein/cluster/node/failover/voting.h>
 #include <skein/cluster/node/inputs.h>
 #include <skein/cluster/node/settings.h>
 

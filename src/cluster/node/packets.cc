@@ -6,7 +6,7 @@
 #include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/node/doctor.h>
 
-#include "failure/failure_detector.h"
+#include "failover/failure_detector.h"
 #include "members/links.h"
 #include "members/unverified_nodes.h"
 #include "packets.h"

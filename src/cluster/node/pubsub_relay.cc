@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "failure/manual_failover_state.h"
+#include "failover/manual_failover_state.h"
 #include "heartbeats.h"
 #include "pubsub_relay.h"
 

@@ -24,10 +24,10 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/failover/lease.h>
 #include <skein/cluster/node/bootstrap.h>
 #include <skein/cluster/node/doctor_report.h>
 #include <skein/cluster/node/effects.h>
+#include <skein/cluster/node/failover/lease.h>
 #include <skein/cluster/node/inputs.h>
 #include <skein/cluster/node/saved_state.h>
 #include <skein/cluster/node/settings.h>

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <map>
 
-#include <skein/cluster/failover/cautious_start.h>
 #include <skein/cluster/forming/survey.h>
 #include <skein/cluster/gossip/health.h>
+#include <skein/cluster/node/failover/cautious_start.h>
 
 #include "doctor_parts.h"
 

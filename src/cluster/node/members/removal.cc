@@ -1,6 +1,6 @@
 #include "members/removal.h"
-#include "failure/open_votes.h"
-#include "failure/role_checker.h"
+#include "failover/open_votes.h"
+#include "failover/role_checker.h"
 #include "members/handshake_places.h"
 #include "members/links.h"
 #include "members/node_editor.h"

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
-#include "failure/lost_data/guard_state.h"
-#include "failure/write_lease.h"
+#include "failover/lost_data/guard_state.h"
+#include "failover/write_lease.h"
 #include "members/forming.h"
 #include "shown/decisions.h"
 #include "shown/examination.h"

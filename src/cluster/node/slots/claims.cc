@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
-#include "failure/lost_data/guard_state.h"
-#include "failure/manual_failover_state.h"
-#include "failure/write_lease.h"
+#include "failover/lost_data/guard_state.h"
+#include "failover/manual_failover_state.h"
+#include "failover/write_lease.h"
 #include "heartbeats.h"
 #include "slots/claims.h"
 #include "slots/epochs.h"

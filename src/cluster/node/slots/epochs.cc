@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include <skein/cluster/failover/epochs.h>
+#include <skein/cluster/node/failover/epochs.h>
 
-#include "failure/manual_failover_state.h"
+#include "failover/manual_failover_state.h"
 #include "slots/epochs.h"
 
 namespace skein::member {

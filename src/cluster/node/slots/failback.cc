@@ -4,14 +4,14 @@
 #include <utility>
 #include <vector>
 
-#include "failure/manual_failover.h"
-#include "failure/manual_failover_state.h"
+#include "failover/manual_failover.h"
+#include "failover/manual_failover_state.h"
 #include "heartbeats.h"
 #include "shown/decisions.h"
 #include "slots/failback.h"
 
-#include <skein/cluster/failover/host_balance.h>
 #include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/node/failover/host_balance.h>
 
 namespace skein::member {
 

@@ -1,7 +1,7 @@
 // Replicas that one primary does not need go to one that has none.
 #pragma once
 
-#include <skein/cluster/failover/orphans.h>
+#include <skein/cluster/node/failover/orphans.h>
 
 #include "member_part.h"
 

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
-#include "failure/elections.h"
-#include "failure/manual_failover_state.h"
-#include "failure/urgent_gossip.h"
+#include "failover/elections.h"
+#include "failover/manual_failover_state.h"
+#include "failover/urgent_gossip.h"
 #include "members/unverified_nodes.h"
 #include "slots/open_slots.h"
 #include "slots/owners.h"

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
-#include "failure/lost_data/guard_state.h"
-#include "failure/lost_data/restart_guard.h"
+#include "failover/lost_data/guard_state.h"
+#include "failover/lost_data/restart_guard.h"
 #include "slots/state_tracker.h"
 
 namespace skein::member {

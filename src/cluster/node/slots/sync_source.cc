@@ -1,9 +1,9 @@
 #include <algorithm>
 
-#include "failure/lost_data/guard_state.h"
-#include "failure/lost_data/restart_guard.h"
-#include "failure/manual_failover_state.h"
-#include "failure/write_lease.h"
+#include "failover/lost_data/guard_state.h"
+#include "failover/lost_data/restart_guard.h"
+#include "failover/manual_failover_state.h"
+#include "failover/write_lease.h"
 #include "shown/views.h"
 #include "slots/sync_source.h"
 

@@ -1,4 +1,4 @@
-#include <skein/cluster/failover/cautious_start.h>
+#include <skein/cluster/node/failover/cautious_start.h>
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include <skein/cluster/failover/role_check.h>
+#include <skein/cluster/node/failover/role_check.h>
 
 #include <algorithm>
 

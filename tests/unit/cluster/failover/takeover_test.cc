@@ -1,5 +1,5 @@
-#include <skein/cluster/failover/orphans.h>
-#include <skein/cluster/failover/takeover.h>
+#include <skein/cluster/node/failover/orphans.h>
+#include <skein/cluster/node/failover/takeover.h>
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,78 @@
+#include <algorithm>
+
+#include "failover/lost_data/guard_state.h"
+
+namespace skein::member {
+
+namespace {
+
+// A primary that is down for the node timeout plus this long has normally been replaced.
+constexpr seconds kLongestAbsence{10};
+
+}  // namespace
+
+std::optional<HeldData> GuardState::held_data_for(NodeIndex to) const {
+  if (to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets) return std::nullopt;
+  if (is_active() && topology_.node(to).primary == kSelf) return HeldData{.is_lost = true};
+  if (self().primary == to && is_primary_lost()) return own_held_data();
+  return std::nullopt;
+}
+
+// Counts only keys in the primary's slots, because a replica that changed shards may still hold other keys.
+HeldData GuardState::own_held_data() const {
+  std::uint64_t keys = 0;
+  if (const NodeIndex primary = self().primary; topology_.node(primary).slot_count == 0) {
+    keys = keys_.total_keys();
+  } else {
+    topology_.slots_of(primary).for_each([&](Slot slot) { keys += keys_.keys_in(slot); });
+  }
+  return {.is_whole = data_.is_whole,
+          .is_current = data_age_.at(shared_.last_tick) != milliseconds::max(),
+          .keys = keys};
+}
+
+bool GuardState::has_shard_data() const {
+  const HeldData held = own_held_data();
+  return held.is_whole && held.keys > 0;
+}
+
+void GuardState::learn_loss(const Arrival& arrival) {
+  if (self().primary != arrival.sender) return;
+  const std::optional<HeldData>& held = arrival.packet.held_data;
+  if (held && held->is_lost) lost_primary_ = topology_.node(arrival.sender).id;
+  // Only a PING clears the state, because a PONG may be a broadcast, which never has this extension.
+  if (!held && arrival.packet.type == MessageType::kPing) lost_primary_ = {};
+}
+
+std::optional<DataPlace> GuardState::position_for(NodeIndex to) const {
+  if (!position_ || to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets)
+    return std::nullopt;
+  if (topology_.node(to).primary != kSelf) return std::nullopt;
+  DataPlace place = *position_;
+  const MonoTime now = std::max(shared_.last_tick, shared_.started);
+  place.running = std::chrono::duration_cast<milliseconds>(now - shared_.started);
+  return place;
+}
+
+// Builds this replica's answer to a restarted primary that asks whether the replica has newer data.
+// Replication IDs alone cannot tell, because only one previous ID is kept and several promotions may have
+// followed the primary's last save. So a replica with a higher offset also counts as ahead if it was
+// replicating until the primary went down.
+std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) const {
+  const auto& place = arrival.packet.data_place;
+  if (!arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
+  if (!place) return arrival.packet.held_data ? held_data_for(arrival.sender) : std::nullopt;
+  HeldData held = own_held_data();
+  const milliseconds silence = data_age_.at(shared_.last_tick);
+  // If this node has not synced since the primary's promotion, their offsets beyond that point count
+  // different writes.
+  const std::optional<ReplOffset> promoted_at = links(arrival.sender).offset_as_replica;
+  const bool has_diverged = promoted_at && place->offset >= *promoted_at;
+  const bool followed_to_the_end = !has_diverged && silence != milliseconds::max() &&
+                                   data_.last_write.value_or(data_.offset) > place->offset &&
+                                   silence - place->running <= settings_.node_timeout + kLongestAbsence;
+  held.is_ahead = held.is_whole && held.keys > 0 && (followed_to_the_end || keys_.is_ahead_of(*place));
+  return held;
+}
+
+}  // namespace skein::member

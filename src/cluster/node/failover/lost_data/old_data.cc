@@ -1,0 +1,116 @@
+// Protects the replicas of a primary that crashed and restarted from an old save. If it returns before it is
+// marked FAIL, they would full-sync from it and lose every write since that save. So the primary sends its
+// replication position in its pings and refuses clients until the replicas have answered. If any has newer
+// data, it asks the most up-to-date one to take over (failover_offers.cc).
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <skein/cluster/node/doctor.h>
+
+#include "failover/lost_data/guard_state.h"
+#include "failover/lost_data/restart_guard.h"
+#include "shown/decisions.h"
+
+namespace skein::member {
+
+namespace {
+
+// How long to wait for the replicas' answers. A replica that is running and could request a full sync also
+// connects to the cluster bus within this time.
+constexpr milliseconds kAnswerLimit{2000};
+
+}  // namespace
+
+void RestartGuard::compare_data(const DataPlace& place, Now now) {
+  if (!self().is_voter() || uses_.guard_state.is_active()) return;
+  if (topology_.replicas_of(kSelf).empty() && !waits_for_unheard()) return;
+  uses_.guard_state.set_position(place);
+  compared_at_ = now.mono;
+  asked_at_ = {};
+  reports_.clear();
+}
+
+bool RestartGuard::is_replica_ahead() const {
+  return std::any_of(reports_.begin(), reports_.end(), [](const Report& report) { return report.is_ahead; });
+}
+
+// Returns whether a node that may belong to this shard has yet to show its role. The previous primary and its
+// replicas are awaited until they replicate from this node, and are then asked like any replica. The wait
+// also ends if the node is, or replicates from, a primary with a valid claim.
+bool RestartGuard::waits_for_unheard() const {
+  bool waits = false;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!may_be_of_shard(index)) return;
+    const NodeIndex primary = node.is_primary() ? index : node.primary;
+    const bool has_final_role =
+        primary == kSelf || (topology_.node(primary).is_primary() && links(primary).claim_stamp != 0);
+    waits = waits || !has_final_role || health_.at(index).data_received <= shared_.started;
+  });
+  return waits;
+}
+
+bool RestartGuard::waits_for_answers(MonoTime now) const {
+  if (now - compared_at_ >= kAnswerLimit) return false;
+  if (waits_for_unheard()) return true;
+  const auto replicas = topology_.replicas_of(kSelf);
+  return std::any_of(replicas.begin(), replicas.end(), [&](NodeIndex replica) {
+    // Do not wait for a Redis replica, which does not understand the question.
+    const NodeHealth& heard = health_.at(replica);
+    if (heard.data_received > shared_.started && !heard.marks_packets) return false;
+    return std::none_of(reports_.begin(), reports_.end(),
+                        [&](const Report& report) { return report.replica == topology_.node(replica).id; });
+  });
+}
+
+bool RestartGuard::is_comparing(MonoTime now) const {
+  return uses_.guard_state.has_position() && !uses_.guard_state.is_active() &&
+         (is_replica_ahead() || waits_for_answers(now));
+}
+
+bool RestartGuard::refuses_replicas() const {
+  return uses_.guard_state.is_active() || is_comparing(shared_.last_tick);
+}
+
+void RestartGuard::update_comparison(Now now) {
+  if (!uses_.guard_state.has_position()) return;
+  const bool waits = waits_for_answers(now.mono);
+  if (self().is_voter() && !waits && is_replica_ahead()) return on_old_data(now);
+  // Stop comparing once this node serves clients, because it then has writes that no replica has.
+  if (!self().is_voter() || (!waits && shared_.state == ClusterState::kOk)) {
+    uses_.guard_state.set_position(std::nullopt);
+    reports_.clear();
+  } else {
+    ask_replicas(now);
+  }
+}
+
+void RestartGuard::on_old_data(Now now) {
+  const auto ahead =
+      std::find_if(reports_.begin(), reports_.end(), [](const Report& report) { return report.is_ahead; });
+  const NodeIndex replica = topology_.find(ahead->replica);
+  if (replica.is_none()) {
+    reports_.erase(ahead);
+    return;
+  }
+  uses_.decisions.decide(
+      EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
+      fmt::format(
+          "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica",
+          name_node(topology_.node(replica))),
+      now);
+  // Only replicas that were heard since this time are candidates, so it must include all the answers.
+  uses_.guard_state.start().begin({}, compared_at_);
+  uses_.guard_state.start().speak_again();
+  offered_to_ = {};
+  copies_from_ = {};
+  rejoined_at_ = logged_at_ = now.mono;
+}
+
+std::string RestartGuard::old_data_warning() const {
+  return fmt::format(
+      "A replica with newer data has not responded for {} ms: this node now serves its slots with the OLD data. When the replica returns, it will resync and lose the newer data. To keep that data, stop this node before starting the replica",
+      CautiousStart::longest_wait(settings_.node_timeout).count());
+}
+
+}  // namespace skein::member

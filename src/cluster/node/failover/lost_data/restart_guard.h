@@ -1,0 +1,87 @@
+// The restart guard keeps a primary that restarted with missing data from wiping its replicas. The primary
+// refuses clients and full syncs so that a replica with the data can take over.
+#pragma once
+
+#include <skein/cluster/node/failover/cautious_start.h>
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class GuardState;
+class Decisions;
+class Heartbeats;
+class Links;
+class SlotMoves;
+class ManualFailoverState;
+
+class RestartGuard final : public Part {
+ public:
+  struct Uses {
+    Links& bus_links;
+    GuardState& guard_state;
+    Decisions& decisions;
+    Heartbeats& heartbeats;
+    const SlotMoves& moves;
+    ManualFailoverState& mf_state;
+  };
+  RestartGuard(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void on_empty_start(Now now);
+  // Starts asking the replicas whether they have newer data than this node loaded from disk (old_data.cc).
+  void compare_data(const DataPlace& place, Now now);
+  // Returns whether clients must be refused because a replica has newer data or has yet to answer.
+  [[nodiscard]] bool is_comparing(MonoTime now) const;
+  [[nodiscard]] bool refuses_replicas() const;
+  void update(Now now);  // Advances the guard. Called for each tick and each packet.
+
+  void learn_held_data(const Arrival& arrival);
+  // Returns whether `replica` may take over by manual failover. While the guard is active, only the replica
+  // that this primary has chosen may.
+  [[nodiscard]] bool may_yield_to(NodeIndex replica) const;
+  // Returns the replica from which this primary is restoring its data, or kNoNode.
+  [[nodiscard]] NodeIndex copies_from() const;
+
+ private:
+  // What a replica reported about its data, and how many failover offers it has ignored.
+  struct Report {
+    NodeId replica;
+    std::optional<HeldData> held;
+    bool is_ahead = false;  // The replica has newer data than this primary loaded from disk.
+    int refusals = 0;
+  };
+
+  [[nodiscard]] bool may_be_predecessor(NodeIndex index) const;
+  [[nodiscard]] bool may_be_of_shard(NodeIndex index) const;
+  [[nodiscard]] std::vector<FormerReplica> former_replicas(Now now) const;
+  [[nodiscard]] CautiousStart::Situation situation(std::span<const FormerReplica> known, Now now) const;
+  void rejoin_bus(Now now);
+  void end_guard(CautionVerdict verdict, Now now);
+  [[nodiscard]] std::string old_data_warning() const;
+  void update_comparison(Now now);
+  void on_old_data(Now now);
+  [[nodiscard]] bool is_replica_ahead() const;
+  [[nodiscard]] bool waits_for_unheard() const;
+  [[nodiscard]] bool waits_for_answers(MonoTime now) const;
+
+  Report& report_of(const NodeId& replica);
+  void ask_replicas(Now now);
+  void offer_failover(std::span<const FormerReplica> known, Now now);
+  void note_refusal(Now now);
+  void copy_from(const FormerReplica& replica, Now now);
+  void update_restore(std::span<const FormerReplica> known, Now now);
+  [[nodiscard]] bool has_copied() const;
+  void log_waiting(std::span<const FormerReplica> known, Now now);
+
+  const Uses uses_;
+  MonoTime compared_at_{};
+  std::vector<Report> reports_;
+  MonoTime rejoined_at_{};
+  MonoTime asked_at_{};
+  MonoTime next_offer_{};
+  NodeId offered_to_;
+  NodeId copies_from_;
+  MonoTime logged_at_{};
+};
+
+}  // namespace skein::member

@@ -1,0 +1,324 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <algorithm>
+#include <utility>
+
+#include <skein/base/text.h>
+#include <skein/cluster/node/doctor.h>
+
+#include "failover/elections.h"
+#include "failover/lost_data/guard_state.h"
+#include "failover/lost_data/restart_guard.h"
+#include "failover/manual_failover.h"
+#include "failover/manual_failover_state.h"
+#include "failover/promotion.h"
+#include "failover/write_lease.h"
+#include "heartbeats.h"
+#include "members/links.h"
+#include "shown/decisions.h"
+#include "slots/epochs.h"
+#include "slots/roles.h"
+
+namespace skein::member {
+
+namespace {
+
+// The longest that MFSTART is delayed while newly joined nodes connect. This leaves most of the manual
+// failover timeout for the failover itself.
+constexpr milliseconds kLongestJoinWait{2000};
+
+Error refusal(std::string_view text) { return Error("ERR " + std::string(text)); }
+
+}  // namespace
+
+Result<void> ManualFailover::failover(Args options, Now now) {
+  bool force = false;
+  bool takeover = false;
+  if (!options.empty()) {
+    takeover = equals_ignore_case(options[0], "takeover");
+    force = takeover || equals_ignore_case(options[0], "force");
+    if (!force || options.size() > 1) return refusal("syntax error");
+  }
+  if (self().is_primary()) return refusal("You should send CLUSTER FAILOVER to a replica");
+  if (self().primary.is_none()) return refusal("I'm a replica but my master is unknown to me");
+  if (!force && is_primary_down())
+    return refusal("Master is down or failed, please use CLUSTER FAILOVER FORCE");
+  // Refuse to promote an empty replica if another has the data, because that one would resync and lose it.
+  const NodeIndex sibling = uses_.elections.rival_with_data();
+  const bool was_in_sync = data_.offset.value != 0 && data_age_.at(now.mono) != milliseconds::max();
+  const bool has_nothing = !was_in_sync && !uses_.guard_state.has_shard_data();
+  if (force && has_nothing && !sibling.is_none()) {
+    return refusal(fmt::format(
+        "This replica has none of its master's data, but replica {} has it. Send CLUSTER FAILOVER to that replica",
+        name_node(topology_.node(sibling))));
+  }
+
+  uses_.mf_state.bid().end();
+  uses_.elections.stop();
+  if (takeover) {
+    uses_.decisions.decide(EventLevel::kWarning, "kTakeover", "Taking over the master (user request).", now);
+    // The call fails only if this node's config epoch is already the highest, and then its claims win anyway.
+    (void)uses_.epochs.take_new_epoch();
+    uses_.promotion.replace_primary(std::nullopt, now);
+  } else if (force) {
+    uses_.decisions.decide(EventLevel::kWarning, "kForced", "Forced failover user request accepted.", now);
+    uses_.mf_state.bid().force(now.mono);
+    uses_.elections.run_election(now);
+  } else {
+    uses_.decisions.decide(EventLevel::kWarning, "kRequested", "Manual failover user request accepted.", now);
+    request_failover(now);
+  }
+  return {};
+}
+
+// Bus links are opened at the next tick, so replication can be up while there is none.
+bool ManualFailover::is_primary_down() const {
+  if (topology_.node(self().primary).has_failed()) return true;
+  const NodeLinks& link = links(self().primary);
+  const bool replicates = data_.primary_link_up && data_.primary_silence < settings_.node_timeout;
+  return link.sending().is_none() && link.out_created != MonoTime{} && !replicates;
+}
+
+void ManualFailover::request_failover(Now now) {
+  uses_.mf_state.bid().ask(now.mono);
+  unsent_since_ = now.mono;
+  introduced_to_.clear();
+  send_request(now);
+  if (!unsent_since_) return;
+  log(EventLevel::kNotice,
+      links(self().primary).can_send()
+          ? fmt::format(
+                "Manual failover delayed for up to {} ms: this replica or another node has just joined the cluster, and they are still connecting. Writes are not paused meanwhile",
+                kLongestJoinWait.count())
+          : "Manual failover delayed until the cluster bus link to the primary is up. Writes are not paused meanwhile");
+}
+
+// A replica can be in sync before gossip has connected it with all members. If it were promoted then, it
+// would count too few voters and lack the other shards' slots, and members that do not know it would ignore
+// its claim. Both would answer CLUSTERDOWN. This speeds up the introductions and returns whether they are
+// done.
+bool ManualFailover::finish_joining(Now now) {
+  const auto is_new = [&](NodeIndex index) {
+    return shared_.restarted != health(index).added &&
+           now.mono - health(index).added < settings_.node_timeout;
+  };
+  bool is_done = true;
+  if (is_new(self().primary) && topology_.assigned_slots() < kSlotCount) {
+    is_done = false;
+    // Ping the primary, because the gossip in its PONG introduces more nodes.
+    if (!health(self().primary).ping_pending()) uses_.heartbeats.ping(self().primary, now);
+  }
+  each_other([&](NodeIndex index) {
+    const NodeLinks& link = links(index);
+    const Node& node = topology_.node(index);
+    if (!is_new(index) || link.out.is_none() || node.is_suspected() || node.has_failed()) return;
+    // A member connects to this node when it learns of it, and trusts it once it has had an answer.
+    if (!link.in.is_none() && !health(index).hearsay && now.mono - link.in_created >= kClusterTick) return;
+    is_done = false;
+    if (!link.in.is_none() || !link.out_is_up || health(index).hearsay || node.in_handshake() ||
+        std::ranges::find(introduced_to_, node.id) != introduced_to_.end())
+      return;
+    introduced_to_.push_back(node.id);
+    uses_.heartbeats.send_heartbeat(MessageType::kMeet, link.out, index, now);
+  });
+  return is_done;
+}
+
+void ManualFailover::send_request(Now now) {
+  if (!unsent_since_ || !uses_.mf_state.bid().awaits_offset()) return;
+  if (self().primary.is_none() || !links(self().primary).can_send()) return;
+  if (now.mono - *unsent_since_ < kLongestJoinWait && !finish_joining(now)) return;
+  // Members that have only just met this node need its role before they can vote for it.
+  if (now.mono != *unsent_since_) uses_.heartbeats.broadcast_pong(now);
+  unsent_since_.reset();
+  uses_.heartbeats.send_bare(MessageType::kMfStart, self().primary, now.mono + kTakeoverLimit);
+}
+
+void ManualFailover::update(Now now) {
+  if (uses_.mf_state.bid().expire(now.mono)) {
+    uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
+    uses_.elections.stop();
+  }
+  send_request(now);
+  elect_if_caught_up(now);
+  if (!uses_.mf_state.yield().is_under_way()) return;
+  const bool was_handover = uses_.mf_state.yield().is_handover();
+  if (!self().is_voter()) {
+    uses_.mf_state.end_failover();
+  } else if (uses_.mf_state.yield().expire(now.mono)) {
+    uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
+    uses_.write_lease.give_up_lease(uses_.mf_state.yield().begun_in(), now);
+    outbox_.push(ResumeWriters{});
+    if (was_handover) outbox_.push(HandoverEnded{false, "the replica has not taken over in time", {}});
+  } else {
+    send_paused(now.mono);
+  }
+}
+
+// On the replica, starts the election once replication has caught up with the paused primary.
+void ManualFailover::elect_if_caught_up(Now now) {
+  if ((needs_no_data_ || data_.primary_link_up) && uses_.mf_state.bid().on_processed(data_.offset)) {
+    uses_.decisions.decide(EventLevel::kWarning, "kCaughtUp",
+                           "All master replication stream processed, manual failover can start.", now);
+    uses_.elections.stop();
+    uses_.elections.run_election(now);
+  }
+}
+
+void ManualFailover::on_mfstart(const Arrival& arrival) {
+  const NodeIndex replica = arrival.sender;
+  // Update the sender's role first, because it may have only just become a replica.
+  uses_.roles.learn_role(arrival);
+  // MFSTART is ignored during a shutdown handover, because this primary has already chosen a replica.
+  if (!self().is_primary() || topology_.node(replica).primary != kSelf ||
+      uses_.mf_state.yield().is_handover())
+    return;
+  if (!uses_.guard.may_yield_to(replica)) {
+    return uses_.decisions.decide(
+        EventLevel::kWarning, "kNotOffered",
+        fmt::format(
+            "Ignoring the manual failover request from {}: this node has lost data and will ask its most up-to-date replica to take over. To override that, run CLUSTER FAILOVER FORCE on the requesting replica",
+            name_node(topology_.node(replica))),
+        arrival.now);
+  }
+  uses_.decisions.decide(EventLevel::kWarning, "kYield",
+                         fmt::format("Manual failover requested by replica {}.",
+                                     topology_.node(replica).id.view()),
+                         arrival.now);
+  uses_.mf_state.yield().begin(replica, is_leaving_, voter_.current_epoch, arrival.now.mono);
+  outbox_.push(PauseWriters{arrival.now.mono + kTakeoverPause});
+}
+
+// Sends the replica a PING with the PAUSED flag and the final offset. Called as soon as writes have stopped,
+// and then each tick.
+void ManualFailover::send_paused(MonoTime now) {
+  const NodeIndex replica = uses_.mf_state.yield().replica();
+  if (replica.is_none() || !uses_.mf_state.yield().is_paused_towards(replica) || !links(replica).can_send())
+    return;
+  uses_.heartbeats.send_gossip(MessageType::kPing, replica, {}, {now, {}});
+}
+
+void ManualFailover::on_paused_primary(const Arrival& arrival) {
+  if (!self().is_replica() || self().primary != arrival.sender) return;
+  const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
+  // Ignore the offer if this replica has no data either, because it cannot catch up from an empty primary.
+  if (has_no_data && !uses_.guard_state.has_shard_data()) return;
+  // Redis sets PAUSED in packets to every node. Skein sets it only for the chosen replica, so from Skein the
+  // flag is an offer to take over.
+  const bool offered = arrival.packet.marked && !settings_.replica_no_failover;
+  const bool asked = uses_.mf_state.bid().is_under_way();
+  const ReplOffset goal = has_no_data ? ReplOffset{} : arrival.packet.offset;
+  if (!uses_.mf_state.bid().on_paused(goal, offered, arrival.now.mono)) return;
+  needs_no_data_ = has_no_data;
+  if (!asked) {
+    uses_.decisions.decide(EventLevel::kWarning, "kOffered",
+                           fmt::format("Master {} {} this replica.", topology_.node(arrival.sender).id.view(),
+                                       has_no_data ? "has lost data and is handing over to"
+                                                   : "is shutting down and handing over to"),
+                           arrival.now);
+  }
+  if (has_no_data) return elect_if_caught_up(arrival.now);
+  log(EventLevel::kWarning, fmt::format("Received replication offset for paused master manual failover: {}",
+                                        arrival.packet.offset.value));
+  elect_if_caught_up(arrival.now);
+}
+
+void ManualFailover::on_unpaused_primary(const Arrival& arrival) {
+  if (arrival.packet.type != MessageType::kPing || self().primary != arrival.sender ||
+      !uses_.mf_state.bid().on_unpaused())
+    return;
+  uses_.decisions.decide(EventLevel::kWarning, "kWithdrawn",
+                         "Manual failover canceled: the master is no longer handing over to this replica.",
+                         arrival.now);
+  uses_.elections.stop();
+}
+
+void ManualFailover::on_data(Now now) {
+  if (uses_.mf_state.yield().on_data()) send_paused(now.mono);
+  update(now);
+}
+
+bool ManualFailover::wants_data() const {
+  return uses_.mf_state.bid().is_catching_up() || uses_.mf_state.yield().is_pausing();
+}
+
+void ManualFailover::begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged) {
+  if (uses_.mf_state.yield().is_handover() || !uses_.mf_state.successor().is_none()) return;
+  std::vector<ReplicaFacts> replicas;
+  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
+    if (!uses_.guard.may_yield_to(index)) continue;
+    const NodeAddress& address = topology_.node(index).address;
+    ReplOffset offset = health(index).offset;
+    for (const AcknowledgedOffset& known : acknowledged) {
+      const bool same_port = known.port == address.port || known.port == address.other_port;
+      if (!same_port || known.ip != address.ip) continue;
+      // An acknowledged offset of 0 means that the replica has not synced from this node. The offset in its
+      // heartbeats then belongs to another replication ID and is ignored.
+      offset = known.offset.value == 0 ? known.offset : std::max(offset, known.offset);
+    }
+    replicas.push_back({index, is_reachable_candidate(shared_, index), health(index).marks_packets, offset,
+                        health(index).disk_fails});
+  }
+  const auto choice = choose_successor(topology_, replicas);
+  const auto end = [&](std::string why) {
+    uses_.decisions.decide(
+        EventLevel::kNotice, name_of(choice.verdict),
+        fmt::format("No failover before shutdown: this node hands over to nobody because {}", why), now);
+    outbox_.push(HandoverEnded{false, std::move(why), {}});
+  };
+  switch (choice.verdict) {
+    case HandoverVerdict::kNoSlots: return end("it owns no slots");
+    case HandoverVerdict::kNoReplica:
+      return end(uses_.guard_state.is_active()
+                     ? "it has lost data and has not yet asked a replica to take over"
+                     : "it has no replica that is eligible for failover");
+    case HandoverVerdict::kNotReachable: return end("no replica can be reached");
+    case HandoverVerdict::kNoData: return end("no replica is known to have data");
+    case HandoverVerdict::kAskAsClient: {
+      const Node& node = topology_.node(choice.replica);
+      is_leaving_ = true;
+      const std::uint16_t port = node.address.port_for(settings_.replication_port_kind());
+      uses_.decisions.decide(
+          EventLevel::kNotice, name_of(choice.verdict),
+          fmt::format("Handing over to replica {}, which does not run Skein, by sending it CLUSTER FAILOVER",
+                      node.id.view()),
+          now);
+      return outbox_.push(HandoverEnded{false,
+                                        "the replica does not run Skein and must be sent CLUSTER FAILOVER",
+                                        HandoverEnded::AskAsClient{node.id, node.address.ip, port}});
+    }
+    case HandoverVerdict::kHandOver: break;
+  }
+  uses_.decisions.decide(EventLevel::kNotice, name_of(choice.verdict),
+                         fmt::format("Handing over to replica {}", topology_.node(choice.replica).id.view()),
+                         now);
+  uses_.mf_state.yield().begin(choice.replica, true, voter_.current_epoch, now.mono);
+  outbox_.push(PauseWriters{now.mono + kTakeoverPause});
+}
+
+void ManualFailover::abandon_handover(Now now) {
+  is_leaving_ = false;
+  if (!uses_.mf_state.successor().is_none()) {
+    // The shutdown was aborted after the handover, so this node becomes a replica, as nodes.conf already
+    // says.
+    const NodeIndex primary = topology_.find(uses_.mf_state.successor());
+    uses_.mf_state.cancel_shutdown();
+    if (!primary.is_none()) uses_.roles.become_replica_of(primary, Successor::kHeir, now.mono);
+    each_other([&](NodeIndex index) {
+      uses_.heartbeats.send_heartbeat(MessageType::kPong, links(index).in, index, now);
+    });
+    return;
+  }
+  if (!uses_.mf_state.yield().is_handover()) return;
+  const NodeIndex replica = uses_.mf_state.yield().replica();
+  uses_.mf_state.yield().end();
+  // A PING without the PAUSED flag makes the replica cancel its election.
+  if (links(replica).can_send()) uses_.heartbeats.ping(replica, now);
+  uses_.write_lease.give_up_lease(uses_.mf_state.yield().begun_in(), now);
+  outbox_.push(ResumeWriters{});
+  outbox_.push(HandoverEnded{false, "the handover was aborted", {}});
+}
+
+}  // namespace skein::member

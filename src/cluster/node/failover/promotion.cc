@@ -1,0 +1,88 @@
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "failover/confirmations.h"
+#include "failover/elections.h"
+#include "failover/manual_failover_state.h"
+#include "failover/promotion.h"
+#include "heartbeats.h"
+#include "slots/epochs.h"
+#include "slots/owners.h"
+#include "slots/roles.h"
+#include "slots/slot_moves.h"
+#include "slots/state_tracker.h"
+#include "slots/sync_source.h"
+
+namespace skein::member {
+
+void Promotion::on_vote(const Arrival& arrival) {
+  if (!topology_.node(arrival.sender).is_voter()) return;
+  if (self().is_primary()) return uses_.confirmations.on_confirmation(arrival);
+  if (const auto won = uses_.elections.count_vote(arrival)) replace_primary(won, arrival.now);
+}
+
+// Takes over the primary's role and slots. Packets that announce this are held until nodes.conf is saved.
+void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
+  const SlotBitmap slots = topology_.slots_of(self().primary);
+  const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();
+  const std::vector<ShownSlot> shown = uses_.moves.take_shown_slots();
+  const StreamedMoves streamed = uses_.moves.take_told_slots();
+  uses_.mf_state.end_failover();
+  uses_.elections.end_election();
+  shared_.replaced =
+      Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch,
+                          health(self().primary).shard};
+  uses_.roles.set_primary(kSelf);
+  shared_.promoted = now.mono;
+  if (epoch) {
+    log(EventLevel::kWarning, fmt::format("configEpoch set to {} after successful failover", epoch->value));
+    uses_.epochs.take_won_epoch(*epoch);
+    // A majority has just elected this node, so it skips the rejoin delay that follows a minority partition.
+    shared_.minority_at = {};
+  }
+  slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
+  streamed.arrived().for_each([&](Slot slot) {
+    if (is_given_up(slot)) uses_.owners.move_slot(slot, kSelf);
+  });
+  uses_.moves.open_inherited_slots(shown);
+  drop_keys_of_others(streamed, holds_data_of_others);
+  save_first();
+  uses_.service.refresh_state(now.mono);
+  uses_.heartbeats.broadcast_pong(now);
+}
+
+// Returns whether the slot has no owner, or its recorded owner is another node that no longer claims it.
+bool Promotion::is_given_up(Slot slot) const {
+  const NodeIndex owner = topology_.owner(slot);
+  if (owner.is_none() || owner == kSelf) return owner.is_none();
+  const NodeLinks& heard = links(owner);
+  return heard.claim_since != MonoTime{} && heard.claim_epoch == topology_.node(owner).config_epoch &&
+         !heard.claim.has(slot);
+}
+
+// Deletes keys in slots that other primaries serve. Otherwise those slots would be marked as open, and
+// `redis-cli --cluster fix` would bring stale values back. The keys are left over from a slot migration, or
+// come from another shard if an operator promoted this node before it had synced.
+void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_data_of_others) {
+  std::vector<Slot> others;
+  const auto drop_unless_ours = [&](Slot slot) {
+    if (topology_.owner(slot) != kSelf && topology_.importing_from(slot).is_none()) others.push_back(slot);
+  };
+  if (holds_data_of_others) {
+    for (std::uint16_t i = 0; i < kSlotCount; ++i) {
+      if (keys_.keys_in(Slot{i}) > 0) drop_unless_ours(Slot{i});
+    }
+  } else {
+    streamed.spare().for_each([&](Slot slot) {
+      if (!is_given_up(slot)) drop_unless_ours(slot);
+    });
+  }
+  if (others.empty()) return;
+  // Stop replicating first: the stream could bring more such keys, and only a primary propagates deletions to
+  // its AOF and replicas.
+  uses_.following.refresh_replication();
+  outbox_.push_in_turn(SlotsLost{std::move(others)});
+}
+
+}  // namespace skein::member

@@ -1,0 +1,50 @@
+#include "failover/role_checker.h"
+#include "failover/elections.h"
+#include "failover/lost_data/guard_state.h"
+#include "failover/manual_failover_state.h"
+#include "heartbeats.h"
+
+namespace skein::member {
+
+// Only Skein nodes, which are recognized by their marked packets, understand a role check.
+bool RoleChecker::check_role(Now now) {
+  if (!settings_.mark_packets || uses_.guard_state.is_silent() || uses_.mf_state.is_yielding()) {
+    stop();
+    return false;
+  }
+  if (check_.update(topology_, now.mono, settings_.node_timeout)) {
+    lease_.on_unchallenged(check_.begun_at());
+    shared_.unchallenged_at = now.mono;
+    return true;
+  }
+  for (const NodeIndex index : check_.nodes_to_ask(topology_, now.mono)) {
+    if (!links(index).can_send() || !health(index).marks_packets) continue;
+    check_.on_asked(index, now.mono);
+    uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).sending(), index, {}, {}, now,
+                                    {.question = check_.question(topology_)});
+  }
+  return false;
+}
+
+// If votes were granted to replace this primary, too few voters may be left to confirm it. Answers from the
+// remaining replicas must then be enough, so the check stops waiting for the forgotten one.
+void RoleChecker::forget(NodeIndex index) {
+  if (lease_.is_voted_out(kSelf)) check_.give_up_on(topology_.node(index).id);
+  check_.forget(index);
+}
+
+std::optional<HeirAnswer> RoleChecker::answer_to(const Arrival& arrival) const {
+  const auto& question = arrival.packet.heir_question;
+  if (!question || !arrival.sender_is_settled) return std::nullopt;
+  return HeirAnswer{.number = question->number,
+                    .knows_heir = knows_successor(arrival.sender, arrival.packet.slots,
+                                                  arrival.packet.config_epoch, *question, topology_),
+                    .stands = uses_.elections.is_asking() || uses_.mf_state.has_bid()};
+}
+
+void RoleChecker::on_answer(const Arrival& arrival) {
+  if (!arrival.packet.heir_answer || arrival.sender.is_none()) return;
+  check_.on_answer(arrival.sender, *arrival.packet.heir_answer, arrival.packet.replica_of == self().id);
+}
+
+}  // namespace skein::member

@@ -1,0 +1,44 @@
+// Sends and answers role checks, in which a primary asks the other nodes whether a failover has replaced it.
+#pragma once
+
+#include <optional>
+
+#include <skein/cluster/node/failover/role_check.h>
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class GuardState;
+class Elections;
+class Heartbeats;
+class ManualFailoverState;
+
+class RoleChecker final : public Part {
+ public:
+  struct Uses {
+    const GuardState& guard_state;
+    const Elections& elections;
+    Heartbeats& heartbeats;
+    const ManualFailoverState& mf_state;
+  };
+  RoleChecker(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  // Records the current replicas and voters. Called at startup, and each tick while the write lease is valid.
+  void remember_electorate() { check_.remember_electorate(topology_); }
+  // Sends the questions that are due. Called after each input while this primary may have been replaced.
+  // Returns true once the answers show that no replica has been elected or is about to be.
+  [[nodiscard]] bool check_role(Now now);
+  void stop() { check_.stop(); }
+  void forget(NodeIndex index);  // Called before the node is removed from the topology.
+
+  // Returns the answer to the role check in a PING, if the PING has one.
+  [[nodiscard]] std::optional<HeirAnswer> answer_to(const Arrival& arrival) const;
+  void on_answer(const Arrival& arrival);  // Handles a PONG that answers one of this node's pings.
+
+ private:
+  const Uses uses_;
+  RoleCheck check_;
+};
+
+}  // namespace skein::member
