@@ -127,8 +127,8 @@ plant(cluster/node/failover/failure_detector.cc
   [[if (sim::planted.fail_is_forever || !may_clear_fail(]])
 
 plant(cluster/node/failover/write_lease.cc
-  [[{ return lease_.end(); }]]
-  [[{ return sim::planted.ignore_lease ? MonoTime::max() : lease_.end(); }]])
+  [[MonoTime{} : lease_.end();]]
+  [[MonoTime{} : sim::planted.ignore_lease ? MonoTime::max() : lease_.end();]])
 
 plant(cluster/forming/survey.cc
   [[if (latest != nullptr) return latest->plan;]]
@@ -153,5 +153,68 @@ plant(cluster/node/failover/lost_data/restart_guard.cc
 plant(cluster/node/failover/lost_data/restart_guard.cc
   [[.has_left = ]]
   [[.has_left = (sim::planted.ignore_sub_replicas && !node.primary.is_none() && was_heard(node.primary)) || ]])
+
+# The rules of synchronous replication.
+plant(cluster/node/sync/commit_tracker.cc
+  [=[if (replica.is_awaited) common]=]
+  [=[if (replica.is_awaited && !(sim::planted.commit_without_members && replica.acknowledged)) common]=])
+plant(cluster/node/sync/commit_tracker.cc
+  [=[if (!inherited_) inherited_ = end;]=]
+  [=[if (!inherited_ && sim::planted.show_inherited_data) committed_ = end;
+  if (!inherited_) inherited_ = end;]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[if (member != records.me())]=]
+  [=[if (sim::planted.remove_before_chosen && problem_of(member) != Problem::kNone) continue;
+  if (member != records.me())]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[  if (next.members.size() == 1) {]=]
+  [=[  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
+    const NodeId& id = topology_.node(index).id;
+    if (sim::planted.add_lagging_replica && uses_.records.record()->find(id) == nullptr && next.find(id) == nullptr && is_connected(id))
+      next.members.push_back({id, uses_.records.peer(id).status->incarnation});
+  }
+  if (next.members.size() == 1) {]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[for (const insync::Member& member : *members) {]=]
+  [=[for (const insync::Member& member : *members) {
+  if (sim::planted.ignore_joiners && !records.record()->has(member)) continue;]=])
+plant(cluster/node/sync/succession.cc
+  [=[if (records.is_member() && own]=]
+  [=[if ((records.is_member() || sim::planted.promote_non_member) && own]=])
+plant(cluster/node/sync/shard_records.cc
+  [=[if (!saved_.shards.empty()) renew_incarnation();]=]
+  [=[if (!saved_.shards.empty()) renew_incarnation();
+  if (sim::planted.keep_incarnation && is_on() && record()->find(self().id) != nullptr) incarnation_ = record()->find(self().id)->incarnation;]=])
+plant(cluster/node/sync/succession.cc
+  [=[bool Succession::accepts(const SyncToken& token) const {]=]
+  [=[bool Succession::accepts(const SyncToken& token) const {
+  if (sim::planted.accept_any_token) return true;]=])
+plant(cluster/node/sync/commit_tracker.cc
+  [=[std::optional<ReplOffset> common = end;]=]
+  [=[std::optional<ReplOffset> common = end;
+  for (Replica& replica : replicas_) {
+    if (!sim::planted.keep_old_acks) break;
+    static std::unordered_map<std::uint64_t, std::optional<ReplOffset>> old_acks;
+    auto& old = old_acks[replica.incarnation ^ reinterpret_cast<std::uintptr_t>(this)];
+    replica.acknowledged = old = std::max(old, replica.acknowledged);
+  }]=])
+plant(cluster/node/sync/succession.cc
+  [=[return has_member ?]=]
+  [=[if (sim::planted.give_up_silent_member && records.has_restarted(records.record()->primary()) && now.mono - *vacant_since_ > seconds{20}) return Action::kRecover;
+  return has_member ?]=])
+plant(cluster/node/sync/paxos.cc
+  [=[if (is_preparing && vote.value]=]
+  [=[if (!sim::planted.ignore_accepted_value && is_preparing && vote.value]=])
+plant(cluster/node/sync/shard_records.cc
+  [=[if (insync::apply_request(state->vote, request)) save_before_sending();]=]
+  [=[if (insync::apply_request(state->vote, request)) sim::planted.vote_before_saving ? save_lazily() : save_before_sending();]=])
+plant(cluster/node/sync/paxos.cc
+  [=[if (!base_.is_quorum(]=]
+  [=[if (!(sim::planted.break_any_tie && 2 * answered_.size() == base_.acceptors.size()) && !base_.is_quorum(]=])
+plant(cluster/node/sync/proposals.cc
+  [=[proposer_.emplace(*records.record(),]=]
+  [=[insync::Record base = *records.record();
+  if (sim::planted.count_reachable_acceptors) std::erase_if(base.acceptors, [&](const NodeId& id) { return records.is_unreachable(id); });
+  proposer_.emplace(base,]=])
 
 write_planted()

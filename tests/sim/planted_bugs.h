@@ -42,6 +42,22 @@ struct PlantedBugs {
   bool update_keeps_old_slots = false;  // an UPDATE gives its epoch to slots that it does not name
   bool ignore_former_siblings = false;  // an empty primary does not wait for its predecessor's replicas
   bool ignore_sub_replicas = false;  // an empty primary assumes that its replica's replica has left the shard
+
+  // Each of these leaves out one rule of docs/internals/sync-replication.md.
+  bool commit_without_members = false;     // 1: commits without the members
+  bool show_inherited_data = false;        // 2: counts inherited data as committed
+  bool remove_before_chosen = false;       // 3: stops waiting for a member before its removal is chosen
+  bool add_lagging_replica = false;        // 4: adds a replica that lacks committed writes
+  bool ignore_joiners = false;             // 5: does not wait for a replica that it has proposed
+  bool promote_non_member = false;         // 6: promotes a replica that is not a member
+  bool keep_incarnation = false;           // 7: keeps its incarnation over a restart
+  bool accept_any_token = false;           // 8: serves replicas of another term or incarnation
+  bool keep_old_acks = false;              // 9: counts acknowledgements of an earlier term
+  bool give_up_silent_member = false;      // 10: recovers without a member that is only silent
+  bool ignore_accepted_value = false;      // 11: does not adopt an accepted value
+  bool vote_before_saving = false;         // 11: reports a vote before it is saved
+  bool break_any_tie = false;              // 12: takes any half of the acceptors for a quorum
+  bool count_reachable_acceptors = false;  // 12: counts the quorum among the nodes that it can reach
 };
 
 inline PlantedBugs planted;

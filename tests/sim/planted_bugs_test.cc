@@ -12,6 +12,7 @@
 #include "runs/forming_stage.h"
 #include "runs/seed_run.h"
 #include "runs/story.h"
+#include "runs/sync_scenarios.h"
 #include "runs/twice_told.h"
 
 namespace skein::sim {
@@ -155,6 +156,33 @@ TEST(PlantedBug, WithoutMarksWritesAreHidden) {
   }
   EXPECT_GT(sum.count(EventKind::kLostWrite), 0u);
   fmt::print("slots moved while live ends were replaced, and replicas told nothing: {}\n", sum.line());
+}
+
+TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
+  const std::pair<bool PlantedBugs::*, std::string_view> omissions[] = {
+      {&PlantedBugs::commit_without_members, "lagging_member_is_promoted"},
+      {&PlantedBugs::show_inherited_data, "inherited_write_is_read"},
+      {&PlantedBugs::remove_before_chosen, "removal_is_not_chosen"},
+      {&PlantedBugs::add_lagging_replica, "replica_returns_slowly"},
+      {&PlantedBugs::ignore_joiners, "replica_returns_slowly"},
+      {&PlantedBugs::promote_non_member, "removed_replica_remains"},
+      {&PlantedBugs::keep_incarnation, "primary_restarts_with_old_data"},
+      {&PlantedBugs::accept_any_token, "primary_restarts_with_old_data"},
+      {&PlantedBugs::keep_old_acks, "offsets_are_reused"},
+      {&PlantedBugs::give_up_silent_member, "intact_member_is_silent"},
+      {&PlantedBugs::ignore_accepted_value, "removal_is_unannounced"},
+      {&PlantedBugs::vote_before_saving, "acceptor_loses_power"},
+      {&PlantedBugs::break_any_tie, "cluster_splits_in_half"},
+      {&PlantedBugs::count_reachable_acceptors, "cluster_splits_in_half"}};
+  for (const auto& omission : omissions) {
+    const auto scenario = std::ranges::find(sync_scenarios(), omission.second, &SyncScenario::name);
+    ASSERT_NE(scenario, sync_scenarios().end());
+    const Planting mistake(omission.first);
+    const std::string violation = scenario->run(1).value_or("");
+    fmt::print("{}: {}\n", omission.second, violation);
+    EXPECT_THAT(violation, testing::ContainsRegex("lacks|is lost|second record|is emptied"))
+        << omission.second;
+  }
 }
 
 }  // namespace

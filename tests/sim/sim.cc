@@ -113,6 +113,9 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.replica_no_failover = !shape.elections;
   settings.wish = shape.wish;
   settings.failback = shape.failback;
+  settings.sync_replication = shape.sync_replication;
+  settings.min_sync_replicas = shape.min_sync_replicas;
+  if (shape.sync_replication) data_witness_.use_sync_rules();
   for (std::uint32_t i = 0; i < shape.nodes(); ++i) {
     if (shape.zones > 0)
       settings.availability_zone = std::to_string((i % shape.primaries + i / shape.primaries) % shape.zones);

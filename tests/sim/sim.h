@@ -53,6 +53,8 @@ struct ClusterShape {
   // With zones, primary i is in zone i, and its replicas are in the zones after that one.
   std::uint32_t zones = 0;
   FailbackMode failback = FailbackMode::kRestart;
+  bool sync_replication = false;
+  std::size_t min_sync_replicas = 0;
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
 };

@@ -193,6 +193,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     return packet.placement.has_value();
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kForming)) {
     packet.forming = value.substr(0, value.find('\0'));
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kSync)) {
+    packet.sync = value.substr(0, value.find('\0'));
   }
   return true;  // an extension of a later version
 }

@@ -180,6 +180,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     append_extension(bytes, wire::Extension::kForming, extensions.forming);
     ++count;
   }
+  if (!extensions.sync.empty()) {
+    append_extension(bytes, wire::Extension::kSync, extensions.sync);
+    ++count;
+  }
   if (extensions.placement) {
     append_placement(bytes, *extensions.placement);
     ++count;

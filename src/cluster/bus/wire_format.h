@@ -202,7 +202,8 @@ enum class Extension : std::uint16_t {
   kHeirAnswer = 0x5303,
   kDoubts = 0x5306,
   kForming = 0x5307,
-  kPlacement = 0x5308
+  kPlacement = 0x5308,
+  kSync = 0x5309
 };
 
 // Bits of the first message flag byte.

@@ -24,6 +24,7 @@
 #include "slots/roles.h"
 #include "slots/slot_moves.h"
 #include "slots/sync_source.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -281,6 +282,7 @@ Result<void> Commands::reset(Args args, Now) {
   }
   save_first();
   uses_.forming.on_reset();
+  uses_.records.on_reset(hard);
   data_age_.on_lost();
   if (self().is_replica()) {
     uses_.roles.set_primary(kSelf);

@@ -20,6 +20,7 @@ class Roles;
 class NodeEditor;
 class SlotMoves;
 class Views;
+class ShardRecords;
 
 class Commands final : public Part {
  public:
@@ -39,6 +40,7 @@ class Commands final : public Part {
     Roles& roles;
     NodeEditor& rows;
     const Views& views;
+    ShardRecords& records;
   };
   Commands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -10,6 +10,7 @@
 #include "members/bans.h"
 #include "members/own_address.h"
 #include "slots/open_slots.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -60,7 +61,11 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   const bool shows_slots = uses_.open_slots.shows_open_slots_to(to);
   const std::vector<ShownSlot> open_slots =
       shows_slots ? uses_.open_slots.open_slots_to_show() : uses_.open_slots.open_slots_for(to);
-  const bool at_once = shows_slots && uses_.open_slots.shows_saved_claims() && !header.paused;
+  const bool at_once =
+      shows_slots && uses_.open_slots.shows_saved_claims() && !header.paused && uses_.records.is_saved();
+  const std::optional<Placement> placement = placement_for(to);
+  const std::string sync =
+      placement || extras.answers_sync ? uses_.records.message_for(to, now.mono) : std::string{};
   if (at_once) {
     header.current_epoch = uses_.open_slots.saved_claims().current_epoch;
     header.config_epoch = uses_.open_slots.saved_claims().config_epoch;
@@ -85,7 +90,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                         .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
                         .shard = shard_id_for(to),
                         .forming = extras.forming,
-                        .placement = placement_for(to)},
+                        .placement = placement,
+                        .sync = sync},
                        settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))

@@ -11,6 +11,7 @@ class OpenSlots;
 class OpenVotes;
 class OwnAddress;
 class ManualFailoverState;
+class ShardRecords;
 
 // Optional questions and answers to attach to one heartbeat.
 struct Extras {
@@ -19,6 +20,7 @@ struct Extras {
   std::optional<HeldData> held{};  // A replica's answer to a restarted primary that asked about its data.
   std::string forming{};  // The answer to a node that is querying its seeds to create or join a cluster.
   bool answers_ping = false;
+  bool answers_sync = false;  // The ping had the extension of synchronous replication.
 };
 
 class Heartbeats final : public Part {
@@ -30,6 +32,7 @@ class Heartbeats final : public Part {
     const OpenVotes& open_votes;
     const OwnAddress& own_address;
     const ManualFailoverState& mf_state;
+    ShardRecords& records;
   };
   Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

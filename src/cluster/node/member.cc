@@ -55,6 +55,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
   epochs.restore(saved);
+  records.restore(saved.sync);
   failback.restore(saved.handed_over_to);
   forming.restore(saved.forming, now);
   rows.resume(now);
@@ -83,6 +84,14 @@ void Member::on_tick(Now now) {
   guard.update(now);
   examination.watch_ports(now);
   messages.on_tick(now);
+  if (records.is_in_use()) {
+    update_sync_replication(now);
+    proposals.on_tick(now);
+    if (shared_.ticks % 10 == 0) {
+      records.drop_unknown_nodes();
+      sync_report.log_findings(now);
+    }
+  }
   settle_input(now);
 }
 
@@ -111,7 +120,7 @@ void Member::on_packet(const PacketOrigin& origin, std::string_view bytes, Now n
 }
 
 void Member::on_data(DataStatus facts, Now now) {
-  const bool wanted = manual_failover.wants_data();
+  const bool wanted = manual_failover.wants_data() || facts.has_diverged != data_.has_diverged;
   const bool has_got_copy = data_.awaits_full_sync && facts.primary_link_up && self().is_replica();
   data_ = std::move(facts);
   following.note_data(now.mono);
@@ -134,8 +143,19 @@ void Member::on_saved(SaveTicket ticket, Now now) {
   settle_input(now);
 }
 
+void Member::update_sync_replication(Now now) {
+  records.update();
+  if (!records.is_in_use()) return;
+  proposals.update(now);
+  succession.update(now);
+  guard.follow_record(now);
+  in_sync.update(now);
+  sync_report.log_record(now);
+}
+
 void Member::settle_input(Now now) {
   forgetting.finish_deferred(now.mono);
+  update_sync_replication(now);
   news.send_pfails(now);
   news.announce_primary(now);
   open_votes.close_decided();
@@ -154,7 +174,8 @@ void Member::settle_input(Now now) {
 
 UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
-                        write_lease.sure_epoch(), forming.memory(), failback.handed_over_to()},
+                        write_lease.sure_epoch(), forming.memory(), failback.handed_over_to(),
+                        records.saved()},
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

@@ -51,6 +51,7 @@
 #include "slots/slot_moves.h"
 #include "slots/state_tracker.h"
 #include "slots/sync_source.h"
+#include "sync/sync_report.h"
 
 namespace skein::member {
 
@@ -88,6 +89,7 @@ class Member final : private KnowledgeOwner, public Part {
   NodeEditor rows{owned};
   ManualFailoverState mf_state{owned};
   Views views{owned};
+  ShardRecords records{owned, {mf_state}};
   Decisions decisions{owned, {open_slots}};
   Epochs epochs{owned, {mf_state}};
   OwnAddress own_address{owned, {rows}};
@@ -95,27 +97,32 @@ class Member final : private KnowledgeOwner, public Part {
   OpenVotes open_votes{owned, {decisions}};
   Addresses addresses{owned, {bus_links, decisions, own_address, rows}};
   UnverifiedNodes hearsay{owned, {bus_links}};
-  Heartbeats heartbeats{owned, {bans, guard_state, open_slots, open_votes, own_address, mf_state}};
+  Heartbeats heartbeats{owned, {bans, guard_state, open_slots, open_votes, own_address, mf_state, records}};
+  Proposals proposals{owned, {heartbeats, records}};
+  InSyncSet in_sync{owned, {mf_state, proposals, records}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
   SpareSearch spare_search{owned, {heartbeats}};
   Owners owners{owned, {decisions, hearsay}};
-  Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state}};
+  Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state, records}};
   Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, votes}};
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners}};
-  RestartGuard guard{owned, {bus_links, guard_state, decisions, heartbeats, moves, mf_state}};
-  Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state}};
+  RestartGuard guard{owned, {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records}};
+  Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats}};
-  StateTracker service{owned, {guard, guard_state}};
+  StateTracker service{owned, {guard, guard_state, in_sync}};
   Roles roles{owned, {elections, hearsay, moves, news, open_slots, owners, mf_state}};
+  Succession succession{owned,
+                        {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles}};
+  SyncReport sync_report{owned, {decisions, in_sync, proposals, records, succession}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
-                          service, mf_state}};
+                          service, mf_state, records}};
   Claims claims{owned, {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease}};
-  SyncSource following{owned, {guard, guard_state, mf_state, views, write_lease}};
-  ReplicaMigration migration{owned, {decisions, roles}};
+  SyncSource following{owned, {guard, guard_state, mf_state, views, write_lease, records, succession}};
+  ReplicaMigration migration{owned, {decisions, roles, records}};
   Promotion promotion{owned,
                       {confirmations, elections, epochs, following, heartbeats, moves, owners, roles, service,
                        mf_state}};
@@ -125,20 +132,21 @@ class Member final : private KnowledgeOwner, public Part {
   Discovery discovery{owned,
                       {addresses, bans, bus_links, decisions, hearsay, heartbeats, places, removal, rows}};
   Forming forming{owned, {decisions, epochs, discovery, owners, roles, seeds}};
-  Examination examination{owned, {guard_state, decisions, forming, write_lease}};
+  Examination examination{owned, {guard_state, decisions, forming, sync_report}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
-                                  roles, mf_state, write_lease}};
+                                  roles, mf_state, write_lease, in_sync, records}};
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal}};
   Commands commands{owned,
                     {bans, decisions, epochs, following, forgetting, forming, hearsay, heartbeats, moves,
-                     discovery, owners, removal, roles, rows, views}};
+                     discovery, owners, removal, roles, rows, views, records}};
   FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease}};
   Packets packets{owned, {bus_links, decisions, epochs, hearsay, views, detector}};
 
  private:
   void resume(const SavedState& saved, MonoTime now);
+  void update_sync_replication(Now now);
   void register_packet_handlers();
   void answer_ping(Arrival& arrival);
   bool on_outbound_reply(Arrival& arrival);

@@ -112,7 +112,9 @@ void ClusterNode::compare_data(const DataPlace& place, Now now) {
   member_->guard.compare_data(place, now);
   member_->settle_input(now);
 }
-bool ClusterNode::refuses_replicas() const { return member_->guard.refuses_replicas(); }
+bool ClusterNode::refuses_replicas() const {
+  return member_->guard.refuses_replicas() || member_->records.is_fenced();
+}
 bool ClusterNode::is_yielding() const { return member_->mf_state.is_yielding(); }
 bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {
   return member_->write_lease.may_assign_slots(holds_lease, now);
@@ -125,8 +127,31 @@ std::size_t ClusterNode::count_inbound_only_peers() const {
       std::ranges::count_if(member_->knowledge().links, &member::NodeLinks::sends_inbound));
 }
 std::uint64_t ClusterNode::lease_renewals() const { return member_->knowledge().lease.renewals(); }
-bool ClusterNode::is_holding_back() const { return member_->guard_state.is_active(); }
-bool ClusterNode::gives_data_to_primary() const { return member_->guard_state.gives_data_to_primary(); }
+bool ClusterNode::is_holding_back() const {
+  return member_->guard_state.is_active() || member_->in_sync.refuses_clients(member_->knowledge().last_tick);
+}
+bool ClusterNode::gives_data_to_primary() const {
+  return member_->guard_state.gives_data_to_primary() || member_->succession.gives_data_to_primary();
+}
+
+bool ClusterNode::uses_sync_replication() const { return member_->records.is_in_use(); }
+
+CommitState ClusterNode::commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
+                                MonoTime now) {
+  return member_->in_sync.commit(links, end, now);
+}
+
+bool ClusterNode::accepts_replica(const SyncToken& token) const { return member_->succession.accepts(token); }
+
+SyncInfo ClusterNode::sync_info() const { return member_->sync_report.info(); }
+
+const insync::Record* ClusterNode::shard_record() const { return member_->records.newest(); }
+
+const insync::Record* ClusterNode::shard_record(const NodeId& node) const {
+  return member_->records.record_of(node);
+}
+
+insync::Member ClusterNode::sync_identity() const { return member_->records.me(); }
 DoctorReport ClusterNode::doctor_report(Now now) const {
   return member_->examination.doctor_report(now.mono);
 }

@@ -27,6 +27,9 @@ class Outbox {
   [[nodiscard]] bool is_all_saved() const { return !dirty_ && !under_way_; }
   // A barrier is waiting for its save at the moment.
   [[nodiscard]] bool has_barrier() const { return last_barrier_ > saved_barrier_; }
+  // Returns the number of the latest barrier, for is_saved().
+  [[nodiscard]] std::uint64_t last_barrier() const { return last_barrier_; }
+  [[nodiscard]] bool is_saved(std::uint64_t barrier) const { return barrier <= saved_barrier_; }
 
   void push(Effect effect) { push(std::move(effect), MonoTime{}); }
   // Given up when it could not leave by `deadline`.

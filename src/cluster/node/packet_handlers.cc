@@ -29,6 +29,7 @@ void Member::register_packet_handlers() {
   });
 
   packets.on(kHeartbeat, [this](const Arrival& arrival) { return !confirmations.is_overruled(arrival); });
+  packets.on(kHeartbeat, records, &ShardRecords::on_heartbeat);
   packets.on(kHeartbeat, *this, &Member::answer_ping);
   packets.on(kHeartbeat, *this, &Member::on_outbound_reply);
   packets.on(kHeartbeat, spare_search, &SpareSearch::on_heartbeat);
@@ -40,6 +41,7 @@ void Member::register_packet_handlers() {
   });
 
   packets.on(kAnswer, write_lease, &WriteLease::note_answer);
+  packets.on(kAnswer, records, &ShardRecords::on_answer);
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
   packets.on(kAnswer, role_checker, &RoleChecker::on_answer);
   packets.on(kAnswer, detector, &FailureDetector::on_pong);
@@ -90,14 +92,18 @@ void Member::answer_ping(Arrival& arrival) {
                             {.answer = role_checker.answer_to(arrival),
                              .held = guard_state.answer_about_data(arrival),
                              .forming = forming.answer_to(arrival),
-                             .answers_ping = true});
+                             .answers_ping = true,
+                             .answers_sync = !arrival.packet.sync.empty()});
 }
 
 // A vote request comes from a replica that wants to be elected, or a primary that wants its role confirmed.
 void Member::on_vote_request(const Arrival& arrival) {
   mf_state.on_asked(arrival.sender);
   // Do not use up this epoch's vote if it cannot be sent to the candidate.
-  if (!is_reachable_candidate(shared_, arrival.sender) || guard_state.is_silent()) return;
+  const bool is_chosen = records.record_of(arrival.packet.sender) != nullptr;
+  if (!(is_chosen ? links(arrival.sender).can_send() : is_reachable_candidate(shared_, arrival.sender)) ||
+      guard_state.is_silent())
+    return;
   const bool is_primary = arrival.packet.replica_of.is_none() && topology_.node(arrival.sender).is_primary();
   is_primary ? confirmations.on_confirmation_request(arrival) : votes.on_vote_request(arrival);
 }

@@ -63,6 +63,7 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   if (arrival.sender == kSelf) uses_.decisions.note_own_name(arrival);
   uses_.bus_links.note_inbound_link(arrival);
   if (known) health(arrival.sender).data_received = now.mono;
+  if (!link_node.is_none()) links(link_node).out_has_answered = true;
   if (arrival.sender_is_settled) learn_header(arrival);
 
   if (!is_heartbeat(packet->type)) {

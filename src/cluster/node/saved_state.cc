@@ -11,6 +11,7 @@
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/sync/message.h>
 
 namespace skein {
 
@@ -181,6 +182,7 @@ struct Vars {
   std::optional<Epoch> sure_epoch;
   forming::FormingState forming;
   NodeId handed_over_to;
+  insync::SavedRecords sync;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
 };
 
@@ -205,6 +207,12 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       const auto vote = parse_open_vote(fields[i + 1]);
       if (!vote) return Error(fmt::format("malformed open vote '{}'", fields[i + 1]));
       vars.open_votes.push_back(*vote);
+      continue;
+    }
+    if (fields[i] == "syncRecords") {
+      auto records = insync::parse_saved_records(fields[i + 1]);
+      if (!records) return Error("malformed syncRecords");
+      vars.sync = std::move(*records);
       continue;
     }
     if (fields[i] == "handedOverTo") {
@@ -323,6 +331,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.sure_epoch = vars.sure_epoch;
   state.forming = vars.forming;
   state.handed_over_to = vars.handed_over_to;
+  state.sync = vars.sync;
   for (const auto& [primary, candidate] : vars.open_votes) {
     const OpenVote vote{state.topology.find(primary), state.topology.find(candidate)};
     // A line that was taken out of the file is a node that was forgotten.

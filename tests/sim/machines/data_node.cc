@@ -47,6 +47,7 @@ struct DataNode::Message {
   std::uint64_t history = 0;
   std::int64_t offset = 0;
   NodeId source;  // of kSync: whom the replica means
+  SyncToken token;
 };
 
 DataNode::DataNode(Host& host, EventQueue& queue, Network& network, MachineId machine, DataWitness& witness,
@@ -78,6 +79,9 @@ void DataNode::end() {
   waiting_.clear();
   held_ = {};
   flights_.clear();
+  acks_.clear();
+  commit_ = {};
+  changed_at_.clear();
   takeover_link_ = {};
 }
 
@@ -117,7 +121,12 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
   if (!leaves_to.is_none() && data_.value(request.slot, request.key) == 0) {
     return {Verdict::kAsk, topology.node(leaves_to).id};
   }
-  const bool waits = is_in_flight(request.slot, request.key) || !may_write();
+  if (commit_.lacks_replicas && (!request.is_read || is_uncommitted(request.slot, request.key)))
+    return {Verdict::kRefused, {}};
+  // As in the server, a promoted node takes no write until it has stopped replicating.
+  const bool is_being_promoted = commit_.is_on && source_;
+  const bool waits =
+      is_in_flight(request.slot, request.key) || (!request.is_read && (!may_write() || is_being_promoted));
   return {waits ? Verdict::kWait : Verdict::kServe, {}};
 }
 
@@ -133,9 +142,19 @@ void DataNode::write(WriteRequest request) {
 }
 
 void DataNode::execute(WriteRequest request) {
-  request.value = witness_.writes().on_write(host_, request.slot, request.key);
-  change({request.value, request.key, request.slot});
+  if (request.is_read) {
+    request.value = data_.value(request.slot, request.key);
+  } else {
+    request.value = witness_.writes().on_write(host_, request.slot, request.key);
+    change({request.value, request.key, request.slot});
+  }
+  const bool waits = is_uncommitted(request.slot, request.key);
   auto reply = std::make_shared<Reply>(Reply{std::move(request), {}, {}});
+  if (waits) {
+    held_.hold(Commit::kDurable, reply, data_.offset(), host_.now().mono);
+    return update_commit();
+  }
+  if (reply->request.is_read) return acknowledge(reply);
   reply->holds.require_lease();
   // The reply is sent at the end of the event loop iteration. The node may have lost its lease by then.
   queue_.after(draw_between(random_, 0ns, kLongestTurn), [this, life = host_.starts(), reply] {
@@ -153,7 +172,8 @@ void DataNode::acknowledge(const std::shared_ptr<Reply>& reply) {
   held_.check_lease(reply, [&] { return host_.now().mono < host_.node().write_lease_end(); });
   if (reply->holds.is_held()) return;
   if (!reply->link.is_none()) return send(reply->link, {MessageKind::kRestored, 0, 0});
-  witness_.on_acknowledged(host_, request.slot, request.value);
+  request.is_read ? witness_.on_read(host_, request.value)
+                  : witness_.on_acknowledged(host_, request.slot, request.value);
   answer(request, {WriteAnswer::kAcknowledged, {}, request.value});
 }
 
@@ -162,7 +182,31 @@ void DataNode::answer(const WriteRequest& request, WriteReply reply) {
   queue_.after(network_.draw_delay(machine_), [told = request.reply, reply] { told(reply); });
 }
 
+bool DataNode::is_uncommitted(Slot slot, KeyNumber key) const {
+  if (!commit_.is_on) return false;
+  const auto changed = changed_at_.find({slot, key});
+  return !commit_.offset || (changed != changed_at_.end() && changed->second > *commit_.offset);
+}
+
+void DataNode::update_commit() {
+  if (!host_.node().uses_sync_replication()) return;
+  std::vector<ReplicaAck> links;
+  std::erase_if(acks_, [&](const auto& entry) { return !replicas_.contains(entry.first); });
+  for (const auto& [link, ack] : acks_) links.push_back(ack);
+  const CommitState before =
+      std::exchange(commit_, host_.commit(links, source_ ? std::nullopt : std::optional(data_.offset())));
+  const MonoTime now = host_.now().mono;
+  static_cast<void>(held_.expire(Commit::kDurable, commit_.term != before.term
+                                                       ? now
+                                                       : now - 2 * host_.settings().node_timeout));
+  if (!commit_.offset) changed_at_.clear();
+  if (commit_.is_on && !commit_.offset) return;
+  for (const auto& hold : held_.release(Commit::kDurable, commit_.is_on ? *commit_.offset : kAllOffsets))
+    acknowledge(hold.client);
+}
+
 void DataNode::look_again() {
+  update_commit();
   if (flights_.empty() && held_.empty(Commit::kLease) && waiting_.empty()) return;
   land();
   for (const auto& hold : held_.release(Commit::kLease, kAllOffsets)) acknowledge(hold.client);
@@ -173,6 +217,7 @@ void DataNode::look_again() {
 
 void DataNode::change(const Change& change) {
   data_.apply(change);
+  if (commit_.is_on) changed_at_[{change.slot, change.key}] = data_.offset();
   for (const auto& [link, acknowledged] : replicas_) {
     send(link, {MessageKind::kStream, data_.history(), data_.offset().value}, {change});
   }
@@ -275,7 +320,8 @@ void DataNode::link_up(LinkId link) {
     if (link == takeover_link_) return send(link, {MessageKind::kTakeOver, 0, 0});
     if (link == link_ && source_) {
       link_is_up_ = true;
-      send(link, {MessageKind::kSync, data_.history(), data_.offset().value, source_->primary});
+      send(link,
+           {MessageKind::kSync, data_.history(), data_.offset().value, source_->primary, source_->token});
       return;
     }
     for (const Flight& flight : flights_) {
@@ -319,6 +365,10 @@ void DataNode::packet(const Arrival& arrival) {
       case MessageKind::kAck:
         if (const auto replica = replicas_.find(arrival.link); replica != replicas_.end()) {
           replica->second = ReplOffset{message.offset};
+          if (const auto ack = acks_.find(arrival.link); ack != acks_.end()) {
+            ack->second.offset = replica->second;
+            update_commit();
+          }
           release_restores();
         }
         return;
@@ -348,7 +398,8 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
   const ClusterNode& node = host_.node();
   const bool gives_alone = source_ && node.gives_data_to_primary();
   // -NOMASTERLINK or -LOADING: asked again later.
-  if (message.source != node.id() || (source_ && !gives_alone) || node.refuses_replicas()) {
+  if (message.source != node.id() || (source_ && !gives_alone) ||
+      (message.token.empty() ? node.refuses_replicas() : !node.accepts_replica(message.token))) {
     network_.close(machine_, replica);
     return;
   }
@@ -360,6 +411,7 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
     witness_.on_full_copy_served(host_);
   }
   replicas_[replica] = ReplOffset{message.offset};
+  if (!message.token.empty()) acks_[replica] = {message.token, std::nullopt};
 }
 
 void DataNode::on_full_copy(const Message& message, const std::vector<Change>& contents) {
@@ -414,6 +466,10 @@ void DataNode::on_restore(LinkId link, const Message&, const Change& key) {
   change(key);
   const auto reply = std::make_shared<Reply>(Reply{{key.slot, key.key, true, {}}, link, {}});
   reply->holds.require_lease();
+  if (commit_.is_on) {
+    held_.hold(Commit::kDurable, reply, data_.offset(), host_.now().mono);
+    return update_commit();
+  }
   if (replicas_.empty()) return acknowledge(reply);
   held_.hold(Commit::kAnyReplica, reply, data_.offset(), host_.now().mono);
   release_restores();

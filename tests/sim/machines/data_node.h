@@ -38,7 +38,8 @@ struct WriteRequest {
   KeyNumber key = 0;
   bool asking = false;
   std::function<void(const WriteReply&)> reply;
-  KeyValue value = 0;  // assigned when the write is executed
+  KeyValue value = 0;    // assigned when the write is executed
+  bool is_read = false;  // The request only reads the key.
 };
 
 class DataNode final : public Peer, public SlotKeys {
@@ -131,6 +132,8 @@ class DataNode final : public Peer, public SlotKeys {
   void land();
   void on_restored(LinkId link, bool is_done);
   void release_restores();
+  void update_commit();
+  [[nodiscard]] bool is_uncommitted(Slot slot, KeyNumber key) const;
   void send(LinkId link, const Message& message, const std::vector<Change>& changes = {});
   [[nodiscard]] bool may_take_key(Slot slot) const;
 
@@ -160,6 +163,10 @@ class DataNode final : public Peer, public SlotKeys {
   HeldReplies<std::shared_ptr<Reply>> held_;
   std::list<Flight> flights_;
   MonoTime last_ping_{};
+  // For synchronous replication.
+  std::map<LinkId, ReplicaAck> acks_;
+  CommitState commit_;
+  std::map<std::pair<Slot, KeyNumber>, ReplOffset> changed_at_;
   LinkId takeover_link_;  // to the replica that was asked to take over last
 };
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "rules/sync_rules.h"
 #include "rules/witness.h"
 #include "rules/write_rules.h"
 
@@ -217,6 +218,8 @@ bool Host::fail_over(std::string_view option) {
   const bool is_accepted = operate([&](ClusterNode& node, Now now) {
     if (is_in_takeover_) world_.data_witness.on_ordered(*this);
     auto result = node.failover(option.empty() ? ClusterNode::Args{} : ClusterNode::Args{args}, now);
+    if (SyncRules* rules = world_.data_witness.sync_rules(); result && is_in_takeover_ && rules != nullptr)
+      rules->on_takeover(*this);
     if (result) force_expires_ = option == "force" ? now.mono + kForcedFor : MonoTime{};
     return result;
   });
@@ -238,6 +241,15 @@ void Host::note_promotion(PromotionKind kind) const {
   journal_().count(event);
   journal_().note(
       fmt::format("{} is promoted with epoch {}", name(), node_->topology().self().config_epoch.value));
+}
+
+void Host::configure(const std::function<void(NodeSettings&)>& change) {
+  change(settings_);
+  if (!is_up()) return;
+  when_running([this] {
+    node_->on_settings(settings_, now());
+    settle();
+  });
 }
 
 void Host::pause() {
@@ -351,6 +363,7 @@ void Host::settle() {
     }
   }
   world_.witness.after_step(*this);
+  if (SyncRules* rules = world_.data_witness.sync_rules()) rules->after_step(*this);
   const Topology& topology = node_->topology();
   if (topology.self().is_primary()) force_expires_ = {};
   if (now().mono < force_expires_) last_forced_epoch_ = node_->current_epoch();

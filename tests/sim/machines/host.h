@@ -73,6 +73,12 @@ class Host final : public Peer {
   void revert_to_snapshot();
   // BGSAVE. The host also does this periodically.
   void save_snapshot();
+  // CONFIG SET followed by CONFIG REWRITE.
+  void configure(const std::function<void(NodeSettings&)>& change);
+  [[nodiscard]] bool is_shutting_down() const { return is_shutting_down_; }
+  [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end) {
+    return node_->commit(links, end, now().mono);
+  }
   void pause();
   void resume();
   void move(std::string ip, std::uint16_t port);  // only while it is down

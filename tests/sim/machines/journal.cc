@@ -20,6 +20,10 @@ std::string_view event_name(EventKind kind) {
     case EventKind::kHandedOver: return "handovers";
     case EventKind::kWrite: return "writes";
     case EventKind::kLostWrite: return "acknowledged writes lost";
+    case EventKind::kProtectedWrite: return "protected writes";
+    case EventKind::kRead: return "reads";
+    case EventKind::kRecord: return "shard records";
+    case EventKind::kRecovery: return "recoveries after restarts";
     case EventKind::kOldKeyChecked: return "old keys checked";
     case EventKind::kFullCopy: return "full copies";
     case EventKind::kKeyMoved: return "keys moved";

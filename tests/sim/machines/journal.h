@@ -29,6 +29,10 @@ enum class EventKind : std::uint8_t {
   kHandedOver,  // before a clean stop
   kWrite,
   kLostWrite,
+  kProtectedWrite,
+  kRead,
+  kRecord,
+  kRecovery,
   kOldKeyChecked,
   kFullCopy,
   kKeyMoved,

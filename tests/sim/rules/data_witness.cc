@@ -6,6 +6,7 @@
 
 #include "exemptions.h"
 #include "machines/host.h"
+#include "rules/sync_rules.h"
 #include "write_rules.h"
 
 namespace skein::sim {
@@ -24,6 +25,15 @@ DataWitness::DataWitness(const EventQueue& queue, Journal& journal)
     : queue_(queue), journal_(journal), writes_(std::make_unique<WriteRules>(*this, queue, journal)) {}
 
 DataWitness::~DataWitness() = default;
+
+void DataWitness::use_sync_rules() {
+  sync_ = std::make_unique<SyncRules>(*this, writes_->ledger(), journal_);
+}
+
+void DataWitness::on_read(const Host& host, KeyValue value) {
+  journal_.count(EventKind::kRead);
+  if (sync_) sync_->on_shown(host, value);
+}
 
 const Host* DataWitness::find_owner(Slot slot) const {
   const Host* best = nullptr;
@@ -84,14 +94,16 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     const bool is_offered = offer != offers_.end() && queue_.now() - offer->second < kOfferHolds;
     if (is_offered && host.data().data().total_keys() == 0 && somebody_has_data_of(place))
       broken(host, "takes a place and has no data for it");
-    if ((kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated) && !is_offered &&
-        (holds == data_of_.end() || holds->second != place)) {
+    // SyncRules checks the data of a primary that a shard record has chosen.
+    const bool is_chosen = host.node().shard_record(host.node_id()) != nullptr;
+    if (!is_chosen && (kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated) &&
+        !is_offered && (holds == data_of_.end() || holds->second != place)) {
       broken(host, "was elected though it does not hold the data of the place it takes");
     }
     places_[host.node().id()] = place;
   }
   overruled_[&host] = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
-  writes_->on_promoted(host, kind);
+  if (!sync_) writes_->on_promoted(host, kind);
 }
 
 void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
@@ -100,7 +112,7 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
   last_acknowledgement_[&host] = queue_.now();
   last_writer_[slot] = &host;
   if (!host.node().topology().self().is_primary()) broken(host, "acknowledges a write as a replica");
-  writes_->on_acknowledged(host, value);
+  sync_ ? sync_->on_shown(host, value) : writes_->on_acknowledged(host, value);
 }
 
 void DataWitness::on_full_copy_served(const Host& host) {
@@ -114,6 +126,13 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   if (from == hosts_.end() || before.total_keys() == 0 || !contents.empty()) return;
   const Host& source = *from->second;
   if (!source.lost_its_data()) return;
+  // A replica that was moved here from another shard is meant to drop that shard's keys.
+  const Topology& topology = replica.node().topology();
+  const auto is_foreign = [&](const auto& entry) {
+    const NodeIndex owner = topology.owner(entry.first);
+    return !owner.is_none() && place_of(topology.node(owner).id) != place_of(primary);
+  };
+  if (std::ranges::all_of(before.slots(), is_foreign)) return;
   if (overruled_[&source].contains(replica.node().id()))
     return journal_.count_exemption(exemption::kEmptiedAfterTakeover);
   const auto waited = queue_.now() - source.started_at();
@@ -203,7 +222,7 @@ std::optional<std::string> DataWitness::find_wrong_data(
 std::uint64_t DataWitness::count_lost_writes() const { return writes_->lost_writes().size(); }
 
 void DataWitness::check_final_data() {
-  writes_->check_lost_writes();
+  sync_ ? sync_->check_lost_writes() : writes_->check_lost_writes();
   for (const auto& [at, value] : resting_) {
     if (!allows_key_loss_ || !writes_->may_be_lost(value)) journal_.count(EventKind::kOldKeyChecked);
   }

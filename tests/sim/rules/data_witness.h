@@ -28,6 +28,7 @@
 namespace skein::sim {
 
 class Host;
+class SyncRules;
 class WriteRules;
 
 enum class PromotionKind {
@@ -43,6 +44,10 @@ class DataWitness {
   ~DataWitness();
 
   [[nodiscard]] WriteRules& writes() { return *writes_; }
+  // Checks writes against the guarantee of synchronous replication (sync_rules.h) instead of write_rules.h.
+  void use_sync_rules();
+  [[nodiscard]] SyncRules* sync_rules() { return sync_.get(); }
+  void on_read(const Host& host, KeyValue value);
 
   void on_started(const Host& host);
   // The host is about to be told TAKEOVER.
@@ -104,6 +109,7 @@ class DataWitness {
   const EventQueue& queue_;
   Journal& journal_;
   std::unique_ptr<WriteRules> writes_;
+  std::unique_ptr<SyncRules> sync_;
   std::map<NodeId, const Host*> hosts_;
   std::map<NodeId, NodeId> places_;        // by node, named after the first that had it
   std::map<const Host*, NodeId> data_of_;  // which place's data it holds

@@ -17,6 +17,12 @@ inline constexpr std::string_view kTwoPrimaries = "lost: two primaries after FOR
 inline constexpr std::string_view kEpochBump = "lost: epoch raised without a lease";
 inline constexpr std::string_view kInterruptedMigration = "lost: interrupted slot migration";
 
+// The same for synchronous replication.
+inline constexpr std::string_view kSyncOff = "lost: sync-replication was off or pending";
+inline constexpr std::string_view kSyncAllMembersLost = "lost: no member of the in-sync set kept its data";
+inline constexpr std::string_view kSyncTakeover = "lost: TAKEOVER overrode the in-sync set";
+inline constexpr std::string_view kSyncResharding = "lost: key-by-key resharding under faults";
+
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
 inline constexpr std::string_view kForce = "second writer: FORCE";
 inline constexpr std::string_view kTakeover = "second writer: TAKEOVER";

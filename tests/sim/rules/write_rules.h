@@ -45,6 +45,7 @@ class WriteRules {
   // Ends the exemptions of migrations that are complete. Called several times per simulated second.
   void review_migrations();
 
+  [[nodiscard]] const WriteLedger& ledger() const { return ledger_; }
   [[nodiscard]] bool may_be_lost(KeyValue value) const { return !ledger_.at(value).exemption.empty(); }
   // Returns the acknowledged writes that the current slot owners lack.
   [[nodiscard]] std::vector<KeyValue> lost_writes() const;

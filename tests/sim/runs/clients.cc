@@ -36,6 +36,24 @@ void Clients::start(std::uint32_t count, nanoseconds least_pause, nanoseconds mo
   }
 }
 
+void Clients::start_readers(std::uint32_t count) {
+  const auto keys = static_cast<KeyNumber>(writers_.size());
+  start(count, least_pause_, most_pause_);
+  for (std::size_t i = keys; i < writers_.size(); ++i) writers_[i]->keys_to_read = keys;
+}
+
+bool Clients::write_to_each_slot() {
+  const auto missing = std::make_shared<std::size_t>(slots_.size());
+  for (const Slot slot : slots_) {
+    const auto count = [missing](const WriteReply& reply) {
+      *missing -= reply.answer == WriteAnswer::kAcknowledged ? 1 : 0;
+    };
+    if (const HostId owner = sim_.find_owner(slot); owner != kNobody)
+      sim_.host(owner).take_request({slot, 0, false, count});
+  }
+  return sim_.run_until([&] { return *missing == 0; }, 1s, 50ms);
+}
+
 void Clients::think(Writer& writer) {
   sim_.queue().after(draw_between(random_, least_pause_, most_pause_), [this, &writer] {
     if (!is_stopped_) write_next(writer);
@@ -51,6 +69,8 @@ void Clients::write_next(Writer& writer) {
 void Clients::send(Writer& writer, Slot slot, HostId to, bool asking, int redirections) {
   const auto request = ++writer.request;
   WriteRequest wanted{slot, writer.key, asking, {}};
+  wanted.is_read = writer.keys_to_read > 0;
+  if (wanted.is_read) wanted.key = static_cast<KeyNumber>(random_.below(writer.keys_to_read));
   wanted.reply = [this, &writer, slot, request, redirections](const WriteReply& reply) {
     if (request == writer.request) on_reply(writer, slot, reply, redirections);
   };

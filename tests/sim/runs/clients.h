@@ -24,6 +24,10 @@ class Clients {
   // Each of `count` writes, waits for the answer, and thinks for a while.
   void start(std::uint32_t count, nanoseconds least_pause = milliseconds{30},
              nanoseconds most_pause = milliseconds{150});
+  // Adds clients that read the keys of the writers.
+  void start_readers(std::uint32_t count);
+  // Returns whether the owner of each slot acknowledges a write within a second.
+  bool write_to_each_slot();
   void stop() { is_stopped_ = true; }
   // Writes a key that nobody writes again, to each slot; false when one was not acknowledged.
   bool put_to_rest(KeyNumber keys_each);
@@ -31,7 +35,8 @@ class Clients {
  private:
   struct Writer {
     KeyNumber key = 0;
-    std::uint64_t request = 0;  // the one it waits for
+    KeyNumber keys_to_read = 0;  // If this is not zero, the client is a reader.
+    std::uint64_t request = 0;   // the one it waits for
     Slot slot;
     std::optional<WorldTime> deadline;  // set while it waits for a reply
     std::map<Slot, HostId> owners;

@@ -66,6 +66,8 @@ std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
   return number;
 }
 
+}  // namespace
+
 // All that faults left behind is put right: views agree, open slots are closed.
 void calm_down(Sim& sim, SlotMoves& moves) {
   const auto deadline = sim.elapsed() + kCalmLimit;
@@ -93,8 +95,6 @@ std::vector<Slot> busy_slots(const Cluster& cluster) {
   }
   return slots;
 }
-
-}  // namespace
 
 SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wanted) {
   Random random(seed.value * 2 + 1);

@@ -33,4 +33,9 @@ struct SeedRun {
 // For tests with a fixed range of seeds, which SKEIN_SIM_SEEDS can shorten but not extend.
 [[nodiscard]] std::uint64_t seeds_up_to(std::uint64_t most);
 
+// Ends all faults, closes open slots and waits until the nodes agree.
+void calm_down(Sim& sim, SlotMoves& moves);
+// Returns the slots that clients write to.
+[[nodiscard]] std::vector<Slot> busy_slots(const Cluster& cluster);
+
 }  // namespace skein::sim

@@ -411,7 +411,7 @@ void Trouble::fail_over() {
   if (!replica.is_running() || !replica.node().topology().self().is_replica()) return;
   sim_.journal().count(FaultKind::kFailover);
   constexpr std::string_view kOptions[] = {"", "", "force", "takeover"};
-  static_cast<void>(replica.fail_over(kOptions[random_.below(4)]));
+  static_cast<void>(replica.fail_over(kOptions[random_.below(allows_takeover_ ? 4 : 3)]));
 }
 
 void Trouble::hand_over() {

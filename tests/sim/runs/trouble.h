@@ -23,6 +23,7 @@ class Trouble {
 
   // Faults begin at random moments of `span` from now. Each ends by itself or with Sim::heal.
   void plan(std::uint32_t count, nanoseconds span);
+  void allow_takeover(bool is_allowed) { allows_takeover_ = is_allowed; }
   [[nodiscard]] SlotMoves& moves() { return moves_; }
 
  private:
@@ -66,6 +67,7 @@ class Trouble {
   Sim& sim_;
   Random random_;
   bool prefers_primaries_ = false;
+  bool allows_takeover_ = true;
   std::vector<FaultKind> kinds_;
   SlotMoves moves_;
   std::uint32_t next_address_ = 200 * 256;  // of hosts that move

@@ -201,6 +201,7 @@ struct Packet : PacketHeader {
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
   std::optional<Placement> placement;
+  std::string_view sync;     // Encoded by cluster/node/sync/message.h.
   std::string_view forming;  // a question or its answer: cluster/forming/protocol.h
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
@@ -246,6 +247,7 @@ struct Extensions {
   NodeId shard{};
   std::string_view forming{};
   std::optional<Placement> placement{};
+  std::string_view sync{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/sync_token.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/message_type.h>
 
@@ -102,6 +103,8 @@ struct ReplicateFrom {
   NodeId primary;
   std::string ip;
   std::uint16_t port = 0;  // of clients
+  // If the token changes, the link must be closed and opened again, even to the same address.
+  SyncToken token{};
 };
 
 // This node is a primary again.

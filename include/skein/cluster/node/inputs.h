@@ -65,6 +65,10 @@ struct DataStatus {
   // The offset after the last write: the rest of the stream is pings and messages. Unset means `offset`.
   std::optional<ReplOffset> last_write = std::nullopt;
   bool has_functions = false;
+  bool is_loading = false;  // The node is loading its files or a full sync.
+  // A replica's data is not an exact copy of the stream that it has acknowledged: it has skipped a write,
+  // changed or evicted a key by itself, or failed to load a full sync. A completed full sync clears this.
+  bool has_diverged = false;
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

@@ -31,6 +31,7 @@
 #include <skein/cluster/node/inputs.h>
 #include <skein/cluster/node/saved_state.h>
 #include <skein/cluster/node/settings.h>
+#include <skein/cluster/node/sync/commit.h>
 #include <skein/cluster/node/views.h>
 #include <skein/cluster/topology/topology.h>
 
@@ -152,6 +153,22 @@ class ClusterNode {
   [[nodiscard]] bool is_holding_back() const;
   // A replica's primary has lost the data that this node has, and may copy them from it.
   [[nodiscard]] bool gives_data_to_primary() const;
+
+  // Synchronous replication. While this returns false, commit() would return an empty state.
+  [[nodiscard]] bool uses_sync_replication() const;
+  // Reports the links that have a token and the end of this node's stream, and returns how far replies may
+  // go. `end` is unset while the server still replicates from another node. Call it after every other input,
+  // before clients are served again, and whenever an argument changes. It has no effects to take.
+  [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
+                                   MonoTime now);
+  // Returns whether a replica with this non-empty token may sync from this node now.
+  [[nodiscard]] bool accepts_replica(const SyncToken& token) const;
+  [[nodiscard]] SyncInfo sync_info() const;
+  // These are for the simulator's invariants. They return the newest record of this node's shard, the record
+  // that is in force in another node's shard, and this node's incarnation.
+  [[nodiscard]] const insync::Record* shard_record() const;
+  [[nodiscard]] const insync::Record* shard_record(const NodeId& node) const;
+  [[nodiscard]] insync::Member sync_identity() const;
 
   // CLUSTER DOCTOR: findings, each with its cure, and the last decisions; as data and for people.
   [[nodiscard]] DoctorReport doctor_report(Now now) const;

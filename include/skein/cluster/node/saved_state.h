@@ -14,6 +14,7 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/forming/protocol.h>
+#include <skein/cluster/node/sync/record.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -35,6 +36,7 @@ struct SavedState {
   forming::FormingState forming{};
   // The node that holds the primary role which this one gave up at its shutdown, and may take back.
   NodeId handed_over_to{};
+  insync::SavedRecords sync{};
 };
 
 // What a node's line shows that the topology does not hold.

@@ -38,6 +38,8 @@ struct NodeSettings {
   bool allow_replica_migration = true;
   FailbackMode failback = FailbackMode::kRestart;
   std::string availability_zone;
+  bool sync_replication = false;
+  std::size_t min_sync_replicas = 0;
   int migration_barrier = 1;         // replicas a primary keeps before one may migrate away
   int replica_validity_factor = 10;  // of the node timeout; 0: data of any age may be promoted
   seconds replica_ping_period{10};   // repl-ping-replica-period

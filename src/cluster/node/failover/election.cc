@@ -41,6 +41,7 @@ std::string_view name_of(StandVerdict verdict) {
     case StandVerdict::kNotAReplica: return "kNotAReplica";
     case StandVerdict::kPrimaryUnknown: return "kPrimaryUnknown";
     case StandVerdict::kPrimaryUp: return "kPrimaryUp";
+    case StandVerdict::kNotChosen: return "kNotChosen";
     case StandVerdict::kNothingToTake: return "kNothingToTake";
     case StandVerdict::kToldNotTo: return "kToldNotTo";
     case StandVerdict::kOutdone: return "kOutdone";
@@ -65,6 +66,7 @@ StandVerdict judge_standing(const Topology& topology, const StandingFacts& facts
   if (!self.is_replica()) return StandVerdict::kNotAReplica;
   if (self.primary.is_none()) return StandVerdict::kPrimaryUnknown;
   const Node& primary = topology.node(self.primary);
+  if (facts.is_chosen == false) return StandVerdict::kNotChosen;
   if (!primary.has_failed() && !facts.by_request) return StandVerdict::kPrimaryUp;
   if (primary.slot_count == 0 && !facts.slots_arrive) return StandVerdict::kNothingToTake;
   if (facts.by_request) return StandVerdict::kStand;

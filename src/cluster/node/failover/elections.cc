@@ -11,6 +11,7 @@
 #include "shown/decisions.h"
 #include "slots/epochs.h"
 #include "slots/slot_moves.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -48,7 +49,7 @@ std::string_view name_of(Election::Step step) {
 // never does: nobody who is no member chooses the moment.
 bool Elections::is_election_due(const Arrival& arrival) const {
   if (!arrival.sender_is_settled || !self().is_replica() || self().primary.is_none()) return false;
-  if (!topology_.node(self().primary).has_failed() && !uses_.mf_state.may_elect()) return false;
+  if (!topology_.node(self().primary).has_failed() && !is_forced()) return false;
   if (election_revision_ != topology_.revision() || arrival.packet.type == MessageType::kAuthRequest)
     return true;
   if (turn_.has_come(arrival.now.mono)) return true;
@@ -63,14 +64,21 @@ NodeIndex Elections::rival_with_data() const {
 }
 
 StandingFacts Elections::standing_facts(MonoTime now) const {
-  return {.slots_arrive = uses_.moves.has_arriving_slots_shown(),
-          .by_request = uses_.mf_state.may_elect(),
+  return {.is_chosen = uses_.records.is_on() ? std::optional(is_forced()) : std::nullopt,
+          .slots_arrive = uses_.moves.has_arriving_slots_shown(),
+          .by_request = is_forced(),
           .told_not_to = settings_.replica_no_failover,
           .is_outdone = data_.offset.value == 0 && !rival_with_data().is_none(),
           .node_timeout = settings_.node_timeout,
           .validity_factor = settings_.replica_validity_factor,
           .ping_period = settings_.replica_ping_period,
           .data_age = data_age_.at(now)};
+}
+
+// The primary that a shard record has chosen asks for forced votes. Voters need not wait for the old
+// primary's lease to end, because that node cannot commit any more.
+bool Elections::is_forced() const {
+  return uses_.records.is_on() ? uses_.records.may_claim_slots() : uses_.mf_state.may_elect();
 }
 
 void Elections::end_election() {
@@ -108,7 +116,7 @@ void Elections::on_wake(Now now) {
 
 Election::Situation Elections::election_situation(Now now) {
   Election::Situation situation{.node_timeout = settings_.node_timeout,
-                                .by_request = uses_.mf_state.may_elect(),
+                                .by_request = is_forced(),
                                 .current_epoch = voter_.current_epoch};
   if (situation.by_request) return situation;
   rivals_ = rival_replicas(topology_);
@@ -145,7 +153,7 @@ void Elections::ask_for_votes(Now now) {
   // Epochs that others may be asking in at this moment are left to them. No more than that: an
   // epoch that is nobody's keeps primaries that were out of touch waiting (failover/lease.h).
   const std::size_t others = election_.is_again() ? turn_.ahead : turn_.silent;
-  const std::size_t gap = uses_.mf_state.may_elect() ? 0 : std::min(others, kMaxEpochGap);
+  const std::size_t gap = is_forced() ? 0 : std::min(others, kMaxEpochGap);
   uses_.epochs.begin_election(gap);
   election_.begin_round(voter_.current_epoch, settings_.node_timeout, now.mono);
   const bool is_without_data = data_.offset.value == 0 && health(self().primary).offset.value > 0;
@@ -188,7 +196,7 @@ void Elections::send_request(NodeIndex to, MonoTime now) {
                           now + settings_.node_timeout);
   }
   auto header = uses_.heartbeats.own_header(MessageType::kAuthRequest);
-  header.forced = uses_.mf_state.may_elect();
+  header.forced = is_forced();
   uses_.heartbeats.send(link, MessageType::kAuthRequest,
                         std::make_shared<const std::string>(encode_bare(header, settings_.mark_packets)),
                         now + settings_.node_timeout);
@@ -241,6 +249,7 @@ void Elections::tell_standing(StandVerdict verdict, const StandingFacts& facts, 
     case StandVerdict::kStand:
     case StandVerdict::kNotAReplica:
     case StandVerdict::kPrimaryUnknown:
+    case StandVerdict::kNotChosen:
     case StandVerdict::kPrimaryUp: break;
   }
 }

@@ -14,6 +14,7 @@ class Epochs;
 class Heartbeats;
 class SlotMoves;
 class ManualFailoverState;
+class ShardRecords;
 
 class Elections final : public Part {
  public:
@@ -23,6 +24,7 @@ class Elections final : public Part {
     Heartbeats& heartbeats;
     const SlotMoves& moves;
     const ManualFailoverState& mf_state;
+    const ShardRecords& records;
   };
   Elections(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -41,6 +43,7 @@ class Elections final : public Part {
   [[nodiscard]] NodeIndex rival_with_data() const;
 
  private:
+  [[nodiscard]] bool is_forced() const;
   [[nodiscard]] StandingFacts standing_facts(MonoTime now) const;
   [[nodiscard]] Election::Situation election_situation(Now now);
   void ask_for_votes(Now now);

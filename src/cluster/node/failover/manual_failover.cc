@@ -20,6 +20,8 @@
 #include "shown/decisions.h"
 #include "slots/epochs.h"
 #include "slots/roles.h"
+#include "sync/in_sync_set.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -41,14 +43,22 @@ Result<void> ManualFailover::failover(Args options, Now now) {
     force = takeover || equals_ignore_case(options[0], "force");
     if (!force || options.size() > 1) return refusal("syntax error");
   }
+  if (takeover && self().is_primary() && uses_.in_sync.is_stuck(now.mono)) {
+    override_record(now);
+    return {};
+  }
   if (self().is_primary()) return refusal("You should send CLUSTER FAILOVER to a replica");
   if (self().primary.is_none()) return refusal("I'm a replica but my master is unknown to me");
+  if (force && !takeover && uses_.records.is_on() && !uses_.records.is_member()) {
+    return refusal(
+        "This replica is not in the in-sync set and may lack acknowledged writes. Use a replica that is in sync, or CLUSTER FAILOVER TAKEOVER to accept the loss");
+  }
   if (!force && is_primary_down())
     return refusal("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   // Refuse to promote an empty replica if another has the data, because that one would resync and lose it.
   const NodeIndex sibling = uses_.elections.rival_with_data();
   const bool was_in_sync = data_.offset.value != 0 && data_age_.at(now.mono) != milliseconds::max();
-  const bool has_nothing = !was_in_sync && !uses_.guard_state.has_shard_data();
+  const bool has_nothing = !was_in_sync && !uses_.records.is_member() && !uses_.guard_state.has_shard_data();
   if (force && has_nothing && !sibling.is_none()) {
     return refusal(fmt::format(
         "This replica has none of its master's data, but replica {} has it. Send CLUSTER FAILOVER to that replica",
@@ -61,6 +71,8 @@ Result<void> ManualFailover::failover(Args options, Now now) {
     uses_.decisions.decide(EventLevel::kWarning, "kTakeover", "Taking over the master (user request).", now);
     // The call fails only if this node's config epoch is already the highest, and then its claims win anyway.
     (void)uses_.epochs.take_new_epoch();
+    if (uses_.records.is_in_use()) uses_.records.join_shard_of_primary();
+    if (uses_.records.newest() != nullptr) override_record(now);
     uses_.promotion.replace_primary(std::nullopt, now);
   } else if (force) {
     uses_.decisions.decide(EventLevel::kWarning, "kForced", "Forced failover user request accepted.", now);
@@ -79,6 +91,15 @@ bool ManualFailover::is_primary_down() const {
   const NodeLinks& link = links(self().primary);
   const bool replicates = data_.primary_link_up && data_.primary_silence < settings_.node_timeout;
   return link.sending().is_none() && link.out_created != MonoTime{} && !replicates;
+}
+
+void ManualFailover::override_record(Now now) {
+  uses_.records.begin_series(uses_.records.is_on());
+  if (!uses_.records.is_on()) return;
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kSyncOverride",
+      "TAKEOVER overrides synchronous replication: this node is now the only member of the in-sync set. Acknowledged writes that it lacks are lost",
+      now);
 }
 
 void ManualFailover::request_failover(Now now) {
@@ -236,7 +257,9 @@ void ManualFailover::on_unpaused_primary(const Arrival& arrival) {
 }
 
 void ManualFailover::on_data(Now now) {
-  if (uses_.mf_state.yield().on_data()) send_paused(now.mono);
+  // Replies that are still held at the failover would be lost, so the replica is told only after their
+  // commit.
+  if (!uses_.in_sync.has_pending_commits() && uses_.mf_state.yield().on_data()) send_paused(now.mono);
   update(now);
 }
 
@@ -248,7 +271,8 @@ void ManualFailover::begin_handover(Now now, std::span<const AcknowledgedOffset>
   if (uses_.mf_state.yield().is_handover() || !uses_.mf_state.successor().is_none()) return;
   std::vector<ReplicaFacts> replicas;
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
-    if (!uses_.guard.may_yield_to(index)) continue;
+    if (!uses_.guard.may_yield_to(index) || !uses_.in_sync.may_hand_over_to(topology_.node(index).id))
+      continue;
     const NodeAddress& address = topology_.node(index).address;
     ReplOffset offset = health(index).offset;
     for (const AcknowledgedOffset& known : acknowledged) {

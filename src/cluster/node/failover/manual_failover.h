@@ -15,6 +15,8 @@ class Promotion;
 class Roles;
 class ManualFailoverState;
 class WriteLease;
+class InSyncSet;
+class ShardRecords;
 
 class ManualFailover final : public Part {
  public:
@@ -29,6 +31,8 @@ class ManualFailover final : public Part {
     Roles& roles;
     ManualFailoverState& mf_state;
     WriteLease& write_lease;
+    const InSyncSet& in_sync;
+    ShardRecords& records;
   };
   ManualFailover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -54,6 +58,7 @@ class ManualFailover final : public Part {
  private:
   [[nodiscard]] bool is_primary_down() const;
   [[nodiscard]] bool finish_joining(Now now);
+  void override_record(Now now);
   void send_request(Now now);
   void elect_if_caught_up(Now now);
   void send_paused(MonoTime now);

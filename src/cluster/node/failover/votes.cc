@@ -6,6 +6,7 @@
 #include "slots/epochs.h"
 
 #include "failover/manual_failover_state.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -18,6 +19,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
   // During a manual failover, the replica may already have won without this node knowing, and be casting this
   // shard's vote itself.
   const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.mf_state.is_yielding();
+  const insync::Record* record =
+      primary.is_none() ? nullptr : uses_.records.record_of(topology_.node(primary).id);
   const VoteFacts facts{
       .now = arrival.now.mono,
       .node_timeout = settings_.node_timeout,
@@ -25,7 +28,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
       .restarted = shared_.restarted,
       .promoted = shared_.promoted,
       .without_lease = may_be_replaced,
-      .is_out_of_touch = uses_.guard_state.is_active() && lease_.verdict() == LeaseVerdict::kTooFewAnswers};
+      .is_out_of_touch = uses_.guard_state.is_active() && lease_.verdict() == LeaseVerdict::kTooFewAnswers,
+      .is_chosen = record == nullptr ? std::nullopt : std::optional(record->primary().node == packet.sender)};
   const VoteVerdict verdict = judge_vote(ask, voter_, topology_, facts);
   tell_vote(verdict, ask, facts, arrival.now);
   if (!is_grant(verdict)) return;

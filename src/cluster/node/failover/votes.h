@@ -11,6 +11,7 @@ class Epochs;
 class Heartbeats;
 class OpenVotes;
 class ManualFailoverState;
+class ShardRecords;
 
 class Votes final : public Part {
  public:
@@ -21,6 +22,7 @@ class Votes final : public Part {
     Heartbeats& heartbeats;
     OpenVotes& open_votes;
     const ManualFailoverState& mf_state;
+    const ShardRecords& records;
   };
   Votes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -78,6 +78,7 @@ std::string_view name_of(VoteVerdict verdict) {
     case VoteVerdict::kEpochSpent: return "kEpochSpent";
     case VoteVerdict::kNotAReplica: return "kNotAReplica";
     case VoteVerdict::kPrimaryUnknown: return "kPrimaryUnknown";
+    case VoteVerdict::kNotChosen: return "kNotChosen";
     case VoteVerdict::kPrimaryStillUp: return "kPrimaryStillUp";
     case VoteVerdict::kPrimaryHeard: return "kPrimaryHeard";
     case VoteVerdict::kJustRestarted: return "kJustRestarted";
@@ -104,6 +105,7 @@ VoteVerdict judge_vote(const VoteRequest& ask, const Voter& us, const Topology& 
   // this node has heard.
   if (!candidate.is_replica()) return VoteVerdict::kNotAReplica;
   if (candidate.primary.is_none()) return VoteVerdict::kPrimaryUnknown;
+  if (facts.is_chosen == false) return VoteVerdict::kNotChosen;
   if (facts.is_out_of_touch) return VoteVerdict::kNoLease;
   if (!ask.forced) {
     const auto is_within_timeout = [&](MonoTime at) {
@@ -119,7 +121,7 @@ VoteVerdict judge_vote(const VoteRequest& ask, const Voter& us, const Topology& 
   // Not needed for safety, the epoch check is; this spaces out rival elections. One that was
   // given a vote and asks in a newer epoch is no rival, nor is the primary itself.
   const bool has_rival = last != nullptr && !same_candidate && last->candidate != last->primary;
-  if (has_rival && facts.now - last->at < kVoteSpacing * facts.node_timeout) {
+  if (has_rival && !facts.is_chosen.has_value() && facts.now - last->at < kVoteSpacing * facts.node_timeout) {
     return VoteVerdict::kVotedTooRecently;
   }
 
@@ -162,6 +164,8 @@ std::string describe_vote(VoteVerdict verdict, const VoteRequest& ask, const Vot
       return denied(fmt::format("already voted for epoch {}", us.current_epoch.value));
     case VoteVerdict::kNotAReplica: return denied("it is a master node");
     case VoteVerdict::kPrimaryUnknown: return denied("I don't know its master");
+    case VoteVerdict::kNotChosen:
+      return denied("its shard uses synchronous replication and has not chosen it as primary");
     case VoteVerdict::kPrimaryStillUp: return denied("its master is up");
     case VoteVerdict::kPrimaryHeard:
       return denied(

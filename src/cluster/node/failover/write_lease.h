@@ -15,6 +15,7 @@ class RoleChecker;
 class Links;
 class StateTracker;
 class ManualFailoverState;
+class ShardRecords;
 
 class WriteLease final : public Part {
  public:
@@ -28,6 +29,7 @@ class WriteLease final : public Part {
     RoleChecker& role_checker;
     const StateTracker& service;
     const ManualFailoverState& mf_state;
+    const ShardRecords& records;
   };
   WriteLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -42,6 +42,7 @@ bool Links::open_link(NodeIndex index, MonoTime now) {
   link.out = new_link(index);
   link.out_is_up = false;
   link.out_created = now;
+  link.out_has_answered = false;
   // Start the failure detection timer now. A connection attempt can hang without an error, so a node that
   // starts during a partition would otherwise never mark a peer PFAIL.
   if (!health(index).ping_pending()) health(index).ping_sent = now;
@@ -112,6 +113,7 @@ void Links::note_out_link_down(LinkId link, MonoTime now) {
   // A very short-lived link counts as a failed attempt. Otherwise two nodes with the same ID would displace
   // each other's links in a tight loop.
   const bool was_up = links(index).out_is_up && now - links(index).out_created >= kClusterTick;
+  if (!links(index).out_has_answered) links(index).refused_at = now;
   links(index).out = {};
   if (std::exchange(links(index).out_is_up, false)) links(index).out_lost = now;
   // Start the failure detection timer as if a ping had been sent, because none can be sent without a link.

@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
 #include "failover/lost_data/guard_state.h"
-#include "failover/write_lease.h"
 #include "members/forming.h"
 #include "shown/decisions.h"
 #include "shown/examination.h"
+#include "sync/sync_report.h"
 
 namespace skein::member {
 
@@ -29,7 +29,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .settings = settings_,
                       .state = shared_.state,
                       .data = data,
-                      .write_lease_end = uses_.write_lease.write_lease_end(),
+                      .write_lease_end = lease_.end(),
                       .voted_out = lease_.voted_out(),
                       .holding_back = uses_.guard_state.is_active(),
                       .has_old_data = uses_.guard_state.has_old_data(),
@@ -42,7 +42,10 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
 }
 
 FindingCounts Examination::count_own_findings(MonoTime now) const {
-  return look_at_self(now, [](const Patient& patient) { return skein::count_findings(examine(patient)); });
+  FindingCounts counts = skein::count_findings(uses_.sync_report.findings(now));
+  counts.add(
+      look_at_self(now, [](const Patient& patient) { return skein::count_findings(examine(patient)); }));
+  return counts;
 }
 
 std::vector<Finding> Examination::find_closed_ports(MonoTime now) const {
@@ -66,6 +69,8 @@ DoctorReport Examination::doctor_report(MonoTime now) const {
     report.findings.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
                                std::move(found.text), std::move(found.cure)});
   }
+  if (auto sync = uses_.sync_report.findings(now); !sync.empty())
+    report.findings = join_findings(std::move(sync), std::move(report.findings));
   for (const Decisions::Decision& decision : uses_.decisions.last())
     report.decisions.push_back({decision.at, decision.verdict, decision.text});
   return report;

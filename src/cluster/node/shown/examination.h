@@ -11,7 +11,7 @@ namespace skein::member {
 class GuardState;
 class Decisions;
 class Forming;
-class WriteLease;
+class SyncReport;
 
 class Examination final : public Part {
  public:
@@ -19,7 +19,7 @@ class Examination final : public Part {
     const GuardState& guard_state;
     Decisions& decisions;
     const Forming& forming;
-    const WriteLease& write_lease;
+    const SyncReport& sync_report;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/cluster/node/sync/message.h>
 #include <iterator>
 
 namespace skein {
@@ -97,6 +98,7 @@ std::string UnsavedState::text() const {
                       state.last_vote_epoch.value);
   if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);
   if (!state.handed_over_to.is_none()) text += fmt::format(" handedOverTo {}", state.handed_over_to.view());
+  if (!state.sync.shards.empty()) text += " syncRecords " + encode(state.sync);
   for (const OpenVote& vote : state.open_votes) {
     text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
                         state.topology.node(vote.candidate).id.view());

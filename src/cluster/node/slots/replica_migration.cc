@@ -3,6 +3,7 @@
 #include "shown/decisions.h"
 #include "slots/replica_migration.h"
 #include "slots/roles.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -11,6 +12,9 @@ void ReplicaMigration::follow_orphan(Now now) {
       orphans_.judge(topology_, settings_.allow_replica_migration, settings_.migration_barrier,
                      shared_.state == ClusterState::kOk, now.mono);
   if (choice.verdict != OrphanVerdict::kFollow) return;
+  // The only replica that is in sync stays with its shard.
+  if (uses_.records.is_member() && (uses_.records.record()->members.size() <= 2 || uses_.records.leads()))
+    return;
   uses_.decisions.decide(EventLevel::kWarning, "kFollowOrphan",
                          fmt::format("Migrating to orphaned master {}",
                                      topology_.node(choice.orphan).id.view()),

@@ -9,12 +9,14 @@ namespace skein::member {
 
 class Decisions;
 class Roles;
+class ShardRecords;
 
 class ReplicaMigration final : public Part {
  public:
   struct Uses {
     Decisions& decisions;
     Roles& roles;
+    const ShardRecords& records;
   };
   ReplicaMigration(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -3,6 +3,7 @@
 #include "failover/lost_data/guard_state.h"
 #include "failover/lost_data/restart_guard.h"
 #include "slots/state_tracker.h"
+#include "sync/in_sync_set.h"
 
 namespace skein::member {
 
@@ -45,7 +46,8 @@ void StateTracker::refresh_state(MonoTime now) {
 }
 
 ClusterState StateTracker::compute_state(MonoTime now) {
-  if (uses_.guard_state.is_active() || uses_.guard.is_comparing(now)) return ClusterState::kFail;
+  if (uses_.guard_state.is_active() || uses_.guard.is_comparing(now) || uses_.in_sync.refuses_clients(now))
+    return ClusterState::kFail;
   // A new node that has just learned through its seeds who owns every slot has no stale view to wait out.
   // Nodes that are joined by hand keep the delay, because scripts written for Redis rely on it.
   const bool only_redirects = !settings_.wish.seeds.empty() && shared_.restarted == MonoTime{} &&

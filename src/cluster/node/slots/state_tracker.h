@@ -7,12 +7,14 @@ namespace skein::member {
 
 class RestartGuard;
 class GuardState;
+class InSyncSet;
 
 class StateTracker final : public Part {
  public:
   struct Uses {
     const RestartGuard& guard;
     const GuardState& guard_state;
+    const InSyncSet& in_sync;
   };
   StateTracker(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

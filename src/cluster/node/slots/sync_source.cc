@@ -6,12 +6,27 @@
 #include "failover/write_lease.h"
 #include "shown/views.h"
 #include "slots/sync_source.h"
+#include "sync/shard_records.h"
+#include "sync/succession.h"
 
 namespace skein::member {
 
+// A new term ends the link (rule 9), but only once its primary owns the slots. Until then the old link is
+// harmless, because this replica has acknowledged nothing in the new term.
+SyncToken SyncSource::token_for(const NodeId& source) const {
+  const insync::Record* record = uses_.records.record();
+  if (record == nullptr) return {};
+  const insync::Member expected = uses_.succession.copy_source().value_or(record->primary());
+  const SyncToken token = uses_.records.token_for(expected);
+  const bool keeps_link = expected.node != source && replicating_ && replicating_->primary == source &&
+                          replicating_->token.replica == token.replica;
+  return keeps_link ? replicating_->token : token;
+}
+
 void SyncSource::refresh_replication() {
   if (!uses_.mf_state.successor().is_none()) return;
-  const NodeIndex source = self().is_primary() ? uses_.guard.copies_from() : self().primary;
+  NodeIndex source = self().is_primary() ? uses_.guard.copies_from() : self().primary;
+  if (const auto& copy = uses_.succession.copy_source()) source = topology_.find(copy->node);
   if (self().is_primary() && source.is_none()) {
     if (!replicating_) return;
     replicating_.reset();
@@ -23,11 +38,12 @@ void SyncSource::refresh_replication() {
   // If the primary's address is unknown, replication starts once it is learned.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
   const std::uint16_t port = primary.address.port_for(settings_.replication_port_kind());
-  if (replicating_ && replicating_->primary == primary.id && replicating_->ip == primary.address.ip &&
-      replicating_->port == port) {
+  const SyncToken token = token_for(primary.id);
+  if (replicating_ && replicating_->primary == primary.id && replicating_->token == token &&
+      replicating_->ip == primary.address.ip && replicating_->port == port) {
     return;
   }
-  replicating_ = ReplicateFrom{primary.id, primary.address.ip, port};
+  replicating_ = ReplicateFrom{primary.id, primary.address.ip, port, token};
   source_is_pending_ = true;
   data_age_.on_new_link();
   outbox_.push(*replicating_);
@@ -39,6 +55,9 @@ void SyncSource::note_data(MonoTime now) {
     if (!source_is_pending_ && data_.primary_silence != milliseconds::max())
       links(primary).offset_as_replica.reset();
   }
+  if (replicating_ && !source_is_pending_ && data_.primary_link_up && data_.is_whole &&
+      data_.primary_silence != milliseconds::max())
+    uses_.records.on_synced(replicating_->token);
   if (!data_.is_whole) {
     data_age_.on_lost();
   } else if (self().is_replica()) {
@@ -52,8 +71,9 @@ void SyncSource::note_data(MonoTime now) {
 
 void SyncSource::on_taken(const Effects& effects) {
   if (!source_is_pending_) return;
-  source_is_pending_ = std::none_of(effects.begin(), effects.end(), [](const Effect& effect) {
-    return std::holds_alternative<ReplicateFrom>(effect);
+  source_is_pending_ = std::none_of(effects.begin(), effects.end(), [&](const Effect& effect) {
+    const auto* source = std::get_if<ReplicateFrom>(&effect);
+    return source != nullptr && (!replicating_ || source->token == replicating_->token);
   });
 }
 

@@ -10,6 +10,8 @@ class GuardState;
 class ManualFailoverState;
 class Views;
 class WriteLease;
+class ShardRecords;
+class Succession;
 
 class SyncSource final : public Part {
  public:
@@ -19,6 +21,8 @@ class SyncSource final : public Part {
     const ManualFailoverState& mf_state;
     const Views& views;
     const WriteLease& write_lease;
+    ShardRecords& records;
+    const Succession& succession;
   };
   SyncSource(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -27,6 +31,8 @@ class SyncSource final : public Part {
   void on_taken(const Effects& effects);
 
  private:
+  [[nodiscard]] SyncToken token_for(const NodeId& source) const;
+
   const Uses uses_;
   std::optional<ReplicateFrom> replicating_;
   // The server has not received the latest ReplicateFrom effect, so it still replicates from the previous

@@ -21,6 +21,9 @@ namespace skein {
 class Random;
 
 struct StandingFacts {
+  // Set with synchronous replication: whether the shard's record names this replica as primary. That replaces
+  // all other conditions on the primary's state and on the data.
+  std::optional<bool> is_chosen{};
   bool slots_arrive = false;  // at its primary: keys of theirs may be with this shard alone
   bool by_request = false;    // a takeover on request: the primary may be well, and the data is known to be
   bool told_not_to = false;   // cluster-replica-no-failover
@@ -36,6 +39,7 @@ enum class StandVerdict {
   kNotAReplica,
   kPrimaryUnknown,
   kPrimaryUp,
+  kNotChosen,
   kNothingToTake,  // the failed primary owns no slots, and none were arriving there
   kToldNotTo,
   kOutdone,

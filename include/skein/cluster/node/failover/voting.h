@@ -59,6 +59,8 @@ struct VoteFacts {
   // No majority answers this node, which has started without data. Several may have at once, and one that was
   // replaced while it was away must not elect others: it gives no forced vote either.
   bool is_out_of_touch = false;
+  // Set if the shard uses synchronous replication: whether its record names the candidate as primary.
+  std::optional<bool> is_chosen{};
 };
 
 enum class VoteVerdict {
@@ -69,6 +71,7 @@ enum class VoteVerdict {
   kEpochSpent,
   kNotAReplica,
   kPrimaryUnknown,
+  kNotChosen,
   kPrimaryStillUp,
   kPrimaryHeard,   // FAIL for most, but this node hears it
   kJustRestarted,  // and may have answered a ping before that it knows nothing of

@@ -11,6 +11,7 @@
 #include "failover/lost_data/guard_state.h"
 #include "failover/lost_data/restart_guard.h"
 #include "shown/decisions.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -23,6 +24,9 @@ constexpr milliseconds kAnswerLimit{2000};
 }  // namespace
 
 void RestartGuard::compare_data(const DataPlace& place, Now now) {
+  if (self().is_primary()) uses_.records.set_loaded_position(place);
+  is_deferred_ = uses_.records.is_on();
+  if (is_deferred_) return;
   if (!self().is_voter() || uses_.guard_state.is_active()) return;
   if (topology_.replicas_of(kSelf).empty() && !waits_for_unheard()) return;
   uses_.guard_state.set_position(place);

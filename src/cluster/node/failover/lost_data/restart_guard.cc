@@ -17,10 +17,25 @@
 #include "members/links.h"
 #include "shown/decisions.h"
 #include "slots/slot_moves.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
+void RestartGuard::follow_record(Now now) {
+  if (!uses_.records.is_on()) {
+    if (!std::exchange(is_deferred_, false)) return;
+    if (const auto position = uses_.records.loaded_position()) return compare_data(*position, now);
+    if (keys_.total_keys() == 0) on_empty_start(now);
+    return;
+  }
+  const bool is_running = uses_.guard_state.is_active() || uses_.guard_state.has_position();
+  if (is_running) end_guard(CautionVerdict::kHoldBack, now);
+  is_deferred_ = (is_deferred_ || is_running) && uses_.records.is_fenced();
+}
+
 void RestartGuard::on_empty_start(Now now) {
+  is_deferred_ = uses_.records.is_on();
+  if (is_deferred_) return;
   const bool has_something_to_lose = self().is_voter() || uses_.moves.has_only_arriving_slots();
   if (!has_something_to_lose || uses_.guard_state.is_active()) return;
   std::vector<NodeId> candidates;

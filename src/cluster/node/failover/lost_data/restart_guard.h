@@ -14,6 +14,7 @@ class Heartbeats;
 class Links;
 class SlotMoves;
 class ManualFailoverState;
+class ShardRecords;
 
 class RestartGuard final : public Part {
  public:
@@ -24,10 +25,14 @@ class RestartGuard final : public Part {
     Heartbeats& heartbeats;
     const SlotMoves& moves;
     ManualFailoverState& mf_state;
+    ShardRecords& records;
   };
   RestartGuard(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_empty_start(Now now);
+  // A shard record replaces the guard. If the record turns out to be off before this node has served, the
+  // guard starts after all.
+  void follow_record(Now now);
   // Starts asking the replicas whether they have newer data than this node loaded from disk (old_data.cc).
   void compare_data(const DataPlace& place, Now now);
   // Returns whether clients must be refused because a replica has newer data or has yet to answer.
@@ -74,6 +79,7 @@ class RestartGuard final : public Part {
   void log_waiting(std::span<const FormerReplica> known, Now now);
 
   const Uses uses_;
+  bool is_deferred_ = false;
   MonoTime compared_at_{};
   std::vector<Report> reports_;
   MonoTime rejoined_at_{};

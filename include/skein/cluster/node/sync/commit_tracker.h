@@ -1,0 +1,62 @@
+// Computes a primary's commit offset from its replicas' acknowledgements, and measures their lag. One object
+// serves one term. This code does no I/O.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include <skein/base/time.h>
+#include <skein/cluster/node/sync/commit.h>
+#include <skein/cluster/node/sync/record.h>
+
+namespace skein::insync {
+
+class CommitTracker {
+ public:
+  // Only links whose token has this source count (rule 9).
+  explicit CommitTracker(std::uint64_t source = 0) : source_(source) {}
+
+  // Sets the replicas that every commit waits for.
+  void set_awaited(std::span<const Incarnation> awaited, MonoTime now);
+  // `end` is the end of the primary's stream. In the first call it is the end of the inherited data.
+  void update(std::span<const ReplicaAck> links, ReplOffset end, MonoTime now);
+
+  // Returns nullopt until the inherited data is committed (rule 2).
+  [[nodiscard]] std::optional<ReplOffset> committed() const { return committed_; }
+  [[nodiscard]] bool is_all_committed() const { return committed_ == end_; }
+
+  // Returns whether the replica has a link on which it has finished its sync.
+  [[nodiscard]] bool is_connected(Incarnation replica) const;
+  // Returns whether the replica has left a write unacknowledged for longer than `limit`, or for a moment
+  // after its link has closed.
+  [[nodiscard]] bool is_overdue(Incarnation replica, nanoseconds limit) const;
+  // Returns whether the replica currently acknowledges writes within `limit`.
+  [[nodiscard]] bool keeps_up(Incarnation replica, nanoseconds limit) const;
+  // Returns whether the replica has everything that is committed or inherited (rule 4).
+  [[nodiscard]] bool has_committed_data(Incarnation replica) const;
+
+ private:
+  struct Replica {
+    Incarnation incarnation = 0;
+    // Lag is measured on one offset at a time: `goal` was the end of the stream at `goal_since`.
+    ReplOffset goal;
+    MonoTime goal_since;
+    nanoseconds last_lag = nanoseconds::max();
+    std::optional<ReplOffset> acknowledged{};
+    bool is_awaited = false;
+    bool is_connected = false;
+  };
+
+  Replica& find_or_add(Incarnation incarnation, MonoTime now);
+  [[nodiscard]] const Replica* find(Incarnation incarnation) const;
+
+  std::uint64_t source_;
+  std::vector<Replica> replicas_;
+  std::optional<ReplOffset> inherited_;
+  std::optional<ReplOffset> committed_;
+  ReplOffset end_;
+  MonoTime updated_{};
+};
+
+}  // namespace skein::insync

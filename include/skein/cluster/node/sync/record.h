@@ -1,0 +1,107 @@
+// The shard record of synchronous replication, which names a shard's primary and its in-sync set, and the
+// state that an acceptor keeps for it. docs/internals/sync-replication.md has the rules that comments cite.
+#pragma once
+
+#include <algorithm>
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include <skein/base/ids.h>
+
+namespace skein::insync {
+
+// Shard IDs, terms and incarnations are random numbers. Zero means none.
+using ShardId = std::uint64_t;
+using Term = std::uint64_t;
+using Incarnation = std::uint64_t;
+
+inline constexpr std::size_t kMaxAcceptors = 9;
+inline constexpr std::size_t kMaxMembers = 64;
+
+// Identifies a record. Of two records of one shard, the greater is the newer. A series begins without
+// consensus, when the setting is turned on or at a TAKEOVER; the later records of a series are chosen by
+// Paxos.
+struct RecordId {
+  ShardId shard = 0;
+  std::uint64_t epoch = 0;   // The config epoch in which the series began.
+  std::uint64_t series = 0;  // Orders the series of one epoch.
+  Incarnation founder = 0;   // Breaks the tie between series that two nodes began concurrently.
+  std::uint64_t number = 0;
+
+  friend auto operator<=>(const RecordId&, const RecordId&) = default;
+};
+
+// One copy of a shard's data. A node that restarts or discards its data is a different member afterwards.
+struct Member {
+  NodeId node;
+  Incarnation incarnation = 0;
+
+  friend bool operator==(const Member&, const Member&) = default;
+};
+
+struct Record {
+  RecordId id;
+  Term term = 0;                  // Changes whenever a member becomes the primary.
+  bool is_on = false;             // False in the record that turns synchronous replication off.
+  std::vector<Member> members;    // The primary comes first.
+  std::vector<NodeId> acceptors;  // The nodes that choose the next record, sorted.
+
+  [[nodiscard]] const Member& primary() const { return members.front(); }
+  [[nodiscard]] bool has(const Member& member) const {
+    return std::ranges::find(members, member) != members.end();
+  }
+  // Returns the node's entry, in whichever incarnation it is listed, or null.
+  [[nodiscard]] const Member* find(const NodeId& node) const {
+    const auto found = std::ranges::find(members, node, &Member::node);
+    return found == members.end() ? nullptr : &*found;
+  }
+  [[nodiscard]] bool has_acceptor(const NodeId& node) const {
+    return std::ranges::find(acceptors, node) != acceptors.end();
+  }
+  // Returns whether the acceptors for which `agrees(NodeId)` is true are a quorum (rule 12).
+  template <typename Agrees>
+  [[nodiscard]] bool is_quorum(Agrees&& agrees) const {
+    const auto votes = 2 * static_cast<std::size_t>(std::ranges::count_if(acceptors, agrees));
+    return votes > acceptors.size() ||
+           (votes == acceptors.size() && has_acceptor(primary().node) && agrees(primary().node));
+  }
+
+  friend bool operator==(const Record&, const Record&) = default;
+};
+
+// A ballot contains the proposer's incarnation, so a restarted proposer cannot reuse one.
+struct Ballot {
+  std::uint64_t round = 0;
+  Incarnation proposer = 0;
+
+  friend auto operator<=>(const Ballot&, const Ballot&) = default;
+};
+
+// An acceptor's Paxos state for the record that follows the newest one it knows.
+struct Vote {
+  Ballot promised;
+  Ballot accepted;
+  std::optional<Record> value;
+
+  friend bool operator==(const Vote&, const Vote&) = default;
+};
+
+struct ShardState {
+  Record record;
+  Vote vote;
+
+  friend bool operator==(const ShardState&, const ShardState&) = default;
+};
+
+// What nodes.conf holds for synchronous replication.
+struct SavedRecords {
+  std::vector<ShardState> shards;      // In the order in which this node first heard of them.
+  std::map<NodeId, ShardId> shard_of;  // The shard that each node, including this one, last reported.
+
+  friend bool operator==(const SavedRecords&, const SavedRecords&) = default;
+};
+
+}  // namespace skein::insync

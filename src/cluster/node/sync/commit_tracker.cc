@@ -1,0 +1,80 @@
+#include <skein/cluster/node/sync/commit_tracker.h>
+
+#include <algorithm>
+
+namespace skein::insync {
+
+namespace {
+
+// A member whose link has closed gets this long to reconnect.
+constexpr milliseconds kReconnectGrace{200};
+// update() is called at every tick. After a longer gap the primary itself was stalled, so the time is not
+// counted against its replicas.
+constexpr milliseconds kOwnStall{500};
+
+}  // namespace
+
+const CommitTracker::Replica* CommitTracker::find(Incarnation incarnation) const {
+  const auto found = std::ranges::find(replicas_, incarnation, &Replica::incarnation);
+  return found == replicas_.end() ? nullptr : &*found;
+}
+
+CommitTracker::Replica& CommitTracker::find_or_add(Incarnation incarnation, MonoTime now) {
+  const auto found = std::ranges::find(replicas_, incarnation, &Replica::incarnation);
+  return found != replicas_.end() ? *found : replicas_.emplace_back(Replica{incarnation, end_, now});
+}
+
+void CommitTracker::set_awaited(std::span<const Incarnation> awaited, MonoTime now) {
+  for (Replica& replica : replicas_) replica.is_awaited = false;
+  for (const Incarnation incarnation : awaited) find_or_add(incarnation, now).is_awaited = true;
+}
+
+void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, MonoTime now) {
+  const nanoseconds stall = std::max<nanoseconds>(now - updated_ - kOwnStall, nanoseconds{0});
+  updated_ = now;
+  end_ = end;
+  if (!inherited_) inherited_ = end;
+  for (Replica& replica : replicas_) replica.is_connected = false;
+  for (const ReplicaAck& link : links) {
+    if (link.token.source != source_ || !link.offset) continue;
+    Replica& replica = find_or_add(link.token.replica, now);
+    replica.is_connected = true;
+    replica.acknowledged = std::max(replica.acknowledged, std::optional(std::min(*link.offset, end)));
+  }
+  std::erase_if(replicas_,
+                [](const Replica& replica) { return !replica.is_awaited && !replica.is_connected; });
+
+  std::optional<ReplOffset> common = end;
+  for (Replica& replica : replicas_) {
+    if (replica.is_awaited) common = std::min(common, replica.acknowledged);
+    replica.goal_since = std::min(now, replica.goal_since + stall);
+    if (replica.acknowledged < replica.goal) continue;
+    replica.last_lag = now - std::exchange(replica.goal_since, now);
+    replica.goal = end;
+  }
+  if (common >= inherited_) committed_ = std::max(committed_, common);
+}
+
+bool CommitTracker::is_connected(Incarnation replica) const {
+  const Replica* found = find(replica);
+  return found != nullptr && found->is_connected;
+}
+
+bool CommitTracker::is_overdue(Incarnation replica, nanoseconds limit) const {
+  const Replica* found = find(replica);
+  if (found == nullptr) return false;
+  if (found->acknowledged && !found->is_connected) limit = std::min<nanoseconds>(limit, kReconnectGrace);
+  return updated_ - found->goal_since > limit;
+}
+
+bool CommitTracker::keeps_up(Incarnation replica, nanoseconds limit) const {
+  const Replica* found = find(replica);
+  return found != nullptr && found->is_connected && found->last_lag <= limit && !is_overdue(replica, limit);
+}
+
+bool CommitTracker::has_committed_data(Incarnation replica) const {
+  const Replica* found = find(replica);
+  return found != nullptr && inherited_ && found->acknowledged >= std::max(committed_, inherited_);
+}
+
+}  // namespace skein::insync

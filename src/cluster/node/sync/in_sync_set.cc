@@ -1,0 +1,231 @@
+#include "in_sync_set.h"
+
+#include <algorithm>
+
+namespace skein::member {
+
+namespace {
+
+constexpr milliseconds kMaxMemberLag{2000};
+// The delay before a slow replica may rejoin starts over once the replica has kept up for this long.
+constexpr seconds kPenaltyLifetime{60};
+
+bool contains_member(const std::vector<insync::Member>& members, const insync::Member& member) {
+  return std::ranges::find(members, member) != members.end();
+}
+
+}  // namespace
+
+nanoseconds InSyncSet::lag_limit() const { return std::min(settings_.node_timeout / 2, kMaxMemberLag); }
+
+CommitState InSyncSet::commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
+                              MonoTime now) {
+  if (!self().is_primary()) return {};
+  const bool lacks = lacks_replicas();
+  if (is_serving() && end) {
+    tracker_.update(links, *end, now);
+    has_admitted_writes_ = has_admitted_writes_ || !lacks;
+  }
+  const insync::Record* newest = uses_.records.newest();
+  return {uses_.records.is_on(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks};
+}
+
+bool InSyncSet::refuses_clients(MonoTime now) const {
+  return uses_.records.is_fenced() && (tracked_term_ == 0 || now - served_at_ > kTakeoverLimit);
+}
+
+bool InSyncSet::has_pending_commits() const {
+  return is_serving() && !tracker_.is_all_committed() && !lacks_replicas();
+}
+
+bool InSyncSet::is_connected(const NodeId& replica) const {
+  const auto& status = std::as_const(uses_.records).peer(replica).status;
+  return status && tracker_.is_connected(status->incarnation);
+}
+
+// If no replica is in sync, one that is connected joins the set while the writers are paused.
+bool InSyncSet::may_hand_over_to(const NodeId& replica) const {
+  if (!uses_.records.is_on()) return true;
+  if (!is_serving() || !is_connected(replica)) return false;
+  const insync::Member* member = uses_.records.record()->find(replica);
+  return (member != nullptr && problem_of(*member) == Problem::kNone) || count_replicas_in_sync() == 0;
+}
+
+InSyncSet::Problem InSyncSet::problem_of(const insync::Member& member) const {
+  const NodeIndex index = topology_.find(member.node);
+  if (index.is_none()) return Problem::kForgotten;
+  if (uses_.records.has_restarted(member)) return Problem::kRestarted;
+  const bool has_link = tracker_.is_connected(member.incarnation);
+  if (has_link ? topology_.node(index).has_failed() : uses_.records.is_unreachable(member.node))
+    return Problem::kDown;
+  if (!is_serving() || !tracker_.is_overdue(member.incarnation, lag_limit())) return Problem::kNone;
+  return has_link ? Problem::kLagging : Problem::kDisconnected;
+}
+
+std::size_t InSyncSet::count_replicas_in_sync() const {
+  const insync::Record* record = uses_.records.record();
+  if (record == nullptr) return 0;
+  return static_cast<std::size_t>(
+      std::count_if(record->members.begin() + 1, record->members.end(),
+                    [&](const insync::Member& member) { return problem_of(member) == Problem::kNone; }));
+}
+
+bool InSyncSet::lacks_replicas() const {
+  return settings_.sync_replication && settings_.min_sync_replicas > 0 && self().is_primary() &&
+         !uses_.records.is_fenced() && count_replicas_in_sync() < settings_.min_sync_replicas;
+}
+
+NodeIndex InSyncSet::find_unsupported_node() const {
+  NodeIndex found = kNoNode;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index != kSelf && (node.is_voter() || node.primary == kSelf) &&
+        !uses_.records.is_supported(node.id) && !node.has_failed())
+      found = index;
+  });
+  return found;
+}
+
+// The lease shows that no replica has been elected in this node's place.
+bool InSyncSet::should_start(MonoTime now) const {
+  return settings_.sync_replication && settings_.mark_packets && self().is_primary() && data_.is_whole &&
+         shared_.state == ClusterState::kOk && lease_.is_good(now) && !uses_.mf_state.is_yielding() &&
+         (self().is_voter() || !topology_.replicas_of(kSelf).empty()) && find_unsupported_node().is_none();
+}
+
+// The guarantee starts with the second record of a series. By then no replica can be elected in ignorance of
+// the first, because the reachable replicas and a majority of the voters have saved it.
+bool InSyncSet::is_first_record_known(MonoTime now) const {
+  const ShardRecords& records = uses_.records;
+  std::size_t voters = 0;
+  bool replicas_know = true;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const bool knows = index == kSelf || records.knows_record(node.id);
+    voters += knows && node.is_voter() ? 1 : 0;
+    if (!knows && node.primary == kSelf && !node.has_failed() && !node.is_suspected() &&
+        !records.peer(node.id).is_unsupported)
+      replicas_know = false;
+  });
+  return replicas_know && voters > topology_.voter_count() / 2 && is_serving() && lease_.is_good(now);
+}
+
+void InSyncSet::update(Now now) {
+  ShardRecords& records = uses_.records;
+  if (!records.is_on() && should_start(now.mono)) {
+    records.begin_series(true);
+    uses_.proposals.update(now);
+  }
+  follow_record(now.mono);
+  if (!records.leads()) return;
+
+  // Reachability changes without a new revision, so the acceptors are also chosen again once a second.
+  const std::uint64_t stamp = topology_.revision() + records.revision() + shared_.ticks / 10;
+  if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_)
+    acceptors_ = uses_.proposals.choose_acceptors(2);
+  if (is_serving()) find_joiners(now.mono);
+  if (uses_.proposals.is_ready(now.mono)) propose_changes(now);
+
+  awaited_.clear();
+  for (const auto* members :
+       {&records.record()->members, &std::as_const(joining_), &std::as_const(proposed_)}) {
+    for (const insync::Member& member : *members) {
+      if (member != records.me()) awaited_.push_back(member.incarnation);
+    }
+  }
+  tracker_.set_awaited(awaited_, now.mono);
+}
+
+void InSyncSet::follow_record(MonoTime now) {
+  const insync::Record* record = uses_.records.record();
+  if (record != nullptr && std::exchange(seen_record_, record->id) != record->id) proposed_.clear();
+  if (is_serving()) served_at_ = now;
+  // A fenced primary keeps its last commit offset.
+  const insync::Term term = record != nullptr && is_serving() ? record->term : 0;
+  if (uses_.records.is_fenced() || std::exchange(tracked_term_, term) == term) return;
+  tracker_ = insync::CommitTracker(term == 0 ? 0 : uses_.records.token_for(uses_.records.me()).source);
+  joining_.clear();
+  penalties_.clear();
+  has_admitted_writes_ = false;
+  uses_.records.set_loaded_position(std::nullopt);
+}
+
+// Under constant load a replica is never fully caught up. So commits start to wait for it once its lag is
+// small, and it is proposed when it has reached the commit offset.
+void InSyncSet::find_joiners(MonoTime now) {
+  const ShardRecords& records = uses_.records;
+  const insync::Record& record = *records.record();
+  std::erase_if(penalties_,
+                [&](const auto& entry) { return now - entry.second.backoff.retry_at() > kPenaltyLifetime; });
+  std::erase_if(joining_, [&](const insync::Member& member) {
+    if (record.has(member)) return true;
+    delay_rejoin(member, now);
+    return problem_of(member) != Problem::kNone;
+  });
+  topology_.for_each_node([&](NodeIndex, const Node& node) {
+    if (node.primary != kSelf || !acceptors_ ||
+        record.members.size() + joining_.size() >= insync::kMaxMembers)
+      return;
+    const auto& status = records.peer(node.id).status;
+    if (!status || status->own.shard != record.id.shard) return;
+    const insync::Member member{node.id, status->incarnation};
+    if (record.has(member) || contains_member(joining_, member) || problem_of(member) != Problem::kNone ||
+        !tracker_.keeps_up(member.incarnation, std::max<nanoseconds>(lag_limit() / 2, 2 * kClusterTick)))
+      return;
+    const auto penalty = penalties_.find(node.id);
+    const bool waits = penalty != penalties_.end() && penalty->second.incarnation == member.incarnation &&
+                       now < penalty->second.backoff.retry_at();
+    if (!waits || lacks_replicas() || uses_.mf_state.is_yielding()) joining_.push_back(member);
+  });
+}
+
+// A slow replica stalls the writers each time before it is removed, so it is added again less and less often.
+void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
+  if (problem_of(member) != Problem::kLagging) return;
+  Penalty& penalty = penalties_[member.node];
+  penalty.incarnation = member.incarnation;
+  if (now >= penalty.backoff.retry_at()) penalty.backoff.on_failure(now);
+}
+
+insync::Record InSyncSet::choose_next_record() const {
+  insync::Record next = *uses_.records.record();
+  // Only a primary that owns the slots and has committed what it inherited may stop fencing its predecessor.
+  next.is_on = settings_.sync_replication || !is_serving() || !tracker_.committed();
+  for (const insync::Member& member : joining_) {
+    if (!acceptors_ || !tracker_.has_committed_data(member.incarnation)) continue;
+    std::erase_if(next.members, [&](const insync::Member& old) { return old.node == member.node; });
+    next.members.push_back(member);
+  }
+  // Writes that were admitted with min-sync-replicas must not commit with fewer. Nothing commits without the
+  // members that are kept, so they stay eligible for promotion.
+  const std::size_t minimum =
+      has_admitted_writes_ && settings_.sync_replication ? settings_.min_sync_replicas : 0;
+  for (std::size_t i = next.members.size() - 1; i > 0; --i) {
+    const Problem problem = problem_of(next.members[i]);
+    if (problem == Problem::kForgotten || (problem != Problem::kNone && next.members.size() - 1 > minimum))
+      next.members.erase(next.members.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+  if (next.members.size() == 1) {
+    next.acceptors = {self().id};
+  } else if (acceptors_) {
+    next.acceptors = *acceptors_;
+  }
+  return next;
+}
+
+void InSyncSet::propose_changes(Now now) {
+  const insync::Record& record = *uses_.records.record();
+  insync::Record next = choose_next_record();
+  // An earlier proposal may be half accepted, so its number is decided even if nothing needs to change.
+  const bool is_due = record.id.number == 0 && next.is_on
+                          ? is_first_record_known(now.mono)
+                          : next != record || uses_.proposals.undecided_since();
+  if (!is_due) return;
+  for (const insync::Member& member : next.members) {
+    if (!record.has(member) && !contains_member(proposed_, member)) proposed_.push_back(member);
+  }
+  for (const insync::Member& member : record.members) {
+    if (!next.has(member)) delay_rejoin(member, now.mono);
+  }
+  uses_.proposals.propose(std::move(next), true, now);
+}
+
+}  // namespace skein::member

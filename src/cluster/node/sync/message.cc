@@ -1,0 +1,144 @@
+#include <skein/cluster/node/sync/message.h>
+
+#include <charconv>
+#include <tuple>
+#include <type_traits>
+
+namespace skein::insync {
+
+namespace {
+
+// Returns references to the encoded fields of a struct, in their order in the text.
+template <typename Struct>
+auto fields_of(Struct& s) {
+  using T = std::remove_const_t<Struct>;
+  if constexpr (std::is_same_v<T, RecordId>) return std::tie(s.shard, s.epoch, s.series, s.founder, s.number);
+  if constexpr (std::is_same_v<T, Member>) return std::tie(s.node, s.incarnation);
+  if constexpr (std::is_same_v<T, Record>) return std::tie(s.id, s.term, s.is_on, s.members, s.acceptors);
+  if constexpr (std::is_same_v<T, Ballot>) return std::tie(s.round, s.proposer);
+  if constexpr (std::is_same_v<T, Vote>) return std::tie(s.promised, s.accepted, s.value);
+  if constexpr (std::is_same_v<T, ShardState>) return std::tie(s.record, s.vote);
+  if constexpr (std::is_same_v<T, SavedRecords>) return std::tie(s.shards, s.shard_of);
+  if constexpr (std::is_same_v<T, Request>) return std::tie(s.ballot, s.value, s.is_forced);
+  if constexpr (std::is_same_v<T, ReplOffset>) return std::tie(s.value);
+  if constexpr (std::is_same_v<T, DataPlace>) return std::tie(s.history, s.offset);
+  if constexpr (std::is_same_v<T, Candidacy>)
+    return std::tie(s.offset, s.has_data, s.is_loading, s.is_comparable, s.can_be_elected, s.is_recovering,
+                    s.loaded_position);
+  if constexpr (std::is_same_v<T, PeerStatus>)
+    return std::tie(s.incarnation, s.is_enabled, s.is_leaving, s.own, s.yours, s.candidacy);
+  if constexpr (std::is_same_v<T, Message>)
+    return std::tie(s.status, s.own_record, s.your_record, s.request, s.vote);
+  if constexpr (requires { s.second; }) return std::tie(s.first, s.second);
+}
+
+template <typename T>
+concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;
+
+// An optional and a container are written as a count followed by the elements.
+template <typename T>
+void write_field(std::string& text, const T& value) {
+  if constexpr (std::is_integral_v<T>) {
+    char digits[16];
+    text.append(digits, std::to_chars(digits, std::end(digits), static_cast<std::uint64_t>(value), 16).ptr);
+    text += ',';
+  } else if constexpr (HexName<T>) {
+    text.append(value.view()) += ',';
+  } else if constexpr (requires { value.has_value(); }) {
+    write_field(text, value.has_value());
+    if (value) write_field(text, *value);
+  } else if constexpr (requires { value.size(); }) {
+    write_field(text, value.size());
+    for (const auto& element : value) write_field(text, element);
+  } else {
+    std::apply([&](const auto&... field) { (write_field(text, field), ...); }, fields_of(value));
+  }
+}
+
+bool follows(const std::optional<Record>& value, RecordId base) {
+  ++base.number;
+  return !value || value->id == base;
+}
+
+// Counters are limited so that incrementing one cannot overflow.
+bool is_valid(const RecordId& id) { return std::max({id.epoch, id.series, id.number}) <= 2 * kMaxEpoch; }
+bool is_valid(const Ballot& ballot) { return ballot.round <= kMaxEpoch; }
+bool is_valid(const ShardState& state) { return follows(state.vote.value, state.record.id); }
+
+bool is_valid(const Record& record) {
+  return record.id.shard != 0 && record.term != 0 && !record.members.empty() &&
+         record.members.size() <= kMaxMembers && !record.acceptors.empty() &&
+         record.acceptors.size() <= kMaxAcceptors &&
+         std::ranges::adjacent_find(record.acceptors, std::greater_equal<>{}) == record.acceptors.end();
+}
+
+bool is_valid(const Message& message) {
+  const PeerStatus& status = message.status;
+  return (!message.own_record || message.own_record->id == status.own) &&
+         (!message.your_record || message.your_record->id == status.yours) &&
+         (!message.request || follows(message.request->value, status.own)) &&
+         (!message.vote || follows(message.vote->value, status.yours));
+}
+
+// Returns an empty view if the text has no complete field left.
+std::string_view take_field(std::string_view& text) {
+  const std::size_t end = text.find(',');
+  if (end == std::string_view::npos) return {};
+  return std::exchange(text, text.substr(end + 1)).substr(0, end);
+}
+
+template <typename T>
+bool read_field(std::string_view& text, T& value) {
+  std::uint64_t number = 0;
+  if constexpr (std::is_integral_v<T>) {
+    const std::string_view field = take_field(text);
+    const auto [end, error] = std::from_chars(field.data(), field.data() + field.size(), number, 16);
+    value = static_cast<T>(number);
+    return error == std::errc{} && end == field.data() + field.size();
+  } else if constexpr (HexName<T>) {
+    const auto name = T::parse(take_field(text));
+    value = name.value_or(T{});
+    return name.has_value();
+  } else if constexpr (requires { value.has_value(); }) {
+    return read_field(text, number) && (number == 0 || (number == 1 && read_field(text, value.emplace())));
+  } else if constexpr (requires { typename T::mapped_type; }) {
+    std::vector<std::pair<typename T::key_type, typename T::mapped_type>> entries;
+    if (!read_field(text, entries)) return false;
+    value = T(entries.begin(), entries.end());
+    return true;
+  } else if constexpr (requires { value.size(); }) {
+    bool ok = read_field(text, number);
+    while (ok && value.size() < number) ok = read_field(text, value.emplace_back());
+    return ok;
+  } else {
+    bool ok = std::apply([&](auto&... field) { return (read_field(text, field) && ...); }, fields_of(value));
+    if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);
+    return ok;
+  }
+}
+
+template <typename T>
+std::string encode_fields(const T& value) {
+  std::string text;
+  text.reserve(256);
+  write_field(text, value);
+  return text;
+}
+
+template <typename T>
+std::optional<T> parse_fields(std::string_view text) {
+  std::optional<T> value{std::in_place};
+  if (!read_field(text, *value)) value.reset();
+  return value;
+}
+
+}  // namespace
+
+std::string encode(const Message& message) { return encode_fields(message); }
+std::string encode(const SavedRecords& saved) { return encode_fields(saved); }
+std::optional<Message> parse_message(std::string_view text) { return parse_fields<Message>(text); }
+std::optional<SavedRecords> parse_saved_records(std::string_view text) {
+  return parse_fields<SavedRecords>(text);
+}
+
+}  // namespace skein::insync

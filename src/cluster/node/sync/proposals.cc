@@ -1,0 +1,171 @@
+#include "proposals.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include <skein/cluster/gossip/hosts.h>
+
+namespace skein::member {
+
+namespace {
+
+// Slightly less than a tick, so that a peer that answers can be pinged at every tick.
+constexpr milliseconds kMinPingInterval{90};
+// A silent peer is pinged less often, so that pings do not pile up for a stopped process.
+constexpr milliseconds kSilentPingInterval{2000};
+// The random delay after a preempted proposal grows by up to this much per failure, so that competing
+// proposers stop preempting each other even on slow disks.
+constexpr std::uint64_t kRetryJitterMs = 200;
+constexpr std::uint64_t kMaxRetrySteps = 20;
+
+}  // namespace
+
+void Proposals::propose(insync::Record next, bool is_forced, Now now) {
+  ShardRecords& records = uses_.records;
+  highest_round_ = std::max(highest_round_, records.own_vote().promised.round);
+  const bool skips_prepare = records.leads() && !since_ && highest_round_ == 0;
+  const insync::Ballot ballot{skips_prepare ? 0 : ++highest_round_, records.me().incarnation};
+  since_ = since_.value_or(now.mono);
+  proposer_.emplace(*records.record(), std::move(next), ballot, is_forced);
+  send_request(now);
+}
+
+void Proposals::withdraw() {
+  proposer_.reset();
+  uses_.records.set_request(std::nullopt);
+}
+
+// The request leaves before this node votes, so that all acceptors save their votes in parallel.
+void Proposals::send_request(Now now) {
+  uses_.records.set_request(proposer_->request());
+  for (const NodeId& acceptor : uses_.records.record()->acceptors) ping(topology_.find(acceptor), now);
+  uses_.records.vote_on_own_request();
+}
+
+void Proposals::update(Now now) {
+  const auto current_id = [&] {
+    const insync::Record* newest = uses_.records.newest();
+    return newest == nullptr ? insync::RecordId{} : newest->id;
+  };
+  if (proposer_ && proposer_->request().ballot.proposer != uses_.records.me().incarnation) withdraw();
+  const bool was_proposing = proposer_.has_value();
+  if (was_proposing && current_id() == base_) count_votes(now);
+  if (current_id() == base_) return;
+  base_ = current_id();
+  withdraw();
+  since_.reset();
+  highest_round_ = failures_ = 0;
+  retry_at_ = {};
+  if (!was_proposing && !uses_.records.leads()) return;
+  each_other([&](NodeIndex index) {
+    if (needs_record(index)) ping(index, now);
+  });
+}
+
+void Proposals::count_votes(Now now) {
+  ShardRecords& records = uses_.records;
+  records.vote_on_own_request();
+  for (const NodeId& acceptor : records.record()->acceptors) {
+    const ShardRecords::Peer& peer = std::as_const(records).peer(acceptor);
+    const insync::Vote* vote =
+        peer.vote && peer.status && peer.status->yours == base_ ? &*peer.vote : nullptr;
+    if (acceptor == self().id && records.is_saved()) vote = &records.own_vote();
+    if (vote == nullptr) continue;
+    highest_round_ = std::max(highest_round_, vote->promised.round);
+    switch (proposer_->on_vote(acceptor, *vote)) {
+      case insync::Proposer::Step::kWait: break;
+      case insync::Proposer::Step::kSend: return send_request(now);
+      case insync::Proposer::Step::kChosen: return records.learn(*proposer_->request().value);
+      case insync::Proposer::Step::kPreempted:
+        failures_ = std::min(failures_ + 1, kMaxRetrySteps);
+        retry_at_ =
+            now.mono + milliseconds{static_cast<std::int64_t>(random_.below(failures_ * kRetryJitterMs))};
+        return withdraw();
+    }
+  }
+}
+
+// The replicas of other shards do not act on this shard's record, so regular heartbeats are enough for them.
+bool Proposals::needs_record(NodeIndex index) const {
+  const Node& node = topology_.node(index);
+  const ShardRecords& records = uses_.records;
+  if (records.knows_record(node.id) || records.peer(node.id).is_unsupported) return false;
+  return node.is_voter() || node.primary == kSelf || records.is_in_shard(node.id) ||
+         records.newest()->find(node.id) != nullptr;
+}
+
+bool Proposals::needs_ping(NodeIndex index) const {
+  const ShardRecords& records = uses_.records;
+  const NodeId& id = topology_.node(index).id;
+  const ShardRecords::Peer& peer = records.peer(id);
+  if (index == self().primary && records.is_on() && !records.is_in_shard(id)) return true;
+  if (proposer_ && records.record()->has_acceptor(id) && !proposer_->has_answered(id)) return true;
+  if (peer.is_unsupported) return false;
+  return !peer.status || peer.was_told_enabled != settings_.sync_replication || needs_record(index);
+}
+
+void Proposals::on_tick(Now now) {
+  if (!settings_.mark_packets) return;
+  each_other([&](NodeIndex index) {
+    if (needs_ping(index)) ping_if_due(index, now);
+  });
+}
+
+void Proposals::ping_shard(Now now) {
+  each_other([&](NodeIndex index) {
+    if (uses_.records.is_in_shard(topology_.node(index).id)) ping_if_due(index, now);
+  });
+}
+
+void Proposals::ping_if_due(NodeIndex index, Now now) {
+  const MonoTime last = uses_.records.peer(topology_.node(index).id).pinged_at;
+  const bool has_answered = health(index).pong_received >= last;
+  if (!outbox_.has_barrier() && now.mono - last >= (has_answered ? kMinPingInterval : kSilentPingInterval))
+    ping(index, now);
+}
+
+void Proposals::ping(NodeIndex index, Now now) {
+  if (index.is_none() || index == kSelf || !links(index).can_send() || topology_.node(index).in_handshake())
+    return;
+  uses_.records.peer(topology_.node(index).id).pinged_at = now.mono;
+  uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
+}
+
+// The acceptors are the primaries, so a record can change whenever the cluster could hold an election. A
+// record with one member needs no arbiter, because no other node may succeed that member without its consent.
+std::optional<std::vector<NodeId>> Proposals::choose_acceptors(std::size_t members) const {
+  const ShardRecords& records = uses_.records;
+  insync::Record next{.members = {records.me()}, .acceptors = {self().id}};
+  if (members == 1) return next.acceptors;
+
+  std::vector<NodeIndex> candidates;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!node.is_voter() || !records.is_supported(node.id)) return;
+    // During a failover the record names the new primary before that node owns the slots.
+    const insync::Record* record = records.record_of(node.id);
+    const NodeIndex primary = record == nullptr ? index : topology_.find(record->primary().node);
+    if (record != records.record() && primary != kSelf)
+      candidates.push_back(primary.is_none() ? index : primary);
+  });
+  // A large cluster has more primaries than acceptors. They are spread over hosts, changed as little as
+  // possible, and otherwise differ from shard to shard.
+  const HostNames hosts(topology_, health_);
+  std::map<std::string_view, int> per_host{{hosts.of(kSelf), 1}};
+  const auto cost = [&](NodeIndex index) {
+    const NodeId& id = topology_.node(index).id;
+    return std::tuple(records.is_unreachable(id), per_host[hosts.of(index)],
+                      !records.record()->has_acceptor(id), id < self().id, id);
+  };
+  const bool takes_all = candidates.size() < insync::kMaxAcceptors;
+  while (!candidates.empty() && next.acceptors.size() < insync::kMaxAcceptors) {
+    const NodeIndex best = takes_all ? candidates.back() : *std::ranges::min_element(candidates, {}, cost);
+    if (!takes_all) ++per_host[hosts.of(best)];
+    next.acceptors.push_back(topology_.node(best).id);
+    std::erase(candidates, best);
+  }
+  std::ranges::sort(next.acceptors);
+  if (!next.is_quorum([&](const NodeId& id) { return !records.is_unreachable(id); })) return std::nullopt;
+  return next.acceptors;
+}
+
+}  // namespace skein::member

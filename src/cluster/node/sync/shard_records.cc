@@ -1,0 +1,277 @@
+#include "shard_records.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace skein::member {
+
+namespace {
+
+// The record of a shard that no node belongs to any more is kept, in case a stale node returns with an older
+// one. The oldest are dropped beyond this many.
+constexpr std::size_t kMaxUnusedRecords = 16;
+
+bool is_at_least(const insync::RecordId& known, const insync::RecordId& record) {
+  return known.shard == record.shard && known >= record;
+}
+
+bool has_record(const std::optional<insync::PeerStatus>& status, const insync::RecordId& record) {
+  return status && (is_at_least(status->own, record) || is_at_least(status->yours, record));
+}
+
+}  // namespace
+
+void ShardRecords::restore(const insync::SavedRecords& saved) {
+  saved_ = saved;
+  own_ = find(shard_of(self().id));
+  if (!saved_.shards.empty()) renew_incarnation();
+}
+
+insync::ShardId ShardRecords::shard_of(const NodeId& node) const {
+  const auto found = saved_.shard_of.find(node);
+  return found == saved_.shard_of.end() ? 0 : found->second;
+}
+
+const insync::ShardState* ShardRecords::find(insync::ShardId shard) const {
+  for (const insync::ShardState& state : saved_.shards) {
+    if (state.record.id.shard == shard) return &state;
+  }
+  return nullptr;
+}
+
+insync::ShardState* ShardRecords::find(insync::ShardId shard) {
+  return const_cast<insync::ShardState*>(std::as_const(*this).find(shard));
+}
+
+const insync::Record* ShardRecords::record_of(const NodeId& node) const {
+  const insync::ShardState* state = find(shard_of(node));
+  return state != nullptr && state->record.is_on ? &state->record : nullptr;
+}
+
+const ShardRecords::Peer& ShardRecords::peer(const NodeId& node) const {
+  static const Peer kUnheard;
+  const auto found = peers_.find(node);
+  return found == peers_.end() ? kUnheard : found->second;
+}
+
+bool ShardRecords::is_in_shard(const NodeId& node) const {
+  return own_ != nullptr && shard_of(node) == own_->record.id.shard;
+}
+
+bool ShardRecords::follows_own_shard() const {
+  return !self().primary.is_none() && is_in_shard(topology_.node(self().primary).id);
+}
+
+bool ShardRecords::is_supported(const NodeId& node) const {
+  return peer(node).status.has_value() || shard_of(node) != 0;
+}
+
+bool ShardRecords::knows_record(const NodeId& node) const {
+  return own_ == nullptr || has_record(peer(node).status, own_->record.id);
+}
+
+bool ShardRecords::has_restarted(const insync::Member& member) const {
+  if (member.node == self().id) return member.incarnation != incarnation_;
+  return std::ranges::find(restarted_, member) != restarted_.end();
+}
+
+bool ShardRecords::is_down(const NodeId& node) const {
+  const NodeIndex index = topology_.find(node);
+  if (index.is_none() || topology_.node(index).has_failed()) return true;
+  return links(index).in.is_none() && links(index).refused_at > health_.at(index).data_received;
+}
+
+bool ShardRecords::is_unreachable(const NodeId& node) const {
+  return is_down(node) || topology_.node(topology_.find(node)).is_suspected();
+}
+
+std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
+  if (!is_in_use()) return {};
+  insync::Message message{{incarnation_, settings_.sync_replication, uses_.mf_state.is_handing_over()}};
+  if (own_ != nullptr) message.status.own = own_->record.id;
+  if (to.is_none()) return encode(message);
+  const NodeId& id = topology_.node(to).id;
+  Peer& receiver = peer(id);
+  receiver.was_told_enabled = settings_.sync_replication;
+  receiver.asked_at = receiver.asked_at.value_or(now);
+  if (own_ != nullptr) {
+    if (!has_record(receiver.status, own_->record.id)) message.own_record = own_->record;
+    if (own_->record.has_acceptor(id)) message.request = request_;
+  }
+  if (const insync::ShardState* theirs = find(shard_of(id))) {
+    message.status.yours = theirs->record.id;
+    if (theirs->vote.promised != insync::Ballot{}) message.vote = theirs->vote;
+    if (theirs == own_) {
+      message.status.candidacy = candidacy_;
+    } else if (!has_record(receiver.status, theirs->record.id)) {
+      message.your_record = theirs->record;
+    }
+  }
+  return encode(message);
+}
+
+void ShardRecords::on_heartbeat(const Arrival& arrival) {
+  if (arrival.packet.sync.empty() || !arrival.sender_is_settled || !settings_.mark_packets) return;
+  auto message = insync::parse_message(arrival.packet.sync);
+  if (!message) return;
+  if (!is_in_use()) renew_incarnation();
+  const NodeId& id = arrival.packet.sender;
+  const insync::PeerStatus& status = message->status;
+  // A node takes a new incarnation when it changes shards, so this message was overtaken by later ones.
+  if (const insync::Record* known = record_of(id);
+      known != nullptr && known->id.shard != status.own.shard && known->has({id, status.incarnation}))
+    return;
+
+  if (message->your_record) learn(*message->your_record);
+  if (message->own_record) learn(*message->own_record);
+  if (status.own.shard == 0 || find(status.own.shard) != nullptr) learn_shard(arrival, status.own.shard);
+  Peer& sender = peer(id);
+  sender.status = status;
+  sender.vote = std::move(message->vote);
+  sender.is_unsupported = false;
+  sender.asked_at.reset();
+  // Another incarnation could also be an earlier one, unless the sender knows the record that lists it.
+  if (const insync::Member* listed = is_on() ? own_->record.find(id) : nullptr;
+      listed != nullptr && listed->incarnation != status.incarnation && knows_record(id) &&
+      !has_restarted(*listed))
+    restarted_.push_back(*listed);
+  if (message->request) vote(status.own, *message->request);
+}
+
+// A node that supports the extension includes it in the answer to every ping that had it.
+void ShardRecords::on_answer(const Arrival& arrival) {
+  if (!is_in_use() || !arrival.sender_is_settled || !arrival.packet.sync.empty()) return;
+  Peer& sender = peer(arrival.packet.sender);
+  if (arrival.packet.marked && (!sender.asked_at || lease_.answered(arrival.sender) < *sender.asked_at))
+    return;
+  sender.status.reset();
+  sender.is_unsupported = true;
+  learn_shard(arrival, 0);
+}
+
+// A replica leaves a shard, and with it the in-sync set, only on a current report from its primary.
+void ShardRecords::learn_shard(const Arrival& arrival, insync::ShardId shard) {
+  set_shard_of(arrival.packet.sender, shard);
+  if (arrival.sender == self().primary && arrival.packet.replica_of.is_none() &&
+      arrival.packet.config_epoch >= topology_.node(arrival.sender).config_epoch)
+    join_shard(shard);
+}
+
+void ShardRecords::set_shard_of(const NodeId& node, insync::ShardId shard) {
+  if (shard_of(node) == shard) return;
+  saved_.shard_of.erase(node);
+  if (shard != 0) saved_.shard_of[node] = shard;
+  save_lazily();
+}
+
+void ShardRecords::join_shard(insync::ShardId shard) {
+  if (shard_of(self().id) == shard) return;
+  has_foreign_data_ = own_ != nullptr;
+  set_shard_of(self().id, shard);
+  own_ = find(shard);
+  renew_incarnation();
+  restarted_.clear();
+  request_.reset();
+  candidacy_.reset();
+  save_before_sending();
+}
+
+void ShardRecords::join_shard_of_primary() {
+  if (!self().primary.is_none()) join_shard(shard_of(topology_.node(self().primary).id));
+}
+
+void ShardRecords::on_synced(const SyncToken& token) {
+  synced_token_ = token;
+  has_foreign_data_ = false;
+  loaded_position_.reset();
+}
+
+void ShardRecords::update() {
+  if (settings_.sync_replication && !is_in_use()) renew_incarnation();
+  if (!is_in_use()) return;
+  if (!std::exchange(has_diverged_, data_.has_diverged) && has_diverged_) renew_incarnation();
+  if (!is_on() && !self().primary.is_none() && record_of(topology_.node(self().primary).id) != nullptr)
+    join_shard_of_primary();
+}
+
+// A soft reset keeps the node ID, so the node must also keep its promises as an acceptor.
+void ShardRecords::on_reset(bool is_hard) {
+  join_shard(0);
+  saved_.shard_of.clear();
+  peers_.clear();
+  if (is_hard) saved_.shards.clear();
+}
+
+void ShardRecords::drop_unknown_nodes() {
+  const auto is_unknown = [&](const auto& entry) { return topology_.find(entry.first).is_none(); };
+  std::erase_if(peers_, is_unknown);
+  std::erase_if(saved_.shard_of, is_unknown);
+}
+
+void ShardRecords::drop_unused_record() {
+  std::vector<insync::ShardId> used;
+  used.reserve(saved_.shard_of.size());
+  for (const auto& entry : saved_.shard_of) used.push_back(entry.second);
+  std::ranges::sort(used);
+  const auto is_unused = [&](const insync::ShardState& state) {
+    return !std::ranges::binary_search(used, state.record.id.shard);
+  };
+  if (static_cast<std::size_t>(std::ranges::count_if(saved_.shards, is_unused)) >= kMaxUnusedRecords)
+    saved_.shards.erase(std::ranges::find_if(saved_.shards, is_unused));
+}
+
+void ShardRecords::learn(const insync::Record& record) {
+  insync::ShardState* state = find(record.id.shard);
+  if (state == nullptr) {
+    drop_unused_record();
+    state = &saved_.shards.emplace_back();
+    state->record.id.shard = record.id.shard;
+    own_ = find(shard_of(self().id));
+  }
+  if (record.id <= state->record.id) return;
+  // A restart may forget a record, except that the node must remember that the shard is synchronous, and
+  // must not replicate from the primary of an earlier term again.
+  const bool starts = record.is_on && (!state->record.is_on || record.id.number == 0);
+  starts || (state == own_ && record.term != state->record.term) ? save_before_sending() : save_lazily();
+  *state = {record, {}};
+  ++revision_;
+  for (const insync::Member& member : record.members) {
+    const NodeIndex index = topology_.find(member.node);
+    if (!index.is_none() && index != kSelf && (state == own_ || shard_of(member.node) == 0))
+      set_shard_of(member.node, record.id.shard);
+  }
+  if (state != own_) return;
+  std::erase_if(restarted_, [&](const insync::Member& member) { return !record.has(member); });
+  request_.reset();
+  candidacy_.reset();
+}
+
+void ShardRecords::begin_series(bool is_on) {
+  const insync::RecordId last = own_ == nullptr ? insync::RecordId{random_number()} : own_->record.id;
+  const insync::RecordId id{last.shard, std::max(last.epoch, self().config_epoch.value), last.series + 1,
+                            incarnation_};
+  learn({id, random_number(), is_on, {me()}, {self().id}});
+  set_shard_of(self().id, id.shard);
+  own_ = find(id.shard);
+  has_foreign_data_ = false;
+}
+
+void ShardRecords::vote_on_own_request() {
+  if (request_) vote(own_->record.id, *request_);
+}
+
+// Declining a request never affects safety. It keeps a replica that alone has lost contact with its primary
+// from causing a failover.
+void ShardRecords::vote(const insync::RecordId& base, const insync::Request& request) {
+  insync::ShardState* state = find(base.shard);
+  if (state == nullptr || state->record.id != base || !state->record.has_acceptor(self().id)) return;
+  if (!request.is_forced && !request.value && !is_unreachable(state->record.primary().node)) return;
+  if (insync::apply_request(state->vote, request)) save_before_sending();
+}
+
+void ShardRecords::save_before_sending() {
+  save_first();
+  barrier_ = outbox_.last_barrier();
+}
+
+}  // namespace skein::member

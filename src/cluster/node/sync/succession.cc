@@ -1,0 +1,279 @@
+#include "succession.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include <fmt/format.h>
+
+#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/failover/cautious_start.h>
+
+namespace skein::member {
+
+namespace {
+
+// Any member is a safe choice, but if the most advanced one wins, the others need no full sync. So a member
+// waits this long for the others' offsets, and then for each that is ahead of it.
+constexpr milliseconds kMemberOffsetWait{200};
+constexpr milliseconds kMemberRankDelay{500};
+// After all members have restarted, the shard waits this long for its other nodes, which may have more.
+constexpr milliseconds kNonMemberWait{2000};
+// Slot claims normally settle the roles. The record overrides them only after this time.
+constexpr milliseconds kAlignmentDelay{2000};
+
+}  // namespace
+
+bool Succession::may_be_intact(const insync::Member& member, MonoTime now) const {
+  // CLUSTER FORGET is the operator's statement that a node and its data are gone.
+  return !uses_.records.has_restarted(member) && !uses_.bans.has(member.node, now);
+}
+
+bool Succession::gives_data_to_primary() const {
+  const auto& own = uses_.records.candidacy();
+  return self().is_replica() && own && !own->can_be_elected && data_.is_whole;
+}
+
+bool Succession::accepts(const SyncToken& token) const {
+  const ShardRecords& records = uses_.records;
+  if (!records.is_on() || token.source != records.token_for(records.me()).source) return false;
+  return records.leads() ? self().is_primary() : gives_data_to_primary();
+}
+
+bool Succession::has_slots_to_claim() const {
+  return uses_.records.follows_own_shard() &&
+         (topology_.node(self().primary).is_voter() || uses_.moves.has_arriving_slots_shown());
+}
+
+void Succession::update(Now now) {
+  ShardRecords& records = uses_.records;
+  align_roles(now);
+  const insync::Record* record = records.record();
+  const bool has_restarted = record != nullptr && records.has_restarted(record->primary());
+  const bool is_vacant = has_restarted || (record != nullptr && records.is_down(record->primary().node));
+  if (!is_vacant || std::exchange(seen_record_, record->id) != record->id) {
+    vacant_since_ = recovering_since_ = std::nullopt;
+    copy_source_.reset();
+    records.set_candidacy(std::nullopt);
+  }
+  if (record == nullptr || records.leads()) return;
+
+  Action action = is_vacant ? fill_vacancy(now) : Action::kWait;
+  const bool is_requested = uses_.mf_state.may_elect() && records.is_member() && has_slots_to_claim();
+  if (is_requested) action = Action::kFailOver;
+  const bool is_forced = is_requested || has_restarted;
+  if (action == Action::kWait || is_forced != uses_.proposals.is_forced()) uses_.proposals.withdraw();
+  if (action != Action::kWait && uses_.proposals.is_ready(now.mono)) propose_self(action, is_forced, now);
+}
+
+Succession::Action Succession::fill_vacancy(Now now) {
+  ShardRecords& records = uses_.records;
+  vacant_since_ = vacant_since_.value_or(now.mono);
+  awaited_ = {};
+  records.set_candidacy(own_candidacy(now.mono));
+  uses_.proposals.ping_shard(now);
+  if (copy_source_) {
+    if (self().is_primary() && records.synced_token() == records.token_for(*copy_source_) && data_.is_whole)
+      return records.record()->has(*copy_source_) ? Action::kFailOver : Action::kRecover;
+    const auto source = candidate(copy_source_->node);
+    if (self().is_primary() && source && source->member == *copy_source_ && !source->data.can_be_elected &&
+        !records.is_down(source->member.node))
+      return Action::kWait;
+    copy_source_.reset();
+  }
+  const bool has_member = std::ranges::any_of(records.record()->members, [&](const insync::Member& member) {
+    return may_be_intact(member, now.mono);
+  });
+  return has_member ? choose_among_members(now) : choose_after_restarts(now);
+}
+
+std::optional<Succession::Candidate> Succession::candidate(const NodeId& node) const {
+  const ShardRecords& records = uses_.records;
+  if (node == self().id && records.candidacy()) return Candidate{records.me(), *records.candidacy()};
+  const auto& status = records.peer(node).status;
+  if (!status || status->own != records.record()->id || !status->candidacy) return std::nullopt;
+  return Candidate{{node, status->incarnation}, *status->candidacy};
+}
+
+insync::Candidacy Succession::own_candidacy(MonoTime now) {
+  const ShardRecords& records = uses_.records;
+  const insync::Record& record = *records.record();
+  // A replica that was moved here may still have another shard's keys.
+  if (const std::pair stamp(topology_.revision(), keys_.total_keys());
+      std::exchange(keys_stamp_, stamp) != stamp) {
+    const NodeIndex owner = self().primary.is_none() ? kSelf : self().primary;
+    has_shard_keys_ = !topology_.node(owner).is_voter() && keys_.total_keys() > 0;
+    topology_.slots_of(owner).for_each(
+        [&](Slot slot) { has_shard_keys_ = has_shard_keys_ || keys_.keys_in(slot) > 0; });
+  }
+  // Expiring keys advance a restarted primary's offset, so it reports where its files ended.
+  const auto& loaded = records.loaded_position();
+  const ReplOffset offset = loaded ? loaded->offset : data_.offset;
+  insync::Candidacy own{.offset = offset > DataStatus::kUnknownOffset ? offset : ReplOffset{},
+                        .is_loading = data_.is_loading || shared_.ticks == 0,
+                        .is_comparable =
+                            record.find(self().id) != nullptr ||
+                            records.synced_token().source == records.token_for(record.primary()).source,
+                        .can_be_elected =
+                            self().is_primary() || (!settings_.replica_no_failover && has_slots_to_claim()),
+                        .is_recovering = true,
+                        .loaded_position = loaded};
+  for (const insync::Member& member : record.members) {
+    const auto other = member.node == self().id ? std::nullopt : candidate(member.node);
+    const bool is_unheard = member.node != self().id && !other && records.is_in_shard(member.node) &&
+                            !uses_.bans.has(member.node, now);
+    if (may_be_intact(member, now) || is_unheard || (other && other->data.is_loading)) {
+      own.is_recovering = false;
+      awaited_ = member.node;
+    }
+    if (other && other->data.loaded_position && keys_.is_ahead_of(*other->data.loaded_position))
+      own.is_comparable = true;
+  }
+  own.is_comparable =
+      own.is_comparable && !data_.has_diverged && (has_shard_keys_ || !records.has_foreign_data());
+  own.has_data = data_.is_whole && (has_shard_keys_ || (own.is_comparable && own.offset != ReplOffset{}));
+  return own;
+}
+
+Succession::Action Succession::choose_among_members(Now now) {
+  const ShardRecords& records = uses_.records;
+  const auto merit = [](const Candidate& one) {
+    return std::tuple(one.data.can_be_elected && !one.data.is_loading, one.data.offset, one.member.node);
+  };
+  const Candidate own{records.me(), *records.candidacy()};
+  std::optional<Candidate> best_other;
+  milliseconds delay{0};
+  for (const insync::Member& member : records.record()->members) {
+    if (member == own.member || !may_be_intact(member, now.mono) || records.is_unreachable(member.node))
+      continue;
+    const auto other = candidate(member.node);
+    if (!other) {
+      delay = std::max(delay, kMemberOffsetWait);
+      continue;
+    }
+    if (merit(*other) > merit(own)) delay += kMemberRankDelay;
+    if (!best_other || merit(*other) > merit(*best_other)) best_other = other;
+  }
+  if (now.mono - *vacant_since_ < delay) return Action::kWait;
+  if (records.is_member() && own.data.can_be_elected && data_.is_whole) return Action::kFailOver;
+  if (best_other) copy_from(*best_other, now);
+  return Action::kWait;
+}
+
+// Every member had all acknowledged writes when it stopped. If the files of one still have them, so does
+// every comparable dataset with at least that offset.
+Succession::Action Succession::choose_after_restarts(Now now) {
+  const ShardRecords& records = uses_.records;
+  Candidate best{records.me(), *records.candidacy()};
+  if (!best.data.is_recovering || best.data.is_loading) return Action::kWait;
+  recovering_since_ = recovering_since_.value_or(now.mono);
+  // On a tie the owner of the slots wins, so that a restart of the whole cluster moves no role.
+  const auto merit = [&](const Candidate& one) {
+    const insync::Candidacy& data = one.data;
+    return std::tuple(data.has_data, data.has_data && data.is_comparable,
+                      data.has_data ? data.offset : ReplOffset{},
+                      topology_.node(topology_.find(one.member.node)).is_primary(), data.can_be_elected,
+                      one.member.node);
+  };
+  NodeId unheard;
+  bool is_loading = false;
+  each_other([&](NodeIndex index) {
+    const NodeId& id = topology_.node(index).id;
+    if (!records.is_in_shard(id)) return;
+    const auto other = candidate(id);
+    const bool counts = other && (records.record()->find(id) != nullptr || !records.is_unreachable(id));
+    if (!counts || other->data.is_loading || (!other->data.is_recovering && !other->data.is_comparable))
+      unheard = id;
+    is_loading = is_loading || (counts && other->data.is_loading);
+    if (counts && merit(*other) > merit(best)) best = *other;
+  });
+  // Serving an empty dataset would erase a replica that returns, so that is put off as the restart guard
+  // does.
+  const milliseconds wait =
+      best.data.has_data ? kNonMemberWait : CautiousStart::longest_wait(settings_.node_timeout);
+  if (!unheard.is_none() && (now.mono - *recovering_since_ < wait || (is_loading && !best.data.has_data))) {
+    awaited_ = unheard;
+    return Action::kWait;
+  }
+  if (best.member == records.me()) return best.data.can_be_elected ? Action::kRecover : Action::kWait;
+  awaited_ = best.member.node;
+  copy_from(best, now);
+  return Action::kWait;
+}
+
+// The copy is complete because nothing can commit under a record whose primary has restarted.
+void Succession::copy_from(const Candidate& source, Now now) {
+  const ShardRecords& records = uses_.records;
+  if (source.data.can_be_elected || source.data.is_loading || !self().is_primary() || data_.is_loading ||
+      !records.has_restarted(records.record()->primary()) || records.is_down(source.member.node))
+    return;
+  copy_source_ = source.member;
+  uses_.decisions.decide(
+      EventLevel::kNotice, "kSyncCopy",
+      fmt::format(
+          "Restoring this node's data from {}, which has the shard's newest data but cannot be promoted",
+          name_node(topology_.node(topology_.find(source.member.node)))),
+      now);
+}
+
+// A primary that is only unreachable stays a member until the new one removes it. If this proposal is left
+// half accepted and chosen much later, that primary can therefore take the role back.
+void Succession::propose_self(Action action, bool is_forced, Now now) {
+  ShardRecords& records = uses_.records;
+  insync::Record next = *records.record();
+  next.term = records.random_number();
+  std::erase_if(next.members, [&](const insync::Member& member) {
+    const auto& status = std::as_const(records).peer(member.node).status;
+    return member.node == self().id || !may_be_intact(member, now.mono) || (status && status->is_leaving);
+  });
+  next.members.insert(next.members.begin(), records.me());
+  next.acceptors = uses_.proposals.choose_acceptors(next.members.size()).value_or(next.acceptors);
+  if (!uses_.proposals.undecided_since()) {
+    uses_.decisions.decide(
+        EventLevel::kWarning, action == Action::kRecover ? "kSyncRecovery" : "kSyncFailover",
+        action == Action::kRecover
+            ? "Every member of the in-sync set has restarted, and this node has the newest data, so it proposes "
+              "itself as primary. Acknowledged writes may be lost, unless a member saved at shutdown or uses "
+              "'appendfsync always'"
+            : "This node has every acknowledged write and proposes itself as the shard's primary",
+        now);
+  }
+  uses_.proposals.propose(std::move(next), is_forced, now);
+}
+
+void Succession::align_roles(Now now) {
+  ShardRecords& records = uses_.records;
+  const bool claims = records.may_claim_slots();
+  if (std::exchange(was_claiming_, claims) != claims ||
+      (records.is_on() && !claims && uses_.elections.is_asking())) {
+    uses_.elections.end_election();
+    uses_.elections.run_election(now);
+  }
+  // A former primary can be left with slots that its successor had not heard of, or with none.
+  NodeIndex successor = kNoNode;
+  if (records.is_on() && self().is_primary() && (records.is_fenced() || !self().is_voter()) &&
+      !uses_.mf_state.is_yielding()) {
+    each_other([&](NodeIndex index) {
+      const Node& node = topology_.node(index);
+      if (node.is_voter() && records.is_in_shard(node.id) &&
+          (!self().is_voter() || node.id == records.record()->primary().node))
+        successor = index;
+    });
+  }
+  const bool cannot_serve = records.leads() && self().is_replica() && !has_slots_to_claim();
+  if (successor.is_none() && !cannot_serve) return misaligned_since_.reset();
+  misaligned_since_ = misaligned_since_.value_or(now.mono);
+  if (now.mono - *misaligned_since_ <
+      kAlignmentDelay + (cannot_serve ? settings_.node_timeout : milliseconds{0}))
+    return;
+  misaligned_since_.reset();
+  if (cannot_serve) return records.renew_incarnation();
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kSyncReplaced",
+      fmt::format("{} has replaced this node as the shard's primary. This node becomes its replica",
+                  name_node(topology_.node(successor))),
+      now);
+  uses_.owners.move_all_slots(kSelf, kNoNode);
+  uses_.roles.become_replica_of(successor, Successor::kHeir, now.mono);
+}
+
+}  // namespace skein::member

@@ -1,0 +1,264 @@
+#include "sync_report.h"
+
+#include <fmt/format.h>
+
+#include <skein/cluster/node/doctor.h>
+
+namespace skein {
+
+std::string_view name_of(SyncInfo::State state) {
+  switch (state) {
+    case SyncInfo::State::kOff: return "off";
+    case SyncInfo::State::kPending: return "pending";
+    case SyncInfo::State::kPartial: return "partial";
+    case SyncInfo::State::kOn: return "on";
+    case SyncInfo::State::kNoPrimary: return "no-primary";
+  }
+  return "";
+}
+
+namespace member {
+
+namespace {
+
+constexpr int kSecondsBeforeLogging = 3;
+constexpr std::size_t kMaxNamedNodes = 6;
+constexpr std::string_view kInSyncState = "in-sync";
+constexpr std::string_view kSyncOverride =
+    "If that is impossible, run CLUSTER FAILOVER TAKEOVER on the node of the shard that has the most data. "
+    "Acknowledged writes that this node lacks are then lost";
+
+std::string_view problem_name(InSyncSet::Problem problem) {
+  switch (problem) {
+    case InSyncSet::Problem::kNone: return kInSyncState;
+    case InSyncSet::Problem::kForgotten: return "forgotten";
+    case InSyncSet::Problem::kRestarted: return "restarted";
+    case InSyncSet::Problem::kDown: return "down";
+    case InSyncSet::Problem::kDisconnected: return "disconnected";
+    case InSyncSet::Problem::kLagging: return "lagging";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string SyncReport::name(const NodeId& node) const {
+  const NodeIndex index = topology_.find(node);
+  return index.is_none() ? node.str() : name_node(topology_.node(index));
+}
+
+std::string SyncReport::names(const std::vector<NodeId>& nodes) const {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(nodes.size(), kMaxNamedNodes); ++i)
+    text += (i == 0 ? "" : ", ") + name(nodes[i]);
+  return nodes.size() > kMaxNamedNodes ? fmt::format("{} and {} more", text, nodes.size() - kMaxNamedNodes)
+                                       : text;
+}
+
+// Only the primary knows why a reachable replica is not a member.
+std::string_view SyncReport::state_of(const NodeId& replica) const {
+  const ShardRecords& records = uses_.records;
+  if (const insync::Member* member = records.record()->find(replica))
+    return problem_name(uses_.in_sync.problem_of(*member));
+  if (records.is_unreachable(replica)) return "down";
+  if (records.peer(replica).is_unsupported) return "unsupported";
+  if (replica == self().id && data_.has_diverged) return "diverged";
+  if (!records.leads()) return "out-of-sync";
+  return uses_.in_sync.is_connected(replica) ? "lagging" : "syncing";
+}
+
+std::vector<NodeId> SyncReport::find_unready_nodes() const {
+  std::vector<NodeId> unready;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const ShardRecords::Peer& peer = uses_.records.peer(node.id);
+    const bool is_off =
+        index == kSelf ? !settings_.sync_replication : peer.status && !peer.status->is_enabled;
+    if (!node.has_failed() && (is_off || peer.is_unsupported)) unready.push_back(node.id);
+  });
+  return unready;
+}
+
+SyncInfo SyncReport::info() const {
+  const ShardRecords& records = uses_.records;
+  const insync::Record* record = records.record();
+  if (record == nullptr && !settings_.sync_replication) return {};
+  SyncInfo info{.state = SyncInfo::State::kPending, .unready_nodes = find_unready_nodes().size()};
+  if (record == nullptr) return info;
+  if (record->id.number > 0)
+    info.state = info.unready_nodes > 0 ? SyncInfo::State::kPartial : SyncInfo::State::kOn;
+  const NodeIndex primary = topology_.find(record->primary().node);
+  if (uses_.succession.vacant_since() || primary.is_none() || !topology_.node(primary).is_primary())
+    info.state = SyncInfo::State::kNoPrimary;
+  info.record_number = record->id.number;
+  info.replicas_in_sync = uses_.in_sync.count_replicas_in_sync();
+  info.awaits_membership = self().is_replica() && !records.is_member();
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index != primary && !records.is_in_shard(node.id) && (primary.is_none() || node.primary != primary))
+      return;
+    const bool serves = index == primary && !uses_.succession.vacant_since();
+    info.nodes.insert(index == primary ? info.nodes.begin() : info.nodes.end(),
+                      {node.id, fmt::format("{}:{}", node.address.ip, node.address.port),
+                       serves ? "primary" : state_of(node.id)});
+  });
+  return info;
+}
+
+std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
+  Findings found;
+  if (!uses_.records.is_in_use()) return found;
+  check_own_primary(found, now);
+  check_other_shards(found);
+  check_quorum(found, now);
+  check_replicas(found);
+  check_activation(found);
+  return found;
+}
+
+void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
+  const ShardRecords& records = uses_.records;
+  if (!records.is_on() || (!uses_.succession.vacant_since() && !uses_.in_sync.refuses_clients(now))) return;
+  std::vector<NodeId> up;
+  std::vector<NodeId> down;
+  for (const insync::Member& member : records.record()->members) {
+    if (uses_.succession.may_be_intact(member, now))
+      (records.is_unreachable(member.node) ? down : up).push_back(member.node);
+  }
+  const auto add = [&](std::string_view cause, std::string fix) {
+    found.push_back({"kSyncNoPrimary", Severity::kCritical,
+                     fmt::format("This node's shard has no primary: {}", cause), std::move(fix)});
+  };
+  if (!up.empty()) {
+    add(fmt::format("{} has every acknowledged write, but has not been promoted yet", name(up.front())),
+        "Make sure that it can reach a majority of the primaries. If it has cluster-replica-no-failover, run "
+        "CLUSTER FAILOVER FORCE there, which loses no write");
+  } else if (!down.empty()) {
+    add(fmt::format("the newest acknowledged writes may exist only on {}, which cannot be reached",
+                    names(down)),
+        fmt::format("Bring back {}. {}", names(down), kSyncOverride));
+  } else if (const NodeId& awaited = uses_.succession.awaited_node(); !awaited.is_none()) {
+    add(fmt::format("all members of its in-sync set have restarted, and {} may have the newest data",
+                    name(awaited)),
+        fmt::format("Bring back {}, or wait until it has loaded its data. {}", name(awaited), kSyncOverride));
+  } else {
+    add("all members of its in-sync set have restarted, and this node has not been promoted yet",
+        fmt::format("Wait until it has loaded its data, and start the other nodes of the cluster. {}",
+                    kSyncOverride));
+  }
+}
+
+void SyncReport::check_other_shards(Findings& found) const {
+  const ShardRecords& records = uses_.records;
+  topology_.for_each_node([&](NodeIndex, const Node& node) {
+    const insync::Record* record =
+        node.is_voter() && records.is_down(node.id) ? records.record_of(node.id) : nullptr;
+    if (record == nullptr || record == records.record()) return;
+    std::vector<NodeId> members;
+    for (const insync::Member& member : record->members) {
+      if (!records.is_unreachable(member.node)) return;
+      members.push_back(member.node);
+    }
+    found.push_back(
+        {"kSyncNoPrimary", Severity::kCritical,
+         fmt::format("The shard of {} cannot fail over, because no member of its in-sync set can be reached",
+                     name_node(node)),
+         fmt::format("Bring back {}. {}", names(members), kSyncOverride)});
+  });
+}
+
+void SyncReport::check_quorum(Findings& found, MonoTime now) const {
+  const insync::Record* record = uses_.records.record();
+  if (record == nullptr || !uses_.proposals.is_stalled(now)) return;
+  std::vector<NodeId> missing;
+  std::ranges::copy_if(record->acceptors, std::back_inserter(missing),
+                       [&](const NodeId& id) { return uses_.records.is_unreachable(id); });
+  found.push_back(
+      {"kSyncNoQuorum", Severity::kCritical,
+       fmt::format(
+           "This node cannot change its shard's primary or in-sync set, because too few of these nodes have "
+           "agreed: {}. The shard can neither fail over nor continue without a failed replica",
+           names(record->acceptors)),
+       missing.empty()
+           ? "Check the network between these nodes, and that they can write their cluster-config-file"
+           : fmt::format("Bring back {}. {}", names(missing), kSyncOverride)});
+}
+
+void SyncReport::check_replicas(Findings& found) const {
+  const std::size_t in_sync = uses_.in_sync.count_replicas_in_sync();
+  if (self().is_voter() && uses_.in_sync.lacks_replicas()) {
+    found.push_back(
+        {"kSyncTooFewReplicas", Severity::kCritical,
+         fmt::format(
+             "Writes are refused with NOREPLICAS: min-sync-replicas is {}, but the number of replicas in sync is {}",
+             settings_.min_sync_replicas, in_sync),
+         fmt::format("Start or add a replica, or accept fewer copies with CONFIG SET min-sync-replicas {}",
+                     in_sync)});
+  }
+  if (!uses_.records.is_on() || uses_.succession.vacant_since()) return;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!node.is_replica() || (index != kSelf && node.primary != kSelf) || state_of(node.id) == kInSyncState)
+      return;
+    found.push_back(
+        {"kSyncReplicaOut", in_sync == 0 ? Severity::kWarning : Severity::kNotice,
+         fmt::format("Replica {} is not in sync ({}).{}", name_node(node), state_of(node.id),
+                     in_sync == 0 ? " If the primary fails now, the shard may stay down until it returns"
+                                  : " Another replica is"),
+         "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there"});
+  });
+}
+
+void SyncReport::check_activation(Findings& found) const {
+  const insync::Record* record = uses_.records.record();
+  if (record == nullptr && !settings_.sync_replication) return;
+  const bool holds = record != nullptr && record->id.number > 0;
+  if (const auto unready = find_unready_nodes(); !unready.empty()) {
+    found.push_back(
+        {"kSyncNotActive", Severity::kWarning,
+         fmt::format(
+             "Synchronous replication {}. These nodes have it off, or are Redis or an older Skein: {}",
+             holds ? "protects this shard, but not the whole cluster"
+                   : "does not protect this shard yet, so a failover can lose acknowledged writes",
+             names(unready)),
+         "Upgrade these nodes, then run CONFIG SET sync-replication yes and CONFIG REWRITE on each"});
+  } else if (!holds && (self().is_voter() || self().is_replica())) {
+    found.push_back(
+        {"kSyncNotActive", Severity::kWarning,
+         "Synchronous replication does not protect this shard yet, so a failover can lose acknowledged writes",
+         "It starts by itself once the cluster state is ok and the primary can reach its replicas and the other primaries"});
+  }
+}
+
+void SyncReport::log_findings(Now now) {
+  std::map<std::string, int> current;
+  for (const Diagnosis& finding : findings(now.mono)) {
+    const int count = seconds_found_[finding.name] + 1;
+    if (current.emplace(finding.name, count).second && count == kSecondsBeforeLogging)
+      log(EventLevel::kWarning, fmt::format("{}. Fix: {}", finding.text, finding.cure));
+  }
+  seconds_found_ = std::move(current);
+}
+
+void SyncReport::log_record(Now now) {
+  const insync::Record* record = uses_.records.newest();
+  if (record == nullptr || record->id == logged_.id) return;
+  const insync::Record before = std::exchange(logged_, *record);
+  const auto say = [&](std::string text) {
+    uses_.decisions.decide(EventLevel::kNotice, "kSyncRecord", std::move(text), now);
+  };
+  if (!record->is_on && before.is_on) say("Synchronous replication is now off in this shard");
+  if (!record->is_on || record->id.number == 0 || (before.id.number > 0 && before.members == record->members))
+    return;
+  std::vector<NodeId> replicas;
+  for (std::size_t i = 1; i < record->members.size(); ++i) replicas.push_back(record->members[i].node);
+  std::string text =
+      fmt::format("Synchronous replication: the primary is {}, and the replicas in sync are: {}",
+                  name(record->primary().node), replicas.empty() ? "none" : names(replicas));
+  for (const insync::Member& member : before.members) {
+    if (before.id.shard == record->id.shard && record->find(member.node) == nullptr)
+      text += fmt::format(". Removed {} ({})", name(member.node), state_of(member.node));
+  }
+  say(std::move(text));
+}
+
+}  // namespace member
+
+}  // namespace skein

@@ -1,0 +1,47 @@
+// Describes the state of synchronous replication for INFO, CLUSTER DOCTOR and the log.
+#pragma once
+
+#include <skein/doctor/finding.h>
+
+#include "in_sync_set.h"
+#include "succession.h"
+
+namespace skein::member {
+
+class SyncReport final : public Part {
+ public:
+  struct Uses {
+    Decisions& decisions;
+    const InSyncSet& in_sync;
+    const Proposals& proposals;
+    const ShardRecords& records;
+    const Succession& succession;
+  };
+  SyncReport(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  [[nodiscard]] SyncInfo info() const;
+  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  // Logs how the shard's record has changed. Called after each input.
+  void log_record(Now now);
+  // Logs each finding once, when it has lasted for some seconds. Called once a second.
+  void log_findings(Now now);
+
+ private:
+  using Findings = std::vector<Diagnosis>;
+
+  [[nodiscard]] std::string name(const NodeId& node) const;
+  [[nodiscard]] std::string names(const std::vector<NodeId>& nodes) const;
+  [[nodiscard]] std::string_view state_of(const NodeId& replica) const;
+  [[nodiscard]] std::vector<NodeId> find_unready_nodes() const;
+  void check_own_primary(Findings& found, MonoTime now) const;
+  void check_other_shards(Findings& found) const;
+  void check_quorum(Findings& found, MonoTime now) const;
+  void check_replicas(Findings& found) const;
+  void check_activation(Findings& found) const;
+
+  const Uses uses_;
+  insync::Record logged_;
+  std::map<std::string, int> seconds_found_;  // By the name of the finding.
+};
+
+}  // namespace skein::member

@@ -1,0 +1,189 @@
+#include "rules/sync_rules.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "machines/host.h"
+#include "rules/data_witness.h"
+#include "rules/exemptions.h"
+
+namespace skein::sim {
+
+namespace {
+
+bool is_same_series(insync::RecordId a, const insync::RecordId& b) {
+  a.number = b.number;
+  return a == b;
+}
+
+}  // namespace
+
+SyncRules::Outcome& SyncRules::outcome(KeyValue value) {
+  outcomes_.resize(ledger_.last() + 1);
+  return outcomes_[value];
+}
+
+bool SyncRules::must_survive(KeyValue value) {
+  return outcome(value).is_protected && outcome(value).exemption.empty() &&
+         !cluster_.operated().contains(ledger_.at(value).slot);
+}
+
+const Host* SyncRules::find_running(const insync::Member& member) const {
+  const Host* host = cluster_.hosts().at(member.node);
+  return host->is_up() && host->node().sync_identity() == member ? host : nullptr;
+}
+
+std::vector<KeyValue> SyncRules::missing_on(const Host& host, const SlotBitmap& slots) const {
+  const WriteLedger::Set held = ledger_.held_in(host.data().data());
+  std::vector<KeyValue> missing;
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (!held[value] && slots.has(ledger_.at(value).slot)) missing.push_back(value);
+  }
+  return missing;
+}
+
+bool SyncRules::is_complete(const Host& host, const SlotBitmap& slots) {
+  return std::ranges::none_of(missing_on(host, slots), [&](KeyValue value) { return must_survive(value); });
+}
+
+void SyncRules::exempt_missing(const Host& host, const SlotBitmap& slots, std::string_view reason) {
+  for (const KeyValue value : missing_on(host, slots)) {
+    if (outcome(value).exemption.empty()) outcome(value).exemption = reason;
+  }
+}
+
+void SyncRules::end_protection(const SlotBitmap& slots) {
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (slots.has(ledger_.at(value).slot)) outcome(value).is_protected = false;
+  }
+}
+
+// The effects of a TAKEOVER last until all nodes are up and agree on the slot's owner and its series.
+bool SyncRules::is_contested(const Host& host, Slot slot) {
+  if (!contested_.has(slot)) return false;
+  const insync::Record& own = *host.node().shard_record();
+  for (const auto& [id, other] : cluster_.hosts()) {
+    if (!other->is_up()) return true;
+    const Topology& topology = other->node().topology();
+    if (topology.owner(slot).is_none() || topology.node(topology.owner(slot)).id != host.node_id())
+      return true;
+    const insync::Record* known = other->node().shard_record(host.node_id());
+    if (known == nullptr || known->id != own.id || other->is_saving()) return true;
+  }
+  // A greater series can have been lost in a crash before it was saved.
+  shards_.at(own.id.shard).newest = own;
+  contested_.reset(slot);
+  return false;
+}
+
+void SyncRules::on_shown(const Host& host, KeyValue value) {
+  if (value == 0) return;
+  outcome(value).is_shown = true;
+  const insync::Record* own = host.node().shard_record();
+  if (own == nullptr || !own->is_on || own->id.number == 0) return;
+  const WriteLedger::Write& write = ledger_.at(value);
+  if (is_contested(host, write.slot)) {
+    if (!outcome(value).is_protected) outcome(value).exemption = exemption::kSyncTakeover;
+    return;
+  }
+  // A deposed primary may not know yet that its successor has turned the setting off.
+  insync::RecordId series_end = own->id;
+  series_end.number = UINT64_MAX;
+  if (!std::prev(records_.upper_bound(series_end))->second.is_on) return;
+  // A value depends on all earlier writes to its key.
+  for (KeyValue at = value; at != 0 && !outcome(at).is_protected; at = ledger_.at(at).previous) {
+    outcome(at).is_protected = true;
+    journal_.count(EventKind::kProtectedWrite);
+  }
+  const insync::Record& newest = shards_.at(own->id.shard).newest;
+  if (!must_survive(value) || !is_same_series(newest.id, own->id)) return;
+  for (const insync::Member& member : newest.members) {
+    const Host* copy = find_running(member);
+    KeyValue held = copy == nullptr ? value : copy->data().data().value(write.slot, write.key);
+    while (held > value) held = ledger_.at(held).previous;
+    if (held != value)
+      journal_.violation(fmt::format("{} shows a write to slot {} that the member {} lacks", host.name(),
+                                     write.slot.value, copy->name()));
+  }
+}
+
+void SyncRules::on_takeover(const Host& host) {
+  const insync::Record* record = host.node().shard_record();
+  SlotBitmap slots = host.node().topology().slots_of(kSelf);
+  if (record != nullptr) shards_[record->id.shard].slots.for_each([&](Slot slot) { slots.set(slot); });
+  exempt_missing(host, slots, exemption::kSyncTakeover);
+  slots.for_each([&](Slot slot) { contested_.set(slot); });
+  if (record == nullptr || !record->is_on) end_protection(slots);
+}
+
+void SyncRules::after_step(const Host& host) {
+  const insync::Record* record = host.node().shard_record();
+  if (record == nullptr || std::exchange(seen_[&host], record->id) == record->id) return;
+  const auto [known, is_new] = records_.try_emplace(record->id, *record);
+  if (known->second != *record)
+    journal_.violation(
+        fmt::format("{} has a second record with the number {}", host.name(), record->id.number));
+  if (is_new) on_new_record(host, *record);
+}
+
+void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
+  journal_.count(EventKind::kRecord);
+  std::string members;
+  for (const insync::Member& member : record.members)
+    members += " " + cluster_.hosts().at(member.node)->name();
+  journal_.note(fmt::format("{} learns record {}.{}.{}:{}{}", host.name(), record.id.epoch, record.id.series,
+                            record.id.number, members, record.is_on ? "" : " (off)"));
+  Shard& shard = shards_[record.id.shard];
+  if (shard.slots.empty()) shard.slots = host.node().topology().slots_of(kSelf);
+  if (!record.is_on) end_protection(shard.slots);
+  // The first record of a series has no effect until it is saved.
+  if (record.id.number == 0) return;
+  insync::RecordId previous = record.id;
+  --previous.number;
+  const insync::Record& before = records_.at(previous);
+  if (!before.has(record.primary())) review_recovery({record, shard.slots}, before);
+  if (record.id < shard.newest.id) return;
+  shard.newest = record;
+  for (const insync::Member& member : record.members) {
+    if (const Host* copy = find_running(member); copy != nullptr && !is_complete(*copy, shard.slots))
+      journal_.violation(fmt::format("the member {} lacks protected writes", copy->name()));
+  }
+}
+
+// Writes may be given up only if no member of the previous record has kept its data, in memory or on disk.
+void SyncRules::review_recovery(const Shard& shard, const insync::Record& before) {
+  journal_.count(EventKind::kRecovery);
+  const Host* winner = find_running(shard.newest.primary());
+  const bool is_kept = std::ranges::any_of(before.members, [&](const insync::Member& member) {
+    const Host& host = *cluster_.hosts().at(member.node);
+    return find_running(member) != nullptr ||
+           (seen_[&host].shard == before.id.shard && is_complete(host, shard.slots));
+  });
+  if (winner != nullptr && !is_kept) exempt_missing(*winner, shard.slots, exemption::kSyncAllMembersLost);
+}
+
+void SyncRules::check_lost_writes() {
+  WriteLedger::Set kept = ledger_.empty_set();
+  for (const auto& [id, host] : cluster_.hosts()) {
+    for (const auto& [slot, keys] : host->data().data().slots()) {
+      if (cluster_.find_owner(slot) == host) ledger_.collect(keys, kept);
+    }
+  }
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (kept[value] || !outcome(value).is_shown) continue;
+    const WriteLedger::Write& write = ledger_.at(value);
+    if (must_survive(value)) {
+      return journal_.violation(
+          fmt::format("a protected write is lost: slot {} on {} at {:.3f} s", write.slot.value,
+                      write.host->name(),
+                      std::chrono::duration<double>(write.at.time_since_epoch()).count()));
+    }
+    journal_.count(EventKind::kLostWrite);
+    const std::string_view otherwise =
+        outcome(value).is_protected ? exemption::kSyncResharding : exemption::kSyncOff;
+    journal_.count_exemption(outcome(value).exemption.empty() ? otherwise : outcome(value).exemption);
+  }
+}
+
+}  // namespace skein::sim

@@ -1,0 +1,69 @@
+// Checks the guarantee of synchronous replication, in place of write_rules.h:
+//
+//  - No two different records have the same ID.
+//  - Every running member of a shard's newest record has every protected write. A write is protected once a
+//    client has seen it acknowledged or has read it, while the shard reported that the guarantee holds.
+//  - At the end of a run, the owner of each slot has every protected write.
+//
+// tests/sim/README.md gives the exact conditions of the exemptions.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include <skein/cluster/node/sync/record.h>
+#include <skein/cluster/topology/slot_bitmap.h>
+
+#include "machines/journal.h"
+#include "rules/write_ledger.h"
+
+namespace skein::sim {
+
+class DataWitness;
+
+class SyncRules {
+ public:
+  SyncRules(const DataWitness& cluster, const WriteLedger& ledger, Journal& journal)
+      : cluster_(cluster), ledger_(ledger), journal_(journal) {}
+
+  // The host has acknowledged the write that stored this value, or has returned the value to a reader.
+  void on_shown(const Host& host, KeyValue value);
+  void on_takeover(const Host& host);
+  void after_step(const Host& host);
+  void check_lost_writes();
+
+ private:
+  struct Outcome {
+    bool is_shown = false;
+    bool is_protected = false;
+    std::string_view exemption;
+  };
+  struct Shard {
+    insync::Record newest;
+    SlotBitmap slots;
+  };
+
+  [[nodiscard]] Outcome& outcome(KeyValue value);
+  [[nodiscard]] bool must_survive(KeyValue value);
+  // Returns the member's host if that incarnation is still running, or null.
+  [[nodiscard]] const Host* find_running(const insync::Member& member) const;
+  // Returns the writes to these slots that the host lacks.
+  [[nodiscard]] std::vector<KeyValue> missing_on(const Host& host, const SlotBitmap& slots) const;
+  [[nodiscard]] bool is_complete(const Host& host, const SlotBitmap& slots);
+  void exempt_missing(const Host& host, const SlotBitmap& slots, std::string_view reason);
+  void end_protection(const SlotBitmap& slots);
+  void on_new_record(const Host& host, const insync::Record& record);
+  void review_recovery(const Shard& shard, const insync::Record& before);
+  [[nodiscard]] bool is_contested(const Host& host, Slot slot);
+
+  const DataWitness& cluster_;
+  const WriteLedger& ledger_;
+  Journal& journal_;
+  std::vector<Outcome> outcomes_;  // Indexed by value.
+  std::map<insync::RecordId, insync::Record> records_;
+  std::map<insync::ShardId, Shard> shards_;
+  std::map<const Host*, insync::RecordId> seen_;
+  SlotBitmap contested_;  // Slots that may have two primaries after a TAKEOVER.
+};
+
+}  // namespace skein::sim

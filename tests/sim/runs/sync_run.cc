@@ -1,0 +1,128 @@
+#include "runs/sync_run.h"
+
+#include <fmt/format.h>
+
+#include "runs/clients.h"
+
+namespace skein::sim {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Faults are dense and overlap, because the protocol's own steps take only milliseconds.
+constexpr nanoseconds kSyncFaultSpan = 12s;
+
+std::vector<FaultKind> draw_sync_faults(Random& random, const ClusterShape& shape) {
+  using enum FaultKind;
+  std::vector<FaultKind> kinds{kKill, kFailover};
+  for (const FaultKind kind :
+       {kPowerLoss,        kKillAfterVote,  kPause,    kCut,          kOneWayCut,    kPairCut,
+        kBreakLinks,       kStall,          kSlow,     kRepeat,       kSlowDisk,     kFullDisk,
+        kSeveralPrimaries, kLaggingReplica, kHandover, kEmptyRestart, kStaleRestart, kMinority,
+        kReplicationCut,   kFirewall}) {
+    if (random.one_in(3)) kinds.push_back(kind);
+  }
+  for (const FaultKind kind :
+       {kTornSave, kBumpEpochs, kEmptyPrimaries, kPowerCut, kWholeRestart, kSlotMove}) {
+    if (random.one_in(10)) kinds.push_back(kind);
+  }
+  // CLUSTER REPLICATE can leave a shard without the replicas that it needs.
+  if (shape.min_sync_replicas == 0 && random.one_in(8)) kinds.push_back(kReplicate);
+  return kinds;
+}
+
+ClusterShape draw_sync_shape(Random& random) {
+  ClusterShape shape;
+  shape.primaries = random.one_in(6) ? static_cast<std::uint32_t>(4 + random.below(2)) : 3;
+  shape.replicas_each = random.one_in(3) ? 2 : 1;
+  if (random.one_in(200)) shape.primaries = 11;
+  shape.node_timeout = random.one_in(2) ? 2s : random.one_in(4) ? 5s : 1s;
+  shape.sync_replication = true;
+  shape.min_sync_replicas = random.one_in(5) ? 1 : 0;
+  return shape;
+}
+
+void set_sync_replication(Host& host, bool is_on) {
+  host.configure([is_on](NodeSettings& settings) { settings.sync_replication = is_on; });
+}
+
+// Turns the setting off and on again, on each node at its own time.
+void plan_switching(Sim& sim, Random& random) {
+  const nanoseconds off_at = draw_between(random, 0s, kSyncFaultSpan - 4s);
+  const nanoseconds on_at = off_at + draw_between(random, 1s, 3s);
+  for (const auto& host : sim.hosts()) {
+    if (random.one_in(6)) continue;
+    sim.queue().after(off_at + draw_between(random, 0s, 900ms),
+                      [&host] { set_sync_replication(*host, false); });
+    sim.queue().after(on_at + draw_between(random, 0s, 900ms),
+                      [&host] { set_sync_replication(*host, true); });
+  }
+}
+
+const Host* find_not_in_sync(const Sim& sim) {
+  for (const auto& host : sim.hosts()) {
+    if (!host->is_up()) return host.get();
+    const SyncInfo info = host->node().sync_info();
+    if (info.state != SyncInfo::State::kOn || info.awaits_membership ||
+        info.replicas_in_sync + 1 != info.nodes.size())
+      return host.get();
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+bool await_in_sync(Sim& sim, nanoseconds limit) {
+  if (sim.run_until([&] { return find_not_in_sync(sim) == nullptr; }, limit)) return true;
+  if (const Host* host = find_not_in_sync(sim))
+    sim.journal().violation(
+        fmt::format("{} is not in sync: {}", host->name(),
+                    host->is_up() ? host->node().doctor_text(host->now()) : "it is down"));
+  return false;
+}
+
+SeedRun run_sync_seed(Seed seed, bool fails_test) {
+  Random random((seed.value * 2) + 1);
+  const ClusterShape shape = draw_sync_shape(random);
+  Sim sim(seed, Witness::Depth::kLight);
+  Trouble trouble(sim, random.next(), draw_sync_faults(random, shape));
+  trouble.allow_takeover(random.one_in(8));
+  const Cluster cluster = sim.cluster(shape);
+  await_in_sync(sim);
+  if (random.one_in(8))
+    sim.hosts().back()->configure([](NodeSettings& settings) { settings.replica_no_failover = true; });
+  Clients clients(sim, random.next(), busy_slots(cluster));
+  clients.start(2 * shape.primaries);
+  clients.start_readers(shape.primaries);
+  sim.run_for(500ms);
+  for (const auto& host : sim.hosts()) host->save_snapshot();
+
+  trouble.plan(static_cast<std::uint32_t>(5 + random.below(14)), kSyncFaultSpan);
+  for (auto rounds = random.one_in(4) ? 1 + random.below(2) : 0; rounds > 0; --rounds)
+    plan_switching(sim, random);
+  // The last fault can take effect up to three seconds after it has begun.
+  sim.run_for(kSyncFaultSpan + 3s);
+  for (const auto& host : sim.hosts()) host->after_next_vote(nullptr);
+  sim.heal();
+  const auto is_stopping = [](const auto& host) { return host->is_shutting_down(); };
+  sim.run_until([&] { return std::ranges::none_of(sim.hosts(), is_stopping); }, 11s);
+  if (!sim.violation()) calm_down(sim, trouble.moves());
+  if (!sim.violation() && await_in_sync(sim)) {
+    // A node that was suspected when the faults ended can still be marked FAIL, so writes are retried.
+    const nanoseconds deadline = sim.elapsed() + 30s;
+    while (!sim.violation() && !clients.write_to_each_slot()) {
+      if (sim.elapsed() > deadline)
+        sim.journal().violation("a shard does not accept writes after the faults");
+    }
+    clients.stop();
+    sim.run_for(200ms);
+    if (!sim.violation()) sim.await_data(30s);
+  }
+  SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
+              sim.journal().fingerprint()};
+  if (!fails_test) static_cast<void>(sim.take_violation());
+  return run;
+}
+
+}  // namespace skein::sim

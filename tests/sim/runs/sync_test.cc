@@ -1,0 +1,198 @@
+// Synchronous replication under random faults, and the scenarios that its documentation promises.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "runs/sync_scenarios.h"
+
+namespace skein::sim {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint64_t kSyncSeedsInCi = 150;
+
+// Returns the text and the fix of the DOCTOR findings with this name.
+std::string finding_at(const Host& host, std::string_view name) {
+  std::string text;
+  for (const auto& finding : host.node().doctor_report(host.now()).findings) {
+    if (finding.name == name) text += finding.text + " " + finding.cure;
+  }
+  return text;
+}
+
+void finish_without_loss(SyncStage& stage) {
+  stage.finish();
+  EXPECT_EQ(stage.sim.journal().tally().count(EventKind::kLostWrite), 0U);
+}
+
+TEST(SyncSeeds, NoProtectedWriteIsLostAndEveryShardRecovers) {
+  Tally sum;
+  const std::uint64_t count = seeds_wanted(kSyncSeedsInCi);
+  const std::uint64_t first = first_seed(1);
+  int failures = 0;
+  for (std::uint64_t seed = first; seed < first + count && failures < 10; ++seed) {
+    const SeedRun run = run_sync_seed(Seed{seed});
+    sum += run.tally;
+    failures += run.broken ? 1 : 0;
+  }
+  fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
+  if (count < kSyncSeedsInCi || failures > 0) return;
+  EXPECT_GE(sum.count(EventKind::kProtectedWrite), sum.count(EventKind::kWrite) * 8 / 10);
+  EXPECT_GE(sum.count(EventKind::kRead), 100 * count);
+  EXPECT_GE(sum.count(EventKind::kElectionWon), count);
+  EXPECT_GE(sum.count(EventKind::kFullCopy), 4 * count);
+  EXPECT_GE(sum.count(EventKind::kRecovery), count / 10);
+}
+
+TEST(SyncReplication, NoScenarioLosesAWrite) {
+  for (const SyncScenario& scenario : sync_scenarios()) {
+    for (std::uint64_t seed = 1; seed <= seeds_up_to(4); ++seed)
+      EXPECT_EQ(scenario.run(seed), std::nullopt) << scenario.name << ", seed " << seed;
+  }
+}
+
+TEST(SyncReplication, EachKilledPrimaryIsReplacedWithinHalfASecond) {
+  SyncStage stage(1, {.node_timeout = 15s});
+  for (const std::uint32_t victim : {1U, 2U}) {
+    stage.host(victim).kill();
+    stage.sim.run_for(500ms);
+    EXPECT_EQ(stage.cluster.primary(Shard{victim}), HostId{victim + 3});
+  }
+  stage.primary.kill();
+  EXPECT_TRUE(stage.await_write(stage.replica, 500ms));
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, AKilledReplicaDelaysWritersBrieflyAndASilentOneForSeconds) {
+  SyncStage stage(2, {.replicas_each = 2, .node_timeout = 15s});
+  stage.replica.kill();
+  EXPECT_TRUE(stage.write(stage.primary, 500ms));
+  stage.host(6).pause();
+  EXPECT_FALSE(stage.write(stage.primary, 1500ms));
+  EXPECT_TRUE(stage.write(stage.primary, 1000ms));
+  EXPECT_THAT(finding_at(stage.primary, "kSyncReplicaOut"), testing::HasSubstr(stage.replica.ip()));
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, TheClusterStaysWritableAfterLosingAnyHost) {
+  for (std::uint32_t zone = 0; zone < 3; ++zone) {
+    SyncStage stage(zone, {.zones = 3});
+    for (const auto& host : stage.sim.hosts()) {
+      if (host->settings().availability_zone == std::to_string(zone)) host->lose_power();
+    }
+    stage.sim.run_for(5s);
+    EXPECT_TRUE(Clients(stage.sim, 1, busy_slots(stage.cluster)).write_to_each_slot());
+    finish_without_loss(stage);
+  }
+}
+
+TEST(SyncReplication, AReplicaThatAloneIsRejectedStartsNoFailover) {
+  SyncStage stage(3, {});
+  const Epoch epoch = stage.replica.node().current_epoch();
+  stage.sim.network().block_connections(stage.replica.machine(), stage.primary.machine(),
+                                        Network::Firewall::kReject);
+  stage.sim.network().block_connections(stage.primary.machine(), stage.replica.machine(),
+                                        Network::Firewall::kReject);
+  stage.sim.run_for(10s);
+  EXPECT_TRUE(stage.await_write(stage.primary, 2s));
+  EXPECT_EQ(stage.replica.node().current_epoch(), epoch);
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, TooFewReplicasRefuseWritesButStayEligible) {
+  SyncStage stage(4, {.min_sync_replicas = 1});
+  stage.cut_replication(stage.primary, stage.replica);
+  EXPECT_FALSE(stage.write(stage.primary, 3s));
+  EXPECT_EQ(stage.request(stage.primary, false, 100ms).value_or(WriteReply{WriteAnswer::kAsk}).answer,
+            WriteAnswer::kRefused);
+  EXPECT_NE(finding_at(stage.primary, "kSyncTooFewReplicas"), "");
+  stage.primary.kill();
+  stage.sim.run_for(1s);
+  EXPECT_EQ(stage.request(stage.replica, true, 100ms).value_or(WriteReply{}).answer,
+            WriteAnswer::kAcknowledged);
+  EXPECT_FALSE(stage.write(stage.replica));
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, DoctorNamesTheOnlyMemberAndOnlyTakeoverOverridesIt) {
+  SyncStage stage(5, {});
+  stage.cut_replication(stage.primary, stage.replica);
+  ASSERT_TRUE(stage.write(stage.primary, 3s));
+  stage.primary.kill();
+  EXPECT_FALSE(stage.await_write(stage.replica, 10s));
+  for (const Host* viewer : {&stage.replica, &stage.host(1)}) {
+    EXPECT_THAT(finding_at(*viewer, "kSyncNoPrimary"),
+                testing::AllOf(testing::HasSubstr("Bring back " + stage.primary.ip()),
+                               testing::HasSubstr("TAKEOVER")));
+  }
+  EXPECT_FALSE(stage.replica.fail_over("force"));
+  EXPECT_TRUE(stage.replica.fail_over("takeover"));
+  EXPECT_TRUE(stage.await_write(stage.replica, 5s));
+  stage.finish();
+  EXPECT_EQ(stage.sim.journal().tally().count(EventKind::kLostWrite), 1U);
+}
+
+TEST(SyncReplication, ARestartedPrimaryWaitsForItsMemberUntilAnOperatorGivesItUp) {
+  for (const bool forgets : {false, true}) {
+    SyncStage stage(6, {});
+    EXPECT_FALSE(stage.primary.fail_over("takeover"));
+    stage.replica.lose_power();
+    stage.primary.kill();
+    stage.primary.start();
+    EXPECT_FALSE(stage.await_write(stage.primary, 30s));
+    EXPECT_THAT(finding_at(stage.primary, "kSyncNoPrimary"),
+                testing::HasSubstr("Bring back " + stage.replica.ip()));
+    const auto forget = [&](ClusterNode& node, Now now) {
+      return node.forget(stage.replica.node_id().view(), now);
+    };
+    EXPECT_TRUE(forgets ? stage.primary.operate(forget) : stage.primary.fail_over("takeover"));
+    EXPECT_TRUE(stage.await_write(stage.primary, 5s));
+  }
+}
+
+TEST(SyncReplication, ARestartOfTheWholeClusterMovesNoRole) {
+  SyncStage stage(7, {.replicas_each = 2, .node_timeout = 15s});
+  const std::vector<HostId> primaries = stage.cluster.primaries();
+  for (const auto& host : stage.sim.hosts()) host->kill();
+  stage.sim.heal();
+  EXPECT_TRUE(stage.await_write(stage.primary, 3s));
+  finish_without_loss(stage);
+  EXPECT_EQ(stage.cluster.primaries(), primaries);
+}
+
+TEST(SyncReplication, AnEmptyPrimaryCopiesFromAReplicaThatMayNotFailOver) {
+  SyncStage stage(8, {.elections = false});
+  stage.primary.kill();
+  stage.primary.lose_data();
+  stage.primary.start();
+  EXPECT_TRUE(stage.await_write(stage.primary, 5s));
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, ARemovedReplicaSuppliesWhatTheOnlyMemberHasLost) {
+  SyncStage stage(9, {});
+  stage.replica.kill();
+  stage.sim.run_for(1s);
+  ASSERT_EQ(stage.members_at(stage.primary), 1U);
+  stage.primary.kill();
+  stage.primary.lose_data();
+  stage.primary.start();
+  EXPECT_FALSE(stage.await_write(stage.primary, 8s));
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, APrimaryWithoutAQuorumReportsItAndResumes) {
+  SyncStage stage(10, {.node_timeout = 15s});
+  for (const std::uint32_t silent : {1U, 2U, 3U}) stage.host(silent).pause();
+  EXPECT_FALSE(stage.write(stage.primary, 4s));
+  EXPECT_NE(finding_at(stage.primary, "kSyncNoQuorum"), "");
+  stage.host(1).resume();
+  EXPECT_TRUE(stage.write(stage.primary, 1s));
+  finish_without_loss(stage);
+}
+
+}  // namespace
+
+}  // namespace skein::sim

@@ -1,0 +1,83 @@
+#include <gtest/gtest.h>
+
+#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/sync/message.h>
+
+namespace skein::insync {
+
+namespace {
+
+NodeId repeated_id(char digit) { return NodeId::parse(std::string(NodeId::kSize, digit)).value_or(NodeId{}); }
+
+Record sample_record(std::uint64_t number) {
+  return {{0x51, 3, 1, 0xf0, number},
+          0x7e,
+          true,
+          {{repeated_id('a'), 0xf0}},
+          {repeated_id('a'), repeated_id('b')}};
+}
+
+Message sample_message() {
+  const Record record = sample_record(4);
+  return {{UINT64_MAX, true, false, record.id, record.id,
+           Candidacy{.offset = {77}, .has_data = true, .loaded_position = DataPlace{}}},
+          record,
+          record,
+          Request{{2, 9}, sample_record(5), true},
+          Vote{{2, 9}, {1, 8}, sample_record(5)}};
+}
+
+TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
+  EXPECT_EQ(parse_message(encode(sample_message())), sample_message());
+  EXPECT_EQ(parse_message(encode(sample_message()) + "1,later,"), sample_message());
+}
+
+TEST(SyncMessage, EveryTruncationIsRejected) {
+  const std::string text = encode(sample_message());
+  for (std::size_t size = 0; size < text.size(); ++size)
+    EXPECT_FALSE(parse_message(text.substr(0, size))) << size;
+}
+
+TEST(SyncMessage, ARecordOutsideTheLimitsIsRejected) {
+  const std::vector<void (*)(Record&)> faults{[](Record& record) { record.members.clear(); },
+                                              [](Record& record) { record.members.resize(kMaxMembers + 1); },
+                                              [](Record& record) { record.acceptors.clear(); },
+                                              [](Record& record) {
+                                                record.acceptors.push_back(record.acceptors.back());
+                                              },
+                                              [](Record& record) { record.term = 0; },
+                                              [](Record& record) { record.id.number = UINT64_MAX; }};
+  for (const auto& apply : faults) {
+    Record record = sample_record(1);
+    apply(record);
+    EXPECT_FALSE(parse_message(encode(Message{.status = {.own = record.id}, .own_record = record})));
+  }
+  EXPECT_FALSE(parse_saved_records("ffffffffffffffff,"));
+}
+
+TEST(SyncMessage, AProposalMustFollowTheRecordThatItNames) {
+  Message message = sample_message();
+  message.request = Request{{2, 9}, sample_record(6)};
+  EXPECT_FALSE(parse_message(encode(message)));
+}
+
+TEST(SyncMessage, NodesConfKeepsRecordsAndPromises) {
+  const std::string a(NodeId::kSize, 'a');
+  const std::string b(NodeId::kSize, 'b');
+  const std::string without =
+      a + " 10.0.0.1:7000@17000 myself,master - 0 0 3 connected 0-16383\nvars currentEpoch 3 lastVoteEpoch 0";
+  const std::string with = without + " syncRecords 1,51,3,1,f0,4,7e,1,1," + a + ",f0,2," + a + "," + b +
+                           ",2,9,0,0,0,1," + a + ",51,";
+  for (const std::string& text : {without, with}) {
+    const auto state = parse_nodes_conf(text + "\n");
+    ASSERT_TRUE(state.has_value());
+    const SavedRecords expected{{{sample_record(4), {.promised = {2, 9}}}}, {{repeated_id('a'), 0x51}}};
+    EXPECT_EQ(state->sync, text == with ? expected : SavedRecords{});
+    EXPECT_EQ((UnsavedState{*state, {LineFacts{.connected = true}}}.text()), text + "\n");
+  }
+  EXPECT_FALSE(parse_nodes_conf(with.substr(0, with.size() - 3) + "\n").has_value());
+}
+
+}  // namespace
+
+}  // namespace skein::insync
