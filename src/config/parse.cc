@@ -76,6 +76,8 @@ class Loader {
       return config_error(set_at_[&directive("replicaof")], "replicaof",
                           "replicaof directive not allowed in cluster mode");
     }
+    if (!loaded_.config->cluster_enabled && loaded_.config->sync_replication)
+      return config_error(set_at_[&directive("sync-replication")], "sync-replication", kSyncNeedsCluster);
     if (!loaded_.config->cluster_enabled && !loaded_.config->cluster_seeds.empty())
       loaded_.warnings.push_back(
           {set_at_[&directive("cluster-seeds")], "cluster-seeds has no effect without cluster-enabled yes"});

@@ -146,6 +146,12 @@ inline constexpr std::array kClusterRows{
     /// Lets this replica take over if that spreads the primaries more evenly across hosts; with `restart`,
     /// only if it gave up the primary role at its own shutdown. Skein only.
     choice<&S::cluster_failback>("cluster-failback", "restart", kFailbackWords),
+    /// Makes a cluster primary acknowledge a write only when every replica in its in-sync set has it, and
+    /// replaces a primary whose process has died without waiting for the node timeout. Skein only.
+    boolean<&S::sync_replication>("sync-replication", "no").acts(SettingAction::kSyncReplication),
+    /// With `sync-replication yes`, refuses writes while fewer than this many replicas are in sync. Skein
+    /// only.
+    integer<&S::min_sync_replicas>("min-sync-replicas", "0", 0, 63),
     /// The zone of this node; `cluster-failback` and `CLUSTER DOCTOR` treat the nodes of one zone as one
     /// host. From Valkey.
     text<&S::availability_zone>("availability-zone", ""),

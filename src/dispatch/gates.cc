@@ -120,7 +120,8 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
     return Passed::kSuspended;
   }
   if ((shut & gate::kUnwritten) != 0 && shows_unwritten(session, request))
-    return refuse(errors::file_lacks_change(parts_.facts.file_trouble));
+    return parts_.facts.file_trouble.empty() ? refuse(errors::kUncommittedRead)
+                                             : refuse(errors::file_lacks_change(parts_.facts.file_trouble));
   if ((shut & gate::kFlight) != 0 && touches_flight(session, request)) {
     node_->waiting.admit(session, SuspendReason::kKeysInFlight, command, request.arguments);
     return Passed::kSuspended;

@@ -80,6 +80,10 @@ void PrimaryLinkMachine::on_answer(std::string line, const std::optional<Place>&
     case Question::kPort: not_critical("listening-port"); break;
     case Question::kIp: not_critical("ip-address"); break;
     case Question::kCapabilities: not_critical("capa"); break;
+    case Question::kToken:
+      if (line.starts_with('-'))
+        fail(fmt::format("The primary refuses synchronous replication: {}", line), now, effects);
+      break;
     case Question::kVersion: break;  // Redis does not know the word, and loses nothing by that
     case Question::kPsync: on_psync_answer(line, place, now, effects); return;
   }
@@ -121,6 +125,11 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
   if (!source_.is_none()) {
     request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str()});
     open.push_back(Question::kCapabilities);
+  }
+  if (!token_.empty()) {
+    request_text::append(bytes,
+                         {"REPLCONF", "sync-token", fmt::format("{}-{}", token_.source, token_.replica)});
+    open.push_back(Question::kToken);
   }
   // A command of its own: Redis refuses all of one in which it stands.
   request_text::append(bytes, {"REPLCONF", "version", kVersionForValkey});

@@ -54,6 +54,7 @@
 #include "node/memory_limit.h"
 #include "node/process_tuning.h"
 #include "node/role.h"
+#include "node/sync_commit.h"
 #include "owners/adapter.h"
 #include "process_info.h"
 #include "reports/condition_source.h"
@@ -131,6 +132,7 @@ struct Components final : private ClosingListener {
   Role role{replication, process.command_line.sentinel};
   ShutdownState stopping;
   LeaseWatch lease{{role, gates, turns, waiting}};
+  SyncCommit sync_commit{{config, log, keyspace, role, facts, gates, turns, replication, lease}};
   ClientAcceptor acceptor{{loop, config, log, role, access, turns, tls}};
   ProcessTuning tuning{{config, log, jobs, role}};
   Certificates certificates{{loop, config, log, jobs}};
@@ -148,7 +150,8 @@ struct Components final : private ClosingListener {
   ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
   Cron cron{{loop, config, facts, turns, turn}};
   InfoSource info{{config, process, keyspace, role, acceptor, turns, snapshots, replication, migrations,
-                   memory_limit, sentinels, lazy_free, expiry, cron, status, stopping, certificates}};
+                   memory_limit, sentinels, lazy_free, expiry, cron, status, stopping, certificates,
+                   sync_commit}};
   SettingEffects settings_effects;
   std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.
   std::unique_ptr<SentinelRunner> sentinel;  // This is null unless the node runs as a Sentinel.

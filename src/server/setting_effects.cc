@@ -125,6 +125,10 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
     case SettingAction::kAllocatorThread: parts_.tuning.apply_allocator_thread(); break;
     case SettingAction::kOldestPeer: return parts_.replication.replicas().judge_oldest_peer();
     case SettingAction::kWatchdog: parts_.tuning.apply_watchdog(); break;
+    case SettingAction::kSyncReplication:
+      if (parts_.config->sync_replication && !parts_.config->cluster_enabled)
+        return Error(std::string(kSyncNeedsCluster));
+      break;
     case SettingAction::kBusSecret:
       if (parts_.role.is_in_cluster()) return parts_.role.cluster().read_secrets();
       break;

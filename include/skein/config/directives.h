@@ -59,7 +59,11 @@ enum class SettingAction : std::uint8_t {
   kOldestPeer,
   kCertificates,
   kBusSecret,
+  kSyncReplication,
 };
+
+inline constexpr std::string_view kSyncNeedsCluster =
+    "sync-replication requires cluster mode (cluster-enabled yes). Without a cluster, use WAIT or min-replicas-to-write";
 
 enum DirectiveTrait : std::uint16_t {
   kHidden = 1,     // CONFIG GET shows it by its full name only

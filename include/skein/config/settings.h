@@ -304,6 +304,8 @@ struct ClusterSettings {
   int cluster_migration_barrier{};
   FailbackMode cluster_failback{};
   std::string availability_zone;
+  bool sync_replication{};
+  int min_sync_replicas{};
   bool cluster_replica_no_failover{};
   int cluster_replica_validity_factor{};
   std::uint64_t cluster_link_sendbuf_limit{};

@@ -22,6 +22,7 @@ enum class Commit : std::uint8_t {
   kLease,       // The primary has renewed its write lease, which commits every offset at once.
   kAnyReplica,  // At least one replica has acknowledged the offset.
   kDurable,     // The AOF has the offset, as `appendfsync` requires.
+  kInSyncSet,   // Every member of the in-sync set has acknowledged the offset (sync-replication).
 };
 
 // Stands for an offset that is not known yet, because the write has not been added to the stream.
@@ -37,7 +38,7 @@ class HoldState {
   // Returns true if the client must not execute further commands. Such a hold protects a guarantee, so the
   // output must be discarded if the wait is abandoned.
   [[nodiscard]] bool is_blocked() const {
-    return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable))) != 0;
+    return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable) | bit(Commit::kInSyncSet))) != 0;
   }
   // Returns true if the client is waiting for a commit, and not only for the next lease check.
   [[nodiscard]] bool is_waiting() const { return (bits_ & ~kUnchecked) != 0; }
@@ -70,11 +71,15 @@ class HeldReplies {
     if (!contains(commit, client)) queue(commit).push_back({client, offset, now});
     client->holds.bits_ |= HoldState::bit(commit);
   }
+  // Like `hold`, but moves an existing hold to `offset`. Its timeout does not restart.
+  void extend(Commit commit, const Handle& client, ReplOffset offset, MonoTime now) {
+    if (!contains(commit, client)) return hold(commit, client, offset, now);
+    std::ranges::find(queue(commit), client, &Hold::client)->offset = offset;
+  }
   // Holds the client's replies for a write whose offset the next `assign_offset` supplies. This extends an
   // existing hold to the new offset, but does not restart its timeout.
   void hold_pending(Commit commit, const Handle& client) {
-    hold(commit, client, kPendingOffset, MonoTime::max());
-    std::ranges::find(queue(commit), client, &Hold::client)->offset = kPendingOffset;
+    extend(commit, client, kPendingOffset, MonoTime::max());
   }
   void assign_offset(Commit commit, ReplOffset end, MonoTime now) {
     for (Hold& one : queue(commit)) {
@@ -102,13 +107,14 @@ class HeldReplies {
     client->holds = {};
   }
 
-  [[nodiscard]] bool empty(Commit commit) const { return queues_[static_cast<std::size_t>(commit)].empty(); }
+  [[nodiscard]] const Holds& all(Commit commit) const { return queues_[static_cast<std::size_t>(commit)]; }
+  [[nodiscard]] bool empty(Commit commit) const { return all(commit).empty(); }
   [[nodiscard]] static bool contains(Commit commit, const Handle& client) {
     return (client->holds.bits_ & HoldState::bit(commit)) != 0;
   }
   // Returns the start time of the oldest hold that can time out, or `now` if there is none.
   [[nodiscard]] MonoTime oldest(Commit commit, MonoTime now) const {
-    for (const Hold& one : queues_[static_cast<std::size_t>(commit)]) {
+    for (const Hold& one : all(commit)) {
       if (one.offset != kPendingOffset) return one.since;
     }
     return now;
@@ -128,7 +134,7 @@ class HeldReplies {
     return ended;
   }
 
-  std::array<Holds, 3> queues_;  // There is one queue for each Commit value, in order of arrival.
+  std::array<Holds, 4> queues_;  // There is one queue for each Commit value, in order of arrival.
 };
 
 }  // namespace skein

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/sync_token.h>
 #include <skein/base/time.h>
 #include <skein/replication/sync_retry.h>
 
@@ -85,6 +86,9 @@ class PrimaryLinkMachine {
   void set(Settings settings) { settings_ = std::move(settings); }
   // In a cluster, the node that is meant: another one may have its address by now, and then refuses.
   void mean(const NodeId& source) { source_ = source; }
+  // With a token, the handshake fails unless the primary supports synchronous replication.
+  void set_token(const SyncToken& token) { token_ = token; }
+  [[nodiscard]] const SyncToken& token() const { return token_; }
 
   // `primary` is a name for the log.
   [[nodiscard]] Effects follow(std::string primary, MonoTime now);
@@ -133,7 +137,7 @@ class PrimaryLinkMachine {
  private:
   static void say(Effects& effects, link_effect::Say::Level level, std::string text);
 
-  enum class Question : std::uint8_t { kPing, kAuth, kPort, kIp, kCapabilities, kVersion, kPsync };
+  enum class Question : std::uint8_t { kPing, kAuth, kPort, kIp, kCapabilities, kToken, kVersion, kPsync };
 
   struct Idle {};
   struct Waiting {
@@ -196,6 +200,7 @@ class PrimaryLinkMachine {
   Settings settings_;
   std::string primary_;
   NodeId source_;
+  SyncToken token_;
   Phase phase_;
   MonoTime heard_{};
   MonoTime attempted_{};

@@ -86,6 +86,8 @@ inline constexpr std::string_view kSnapshotsFail =
     "snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB "
     "error.";
 inline constexpr std::string_view kFewReplicas = "NOREPLICAS Not enough good replicas to write.";
+inline constexpr std::string_view kUncommittedRead =
+    "NOREPLICAS Not enough replicas are in sync to commit the data that this command would read.";
 inline constexpr std::string_view kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 inline constexpr std::string_view kCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot";
 inline constexpr std::string_view kTryAgain = "TRYAGAIN Multiple keys request during rehashing of slot";

@@ -14,6 +14,16 @@
 
 namespace skein {
 
+// What a primary's clients are waiting for under synchronous replication.
+struct CommitFigures {
+  std::int64_t offset = 0;
+  std::int64_t lag_bytes = 0;
+  milliseconds lag{0};  // The age of the oldest held reply.
+  std::size_t held_clients = 0;
+  std::size_t held_bytes = 0;
+  std::uint64_t dropped_clients = 0;
+};
+
 struct InfoFacts {
   // Server.
   std::string executable;
@@ -72,6 +82,7 @@ struct InfoFacts {
   std::int64_t resigned_seconds =
       0;  // for so long yet a primary that has asked for a failover refuses writes
   std::string_view not_ready_reason;  // empty while the server is ready
+  std::optional<CommitFigures> sync;
   // TLS; no certificates where it is off.
   struct Certificate {
     std::string_view use;  // "server", "client" or "ca"

@@ -11,6 +11,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
+#include <skein/base/sync_token.h>
 #include <skein/base/time.h>
 
 namespace skein {
@@ -48,6 +49,9 @@ struct ReplicaSession {
   // snapshot it was sent.
   bool has_told_place = false;
   ReplOffset acknowledged;
+  // For synchronous replication: the token of the handshake, and the last offset that may count for a commit.
+  SyncToken token;
+  std::optional<ReplOffset> sync_acknowledged;
   // Up to there the stream is in an append-only file of the replica's, on the disk.
   ReplOffset kept = kNothingKept;
   MonoTime acknowledged_at{};

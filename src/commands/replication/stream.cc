@@ -84,6 +84,21 @@ Option read_version(Call& call, std::size_t at) {
   return Option::kTaken;
 }
 
+// The token is two decimal numbers joined by a hyphen.
+Option read_sync_token(Call& call, std::size_t at) {
+  const std::string_view text = call.arg(at);
+  const std::size_t hyphen = text.find('-');
+  const auto source = parse_uint64(text.substr(0, hyphen));
+  const auto replica =
+      hyphen == std::string_view::npos ? std::nullopt : parse_uint64(text.substr(hyphen + 1));
+  if (!source || !replica || introduced(call).is_replica()) {
+    call.reply.error("ERR REPLCONF sync-token is malformed, or was sent after PSYNC");
+    return Option::kRefused;
+  }
+  introduced(call).token = {*source, *replica};
+  return Option::kTaken;
+}
+
 // Never answered: it stands between a replica's reads of the stream.
 Option read_acknowledgement(Call& call, std::size_t at) {
   const auto offset = parse_int64(call.arg(at));
@@ -92,6 +107,11 @@ Option read_acknowledgement(Call& call, std::size_t at) {
   std::optional<ReplOffset> aof;
   if (at + 2 < call.size() && call.is_word(at + 1, "fack")) {
     if (const auto stored = parse_int64(call.arg(at + 2))) aof = ReplOffset{*stored};
+  }
+  call.session.replica->sync_acknowledged.reset();
+  if (const std::size_t next = at + (aof ? 3 : 1); next + 1 < call.size() && call.is_word(next, "sack")) {
+    if (const auto safe = parse_int64(call.arg(next + 1)); safe && *safe <= *offset)
+      call.session.replica->sync_acknowledged = ReplOffset{*safe};
   }
   call.session.replica->oldest_behind = parse_oldest_peer(call.arguments.back()).value_or(PeerAge::kCurrent);
   services_of(call).replication.on_acknowledged(call.session, ReplOffset{*offset}, aof);
@@ -157,6 +177,7 @@ Option read_option(Call& call, std::size_t at) {
   if (call.is_word(at, "getack")) return read_question(call);
   if (call.is_word(at, "rdb-only")) return read_rdb_only(call, at + 1);
   if (call.is_word(at, "rdb-filter-only")) return read_filter(call, at + 1);
+  if (call.is_word(at, "sync-token")) return read_sync_token(call, at + 1);
   if (call.is_word(at, "version")) return read_version(call, at + 1);
   // Redis 8 would do without compression and checksum, and takes a snapshot that has them.
   if (call.is_word(at, "rdb-no-compress") || call.is_word(at, "rdb-no-checksum"))

@@ -30,6 +30,28 @@ void write_lease(const InfoSource& from, InfoText& to) {
   to.field("cluster_write_lease_lapses", lease.lapses);
 }
 
+void write_sync_replication(const InfoSource& from, InfoText& to) {
+  const SyncInfo sync = from.services.cluster->sync_info();
+  to.field("sync_replication_state", name_of(sync.state));
+  if (sync.state == SyncInfo::State::kOff) return;
+  to.field("sync_replicas_in_sync", sync.replicas_in_sync);
+  to.field("sync_unready_nodes", sync.unready_nodes);
+  to.field("sync_record", sync.record_number);
+  for (std::size_t i = 0; i < sync.nodes.size(); ++i) {
+    const SyncInfo::Node& node = sync.nodes[i];
+    to.field(fmt::format("sync_node{}", i),
+             fmt::format("id={},addr={},state={}", node.id.view(), node.address, node.state));
+  }
+  const std::optional<CommitFigures>& commit = from.facts.sync;
+  if (!commit) return;
+  to.field("sync_commit_offset", commit->offset);
+  to.field("sync_commit_lag_bytes", commit->lag_bytes);
+  to.field("sync_commit_lag_ms", commit->lag.count());
+  to.field("sync_held_clients", commit->held_clients);
+  to.field("sync_held_bytes", commit->held_bytes);
+  to.field("sync_dropped_clients", commit->dropped_clients);
+}
+
 void write_cluster_section(const InfoSource& from, InfoText& to) {
   to.field("cluster_enabled", from.call.keyspace.context().rules.cluster_mode);
   FindingCounts findings = count_findings(examine(from.services.process.condition()));
@@ -37,6 +59,7 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
     write_lease(from, to);
     to.field("cluster_inbound_only_peers", from.services.cluster->count_inbound_only_peers());
     to.field("cluster_failback_state", from.services.cluster->failback_state());
+    write_sync_replication(from, to);
     findings.add(from.services.cluster->count_findings(from.call.now));
   }
   to.field("cluster_doctor_findings", findings.all);

@@ -116,7 +116,8 @@ class CallsOfScript final : public ScriptCalls {
       return refusal;
     const std::uint32_t shut = standing_.gates & command->gates;
     if ((shut & gate::kUnwritten) != 0 && facts.shows_unwritten(call_.session.db, *command, words))
-      return errors::file_lacks_change(facts.file_trouble);
+      return facts.file_trouble.empty() ? std::string(errors::kUncommittedRead)
+                                        : errors::file_lacks_change(facts.file_trouble);
     return std::string((shut & gate::kCluster) != 0 ? refuse_keys(*command, words) : "");
   }
 

@@ -101,7 +101,7 @@ void AofWriter::end() {
   error_.clear();
   abandoned_ = waits_for_base_ = false;
   update_gate();
-  parts_.turns.on_committed(kAllOffsets);
+  parts_.turns.on_committed(Commit::kDurable, kAllOffsets);
   reported_fsync_.reset();
   owner_.on_fsynced(std::nullopt);
   owner_.on_error_changed();
@@ -142,7 +142,7 @@ void AofWriter::note_written(ReplOffset end) {
 void AofWriter::report_commit() {
   if (waits_for_base_) return;
   committed_ = is_always() ? synced_ : written_;
-  parts_.turns.on_committed(committed_);
+  parts_.turns.on_committed(Commit::kDurable, committed_);
   const ReplOffset durable = std::max(synced_, base_end_);
   if (std::exchange(reported_fsync_, durable) != durable) owner_.on_fsynced(durable);
 }
@@ -179,7 +179,7 @@ void AofWriter::write_async(bool syncs) {
   job->end.offset = end_of_stream();
   job->writes = true;
   job->syncs = syncs;
-  if (syncs) parts_.turns.gate().keys().assign_offset(job->end.offset);
+  if (syncs) parts_.turns.gate().keys(Commit::kDurable).assign_offset(job->end.offset);
   run(write_, write_thread_, job);
 }
 
@@ -266,7 +266,7 @@ void AofWriter::finish_job(AofJob& job) {
     if (!job.synced) return abandon_file(job.synced.error());
     if (is_always()) parts_.events.add("aof-fsync-always", job.sync_took, now);
     synced_ = std::max(synced_, job.end.offset);
-    if (job.writes) parts_.turns.gate().keys().commit(job.end.offset);
+    if (job.writes) parts_.turns.gate().keys(Commit::kDurable).commit(job.end.offset);
   }
   report_commit();
 }
@@ -294,7 +294,7 @@ void AofWriter::fail(const Error& error) {
     update_gate();
     owner_.on_error_changed();
   }
-  if (acks_unwritten()) parts_.turns.on_committed(end_of_stream());
+  if (acks_unwritten()) parts_.turns.on_committed(Commit::kDurable, end_of_stream());
 }
 
 // Stops using the file for good. After a failed fsync the kernel may discard the dirty pages, and a retry
@@ -335,7 +335,7 @@ void AofWriter::on_slow_sync() {
   parts_.logger.verbose("Slow AOF fsync: writes are temporarily acknowledged before they reach the AOF.");
   update_gate();
   acks_.acknowledge(end_of_stream());
-  parts_.turns.on_committed(acks_.acked());
+  parts_.turns.on_committed(Commit::kDurable, acks_.acked());
 }
 
 // Discards the unwritten data if the file is abandoned, and abandons it if too much data is buffered. A

@@ -64,7 +64,7 @@ void AofWriter::apply_settings() {
   report_commit();
   if (error_.empty() || !acks_unwritten()) return;
   acks_.acknowledge(last_visible());
-  parts_.turns.on_committed(end_of_stream());
+  parts_.turns.on_committed(Commit::kDurable, end_of_stream());
 }
 
 CommitSource::Progress AofWriter::progress() const {
@@ -80,12 +80,14 @@ void AofWriter::update_gate() {
   const bool always = is_on() && is_always();
   const bool waits_for_job = error_.empty() && write_ != nullptr && !slow_sync_.allows_early_ack(waiting());
   holds_replies_ = is_on() && (waits_for_base_ ? always && !error_.empty() : always || waits_for_job);
-  parts_.turns.gate().set_source(holds_replies_ ? this : nullptr);
-  parts_.turns.gate().keys().set_tracking(always);
+  parts_.turns.gate().set_source(Commit::kDurable, holds_replies_ ? this : nullptr);
+  // Expiry is not tracked, because an expired key is gone after a restart even if the AOF lacks its deletion.
+  parts_.turns.gate().keys(Commit::kDurable).set_tracking(always, KeyEvents::kAll & ~kEventsByTime);
 }
 
 bool AofWriter::refuses_dirty_reads() const {
-  return is_on() && !error_.empty() && !acks_unwritten() && !parts_.turns.gate().keys().empty();
+  return is_on() && !error_.empty() && !acks_unwritten() &&
+         !parts_.turns.gate().keys(Commit::kDurable).empty();
 }
 
 }  // namespace skein

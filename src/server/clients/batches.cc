@@ -143,7 +143,7 @@ void Batches::refuse_input(Client& client) {
   if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
     return;
   // This reply will be held until its data is committed. The value may change by then, so it must be copied.
-  if (client.turn.shows_uncommitted) {
+  if (client.turn.shows_uncommitted != 0) {
     if (output.has_loans()) output.copy_loans();
     return;
   }

@@ -224,8 +224,8 @@ void ClientTurns::on_writable(ClientConnection& connection) {
   if (outputs_.flush(client) && was_throttled && !client.is_throttled) net_.make_ready(connection);
 }
 
-void ClientTurns::on_committed(ReplOffset committed) {
-  const auto released = gate_.release_now(Commit::kDurable, committed);
+void ClientTurns::on_committed(Commit commit, ReplOffset committed) {
+  const auto released = gate_.release_now(commit, committed);
   if (released.empty()) return;
   for (const auto& hold : released) outputs_.expect_flush(*hold.client);
   outputs_.send_expected();

@@ -4,6 +4,15 @@
 
 namespace skein {
 
+namespace {
+
+// The client's last write can lie after the end of the stream if it was made under an earlier replication ID.
+bool has_uncommitted_write(const Session& session, const CommitSource::Progress& progress) {
+  return session.written > std::max(progress.committed, ReplOffset{}) && session.written <= progress.end;
+}
+
+}  // namespace
+
 // The reply to EXEC needs the lease only if one of the queued commands does. redis-cli gives a node its first
 // slot in a transaction, and the node cannot have a lease at the end of that.
 void ReplyGate::before_exec(Client& client, const Prepared& request) {
@@ -12,23 +21,62 @@ void ReplyGate::before_exec(Client& client, const Prepared& request) {
   after_request(client, request);
 }
 
+void ReplyGate::set_source(Commit commit, const CommitSource* source) {
+  track_of(commit).source = source;
+  has_source_ = std::ranges::any_of(tracks_, [](const Track& track) { return track.source != nullptr; });
+}
+
 // If `request` is null, only the client's own writes are considered.
 void ReplyGate::note_uncommitted(Client& client, const Prepared* request) {
-  if (client.turn.shows_uncommitted) return;
-  const auto [committed, end, is_failing] = source_->progress();
-  // A change that was not propagated is never committed, so a reply must not wait for it.
-  if (end <= committed) return;
-  // The client's last write can lie after `end` if it was made under an earlier replication ID.
-  const Session& session = client.session;
-  client.turn.shows_uncommitted = (session.written > committed && session.written <= end) ||
-                                  (request != nullptr && !is_failing && keys_.shown_by(session, *request));
+  for (Track& track : tracks_) {
+    if (track.source == nullptr || (client.turn.shows_uncommitted & track.bit) != 0) continue;
+    const CommitSource::Progress progress = track.source->progress();
+    // A change that was not propagated is never committed, so a reply must not wait for it.
+    if (progress.end <= progress.committed) continue;
+    const bool has_run =
+        request != nullptr && !progress.is_failing && !(progress.refuses_keys && request->hinted);
+    if (has_uncommitted_write(client.session, progress) ||
+        (has_run && track.keys.shown_by(client.session, *request))) {
+      client.turn.shows_uncommitted |= track.bit;
+      // The client's further commands of this iteration are not examined, and may be writes.
+      if (track.commit == Commit::kInSyncSet) track.keys.on_possible_write();
+    }
+  }
 }
 
 // The keys are not checked, because the write that unblocked the command is usually from this iteration.
 void ReplyGate::after_wait(Client& client) {
-  if (source_ == nullptr) return;
-  const auto [committed, end, is_failing] = source_->progress();
-  if (!is_failing && end > committed) held_.hold(Commit::kDurable, &client, end, facts_.now.mono);
+  for (const Track& track : tracks_) {
+    if (track.source == nullptr) continue;
+    const CommitSource::Progress progress = track.source->progress();
+    const bool has_changes = track.commit == Commit::kDurable || !track.keys.empty();
+    if (has_changes && !progress.is_failing && !progress.refuses_keys && progress.end > progress.committed)
+      held_.extend(track.commit, &client, progress.end, facts_.now.mono);
+  }
+}
+
+void ReplyGate::hold_uncommitted(Client& client) {
+  note_uncommitted(client, nullptr);
+  const std::uint8_t shown = std::exchange(client.turn.shows_uncommitted, 0);
+  for (const Track& track : tracks_) {
+    if (track.source == nullptr || (shown & track.bit) == 0) continue;
+    const CommitSource::Progress progress = track.source->progress();
+    if (progress.end > progress.committed) held_.hold(track.commit, &client, progress.end, facts_.now.mono);
+  }
+}
+
+std::size_t ReplyGate::abandon(Commit commit) {
+  const Track& track = track_of(commit);
+  std::size_t dropped = 0;
+  clients_.each([&](Client& client) {
+    if (client.life == Client::Life::kClosed || track.source == nullptr) return;
+    if (Held::contains(commit, &client) || (client.turn.shows_uncommitted & track.bit) != 0 ||
+        has_uncommitted_write(client.session, track.source->progress())) {
+      drop(client);
+      ++dropped;
+    }
+  });
+  return dropped;
 }
 
 // `has_lease` caches the lease check, so that the clock is read at most once for a group of clients.
@@ -36,10 +84,7 @@ void ReplyGate::after_wait(Client& client) {
   if (client.life == Client::Life::kClosed) return;
   held_.check_lease(&client,
                     [&] { return has_lease ? *has_lease : has_lease.emplace(turn_.may_acknowledge()); });
-  if (source_ == nullptr) return;
-  note_uncommitted(client, nullptr);
-  if (client.turn.shows_uncommitted)
-    held_.hold(Commit::kDurable, &client, source_->progress().end, facts_.now.mono);
+  if (has_source_) hold_uncommitted(client);
 }
 
 void ReplyGate::end_turn(std::span<ClientConnection* const> served) {

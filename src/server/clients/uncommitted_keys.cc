@@ -8,17 +8,25 @@
 
 namespace skein {
 
-void UncommittedKeys::set_tracking(bool on) {
-  // Expiry is not tracked, because an expired key is gone after a restart even if the AOF lacks its deletion.
-  if (on) return keyspace_.context().events.listen(*this, KeyEvents::kAll & ~kEventsByTime);
+void UncommittedKeys::set_tracking(bool on, KeyEvents::Mask events) {
+  if (on) {
+    changed_at_.resize(kAnyWrite + 1);
+    return keyspace_.context().events.listen(*this, events);
+  }
   keyspace_.context().events.stop(*this);
   changed_at_ = std::vector<ReplOffset>();
   pending_.clear();
   latest_ = committed_ = {};
 }
 
+void UncommittedKeys::clear() {
+  if (pending_.empty() && latest_ == ReplOffset{}) return;
+  std::ranges::fill(changed_at_, ReplOffset{});
+  pending_.clear();
+  latest_ = {};
+}
+
 void UncommittedKeys::mark(std::uint32_t bucket) {
-  if (changed_at_.empty()) changed_at_.resize(kBuckets + 1);
   if (std::exchange(changed_at_[bucket], kPendingOffset) != kPendingOffset) pending_.push_back(bucket);
 }
 
@@ -27,6 +35,12 @@ void UncommittedKeys::assign_offset(ReplOffset end) {
   if (keyspace_.context().rules.is_half_changed) return;
   for (const std::uint32_t bucket : pending_) changed_at_[bucket] = latest_ = end;
   pending_.clear();
+}
+
+bool UncommittedKeys::shows_untracked(const Command& command) const {
+  // SCRIPT KILL and the like are exempt, because they must be answered while a script runs.
+  return (command.categories & (category::kStream | category::kScripting)) != 0 &&
+         (command.gates & gate::kBusy) != 0 && !empty() && changed_at_[kAnyWrite] > committed_;
 }
 
 bool UncommittedKeys::has(std::uint64_t hash) const {
@@ -40,9 +54,9 @@ bool UncommittedKeys::shown_by(const Session& session, const Prepared& request) 
   const Command& command = *request.command;
   // An aborted EXEC reveals that a watched key has changed.
   if (command.traits.executes && session.transaction != nullptr && session.dirty_watch) return true;
-  if (request.hinted && command.single_key) return has(request.hash);
+  if (request.hinted && command.single_key) return has(request.hash) || shows_untracked(command);
   return any_call(session, command, request.arguments, [&](const Command& called, const auto& arguments) {
-    return called.traits.runs_script ||
+    return called.traits.runs_script || shows_untracked(called) ||
            (called.is(flag::kReadOnly | flag::kWrite) && used_by(session.db, called, arguments, true));
   });
 }
@@ -50,7 +64,8 @@ bool UncommittedKeys::shown_by(const Session& session, const Prepared& request) 
 bool UncommittedKeys::used_by(int db, const Command& command, std::span<const std::string_view> arguments,
                               bool if_keyless) {
   found_.clear();
-  if (command.traits.reads_by_pattern || !find_keys(command, arguments, found_)) return true;
+  if (command.traits.reads_by_pattern || shows_untracked(command) || !find_keys(command, arguments, found_))
+    return true;
   if (found_.empty()) return if_keyless;
   const auto changed = [&](const FoundKey& key) {
     return has(keyspace_.db(db).ref(arguments[key.position]).hash);

@@ -207,7 +207,7 @@ void ClusterRunner::tell_data() {
   carry_out_effects(false);
 }
 
-void ClusterRunner::carry_out_effects(bool for_operator) {
+void ClusterRunner::run_effects(bool for_operator, bool notifies_sync) {
   for_operator_ = for_operator;
   const bool is_held = keyspace_.context().rules.is_held_by_call;
   for (;;) {
@@ -228,6 +228,7 @@ void ClusterRunner::carry_out_effects(bool for_operator) {
     break;
   }
   for_operator_ = false;
+  if (notifies_sync) owner_.on_sync_input();
   // A script is routed to its end as it was at its beginning: half of its writes would stand otherwise.
   if (!is_held) publish_changes();
 }
@@ -355,7 +356,7 @@ void ClusterRunner::carry_out(const SlotsLost& effect) {
 }
 
 void ClusterRunner::carry_out(const ReplicateFrom& effect) {
-  source_ = ReplicationSource{effect.primary, effect.ip, effect.port};
+  source_ = ReplicationSource{effect.primary, effect.ip, effect.port, effect.token};
   follow_source();
 }
 

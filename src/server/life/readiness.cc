@@ -8,7 +8,7 @@ Readiness decide_readiness(const ReadinessState& state) {
   if (!state.has_joined) return Readiness::kJoining;
   // While its primary is down, a replica with data has the best copy there is, and must stay in service.
   if (state.is_link_down && !(state.has_data && state.is_primary_down)) return Readiness::kSyncing;
-  return Readiness::kReady;
+  return state.awaits_membership ? Readiness::kSyncing : Readiness::kReady;
 }
 
 std::string_view readiness_name(Readiness readiness) {

@@ -18,6 +18,7 @@ struct ReadinessState {
   bool is_link_down = false;
   bool has_data = false;
   bool is_primary_down = false;
+  bool awaits_membership = false;  // The link is up, but the replica is not in the in-sync set yet.
 };
 
 [[nodiscard]] Readiness decide_readiness(const ReadinessState& state);

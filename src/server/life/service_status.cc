@@ -41,7 +41,9 @@ Readiness ServiceStatus::readiness() const {
        .has_joined = node == nullptr || (node->has_joined() && !node->is_holding_back()),
        .is_link_down = is_link_down,
        .has_data = is_link_down && replication.has_replica_data(),
-       .is_primary_down = is_link_down && replication.is_primary_down() && !is_primary_up_on_bus(node)});
+       .is_primary_down = is_link_down && replication.is_primary_down() && !is_primary_up_on_bus(node),
+       .awaits_membership = node != nullptr && replication.is_link_up() && !replication.has_diverged() &&
+                            node->sync_info().awaits_membership});
 }
 
 std::string_view ServiceStatus::state() const {

@@ -276,6 +276,7 @@ Result<void> Shutdown::end(const ShutdownRequest& request) {
   // acknowledged, and be lost.
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
   if (!parts_.stopping.handed_over) log_lagging_replicas();
+  if (!request.nosave) parts_.replication.leave_in_sync_set();
   save_to_stop();
   if (auto saved = parts_.final_save.save(request); !saved) {
     parts_.stopping.refused_at = read_boot_clock();

@@ -60,6 +60,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     node_->role_changes.route_key_notices();
   }
 
+  void on_sync_input() override { node_->sync_commit.on_cluster_input(); }
+
   void on_source_changed() override { node_->role_changes.follow_cluster(); }
 
   [[nodiscard]] DataStatus data_facts() const override {
@@ -74,7 +76,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .disk_fails = node_->gates.shuts(gate::kDisk),
                      .lacks_writes = node_->replication.lacks_writes(),
                      .last_write = node_->replication.last_write(),
-                     .has_functions = !node_->keyspace.libraries().all().empty()};
+                     .has_functions = !node_->keyspace.libraries().all().empty(),
+                     .is_loading = node_->loading.is_loading(),
+                     .has_diverged = node_->replication.has_diverged()};
     // A replica can have data but no replication offset, while it loads or if its RDB file had none. It
     // reports a special offset so that a primary that has lost its data does not consider this replica empty.
     const bool has_offset = facts.offset != ReplOffset{} || facts.primary_link_up;

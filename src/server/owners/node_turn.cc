@@ -25,9 +25,10 @@ class NodeTurn final : public Adapter<Turn> {
   void begin_batch() override { node_->memory_limit.hold(); }
 
   void end() override {
-    if (node_->role.is_in_cluster()) node_->role.cluster().carry_out_effects(false);
+    if (node_->role.is_in_cluster()) node_->role.cluster().on_end_of_turn();
     node_->replication.on_end_of_turn();
     node_->append_only.on_end_of_turn();
+    if (node_->sync_commit.is_on()) node_->sync_commit.on_end_of_turn();
     if (node_->tracking.has_news()) [[unlikely]]
       node_->tracking.tell_prefixes();
     // A manual failover waits for a replication offset, so report progress now instead of on the next cluster

@@ -52,6 +52,18 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     return node_->role.is_in_cluster() ? node_->role.cluster().node().id() : NodeId{};
   }
 
+  [[nodiscard]] SyncToken source_token() const override {
+    if (!node_->role.is_in_cluster()) return {};
+    const auto& source = node_->role.cluster().replication_source();
+    return source ? source->token : SyncToken{};
+  }
+
+  [[nodiscard]] bool accepts_token(const SyncToken& token) const override {
+    return node_->role.is_in_cluster() && node_->role.cluster().node().accepts_replica(token);
+  }
+
+  [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
+
   [[nodiscard]] NodeId source_id() const override {
     if (!node_->role.is_in_cluster()) return {};
     const auto& source = node_->role.cluster().replication_source();

@@ -49,6 +49,8 @@ void Components::on_settings_applied(const SettingsChange& change) {
   gatekeeper.refresh();
   if (role.is_in_cluster()) role.cluster().apply_settings();
   replication.apply_settings();
+  // A replica that has become writable must leave the in-sync set before it takes a write.
+  if (role.is_in_cluster() && replication.has_diverged()) role.cluster().tell_data();
   memory_limit.apply_settings(dispatcher.is_nesting());
   events.on_settings_changed(config.settings());
 }

@@ -126,7 +126,8 @@ void Replication::change_id() { history_ = History::begin(random_); }
 
 bool Replication::follow(std::string_view host, std::uint16_t port) {
   discards_after_loading_ = false;
-  if (follows_primary() && link_.host() == host && link_.port() == port) {
+  if (follows_primary() && link_.host() == host && link_.port() == port &&
+      link_.token() == owner_.source_token()) {
     link_.stay();
     return false;
   }

@@ -29,6 +29,7 @@
 #include "node/lazy_free.h"
 #include "node/memory_limit.h"
 #include "node/role.h"
+#include "node/sync_commit.h"
 #include "process_info.h"
 
 namespace skein {
@@ -98,6 +99,7 @@ void InfoSource::fill_server(InfoFacts& facts) {
   facts.build_id = build_id(parts_.process.build);
   facts.config_file = parts_.process.config_file;
   facts.run_id = parts_.process.run_id;
+  facts.sync = parts_.sync_commit.figures();
   if (const Readiness readiness = parts_.status.readiness(); readiness != Readiness::kReady)
     facts.not_ready_reason = readiness_name(readiness);
   if (const auto& until = parts_.sentinels.write_fence().refuses_until())

@@ -25,6 +25,7 @@ class Role;
 class SentinelHandover;
 class ServiceStatus;
 class Snapshots;
+class SyncCommit;
 struct ShutdownState;
 struct ProcessInfo;
 
@@ -48,6 +49,7 @@ class InfoSource {
     const ServiceStatus& status;
     const ShutdownState& stopping;
     const Certificates& certificates;
+    const SyncCommit& sync_commit;
   };
   explicit InfoSource(Parts parts);
 

@@ -151,7 +151,7 @@ void DataNode::execute(WriteRequest request) {
   const bool waits = is_uncommitted(request.slot, request.key);
   auto reply = std::make_shared<Reply>(Reply{std::move(request), {}, {}});
   if (waits) {
-    held_.hold(Commit::kDurable, reply, data_.offset(), host_.now().mono);
+    held_.hold(Commit::kInSyncSet, reply, data_.offset(), host_.now().mono);
     return update_commit();
   }
   if (reply->request.is_read) return acknowledge(reply);
@@ -196,12 +196,12 @@ void DataNode::update_commit() {
   const CommitState before =
       std::exchange(commit_, host_.commit(links, source_ ? std::nullopt : std::optional(data_.offset())));
   const MonoTime now = host_.now().mono;
-  static_cast<void>(held_.expire(Commit::kDurable, commit_.term != before.term
-                                                       ? now
-                                                       : now - 2 * host_.settings().node_timeout));
-  if (!commit_.offset) changed_at_.clear();
+  static_cast<void>(held_.expire(Commit::kInSyncSet, commit_.term != before.term
+                                                         ? now
+                                                         : now - 2 * host_.settings().node_timeout));
+  if (!commit_.is_on) changed_at_.clear();
   if (commit_.is_on && !commit_.offset) return;
-  for (const auto& hold : held_.release(Commit::kDurable, commit_.is_on ? *commit_.offset : kAllOffsets))
+  for (const auto& hold : held_.release(Commit::kInSyncSet, commit_.is_on ? *commit_.offset : kAllOffsets))
     acknowledge(hold.client);
 }
 
@@ -467,7 +467,7 @@ void DataNode::on_restore(LinkId link, const Message&, const Change& key) {
   const auto reply = std::make_shared<Reply>(Reply{{key.slot, key.key, true, {}}, link, {}});
   reply->holds.require_lease();
   if (commit_.is_on) {
-    held_.hold(Commit::kDurable, reply, data_.offset(), host_.now().mono);
+    held_.hold(Commit::kInSyncSet, reply, data_.offset(), host_.now().mono);
     return update_commit();
   }
   if (replicas_.empty()) return acknowledge(reply);

@@ -44,9 +44,10 @@ class Client final : public Peer, public OutputObserver {
   };
   Batch batch;
   struct Turn {
-    bool starved = false;            // the input ends inside a request
-    bool only_read = true;           // its replies need not wait for the turn's end
-    bool shows_uncommitted = false;  // A reply shows data that can still be lost (reply_gate.h).
+    bool starved = false;   // the input ends inside a request
+    bool only_read = true;  // its replies need not wait for the turn's end
+    // Not zero if a reply shows data that can still be lost. ReplyGate sets one bit for each commit source.
+    std::uint8_t shows_uncommitted = 0;
   };
   Turn turn;
 

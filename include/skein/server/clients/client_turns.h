@@ -52,7 +52,7 @@ class ClientTurns final : public ClientHandler {
   // A write of its was answered later than it ran: the reply leaves in a turn of its own, if it may.
   void answered_late(Session& session);
   // Sends the replies that were waiting for the stream to be durable up to `committed`.
-  void on_committed(ReplOffset committed);
+  void on_committed(Commit commit, ReplOffset committed);
   // Disconnects, without replying, the clients that started waiting for the AOF at or before `since`.
   void drop_uncommitted(MonoTime since);
   // Disconnects clients with unacknowledged writes, because the node has lost its slots or the majority.

@@ -33,6 +33,7 @@ enum class GateCause : std::uint8_t {
   kResigned,  // This primary has asked a Sentinel to replace it.
   kPrimaryLost,
   kFewReplicas,
+  kFewSyncReplicas,
   kLeaseLapsed,
   kKeysInFlight,
   kLongCall,

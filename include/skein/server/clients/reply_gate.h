@@ -11,13 +11,15 @@
 
 namespace skein {
 
-// Reports how much of the replication stream is committed for Commit::kDurable. The AOF writer implements it.
+// Reports how much of the replication stream is committed. The AOF writer implements it for Commit::kDurable,
+// and SyncCommit for Commit::kInSyncSet.
 class CommitSource {
  public:
   struct Progress {
-    ReplOffset committed;     // Replies may show the writes up to this offset.
-    ReplOffset end;           // No write that clients can have seen lies after this offset.
-    bool is_failing = false;  // If set, writes and reads of uncommitted keys are refused before they run.
+    ReplOffset committed;       // Replies may show the writes up to this offset.
+    ReplOffset end;             // No write that clients can have seen lies after this offset.
+    bool is_failing = false;    // If set, writes and reads of uncommitted keys are refused before they run.
+    bool refuses_keys = false;  // If set, all commands with keys are refused before they run.
   };
   virtual ~CommitSource() = default;
   [[nodiscard]] virtual Progress progress() const = 0;
@@ -28,11 +30,15 @@ class ReplyGate {
   using Held = HeldReplies<Client*>;
 
   ReplyGate(Clients& clients, Keyspace& keyspace, const NodeFacts& facts, const Turn& turn)
-      : clients_(clients), facts_(facts), turn_(turn), keys_(keyspace) {}
+      : clients_(clients),
+        facts_(facts),
+        turn_(turn),
+        tracks_{{{Commit::kDurable, 1, UncommittedKeys(keyspace)},
+                 {Commit::kInSyncSet, 2, UncommittedKeys(keyspace)}}} {}
 
   // Makes replies wait for the commit offset of `source`. With nullptr, new replies do not wait for it.
-  void set_source(const CommitSource* source) { source_ = source; }
-  [[nodiscard]] UncommittedKeys& keys() { return keys_; }
+  void set_source(Commit commit, const CommitSource* source);
+  [[nodiscard]] UncommittedKeys& keys(Commit commit) { return track_of(commit).keys; }
   [[nodiscard]] Held& held() { return held_; }
 
   // Returns true if this is a cluster node whose lease lets writes execute now. Such a write needs another
@@ -55,7 +61,7 @@ class ReplyGate {
   }
   // Records whether the reply to `request` shows uncommitted data. The hold starts in end_turn.
   void after_request(Client& client, const Prepared& request) {
-    if (source_ != nullptr) [[unlikely]]
+    if (has_source_) [[unlikely]]
       note_uncommitted(client, &request);
   }
   // Holds the reply to a blocked command that has just completed, if any write is uncommitted.
@@ -74,10 +80,21 @@ class ReplyGate {
   // `in_turn`, a command of this iteration gave the slots away. The writes before that command are valid, so
   // only clients that were already blocked are disconnected.
   void on_slots_lost(bool in_turn);
+  // Disconnects every client whose replies are waiting for this commit or are about to, and returns how many.
+  std::size_t abandon(Commit commit);
   // Discards the client's replies and disconnects it. The client cannot know the outcome of its writes.
   void drop(Client& client);
 
  private:
+  struct Track {
+    Commit commit;
+    std::uint8_t bit;  // In Client::Turn::shows_uncommitted.
+    UncommittedKeys keys;
+    const CommitSource* source = nullptr;
+  };
+
+  Track& track_of(Commit commit) { return tracks_[commit == Commit::kDurable ? 0 : 1]; }
+  void hold_uncommitted(Client& client);
   void before_exec(Client& client, const Prepared& request);
   void note_uncommitted(Client& client, const Prepared* request);
   void update_holds(Client& client, std::optional<bool>& has_lease);
@@ -85,9 +102,9 @@ class ReplyGate {
   Clients& clients_;
   const NodeFacts& facts_;
   const Turn& turn_;
-  const CommitSource* source_ = nullptr;
+  bool has_source_ = false;
   Held held_;
-  UncommittedKeys keys_;
+  std::array<Track, 2> tracks_;
 };
 
 }  // namespace skein

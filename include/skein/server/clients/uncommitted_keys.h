@@ -19,11 +19,15 @@ class UncommittedKeys final : public KeyListener {
  public:
   explicit UncommittedKeys(Keyspace& keyspace) : keyspace_(keyspace) {}
 
-  // Starts or stops tracking. Stopping forgets all changes, and is required before stream offsets restart.
-  void set_tracking(bool on);
+  // Starts or stops tracking the given events. Stopping forgets all changes, and is required before stream
+  // offsets restart.
+  void set_tracking(bool on, KeyEvents::Mask events);
+  // Forgets all changes, but keeps tracking.
+  void clear();
   // Declares that the stream up to `end` contains all changes so far. A key changes before its command is
   // propagated, so no commit covers a change until this function has been called.
   void assign_offset(ReplOffset end);
+  // With a negative offset, every key counts as uncommitted.
   void commit(ReplOffset offset) { committed_ = offset; }
 
   [[nodiscard]] bool empty() const { return pending_.empty() && latest_ <= committed_; }
@@ -37,14 +41,19 @@ class UncommittedKeys final : public KeyListener {
 
   void on_changed(const KeyChange& change) override { mark(change.key.hash % kBuckets); }
   void on_flushed(int) override { mark(kBuckets); }
+  // Consumer groups and function libraries change without a key event. After this call, the commands that
+  // show them count as using uncommitted data.
+  void on_possible_write() { mark(kAnyWrite); }
 
  private:
   static constexpr std::uint32_t kBuckets = 1U << 16;
+  static constexpr std::uint32_t kAnyWrite = kBuckets + 1;
 
   void mark(std::uint32_t bucket);
+  [[nodiscard]] bool shows_untracked(const Command& command) const;
 
   Keyspace& keyspace_;
-  // The first change allocates this table. Its extra last entry records flushes, which affect every key.
+  // This table exists while tracking is on. After the buckets it has an entry for flushes, and kAnyWrite.
   std::vector<ReplOffset> changed_at_;
   std::vector<std::uint32_t> pending_;  // These buckets have changed since the last assign_offset.
   ReplOffset latest_;                   // This is the highest offset assigned to a bucket.

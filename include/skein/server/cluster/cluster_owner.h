@@ -21,6 +21,8 @@ class ClusterOwner {
   // Called when this node must replicate a different primary or stop replicating; see replication_source().
   // The call is made in order with the cluster state machine's other effects.
   virtual void on_source_changed() = 0;
+  // Called after each input while synchronous replication is in use, before the router is updated.
+  virtual void on_sync_input() = 0;
 
   // Returns the replication offset and sync state to put in outgoing packets. Called for every tick and
   // packet.

@@ -35,6 +35,7 @@ struct ReplicationSource {
   NodeId primary;
   std::string ip;
   std::uint16_t port = 0;
+  SyncToken token{};
   friend bool operator==(const ReplicationSource&, const ReplicationSource&) = default;
 };
 
@@ -59,7 +60,9 @@ class ClusterRunner final : public ClusterActions,
 
   // Does what the member decided. With `operators` it returns only when what must be saved
   // is saved.
-  void carry_out_effects(bool operators);
+  void carry_out_effects(bool operators) { run_effects(operators, node_->uses_sync_replication()); }
+  // Like carry_out_effects(false), for the end of an event loop iteration.
+  void on_end_of_turn() { run_effects(false, false); }
   // The data has changed: a member that wants to know is told.
   void tell_data();
   // A change of role, or the loss of a slot, waits for the end of a call that runs long.
@@ -160,6 +163,7 @@ class ClusterRunner final : public ClusterActions,
   void carry_out(const WakeAt& effect);
   void carry_out(const MessageHeard& effect);
   void carry_out(const StateChanged& effect);
+  void run_effects(bool for_operator, bool notifies_sync);
   void carry_out(const LogEvent& effect);
   // Saving.
   void save_in_background();

@@ -13,6 +13,7 @@
 
 #include <asio/io_context.hpp>
 
+#include <skein/base/sync_token.h>
 #include <skein/command/node_facts.h>
 #include <skein/services/replication_actions.h>
 
@@ -111,6 +112,11 @@ class PrimaryLink {
   [[nodiscard]] bool is_data_lost() const;
   // Returns whether writes of the primary have failed here and were skipped.
   [[nodiscard]] bool lacks_writes() const;
+  // Returns whether this replica's data may differ from its primary's stream. It is then never in sync.
+  [[nodiscard]] bool has_diverged() const;
+  [[nodiscard]] const SyncToken& token() const;
+  // Closes a synchronous link, so that the primary's writers do not wait for a long final save.
+  void leave_in_sync_set();
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const;

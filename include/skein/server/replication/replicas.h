@@ -106,8 +106,11 @@ class Replicas {
   void break_off_waits();
 
   [[nodiscard]] std::size_t count() const;
-  [[nodiscard]] std::size_t copying_count() const;  // of them, who has no whole data set yet
-  [[nodiscard]] std::uint64_t bytes_out() const;    // since the start, or the last reset
+  [[nodiscard]] std::size_t copying_count() const;
+  // Visits the replicas that have completed their sync.
+  void for_each_session(const std::function<void(const ReplicaSession&)>& visit)
+      const;                                      // of them, who has no whole data set yet
+  [[nodiscard]] std::uint64_t bytes_out() const;  // since the start, or the last reset
   // With a whole data set, and heard within min-replicas-max-lag.
   [[nodiscard]] std::uint64_t good_count(Now now) const;
   // Replicas, log_memory, replicas_memory, and the counters of syncs and of bytes sent.

@@ -134,6 +134,8 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] ReplOffset offset() const { return log_.end(); }
   [[nodiscard]] ReplOffset last_write() const { return log_.last_write(); }
   [[nodiscard]] bool lacks_writes() const { return link_.lacks_writes(); }
+  [[nodiscard]] bool has_diverged() const { return link_.has_diverged(); }
+  void leave_in_sync_set() { link_.leave_in_sync_set(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.
   [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
   // The history and the offset, as a snapshot records them.

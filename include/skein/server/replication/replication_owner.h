@@ -5,6 +5,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
+#include <skein/base/sync_token.h>
 #include <skein/keyspace/database.h>
 
 namespace skein {
@@ -53,6 +54,11 @@ class ReplicationOwner {
   // outside cluster mode.
   [[nodiscard]] virtual NodeId own_id() const = 0;
   [[nodiscard]] virtual NodeId source_id() const = 0;
+  // Returns the token that this replica must present to its primary. It is empty without sync-replication.
+  [[nodiscard]] virtual SyncToken source_token() const = 0;
+  [[nodiscard]] virtual bool accepts_token(const SyncToken& token) const = 0;
+  // Returns whether replies wait for replicas. Writes must then advance the stream even if none is connected.
+  [[nodiscard]] virtual bool commits_synchronously() const = 0;
 };
 
 }  // namespace skein

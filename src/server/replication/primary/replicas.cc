@@ -51,7 +51,7 @@ void Replicas::State::serve(Session& session, const SyncRequest& request) {
     return;
   }
   if (request.takes_over && !take_over(session, request)) return;
-  if (const std::string_view error = why_not_now(); !error.empty()) {
+  if (const std::string_view error = why_not_now(session.replica->token); !error.empty()) {
     reply.error(error);
     return;
   }
@@ -78,7 +78,9 @@ void Replicas::State::serve(Session& session, const SyncRequest& request) {
   remove_doomed();
 }
 
-std::string_view Replicas::State::why_not_now() const {
+std::string_view Replicas::State::why_not_now(const SyncToken& token) const {
+  if (!token.empty() && !parts_.node.accepts_token(token))
+    return "NOMASTERLINK This node is not the primary that the replica's shard record names";
   if (owner_.follows_primary() && !owner_.has_data())
     return "NOMASTERLINK Can't SYNC while not connected with my master";
   return parts_.node.refuses_replicas() ? errors::kLoading : std::string_view();
@@ -86,7 +88,8 @@ std::string_view Replicas::State::why_not_now() const {
 
 // It is known now what the replica can hold.
 void Replicas::State::admit(Follower& follower) {
-  if (const std::string_view error = why_not_now(); !error.empty()) return turn_away(follower, error);
+  if (const std::string_view error = why_not_now(follower.facts().token); !error.empty())
+    return turn_away(follower, error);
   if (refuse_if_too_old(follower)) return;
   follower.is_admitted = true;
   if (refusal_ && refusal_->replica == name_of_replica(follower.session)) {
@@ -397,6 +400,9 @@ void Replicas::inherit_oldest_peer(PeerAge age, const std::string& primary) {
 }
 Result<void> Replicas::judge_oldest_peer() const { return state_->judge_oldest_peer(); }
 void Replicas::apply_settings() { state_->apply_settings(); }
+void Replicas::for_each_session(const std::function<void(const ReplicaSession&)>& visit) const {
+  state_->for_each_session(visit);
+}
 void Replicas::flush() { state_->flush(); }
 void Replicas::on_writable(Session& session) { state_->on_writable(session); }
 void Replicas::on_cron(Now now) { state_->on_cron(now); }

@@ -117,6 +117,11 @@ class Replicas::State {
   void fill(ReplicationFacts& facts, Now now) const;
   [[nodiscard]] std::size_t count() const;
   [[nodiscard]] std::size_t copying_count() const;
+  void for_each_session(const std::function<void(const ReplicaSession&)>& visit) const {
+    for (const auto& follower : followers_) {
+      if (!follower->doomed && follower->facts().has_data_set()) visit(follower->facts());
+    }
+  }
   [[nodiscard]] std::uint64_t good_count(Now now) const;
   void hurry_full_syncs(bool on);  // replicas_sync.cc
   [[nodiscard]] std::uint64_t acknowledged_by(ReplOffset written) const {
@@ -160,7 +165,7 @@ class Replicas::State {
   [[nodiscard]] bool take_over(Session& session, const SyncRequest& request);
   void tell_refusal(const Session& session, const SyncRequest& request, SyncVerdict verdict);
   // Why nobody can be given our data at present, as an error reply; empty: they can.
-  [[nodiscard]] std::string_view why_not_now() const;
+  [[nodiscard]] std::string_view why_not_now(const SyncToken& token) const;
   void admit(Follower& follower);
   void turn_away(Follower& follower, std::string_view error);
   [[nodiscard]] bool may_go_on(Follower& follower);

@@ -124,7 +124,7 @@ void Replicas::State::cut_hung(MonoTime now) {
 void Replicas::State::free_backlog(MonoTime now) {
   const seconds ttl = std::chrono::duration_cast<seconds>(as_timeout(parts_.config->repl_backlog_ttl));
   // Once promoted it has the whole time for those who followed the same primary to come.
-  if (owner_.follows_primary()) without_replicas_since_ = now;
+  if (owner_.follows_primary() || parts_.node.commits_synchronously()) without_replicas_since_ = now;
   if (!followers_.empty() || !parts_.log.is_open() || owner_.follows_primary() || ttl.count() == 0) return;
   if (now - without_replicas_since_ <= as_timeout(ttl)) return;
   parts_.log.close();

@@ -24,12 +24,6 @@ constexpr int kErrorsPerSecond = 10;
 // If a second replicated write fails within this time, the full sync after the first did not fix the cause.
 constexpr seconds kFailsAgainWithin{3600};
 
-// Returns true if the configuration lets this replica diverge from its primary, by accepting writes or
-// evicting keys.
-bool may_diverge(const Settings& settings) {
-  return !settings.replica_read_only || (settings.maxmemory != 0 && !settings.replica_ignore_maxmemory);
-}
-
 }  // namespace
 
 PrimaryCalls::PrimaryCalls(Parts parts, std::function<void()> closed)

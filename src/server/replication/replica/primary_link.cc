@@ -41,6 +41,9 @@ milliseconds PrimaryLink::silence() const { return state_->silence(read_boot_clo
 void PrimaryLink::fill(ReplicationFacts::Primary& facts, Now now) const { state_->fill(facts, now); }
 std::string PrimaryLink::sync_trouble() const { return state_->sync_trouble(read_boot_clock()); }
 bool PrimaryLink::lacks_writes() const { return state_->lacks_writes(); }
+bool PrimaryLink::has_diverged() const { return state_->has_diverged(); }
+const SyncToken& PrimaryLink::token() const { return state_->token(); }
+void PrimaryLink::leave_in_sync_set() { state_->leave_in_sync_set(); }
 bool PrimaryLink::is_data_lost() const { return state_->is_data_lost(); }
 int PrimaryLink::selected_db() const { return state_->selected_db(); }
 void PrimaryLink::select_db(int db) { state_->select_db(db); }

@@ -55,6 +55,7 @@ PrimaryLinkMachine::Settings PrimaryLink::State::settings_of_link() const {
 
 // Outside a cluster the port is the operator's to name, so the link stays until he has.
 void PrimaryLink::State::apply_settings() {
+  was_writable_ = was_writable_ || (!host_.empty() && may_diverge(parts_.config.settings()));
   link_.set(settings_of_link());
   const Settings& settings = parts_.config.settings();
   if (!settings.cluster_enabled || socket_ == nullptr) return;
@@ -80,11 +81,14 @@ void PrimaryLink::State::follow(std::string host, std::uint16_t port) {
   history_lost_ = false;
   has_had_data_ = false;
   link_.set(settings_of_link());
+  link_.set_token(parts_.node.source_token());
+  was_writable_ = was_writable_ || may_diverge(parts_.config.settings());
   handle(link_.follow(name_of(host_, port_), read_boot_clock()));
 }
 
 bool PrimaryLink::State::stop() {
   if (leave_later(Leaving::kForNobody)) return false;
+  was_writable_ = false;
   end();
   return true;
 }
@@ -130,6 +134,25 @@ void PrimaryLink::State::select_db(int db) {
   if (db >= 0 && db < parts_.keyspace.count()) stream_.session().db = db;
 }
 
+// Returns the offset that may count for a synchronous commit. With `appendfsync always` that is what the AOF
+// has synced, so that the write also survives a crash of every member.
+std::optional<ReplOffset> PrimaryLink::State::safe_offset() const {
+  if (token().empty() || has_diverged()) return std::nullopt;
+  if (!parts_.config->appendonly || parts_.config->appendfsync != AppendFsync::kAlways)
+    return parts_.log.end();
+  return file_kept_ == kNothingKept ? std::nullopt : std::min(file_kept_, std::optional(parts_.log.end()));
+}
+
+// The primary's clients are waiting, so a member does not wait to be asked.
+void PrimaryLink::State::acknowledge_progress() {
+  if (!token().empty() && safe_offset() != sent_safe_offset_) acknowledge();
+}
+
+void PrimaryLink::State::leave_in_sync_set() {
+  if (!token().empty() && link_.is_streaming())
+    handle(link_.on_lost("this node is shutting down", read_boot_clock()));
+}
+
 void PrimaryLink::State::acknowledge() {
   if (!link_.acknowledges() || socket_ == nullptr || socket_->unsent() > kMaxUnsent) return;
   stream_.note_executed();
@@ -141,6 +164,9 @@ void PrimaryLink::State::acknowledge() {
     words.insert(words.end(), {"FACK", kept});
     owes_kept_ = *file_kept_ < end ? std::optional(end) : std::nullopt;
   }
+  sent_safe_offset_ = safe_offset();
+  const Digits safe(sent_safe_offset_.value_or(end).value);
+  if (sent_safe_offset_) words.insert(words.end(), {"SACK", safe});
   // A Skein as our primary writes nothing that our own replicas cannot hold. Others pass the words over.
   const PeerAge oldest = parts_.facts.oldest_replica;
   const std::string told = std::string(wire_words::kOldestPeerIs) + std::string(name_of(oldest));
@@ -154,12 +180,20 @@ void PrimaryLink::State::acknowledge() {
 void PrimaryLink::State::on_file_kept(std::optional<ReplOffset> until) {
   file_kept_ = until;
   if (owes_kept_ && until && *until >= *owes_kept_) acknowledge();
+  acknowledge_progress();
 }
 
 // CLIENT PAUSE keeps the primary's writes waiting, too. The cron finds that it has ended.
 bool PrimaryLink::State::is_paused() const { return parts_.facts.pause_until != MonoTime{}; }
 
 void PrimaryLink::State::on_cron(Now now) {
+  if (was_writable_ && !token().empty() && link_.is_streaming() && !may_diverge(parts_.config.settings()) &&
+      !parts_.turn.is_held()) {
+    parts_.logger.notice(
+        "This replica was writable or evicted keys. Requesting a full sync, so that it can join the in-sync set.");
+    forget_history();
+    handle(link_.on_lost("", now.mono));
+  }
   if (link_.is_streaming() && stream_.has_work())
     link_.note_heard(now.mono);  // its socket is not read meanwhile
   handle(link_.on_tick(now.mono));
@@ -315,6 +349,7 @@ void PrimaryLink::State::on_installed(FullSync::Installed installed) {
 
 void PrimaryLink::State::new_data(const RdbFacts& facts) {
   history_lost_ = data_lost_ = false;
+  was_writable_ = may_diverge(parts_.config.settings());
   // Should the connection have ended while the set was loaded, it is as old as its last byte.
   if (!has_had_data_) down_since_ = payload_complete_;
   has_had_data_ = true;
@@ -382,6 +417,7 @@ void PrimaryLink::State::execute() {
   const auto outcome = stream_.run(kSlice);
   parts_.turn.end();
   if (shut_ || !link_.is_streaming()) return;
+  acknowledge_progress();
   switch (outcome) {
     case PrimaryCalls::Outcome::kHungry: go_on(); return;
     case PrimaryCalls::Outcome::kMore: execute_later(); return;
@@ -411,6 +447,7 @@ void PrimaryLink::State::tell_changes() {
   if (is_up() && !was_up_) {
     has_had_data_ = true;
     begin_session();
+    if (!token().empty()) acknowledge();
   }
   was_up_ = is_up();
   was_syncing_ = is_syncing();

@@ -38,6 +38,11 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Re
   [[nodiscard]] milliseconds silence(MonoTime now) const;
   [[nodiscard]] bool lacks_writes() const { return stream_.lacking_writes() > 0; }
   [[nodiscard]] bool is_data_lost() const { return data_lost_; }
+  [[nodiscard]] bool has_diverged() const {
+    return !host_.empty() && (data_lost_ || lacks_writes() || was_writable_);
+  }
+  [[nodiscard]] const SyncToken& token() const { return link_.token(); }
+  void leave_in_sync_set();
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   void select_db(int db);
 
@@ -86,6 +91,8 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Re
   void go_on();
   void execute();
   void execute_later();
+  [[nodiscard]] std::optional<ReplOffset> safe_offset() const;
+  void acknowledge_progress();
   void tell_changes();
   void begin_session();
   void end_session();
@@ -121,7 +128,9 @@ class PrimaryLink::State : public std::enable_shared_from_this<State>, public Re
   bool asking_to_take_over_ = false;
   bool was_up_ = false;
   bool has_had_data_ = false;  // of this primary, since it is followed
-  bool data_lost_ = false;     // the set is empty: what was to replace it could not be loaded
+  bool was_writable_ = false;  // The settings have allowed local changes since the last full sync.
+  std::optional<ReplOffset> sent_safe_offset_;
+  bool data_lost_ = false;  // the set is empty: what was to replace it could not be loaded
   bool was_syncing_ = false;
   bool shut_ = false;
   MonoTime down_since_{};

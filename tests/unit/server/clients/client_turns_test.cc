@@ -12,14 +12,14 @@ class SlowFile final : public CommitSource {
   static constexpr ReplOffset kEnd{1000};
 
   explicit SlowFile(ClientTurns& turns) : turns_(turns) {
-    turns_.gate().set_source(this);
-    turns_.gate().keys().set_tracking(true);
+    turns_.gate().set_source(Commit::kDurable, this);
+    turns_.gate().keys(Commit::kDurable).set_tracking(true, KeyEvents::kAll & ~kEventsByTime);
   }
-  ~SlowFile() override { turns_.gate().set_source(nullptr); }
+  ~SlowFile() override { turns_.gate().set_source(Commit::kDurable, nullptr); }
   [[nodiscard]] Progress progress() const override { return {.committed = committed_, .end = kEnd}; }
   void commit(ReplOffset offset) {
     committed_ = offset;
-    turns_.on_committed(offset);
+    turns_.on_committed(Commit::kDurable, offset);
   }
 
  private:

@@ -59,7 +59,7 @@ TEST_F(UncommittedKeysTest, StoppingForgetsChangesAndOffsets) {
   change(2);
   keys_.assign_offset({110});
   keys_.on_flushed(0);
-  keys_.set_tracking(false);
+  keys_.set_tracking(false, KeyEvents::kAll & ~kEventsByTime);
   EXPECT_TRUE(keys_.empty());
   change(1);
   keys_.assign_offset({10});

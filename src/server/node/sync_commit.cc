@@ -1,0 +1,116 @@
+#include "sync_commit.h"
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+#include <skein/server/replication/replication.h>
+
+#include "lease_watch.h"
+#include "role.h"
+
+namespace skein {
+
+namespace {
+
+constexpr ReplOffset kNothingCommitted{-1};
+
+}  // namespace
+
+// The deletion of a key that has just expired enters the stream only at the end of the iteration.
+CommitSource::Progress SyncCommit::progress() const {
+  return {.committed = state_.offset.value_or(kNothingCommitted),
+          .end = parts_.replication.offset() + (parts_.keyspace.context().owed.removals.empty() ? 0 : 1),
+          .is_failing = state_.lacks_replicas || has_no_data_,
+          .refuses_keys = refuses_keys_};
+}
+
+void SyncCommit::update(MonoTime now) {
+  links_.clear();
+  parts_.replication.replicas().for_each_session([this](const ReplicaSession& replica) {
+    if (!replica.token.empty()) links_.push_back({replica.token, replica.sync_acknowledged});
+  });
+  const auto end =
+      parts_.replication.follows_primary() ? std::nullopt : std::optional(parts_.replication.offset());
+  const CommitState next = parts_.role.cluster().node().commit(links_, end, now);
+  const bool ends_term = next.term != state_.term;
+  // A script that is running has not propagated its writes yet. The old term stays in force until it has, so
+  // that its client is disconnected too.
+  if (ends_term && state_.is_on && parts_.keyspace.context().rules.is_held_by_call) return;
+  if (ends_term && state_.is_on)
+    report_dropped(gate_.abandon(Commit::kInSyncSet), "the shard has chosen a new primary");
+
+  const CommitState before = std::exchange(state_, next);
+  if (next.is_on != before.is_on || next.lacks_replicas != before.lacks_replicas) {
+    // While nothing can be committed, expiring keys would make more and more reads fail. They expire on the
+    // replicas at the same time anyway.
+    keys_.set_tracking(next.is_on, next.lacks_replicas ? KeyEvents::kAll & ~kEventsByTime : KeyEvents::kAll);
+    gate_.set_source(Commit::kInSyncSet, next.is_on ? this : nullptr);
+    parts_.gates.set(GateCause::kFewSyncReplicas, next.lacks_replicas);
+  }
+  // The offsets can start over when this primary restores its data from a replica.
+  if (next.is_on && !end) keys_.clear();
+  if (next.is_on) {
+    keys_.commit(next.offset.value_or(kNothingCommitted));
+  } else {
+    gate_.release(Commit::kInSyncSet);
+  }
+  if (ends_term) parts_.lease.update_clients();
+}
+
+void SyncCommit::on_cluster_input() {
+  if (!parts_.role.is_in_cluster()) return;
+  const MonoTime now = read_boot_clock();
+  update(now);
+  if (!state_.is_on) return;
+  const ClusterNode& node = parts_.role.cluster().node();
+  // A running script keeps the routing that it started with.
+  if (!parts_.keyspace.context().rules.is_held_by_call) {
+    refuses_keys_ = node.state() != ClusterState::kOk && !parts_.config->cluster_allow_reads_when_down;
+    has_no_data_ = node.is_holding_back() && !state_.offset;
+  }
+  if (state_.offset) gate_.release(Commit::kInSyncSet, *state_.offset);
+  const auto expired = gate_.held().expire(Commit::kInSyncSet, now - 2 * node.settings().node_timeout);
+  for (const auto& hold : expired) gate_.drop(*hold.client);
+  report_dropped(expired.size(), "the replicas have not acknowledged within twice the node timeout");
+}
+
+void SyncCommit::on_end_of_turn() {
+  keys_.assign_offset(parts_.replication.offset());
+  update(parts_.facts.now.mono);
+  if (state_.is_on && state_.offset) parts_.turns.on_committed(Commit::kInSyncSet, *state_.offset);
+}
+
+bool SyncCommit::refuses_read(int db, const Command& command, std::span<const std::string_view> arguments) {
+  return state_.lacks_replicas && !keys_.empty() && keys_.used_by(db, command, arguments, true);
+}
+
+void SyncCommit::report_dropped(std::size_t clients, std::string_view why) {
+  if (clients == 0) return;
+  dropped_clients_ += clients;
+  parts_.log.rate_limited(
+      "clients that waited for the in-sync set", LogLevel::kWarning,
+      fmt::format(
+          "Disconnected {} clients that were waiting for a commit, because {}. Their last writes were not "
+          "acknowledged, and may or may not survive. See CLUSTER DOCTOR.",
+          clients, why));
+}
+
+std::optional<CommitFigures> SyncCommit::figures() const {
+  if (!state_.is_on) return std::nullopt;
+  const MonoTime now = parts_.facts.now.mono;
+  const ReplOffset committed = state_.offset.value_or(ReplOffset{});
+  CommitFigures figures{.offset = committed.value,
+                        .lag_bytes = parts_.replication.offset() - committed,
+                        .lag = std::chrono::duration_cast<milliseconds>(
+                            now - gate_.held().oldest(Commit::kInSyncSet, now)),
+                        .dropped_clients = dropped_clients_};
+  for (const auto& hold : gate_.held().all(Commit::kInSyncSet)) {
+    ++figures.held_clients;
+    figures.held_bytes += hold.client->session.output().size();
+  }
+  return figures;
+}
+
+}  // namespace skein
