@@ -182,7 +182,7 @@ std::chrono::nanoseconds p99(std::vector<std::chrono::nanoseconds> times) {
 // told yet. Of a collection it is the first line, and its elements are added to `elements`.
 std::size_t element_length(std::string_view bytes, std::uint64_t& elements, Tally& tally) {
   constexpr std::size_t kSixteenByteBulk = 23;
-  if (bytes.size() >= kSixteenByteBulk && bytes.starts_with("$16")) return kSixteenByteBulk;
+  if (bytes.size() >= kSixteenByteBulk && bytes.starts_with("$16\r\n")) return kSixteenByteBulk;
   const std::size_t line = bytes.find("\r\n");
   if (line == std::string_view::npos) return 0;
   if (bytes[0] == '-') {
