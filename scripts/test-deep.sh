@@ -113,6 +113,12 @@ deep_trials() {
         exit $status'
 }
 
+# 300 kills, pauses, partitions and full disks with synchronous replication, which must lose no acknowledged write.
+deep_faults() {
+  build release skein-server
+  /usr/bin/python3 tests/integration/sync_faults/run.py
+}
+
 deep_conformance() {
   build release skein-server
   SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
@@ -166,7 +172,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan trials conformance differential hostile scripts families encryption packages arm64)
+serving=(fresh asan tsan trials faults conformance differential hostile scripts families encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {
