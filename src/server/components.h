@@ -132,7 +132,8 @@ struct Components final : private ClosingListener {
   Role role{replication, process.command_line.sentinel};
   ShutdownState stopping;
   LeaseWatch lease{{role, gates, turns, waiting}};
-  SyncCommit sync_commit{{config, log, keyspace, role, facts, gates, turns, replication, lease}};
+  SyncCommit sync_commit{
+      {config, log, keyspace, role, facts, gates, call_listeners, turns, replication, lease}};
   ClientAcceptor acceptor{{loop, config, log, role, access, turns, tls}};
   ProcessTuning tuning{{config, log, jobs, role}};
   Certificates certificates{{loop, config, log, jobs}};

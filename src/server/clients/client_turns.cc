@@ -301,8 +301,8 @@ void ClientTurns::check_limits(MonoTime now) {
     if (session->is_primary_link || session->is_replica())
       continue;  // their timeouts and limits are of another kind
     Client& client = Client::of(*session);
-    const bool waits =
-        session->suspended != nullptr || session->subscriptions != nullptr || session->is_monitor;
+    const bool waits = session->suspended != nullptr || session->subscriptions != nullptr ||
+                       session->is_monitor || client.holds.is_waiting();
     if (idle.count() > 0 && !waits && now - session->last_active > idle) {
       parts_.log("idle clients", LogLevel::kVerbose, "Closing idle client");
       clients_.close(client, false);

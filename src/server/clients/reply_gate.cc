@@ -11,6 +11,22 @@ bool has_uncommitted_write(const Session& session, const CommitSource::Progress&
   return session.written > std::max(progress.committed, ReplOffset{}) && session.written <= progress.end;
 }
 
+// A command that the gates have refused shows nothing. They do not know about the function libraries.
+bool shows_change(UncommittedKeys& keys, const CommitSource::Progress& progress, const Session& session,
+                  const Prepared& request) {
+  if (request.command == nullptr || (progress.refuses_keys && request.hinted)) return false;
+  if (!progress.is_failing) return keys.shown_by(session, request);
+  return progress.committed >= ReplOffset{} && !request.command->is(flag::kWrite) &&
+         keys.shows_libraries(*request.command);
+}
+
+// PING, INFO and a replica's handshake can be blocked too, by a pause or a script. They must not wait for the
+// replicas afterwards.
+bool may_show_data(const Command* command) {
+  return command != nullptr && (command->is(flag::kReadOnly | flag::kWrite) || command->traits.executes ||
+                                (command->categories & category::kScripting) != 0);
+}
+
 }  // namespace
 
 // The reply to EXEC needs the lease only if one of the queued commands does. redis-cli gives a node its first
@@ -33,14 +49,9 @@ void ReplyGate::note_uncommitted(Client& client, const Prepared* request) {
     const CommitSource::Progress progress = track.source->progress();
     // A change that was not propagated is never committed, so a reply must not wait for it.
     if (progress.end <= progress.committed) continue;
-    const bool has_run =
-        request != nullptr && !progress.is_failing && !(progress.refuses_keys && request->hinted);
     if (has_uncommitted_write(client.session, progress) ||
-        (has_run && track.keys.shown_by(client.session, *request))) {
+        (request != nullptr && shows_change(track.keys, progress, client.session, *request)))
       client.turn.shows_uncommitted |= track.bit;
-      // The client's further commands of this iteration are not examined, and may be writes.
-      if (track.commit == Commit::kInSyncSet) track.keys.on_possible_write();
-    }
   }
 }
 
@@ -49,7 +60,8 @@ void ReplyGate::after_wait(Client& client) {
   for (const Track& track : tracks_) {
     if (track.source == nullptr) continue;
     const CommitSource::Progress progress = track.source->progress();
-    const bool has_changes = track.commit == Commit::kDurable || !track.keys.empty();
+    const bool has_changes = track.commit == Commit::kDurable ||
+                             (!track.keys.empty() && may_show_data(client.session.last_command));
     if (has_changes && !progress.is_failing && !progress.refuses_keys && progress.end > progress.committed)
       held_.extend(track.commit, &client, progress.end, facts_.now.mono);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <skein/command/call.h>
 #include <skein/dispatch/transactions.h>
 #include <skein/replication/held_replies.h>
 
@@ -10,7 +11,7 @@ namespace skein {
 
 void UncommittedKeys::set_tracking(bool on, KeyEvents::Mask events) {
   if (on) {
-    changed_at_.resize(kAnyWrite + 1);
+    changed_at_.resize(kLibraries + 1);
     return keyspace_.context().events.listen(*this, events);
   }
   keyspace_.context().events.stop(*this);
@@ -37,10 +38,22 @@ void UncommittedKeys::assign_offset(ReplOffset end) {
   pending_.clear();
 }
 
-bool UncommittedKeys::shows_untracked(const Command& command) const {
+bool UncommittedKeys::shows_libraries(const Command& command) const {
   // SCRIPT KILL and the like are exempt, because they must be answered while a script runs.
-  return (command.categories & (category::kStream | category::kScripting)) != 0 &&
-         (command.gates & gate::kBusy) != 0 && !empty() && changed_at_[kAnyWrite] > committed_;
+  return (command.categories & category::kScripting) != 0 && (command.gates & gate::kBusy) != 0 && !empty() &&
+         changed_at_[kLibraries] > committed_;
+}
+
+void UncommittedKeys::on_called(const Call& call) {
+  const Command& command = call.command;
+  if ((command.categories & (category::kStream | category::kScripting)) == 0 || !command.is(flag::kWrite) ||
+      command.traits.runs_script)
+    return;
+  if ((command.categories & category::kScripting) != 0) return mark(kLibraries);
+  found_.clear();
+  if (!find_keys(command, call.arguments, found_)) return;
+  for (const FoundKey& key : found_)
+    mark(keyspace_.db(call.session.db).ref(call.arguments[key.position]).hash % kBuckets);
 }
 
 bool UncommittedKeys::has(std::uint64_t hash) const {
@@ -54,9 +67,9 @@ bool UncommittedKeys::shown_by(const Session& session, const Prepared& request) 
   const Command& command = *request.command;
   // An aborted EXEC reveals that a watched key has changed.
   if (command.traits.executes && session.transaction != nullptr && session.dirty_watch) return true;
-  if (request.hinted && command.single_key) return has(request.hash) || shows_untracked(command);
+  if (request.hinted && command.single_key) return has(request.hash);
   return any_call(session, command, request.arguments, [&](const Command& called, const auto& arguments) {
-    return called.traits.runs_script || shows_untracked(called) ||
+    return called.traits.runs_script || shows_libraries(called) ||
            (called.is(flag::kReadOnly | flag::kWrite) && used_by(session.db, called, arguments, true));
   });
 }
@@ -64,8 +77,7 @@ bool UncommittedKeys::shown_by(const Session& session, const Prepared& request) 
 bool UncommittedKeys::used_by(int db, const Command& command, std::span<const std::string_view> arguments,
                               bool if_keyless) {
   found_.clear();
-  if (command.traits.reads_by_pattern || shows_untracked(command) || !find_keys(command, arguments, found_))
-    return true;
+  if (command.traits.reads_by_pattern || !find_keys(command, arguments, found_)) return true;
   if (found_.empty()) return if_keyless;
   const auto changed = [&](const FoundKey& key) {
     return has(keyspace_.db(db).ref(arguments[key.position]).hash);

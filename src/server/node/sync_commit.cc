@@ -43,9 +43,10 @@ void SyncCommit::update(MonoTime now) {
 
   const CommitState before = std::exchange(state_, next);
   if (next.is_on != before.is_on || next.lacks_replicas != before.lacks_replicas) {
-    // While nothing can be committed, expiring keys would make more and more reads fail. They expire on the
-    // replicas at the same time anyway.
+    // While nothing can be committed, tracking expired keys would make more and more reads fail. They expire
+    // on the replicas at the same time anyway.
     keys_.set_tracking(next.is_on, next.lacks_replicas ? KeyEvents::kAll & ~kEventsByTime : KeyEvents::kAll);
+    next.is_on ? parts_.listeners.listen(keys_) : parts_.listeners.stop(keys_);
     gate_.set_source(Commit::kInSyncSet, next.is_on ? this : nullptr);
     parts_.gates.set(GateCause::kFewSyncReplicas, next.lacks_replicas);
   }
@@ -56,7 +57,7 @@ void SyncCommit::update(MonoTime now) {
   } else {
     gate_.release(Commit::kInSyncSet);
   }
-  if (ends_term) parts_.lease.update_clients();
+  if (ends_term || next.offset.has_value() != before.offset.has_value()) parts_.lease.update_clients();
 }
 
 void SyncCommit::on_cluster_input() {

@@ -24,6 +24,7 @@ class SyncCommit final : private CommitSource {
     const Role& role;
     const NodeFacts& facts;
     GateMask& gates;
+    CallListeners& listeners;
     ClientTurns& turns;
     Replication& replication;
     LeaseWatch& lease;

@@ -9,13 +9,14 @@
 #include <span>
 #include <vector>
 
+#include <skein/command/call_listener.h>
 #include <skein/command/table/key_finder.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>
 
 namespace skein {
 
-class UncommittedKeys final : public KeyListener {
+class UncommittedKeys final : public KeyListener, public CallListener {
  public:
   explicit UncommittedKeys(Keyspace& keyspace) : keyspace_(keyspace) {}
 
@@ -41,19 +42,20 @@ class UncommittedKeys final : public KeyListener {
 
   void on_changed(const KeyChange& change) override { mark(change.key.hash % kBuckets); }
   void on_flushed(int) override { mark(kBuckets); }
-  // Consumer groups and function libraries change without a key event. After this call, the commands that
-  // show them count as using uncommitted data.
-  void on_possible_write() { mark(kAnyWrite); }
+  // Tracks the changes that have no key event: those to consumer groups and function libraries.
+  void on_called(const Call& call) override;
+  // Returns whether the command may show an uncommitted change to the function libraries.
+  [[nodiscard]] bool shows_libraries(const Command& command) const;
 
  private:
   static constexpr std::uint32_t kBuckets = 1U << 16;
-  static constexpr std::uint32_t kAnyWrite = kBuckets + 1;
+  static constexpr std::uint32_t kLibraries = kBuckets + 1;
 
   void mark(std::uint32_t bucket);
-  [[nodiscard]] bool shows_untracked(const Command& command) const;
 
   Keyspace& keyspace_;
-  // This table exists while tracking is on. After the buckets it has an entry for flushes, and kAnyWrite.
+  // This table exists while tracking is on. After the buckets it has an entry for flushes, and one for the
+  // libraries.
   std::vector<ReplOffset> changed_at_;
   std::vector<std::uint32_t> pending_;  // These buckets have changed since the last assign_offset.
   ReplOffset latest_;                   // This is the highest offset assigned to a bucket.
