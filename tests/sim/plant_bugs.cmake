@@ -206,8 +206,8 @@ plant(cluster/node/sync/paxos.cc
   [=[if (is_preparing && vote.value]=]
   [=[if (!sim::planted.ignore_accepted_value && is_preparing && vote.value]=])
 plant(cluster/node/sync/shard_records.cc
-  [=[if (insync::apply_request(state->vote, request)) save_before_sending();]=]
-  [=[if (insync::apply_request(state->vote, request)) sim::planted.vote_before_saving ? save_lazily() : save_before_sending();]=])
+  [=[unsaved_votes_[base.shard] =]=]
+  [=[if (!sim::planted.vote_before_saving) unsaved_votes_[base.shard] =]=])
 plant(cluster/node/sync/paxos.cc
   [=[if (!base_.is_quorum(]=]
   [=[if (!(sim::planted.break_any_tie && 2 * answered_.size() == base_.acceptors.size()) && !base_.is_quorum(]=])

@@ -119,7 +119,7 @@ class Member final : private KnowledgeOwner, public Part {
   SyncReport sync_report{owned, {decisions, in_sync, proposals, records, succession}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
-                          service, mf_state, records}};
+                          service, mf_state, in_sync}};
   Claims claims{owned, {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease}};
   SyncSource following{owned, {guard, guard_state, mf_state, views, write_lease, records, succession}};
   ReplicaMigration migration{owned, {decisions, roles, records}};

@@ -30,6 +30,11 @@ class Outbox {
   // Returns the number of the latest barrier, for is_saved().
   [[nodiscard]] std::uint64_t last_barrier() const { return last_barrier_; }
   [[nodiscard]] bool is_saved(std::uint64_t barrier) const { return barrier <= saved_barrier_; }
+  // Returns the ticket of the first save that will contain the present state.
+  [[nodiscard]] SaveTicket next_save() const { return {last_ticket_ + 1}; }
+  [[nodiscard]] bool is_saved(SaveTicket ticket) const {
+    return ticket.value + (under_way_ ? 1 : 0) <= last_ticket_;
+  }
 
   void push(Effect effect) { push(std::move(effect), MonoTime{}); }
   // Given up when it could not leave by `deadline`.

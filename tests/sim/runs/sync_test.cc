@@ -101,6 +101,34 @@ TEST(SyncReplication, AReplicaThatAloneIsRejectedStartsNoFailover) {
   finish_without_loss(stage);
 }
 
+TEST(SyncReplication, APrimaryThatCanOnlySendIsReplaced) {
+  SyncStage stage(11, {.node_timeout = 15s});
+  for (const auto& host : stage.sim.hosts()) stage.sim.cut_one_way(host->id(), stage.primary.id());
+  EXPECT_FALSE(stage.write(stage.primary, 4s));
+  EXPECT_TRUE(stage.await_write(stage.replica, 45s));
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, AnAcceptorWithAFullDiskKeepsServing) {
+  SyncStage stage(12, {});
+  stage.primary.fill_disk(true);
+  stage.host(4).kill();
+  stage.sim.run_for(10s);
+  EXPECT_EQ(stage.members_at(stage.host(1)), 1U);
+  EXPECT_TRUE(stage.write(stage.primary));
+  finish_without_loss(stage);
+}
+
+TEST(SyncReplication, AForcedWinnerWithTooFewReplicasServesReads) {
+  SyncStage stage(13, {.node_timeout = 15s, .min_sync_replicas = 1});
+  stage.primary.pause();
+  ASSERT_TRUE(stage.replica.fail_over("force"));
+  EXPECT_FALSE(stage.await_write(stage.replica, 4s));
+  EXPECT_EQ(stage.request(stage.replica, true, 100ms).value_or(WriteReply{}).answer,
+            WriteAnswer::kAcknowledged);
+  finish_without_loss(stage);
+}
+
 TEST(SyncReplication, TooFewReplicasRefuseWritesButStayEligible) {
   SyncStage stage(4, {.min_sync_replicas = 1});
   stage.cut_replication(stage.primary, stage.replica);

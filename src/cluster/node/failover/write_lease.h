@@ -15,7 +15,7 @@ class RoleChecker;
 class Links;
 class StateTracker;
 class ManualFailoverState;
-class ShardRecords;
+class InSyncSet;
 
 class WriteLease final : public Part {
  public:
@@ -29,7 +29,7 @@ class WriteLease final : public Part {
     RoleChecker& role_checker;
     const StateTracker& service;
     const ManualFailoverState& mf_state;
-    const ShardRecords& records;
+    const InSyncSet& in_sync;
   };
   WriteLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

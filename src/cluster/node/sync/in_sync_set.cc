@@ -24,7 +24,7 @@ CommitState InSyncSet::commit(std::span<const ReplicaAck> links, std::optional<R
   const bool lacks = lacks_replicas();
   if (is_serving() && end) {
     tracker_.update(links, *end, now);
-    has_admitted_writes_ = has_admitted_writes_ || !lacks;
+    has_admitted_writes_ = has_admitted_writes_ || (!lacks && tracker_.committed());
   }
   const insync::Record* newest = uses_.records.newest();
   return {uses_.records.is_on(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks};

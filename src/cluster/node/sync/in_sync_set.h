@@ -33,6 +33,13 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool is_stuck(MonoTime now) const {
     return refuses_clients(now) || uses_.proposals.is_stalled(now);
   }
+  // With min-sync-replicas, a new primary takes no write until its members have answered. It can therefore
+  // still
+  // drop a dead one, commit what it has inherited and serve reads.
+  [[nodiscard]] bool blocks_writes() const {
+    return uses_.records.is_on() && self().is_primary() &&
+           (!uses_.records.leads() || (settings_.min_sync_replicas > 0 && !tracker_.committed()));
+  }
   // Returns whether replies are waiting for a commit that can be expected soon.
   [[nodiscard]] bool has_pending_commits() const;
   [[nodiscard]] bool may_hand_over_to(const NodeId& replica) const;

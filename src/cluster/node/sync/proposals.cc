@@ -23,7 +23,12 @@ constexpr std::uint64_t kMaxRetrySteps = 20;
 void Proposals::propose(insync::Record next, bool is_forced, Now now) {
   ShardRecords& records = uses_.records;
   highest_round_ = std::max(highest_round_, records.own_vote().promised.round);
-  const bool skips_prepare = records.leads() && !since_ && highest_round_ == 0;
+  // A removal is always prepared, which shows that this node can receive. A primary that can only send would
+  // otherwise remove the replica that has to replace it.
+  const bool keeps_members =
+      std::ranges::all_of(records.record()->members,
+                          [&](const insync::Member& member) { return next.has(member); });
+  const bool skips_prepare = records.leads() && keeps_members && !since_ && highest_round_ == 0;
   const insync::Ballot ballot{skips_prepare ? 0 : ++highest_round_, records.me().incarnation};
   since_ = since_.value_or(now.mono);
   proposer_.emplace(*records.record(), std::move(next), ballot, is_forced);
@@ -35,7 +40,6 @@ void Proposals::withdraw() {
   uses_.records.set_request(std::nullopt);
 }
 
-// The request leaves before this node votes, so that all acceptors save their votes in parallel.
 void Proposals::send_request(Now now) {
   uses_.records.set_request(proposer_->request());
   for (const NodeId& acceptor : uses_.records.record()->acceptors) ping(topology_.find(acceptor), now);
@@ -43,6 +47,7 @@ void Proposals::send_request(Now now) {
 }
 
 void Proposals::update(Now now) {
+  for (const NodeId& proposer : uses_.records.take_answerable()) ping(topology_.find(proposer), now);
   const auto current_id = [&] {
     const insync::Record* newest = uses_.records.newest();
     return newest == nullptr ? insync::RecordId{} : newest->id;
@@ -69,7 +74,7 @@ void Proposals::count_votes(Now now) {
     const ShardRecords::Peer& peer = std::as_const(records).peer(acceptor);
     const insync::Vote* vote =
         peer.vote && peer.status && peer.status->yours == base_ ? &*peer.vote : nullptr;
-    if (acceptor == self().id && records.is_saved()) vote = &records.own_vote();
+    if (acceptor == self().id && records.is_vote_saved(acceptor)) vote = &records.own_vote();
     if (vote == nullptr) continue;
     highest_round_ = std::max(highest_round_, vote->promised.round);
     switch (proposer_->on_vote(acceptor, *vote)) {

@@ -100,7 +100,7 @@ std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
   }
   if (const insync::ShardState* theirs = find(shard_of(id))) {
     message.status.yours = theirs->record.id;
-    if (theirs->vote.promised != insync::Ballot{}) message.vote = theirs->vote;
+    if (theirs->vote.promised != insync::Ballot{} && is_vote_saved(id)) message.vote = theirs->vote;
     if (theirs == own_) {
       message.status.candidacy = candidacy_;
     } else if (!has_record(receiver.status, theirs->record.id)) {
@@ -135,7 +135,23 @@ void ShardRecords::on_heartbeat(const Arrival& arrival) {
       listed != nullptr && listed->incarnation != status.incarnation && knows_record(id) &&
       !has_restarted(*listed))
     restarted_.push_back(*listed);
-  if (message->request) vote(status.own, *message->request);
+  if (!message->request) return;
+  vote(status.own, *message->request);
+  if (!is_vote_saved(id) && std::ranges::find(unanswered_, id) == unanswered_.end())
+    unanswered_.push_back(id);
+}
+
+bool ShardRecords::is_vote_saved(const NodeId& node) const {
+  return unsaved_votes_.empty() || !unsaved_votes_.contains(shard_of(node));
+}
+
+std::vector<NodeId> ShardRecords::take_answerable() {
+  std::vector<NodeId> answerable;
+  std::erase_if(unsaved_votes_, [&](const auto& entry) { return outbox_.is_saved(entry.second); });
+  std::ranges::copy_if(unanswered_, std::back_inserter(answerable),
+                       [&](const NodeId& id) { return is_vote_saved(id); });
+  std::erase_if(unanswered_, [&](const NodeId& id) { return is_vote_saved(id); });
+  return answerable;
 }
 
 // A node that supports the extension includes it in the answer to every ping that had it.
@@ -266,7 +282,10 @@ void ShardRecords::vote(const insync::RecordId& base, const insync::Request& req
   insync::ShardState* state = find(base.shard);
   if (state == nullptr || state->record.id != base || !state->record.has_acceptor(self().id)) return;
   if (!request.is_forced && !request.value && !is_unreachable(state->record.primary().node)) return;
-  if (insync::apply_request(state->vote, request)) save_before_sending();
+  if (!insync::apply_request(state->vote, request)) return;
+  // Only the vote waits for the save. A barrier would also stop the heartbeats of a node whose disk is full.
+  save_lazily();
+  unsaved_votes_[base.shard] = outbox_.next_save();
 }
 
 void ShardRecords::save_before_sending() {

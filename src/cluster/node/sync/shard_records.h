@@ -31,8 +31,12 @@ class ShardRecords final : public Part {
 
   void restore(const insync::SavedRecords& saved);
   [[nodiscard]] const insync::SavedRecords& saved() const { return saved_; }
-  // Returns whether every vote and every new term is in nodes.conf.
+  // Returns whether every new term and series is in nodes.conf.
   [[nodiscard]] bool is_saved() const { return outbox_.is_saved(barrier_); }
+  // Returns whether this node's vote for the given node's shard is in nodes.conf, and so may be reported.
+  [[nodiscard]] bool is_vote_saved(const NodeId& node) const;
+  // Returns the proposers whose requests could not be answered until the save that has just completed.
+  [[nodiscard]] std::vector<NodeId> take_answerable();
   // Returns false while neither this node nor any peer has used the feature, which then costs nothing.
   [[nodiscard]] bool is_in_use() const { return incarnation_ != 0; }
   // Grows with every record that this node learns.
@@ -40,7 +44,7 @@ class ShardRecords final : public Part {
 
   // Returns the extension for a heartbeat to a Skein node, or an empty string. `to` may be none.
   [[nodiscard]] std::string message_for(NodeIndex to, MonoTime now);
-  // Must be called before the heartbeat is answered, so that the answer carries this node's vote.
+  // Must be called before the heartbeat is answered, so that the answer reflects it.
   void on_heartbeat(const Arrival& arrival);
   void on_answer(const Arrival& arrival);
   void on_reset(bool is_hard);
@@ -123,6 +127,8 @@ class ShardRecords final : public Part {
   insync::ShardState* own_ = nullptr;  // Points into `saved_`.
   std::map<NodeId, Peer> peers_;
   std::vector<insync::Member> restarted_;
+  std::map<insync::ShardId, SaveTicket> unsaved_votes_;
+  std::vector<NodeId> unanswered_;
   insync::Incarnation incarnation_ = 0;
   std::optional<insync::Request> request_;
   std::optional<insync::Candidacy> candidacy_;

@@ -23,9 +23,13 @@ constexpr milliseconds kAlignmentDelay{2000};
 
 }  // namespace
 
+// CLUSTER FORGET is the operator's statement that a node and its data are gone.
+bool Succession::is_forgotten(const NodeId& node, MonoTime now) const {
+  return topology_.find(node).is_none() && (uses_.bans.has(node, now) || forgotten_.contains(node));
+}
+
 bool Succession::may_be_intact(const insync::Member& member, MonoTime now) const {
-  // CLUSTER FORGET is the operator's statement that a node and its data are gone.
-  return !uses_.records.has_restarted(member) && !uses_.bans.has(member.node, now);
+  return !uses_.records.has_restarted(member) && !is_forgotten(member.node, now);
 }
 
 bool Succession::gives_data_to_primary() const {
@@ -54,6 +58,7 @@ void Succession::update(Now now) {
     vacant_since_ = recovering_since_ = std::nullopt;
     copy_source_.reset();
     records.set_candidacy(std::nullopt);
+    forgotten_.clear();
   }
   if (record == nullptr || records.leads()) return;
 
@@ -69,6 +74,9 @@ Succession::Action Succession::fill_vacancy(Now now) {
   ShardRecords& records = uses_.records;
   vacant_since_ = vacant_since_.value_or(now.mono);
   awaited_ = {};
+  for (const insync::Member& member : records.record()->members) {
+    if (is_forgotten(member.node, now.mono)) forgotten_.insert(member.node);
+  }
   records.set_candidacy(own_candidacy(now.mono));
   uses_.proposals.ping_shard(now);
   if (copy_source_) {
@@ -120,7 +128,7 @@ insync::Candidacy Succession::own_candidacy(MonoTime now) {
   for (const insync::Member& member : record.members) {
     const auto other = member.node == self().id ? std::nullopt : candidate(member.node);
     const bool is_unheard = member.node != self().id && !other && records.is_in_shard(member.node) &&
-                            !uses_.bans.has(member.node, now);
+                            !is_forgotten(member.node, now);
     if (may_be_intact(member, now) || is_unheard || (other && other->data.is_loading)) {
       own.is_recovering = false;
       awaited_ = member.node;

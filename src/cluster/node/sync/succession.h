@@ -3,6 +3,8 @@
 // line with the record.
 #pragma once
 
+#include <set>
+
 #include "failover/elections.h"
 #include "members/bans.h"
 #include "proposals.h"
@@ -50,6 +52,7 @@ class Succession final : public Part {
   };
   enum class Action : std::uint8_t { kWait, kFailOver, kRecover };
 
+  [[nodiscard]] bool is_forgotten(const NodeId& node, MonoTime now) const;
   [[nodiscard]] bool has_slots_to_claim() const;
   [[nodiscard]] std::optional<Candidate> candidate(const NodeId& node) const;
   [[nodiscard]] insync::Candidacy own_candidacy(MonoTime now);
@@ -67,6 +70,7 @@ class Succession final : public Part {
   std::optional<MonoTime> misaligned_since_;
   std::optional<insync::Member> copy_source_;
   NodeId awaited_;
+  std::set<NodeId> forgotten_;  // The ban that follows CLUSTER FORGET can end before the vacancy does.
   bool was_claiming_ = false;
   bool has_shard_keys_ = false;
   std::optional<std::pair<std::uint64_t, std::uint64_t>>

@@ -179,7 +179,11 @@ void SyncReport::check_quorum(Findings& found, MonoTime now) const {
            names(record->acceptors)),
        missing.empty()
            ? "Check the network between these nodes, and that they can write their cluster-config-file"
-           : fmt::format("Bring back {}. {}", names(missing), kSyncOverride)});
+           : fmt::format(
+                 "Bring back {}. {}", names(missing),
+                 uses_.records.leads() && self().is_primary()
+                     ? "If they are gone for good and no replica has replaced this node, run CLUSTER FAILOVER TAKEOVER here, which then loses no write"
+                     : kSyncOverride)});
 }
 
 void SyncReport::check_replicas(Findings& found) const {
@@ -201,8 +205,8 @@ void SyncReport::check_replicas(Findings& found) const {
         {"kSyncReplicaOut", in_sync == 0 ? Severity::kWarning : Severity::kNotice,
          fmt::format("Replica {} is not in sync ({}).{}", name_node(node), state_of(node.id),
                      in_sync == 0 ? " If the primary fails now, the shard may stay down until it returns"
-                                  : " Another replica is"),
-         "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there"});
+                                  : " Another replica can take over"),
+         "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
   });
 }
 
