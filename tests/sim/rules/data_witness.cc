@@ -103,7 +103,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     places_[host.node().id()] = place;
   }
   overruled_[&host] = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
-  if (!sync_) writes_->on_promoted(host, kind);
+  sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind);
 }
 
 void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {

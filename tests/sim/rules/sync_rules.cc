@@ -26,7 +26,12 @@ SyncRules::Outcome& SyncRules::outcome(KeyValue value) {
 
 bool SyncRules::must_survive(KeyValue value) {
   return outcome(value).is_protected && outcome(value).exemption.empty() &&
-         !cluster_.operated().contains(ledger_.at(value).slot);
+         ledger_.at(value).exemption != exemption::kInterruptedMigration;
+}
+
+// The keys of a slot that an operator has moved can be in any shard.
+bool SyncRules::has_moved(KeyValue value) const {
+  return cluster_.operated().contains(ledger_.at(value).slot);
 }
 
 const Host* SyncRules::find_running(const insync::Member& member) const {
@@ -38,13 +43,14 @@ std::vector<KeyValue> SyncRules::missing_on(const Host& host, const SlotBitmap& 
   const WriteLedger::Set held = ledger_.held_in(host.data().data());
   std::vector<KeyValue> missing;
   for (KeyValue value = 1; value <= ledger_.last(); ++value) {
-    if (!held[value] && slots.has(ledger_.at(value).slot)) missing.push_back(value);
+    if (!held[value] && (slots.has(ledger_.at(value).slot) || has_moved(value))) missing.push_back(value);
   }
   return missing;
 }
 
 bool SyncRules::is_complete(const Host& host, const SlotBitmap& slots) {
-  return std::ranges::none_of(missing_on(host, slots), [&](KeyValue value) { return must_survive(value); });
+  return std::ranges::none_of(missing_on(host, slots),
+                              [&](KeyValue value) { return must_survive(value) && !has_moved(value); });
 }
 
 void SyncRules::exempt_missing(const Host& host, const SlotBitmap& slots, std::string_view reason) {
@@ -55,7 +61,7 @@ void SyncRules::exempt_missing(const Host& host, const SlotBitmap& slots, std::s
 
 void SyncRules::end_protection(const SlotBitmap& slots) {
   for (KeyValue value = 1; value <= ledger_.last(); ++value) {
-    if (slots.has(ledger_.at(value).slot)) outcome(value).is_protected = false;
+    if (slots.has(ledger_.at(value).slot) || has_moved(value)) outcome(value).is_protected = false;
   }
 }
 
@@ -97,7 +103,7 @@ void SyncRules::on_shown(const Host& host, KeyValue value) {
     journal_.count(EventKind::kProtectedWrite);
   }
   const insync::Record& newest = shards_.at(own->id.shard).newest;
-  if (!must_survive(value) || !is_same_series(newest.id, own->id)) return;
+  if (!must_survive(value) || has_moved(value) || !is_same_series(newest.id, own->id)) return;
   for (const insync::Member& member : newest.members) {
     const Host* copy = find_running(member);
     KeyValue held = copy == nullptr ? value : copy->data().data().value(write.slot, write.key);

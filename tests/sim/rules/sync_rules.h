@@ -45,6 +45,7 @@ class SyncRules {
 
   [[nodiscard]] Outcome& outcome(KeyValue value);
   [[nodiscard]] bool must_survive(KeyValue value);
+  [[nodiscard]] bool has_moved(KeyValue value) const;
   // Returns the member's host if that incarnation is still running, or null.
   [[nodiscard]] const Host* find_running(const insync::Member& member) const;
   // Returns the writes to these slots that the host lacks.

@@ -44,6 +44,8 @@ class WriteRules {
   void on_set_slot(const Host& host, Slot slot, std::string_view action);
   // Ends the exemptions of migrations that are complete. Called several times per simulated second.
   void review_migrations();
+  // The host's shard has changed its primary or lost writes.
+  void interrupt_migrations(const Host& host);
 
   [[nodiscard]] const WriteLedger& ledger() const { return ledger_; }
   [[nodiscard]] bool may_be_lost(KeyValue value) const { return !ledger_.at(value).exemption.empty(); }
@@ -93,7 +95,7 @@ class WriteRules {
   void exempt_missing_writes(const Host& host, std::string_view reason);
   void exempt_if_contested(const Host& host, KeyValue value);
   void review_restart(const Host& restarted, const Host& successor);
-  void interrupt_migrations(const Host& host);
+
   void exempt_if_duplicated(const Host& host, KeyValue value);
   [[nodiscard]] bool is_migration_complete(Slot slot) const;
   [[nodiscard]] NodeId shard_of(const Host& host) const;
