@@ -125,37 +125,37 @@ class ResignationOfPrimary : public ComponentsTest {
 };
 
 TEST_F(ResignationOfPrimary, IsFoundByTheNextStartUnlessItWasWithdrawn) {
-  EXPECT_FALSE(at_next_start().is_signed());
+  EXPECT_FALSE(at_next_start().is_armed());
   write_fence_.arm();
-  EXPECT_TRUE(at_next_start().is_signed());
+  EXPECT_TRUE(at_next_start().is_armed());
   write_fence_.take_effect(read_boot_clock());
   write_fence_.disarm();
   EXPECT_FALSE(write_fence_.refuses_until());
-  EXPECT_FALSE(at_next_start().is_signed());
+  EXPECT_FALSE(at_next_start().is_armed());
 }
 
 TEST_F(ResignationOfPrimary, IsNotThatOfAnotherServerInTheSameFolder) {
   write_fence_.arm();
   settings_.port = 7003;
-  EXPECT_FALSE(at_next_start().is_signed());
+  EXPECT_FALSE(at_next_start().is_armed());
 }
 
 TEST_F(ResignationOfPrimary, OneOlderThanAMinuteIsRemoved) {
   write_fence_.arm();
   date_back(seconds{61});
-  EXPECT_FALSE(at_next_start().is_signed());
+  EXPECT_FALSE(at_next_start().is_armed());
   EXPECT_FALSE(std::filesystem::exists(".resigned-7001"));
 }
 
 TEST_F(ResignationOfPrimary, OneFromTheFutureOfAClockThatWasSetBackDoesNotCount) {
   write_fence_.arm();
   date_back(seconds{-3600});
-  EXPECT_FALSE(at_next_start().is_signed());
+  EXPECT_FALSE(at_next_start().is_armed());
 }
 
 TEST_F(ResignationOfPrimary, IsRenewedAfterALongSaveWithItsHeir) {
   write_fence_.renew();
-  EXPECT_FALSE(at_next_start().is_signed());
+  EXPECT_FALSE(at_next_start().is_armed());
   write_fence_.arm(heir_[0]);
   date_back(seconds{61});
   write_fence_.renew();
