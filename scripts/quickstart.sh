@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # From a fresh checkout to a running cluster: three primaries and their replicas on
-# 127.0.0.1:7000-7005, their files in ./quickstart.
+# 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster uses synchronous replication.
 #
 #   scripts/quickstart.sh              builds, starts and shows it; running it again does no harm
 #   scripts/quickstart.sh --port 7300  the same on 127.0.0.1:7300-7305
@@ -8,6 +8,8 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 folder=$root/quickstart
+# Clusters that an earlier version of this script created lack this file, and stay asynchronous.
+sync_marker=$folder/sync-replication
 server=$root/build/release/bin/skein-server
 host=127.0.0.1
 nodes=6
@@ -67,15 +69,16 @@ stop_all() {
 }
 
 start_one() {
-  local port=$1
+  local port=$1 options=()
   pid_of "$port" >/dev/null && return
   if [ -n "$(ask "$port" ping)" ]; then
     echo "$host:$port is in use by another server. Stop that server first." >&2
     exit 1
   fi
   mkdir -p "$folder/$port"
+  [ ! -e "$sync_marker" ] || options=(--sync-replication yes)
   "$server" --port "$port" --bind "$host" --cluster-enabled yes --cluster-node-timeout 5000 --daemonize yes \
-    --cluster-seeds "${ports[@]/#/$host:}" \
+    --cluster-seeds "${ports[@]/#/$host:}" "${options[@]}" \
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
 }
 
@@ -89,12 +92,21 @@ check_password() {
 answers() { [ "$(ask "$1" ping)" = PONG ]; }
 info_says() { ask "$1" cluster info | tr -d '\r' | grep -q "^$2\$"; }
 
-# Every node knows all six, three of them as replicas.
+# Fails if the node is a primary with sync-replication whose replicas are not all in sync yet.
+replicas_in_sync() {
+  local info
+  info=$(ask "$1" info replication cluster) || return 1
+  [[ $info == *role:master* ]] || return 0
+  [[ $info != *sync_replication_state:pending* ]] && ! grep '^sync_node' <<<"$info" | grep -qvE 'state=(primary|in-sync)'
+}
+
+# Every node knows all six, three of them as replicas, and synchronous replicas are in sync.
 all_ok() {
   local port
   for port in "${ports[@]}"; do
     info_says "$port" cluster_state:ok || return 1
     [ "$(ask "$port" cluster nodes | grep -cE ' (myself,)?slave ')" = $((${#ports[@]} / 2)) ] || return 1
+    replicas_in_sync "$port" || return 1
   done
 }
 
@@ -128,6 +140,7 @@ while [ $# -gt 0 ]; do
     *) usage ;;
   esac
 done
+existing_nodes=${#ports[@]}
 choose_ports "${first:-${ports[0]:-7000}}"
 for port in "${ports[@]}"; do check_password "$port"; done
 
@@ -137,6 +150,10 @@ cd "$root"
 [ -f build/release/build.ninja ] || cmake --preset release -DSKEIN_TESTS=OFF >/dev/null
 cmake --build --preset release --target skein-server
 
+if [ "$existing_nodes" = 0 ]; then
+  mkdir -p "$folder"
+  touch "$sync_marker"
+fi
 for port in "${ports[@]}"; do start_one "$port"; done
 for port in "${ports[@]}"; do
   await answers "$port" || { echo "$host:$port does not answer; see $folder/$port/server.log" >&2; exit 1; }

@@ -1,13 +1,14 @@
 #!/usr/bin/python3
 """The guide's commands as printed: the `sh` blocks of a page are one script, run in a network of its own.
 
-install.md is packaging/system_test.py's, and start.md runs in the fresh Debian of scripts/test-deep.sh. Also holds the reference's lists of
-commands and of INFO's fields to the server.
+install.md is packaging/system_test.py's, and start.md runs here without its build step, which scripts/test-deep.sh covers in a fresh Debian.
+This file also checks the reference's lists of commands and INFO fields against the server.
 """
 
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -25,16 +26,27 @@ APART = ("--net", "--pid", "--fork", "--kill-child", "--mount-proc")
 ELSEWHERE = {"start", "install"}
 
 
+def prepare_quickstart(folder):
+    """Copies the quickstart script, and makes it use the server under test instead of installing and building."""
+    for name, target in (("bin/cmake", "/bin/true"), ("work/scripts/install-deps.sh", "/bin/true"),
+                         ("work/build/release/bin/skein-server", server_binary())):
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).symlink_to(target)
+    shutil.copy(DOCS.parent / "scripts/quickstart.sh", folder / "work/scripts")
+
+
 @unittest.skipUnless(is_permitted(*APART), "namespaces are not permitted here")
 class Guide(unittest.TestCase):
-    def walk(self, page):
+    def walk(self, script):
+        """Runs the script, requires it to succeed, and returns its output."""
         with tempfile.TemporaryDirectory(prefix="skein-guide-") as name:
             folder = pathlib.Path(name)
             (folder / "bin").mkdir()
             (folder / "work").mkdir()
             for program in ("server", "sentinel", "check-aof", "check-rdb"):
                 (folder / f"bin/skein-{program}").symlink_to(server_binary())
-            (folder / "page.sh").write_text("ip link set lo up\n" + script_of(page))
+            prepare_quickstart(folder)
+            (folder / "page.sh").write_text("ip link set lo up\n" + script)
             # Into a file: a daemon that is left running would keep a pipe open.
             with open(folder / "output", "w+") as output:
                 done = subprocess.run(["unshare", *APART, "bash", "-ex", folder / "page.sh"], cwd=folder / "work", check=False,
@@ -45,11 +57,41 @@ class Guide(unittest.TestCase):
         self.assertEqual(0, done.returncode, told[-4000:])
         # redis-cli ends with 0 whatever the server answers.
         self.assertEqual([], re.findall(r"^ERR (?:unknown|syntax|wrong number).*", told, flags=re.MULTILINE))
+        return told
+
+    def check_page(self, page):
+        self.walk(script_of(page))
+
+    def test_start_loses_no_increment(self):
+        output = self.walk(script_of("start"))
+        counts = re.search(r"^acknowledged: (\d+), stored: (\d+)$", output, flags=re.MULTILINE)
+        self.assertTrue(counts, output[-4000:])
+        self.assertIn(int(counts[2]) - int(counts[1]), (0, 1))
+        self.assertRegex(output, r"redis-cli -p 7002 role\nslave\n")
+
+    def test_quickstart_waits_for_synchronous_replicas(self):
+        self.walk("""
+            scripts/quickstart.sh
+            for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
+            pid=$(cat quickstart/7003/server.pid)
+            kill -9 $pid
+            tail --pid $pid -f /dev/null
+            scripts/quickstart.sh
+            for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
+            redis-cli -p 7003 config get sync-replication | grep -x yes
+        """)
+
+    def test_quickstart_leaves_an_existing_cluster_asynchronous(self):
+        self.walk("""
+            mkdir -p quickstart/{7000..7005}
+            scripts/quickstart.sh
+            for port in {7000..7005}; do redis-cli -p $port info cluster | grep sync_replication_state:off; done
+        """)
 
 
 for each in sorted((DOCS / "guide").glob("*.md")):
     if each.stem not in ELSEWHERE and script_of(each.stem):
-        setattr(Guide, "test_" + each.stem.replace("-", "_"), lambda self, page=each.stem: self.walk(page))
+        setattr(Guide, "test_" + each.stem.replace("-", "_"), lambda self, page=each.stem: self.check_page(page))
 
 
 class Reference(unittest.TestCase):
