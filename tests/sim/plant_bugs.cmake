@@ -216,5 +216,8 @@ plant(cluster/node/sync/proposals.cc
   [=[insync::Record base = *records.record();
   if (sim::planted.count_reachable_acceptors) std::erase_if(base.acceptors, [&](const NodeId& id) { return records.is_unreachable(id); });
   proposer_.emplace(base,]=])
+plant(cluster/node/sync/succession.cc
+  [[!records.has_abandoned_data()]]
+  [[(sim::planted.compare_any_file || !records.has_abandoned_data())]])
 
 write_planted()

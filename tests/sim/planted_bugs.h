@@ -54,6 +54,7 @@ struct PlantedBugs {
   bool accept_any_token = false;           // 8: serves replicas of another term or incarnation
   bool keep_old_acks = false;              // 9: counts acknowledgements of an earlier term
   bool give_up_silent_member = false;      // 10: recovers without a member that is only silent
+  bool compare_any_file = false;           // 10: compares the offset of a file from before a full sync
   bool ignore_accepted_value = false;      // 11: does not adopt an accepted value
   bool vote_before_saving = false;         // 11: reports a vote before it is saved
   bool break_any_tie = false;              // 12: takes any half of the acceptors for a quorum

@@ -170,6 +170,7 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::accept_any_token, "primary_restarts_with_old_data"},
       {&PlantedBugs::keep_old_acks, "offsets_are_reused"},
       {&PlantedBugs::give_up_silent_member, "intact_member_is_silent"},
+      {&PlantedBugs::compare_any_file, "abandoned_file_is_loaded"},
       {&PlantedBugs::ignore_accepted_value, "removal_is_unannounced"},
       {&PlantedBugs::vote_before_saving, "acceptor_loses_power"},
       {&PlantedBugs::break_any_tie, "cluster_splits_in_half"},

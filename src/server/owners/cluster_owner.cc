@@ -78,7 +78,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .last_write = node_->replication.last_write(),
                      .has_functions = !node_->keyspace.libraries().all().empty(),
                      .is_loading = node_->loading.is_loading(),
-                     .has_diverged = node_->replication.has_diverged()};
+                     .has_diverged = node_->replication.has_diverged(),
+                     .replication_id = node_->replication.history().id};
+    if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
     // A replica can have data but no replication offset, while it loads or if its RDB file had none. It
     // reports a special offset so that a primary that has lost its data does not consider this replica empty.
     const bool has_offset = facts.offset != ReplOffset{} || facts.primary_link_up;

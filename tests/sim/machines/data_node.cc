@@ -27,6 +27,12 @@ constexpr milliseconds kMigrateTimeout{1500};
 // MIGRATE's target answers once a replica has the key, or after this.
 constexpr milliseconds kLandingLimit{500};
 
+ReplicationId replication_id_of(std::uint64_t history) {
+  std::array<char, ReplicationId::kSize> digits{};
+  for (std::size_t i = digits.size(); i-- > 0; history >>= 4) digits[i] = "0123456789abcdef"[history & 15];
+  return *ReplicationId::parse({digits.data(), digits.size()});
+}
+
 }  // namespace
 
 enum class DataNode::MessageKind : std::uint8_t {
@@ -62,7 +68,7 @@ void DataNode::start(Dataset saved, bool as_primary) {
 }
 
 DataPlace DataNode::position_of(const Dataset& file) {
-  return {*ReplicationId::parse(fmt::format("{:040x}", file.history())), file.offset()};
+  return {replication_id_of(file.history()), file.offset()};
 }
 
 bool DataNode::is_ahead_of(const DataPlace& place) const {
@@ -88,6 +94,10 @@ void DataNode::end() {
 DataStatus DataNode::facts() const {
   DataStatus facts;
   facts.offset = data_.offset();
+  if (host_.is_up() && host_.node().uses_sync_replication()) {
+    facts.replication_id = replication_id_of(data_.history());
+    facts.former_replication_id = replication_id_of(data_.former_history());
+  }
   if (!source_) return facts;
   facts.primary_link_up = is_in_sync_;
   if (has_had_data_) {

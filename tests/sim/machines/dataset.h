@@ -40,6 +40,7 @@ class Dataset {
   void clear();
 
   [[nodiscard]] std::uint64_t history() const { return history_; }
+  [[nodiscard]] std::uint64_t former_history() const { return last_history_; }
   [[nodiscard]] ReplOffset offset() const { return offset_; }
   // A new name from here on. A promoted replica still knows the one it had until now.
   void begin_history(std::uint64_t name, bool goes_on_from_the_last);

@@ -71,6 +71,8 @@ class Host final : public Peer {
   void lose_data();
   // Makes the next start load the last snapshot, as a server without an AOF does. The host must be down.
   void revert_to_snapshot();
+  // Makes the next start load this file. The host must be down.
+  void restore_backup(const Dataset& file) { saved_data_ = file; }
   // BGSAVE. The host also does this periodically.
   void save_snapshot();
   // CONFIG SET followed by CONFIG REWRITE.

@@ -101,6 +101,20 @@ void offsets_are_reused(SyncStage& stage) {
   stage.await_write(stage.primary, 5s);
 }
 
+// The old primary restarts from a file that ends in uncommitted writes, at a higher offset than the shard's.
+void abandoned_file_is_loaded(SyncStage& stage) {
+  stage.cut_replication(stage.primary, stage.replica);
+  for (int i = 0; i < 5; ++i) stage.write(stage.primary, 10ms);
+  const Dataset backup = stage.primary.data().data().to_file();
+  stage.replica.fail_over("force");
+  stage.await_write(stage.replica, 5s);
+  stage.sim.network().mend_all();
+  await_in_sync(stage.sim);
+  stage.primary.kill();
+  stage.replica.kill();
+  stage.primary.restore_backup(backup);
+}
+
 // The primary removes its replica with the help of one acceptor, and is cut off before it can announce that.
 // The replica then tries to take over.
 void remove_unannounced(SyncStage& stage) {
@@ -201,6 +215,7 @@ std::span<const SyncScenario> sync_scenarios() {
       {"primary_restarts_with_old_data", {}, primary_restarts_with_old_data},
       {"intact_member_is_silent", {}, intact_member_is_silent},
       {"offsets_are_reused", {.replicas_each = 2}, offsets_are_reused},
+      {"abandoned_file_is_loaded", {}, abandoned_file_is_loaded},
       {"removal_is_unannounced", {.node_timeout = 15s}, removal_is_unannounced},
       {"acceptor_loses_power", {.node_timeout = 15s}, acceptor_loses_power},
       {"cluster_splits_in_half", {.primaries = 4}, cluster_splits_in_half}};

@@ -69,6 +69,9 @@ struct DataStatus {
   // A replica's data is not an exact copy of the stream that it has acknowledged: it has skipped a write,
   // changed or evicted a key by itself, or failed to load a full sync. A completed full sync clears this.
   bool has_diverged = false;
+  // master_replid and master_replid2.
+  ReplicationId replication_id{};
+  ReplicationId former_replication_id{};
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

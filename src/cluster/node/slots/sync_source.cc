@@ -55,9 +55,9 @@ void SyncSource::note_data(MonoTime now) {
     if (!source_is_pending_ && data_.primary_silence != milliseconds::max())
       links(primary).offset_as_replica.reset();
   }
-  if (replicating_ && !source_is_pending_ && data_.primary_link_up && data_.is_whole &&
-      data_.primary_silence != milliseconds::max())
-    uses_.records.on_synced(replicating_->token);
+  const bool is_synced = !source_is_pending_ && data_.primary_link_up && data_.is_whole &&
+                         data_.primary_silence != milliseconds::max();
+  uses_.records.on_data(replicating_ && is_synced ? std::optional(replicating_->token) : std::nullopt);
   if (!data_.is_whole) {
     data_age_.on_lost();
   } else if (self().is_replica()) {

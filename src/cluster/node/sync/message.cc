@@ -18,7 +18,8 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, Ballot>) return std::tie(s.round, s.proposer);
   if constexpr (std::is_same_v<T, Vote>) return std::tie(s.promised, s.accepted, s.value);
   if constexpr (std::is_same_v<T, ShardState>) return std::tie(s.record, s.vote);
-  if constexpr (std::is_same_v<T, SavedRecords>) return std::tie(s.shards, s.shard_of);
+  if constexpr (std::is_same_v<T, SavedRecords>) return std::tie(s.shards, s.shard_of, s.lineage);
+  if constexpr (std::is_same_v<T, Lineage>) return std::tie(s.current, s.abandoned);
   if constexpr (std::is_same_v<T, Request>) return std::tie(s.ballot, s.value, s.is_forced);
   if constexpr (std::is_same_v<T, ReplOffset>) return std::tie(s.value);
   if constexpr (std::is_same_v<T, DataPlace>) return std::tie(s.history, s.offset);

@@ -196,10 +196,20 @@ void ShardRecords::join_shard_of_primary() {
   if (!self().primary.is_none()) join_shard(shard_of(topology_.node(self().primary).id));
 }
 
-void ShardRecords::on_synced(const SyncToken& token) {
-  synced_token_ = token;
-  has_foreign_data_ = false;
-  loaded_position_.reset();
+std::array<ReplicationId, 3> ShardRecords::replication_ids() const {
+  return {loaded_position_ ? loaded_position_->history : ReplicationId{}, data_.former_replication_id,
+          data_.replication_id};
+}
+
+void ShardRecords::on_data(const std::optional<SyncToken>& synced) {
+  if (synced) {
+    synced_token_ = *synced;
+    has_foreign_data_ = false;
+    loaded_position_.reset();
+  }
+  if (is_on() && data_.is_whole &&
+      saved_.lineage.update(replication_ids(), synced || (leads() && self().is_primary())))
+    save_lazily();
 }
 
 void ShardRecords::update() {

@@ -89,7 +89,10 @@ class ShardRecords final : public Part {
   }
   // The token of the last link on which this node has completed a sync.
   [[nodiscard]] const SyncToken& synced_token() const { return synced_token_; }
-  void on_synced(const SyncToken& token);
+  // Called with each new DataStatus. `synced` is the token of the replication link, if that is up.
+  void on_data(const std::optional<SyncToken>& synced);
+  // Returns whether this node has loaded a file from before one of its full syncs.
+  [[nodiscard]] bool has_abandoned_data() const { return saved_.lineage.is_abandoned(replication_ids()); }
   // Returns whether this node has changed shards and still has the data of the former one.
   [[nodiscard]] bool has_foreign_data() const { return has_foreign_data_; }
   // Where the files that a restarted primary has loaded end.
@@ -119,6 +122,7 @@ class ShardRecords final : public Part {
   void learn_shard(const Arrival& arrival, insync::ShardId shard);
   void join_shard(insync::ShardId shard);
   void drop_unused_record();
+  [[nodiscard]] std::array<ReplicationId, 3> replication_ids() const;
   void vote(const insync::RecordId& base, const insync::Request& request);
   void save_before_sending();
 

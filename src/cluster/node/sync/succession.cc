@@ -133,11 +133,12 @@ insync::Candidacy Succession::own_candidacy(MonoTime now) {
       own.is_recovering = false;
       awaited_ = member.node;
     }
-    if (other && other->data.loaded_position && keys_.is_ahead_of(*other->data.loaded_position))
+    if (other && other->data.loaded_position && other->data.is_comparable &&
+        keys_.is_ahead_of(*other->data.loaded_position))
       own.is_comparable = true;
   }
-  own.is_comparable =
-      own.is_comparable && !data_.has_diverged && (has_shard_keys_ || !records.has_foreign_data());
+  own.is_comparable = own.is_comparable && !data_.has_diverged && !records.has_abandoned_data() &&
+                      (has_shard_keys_ || !records.has_foreign_data());
   own.has_data = data_.is_whole && (has_shard_keys_ || (own.is_comparable && own.offset != ReplOffset{}));
   return own;
 }

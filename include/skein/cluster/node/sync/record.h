@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/cluster/node/sync/lineage.h>
 
 namespace skein::insync {
 
@@ -100,6 +101,7 @@ struct ShardState {
 struct SavedRecords {
   std::vector<ShardState> shards;      // In the order in which this node first heard of them.
   std::map<NodeId, ShardId> shard_of;  // The shard that each node, including this one, last reported.
+  Lineage lineage{};
 
   friend bool operator==(const SavedRecords&, const SavedRecords&) = default;
 };

@@ -67,7 +67,7 @@ TEST(SyncMessage, NodesConfKeepsRecordsAndPromises) {
   const std::string without =
       a + " 10.0.0.1:7000@17000 myself,master - 0 0 3 connected 0-16383\nvars currentEpoch 3 lastVoteEpoch 0";
   const std::string with = without + " syncRecords 1,51,3,1,f0,4,7e,1,1," + a + ",f0,2," + a + "," + b +
-                           ",2,9,0,0,0,1," + a + ",51,";
+                           ",2,9,0,0,0,1," + a + ",51,0,0,";
   for (const std::string& text : {without, with}) {
     const auto state = parse_nodes_conf(text + "\n");
     ASSERT_TRUE(state.has_value());

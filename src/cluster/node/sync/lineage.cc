@@ -1,0 +1,32 @@
+#include <skein/cluster/node/sync/lineage.h>
+
+#include <utility>
+
+namespace skein::insync {
+
+namespace {
+
+bool add_ids(std::vector<ReplicationId>& list, Lineage::Ids ids) {
+  bool has_changed = false;
+  for (const ReplicationId& id : ids) {
+    if (id.is_none() || std::ranges::find(list, id) != list.end()) continue;
+    if (list.size() >= Lineage::kMaxIds) list.erase(list.begin());
+    list.push_back(id);
+    has_changed = true;
+  }
+  return has_changed;
+}
+
+}  // namespace
+
+// A restarted primary takes a new ID, which joins the list of the ID that it has loaded.
+bool Lineage::update(Ids ids, bool is_confirmed) {
+  const bool continues = std::ranges::find_first_of(ids, current) != ids.end();
+  if (!continues && !is_confirmed) return is_abandoned(ids) && add_ids(abandoned, ids);
+  if (!continues) add_ids(abandoned, std::exchange(current, {}));
+  if (!add_ids(current, ids)) return false;
+  for (const ReplicationId& id : ids) std::erase(abandoned, id);
+  return true;
+}
+
+}  // namespace skein::insync
