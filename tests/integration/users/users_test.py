@@ -172,7 +172,7 @@ class OtherServers(WithFiles):
         port = free_port()
         sentinel = self.server(f"{ADMIN}user default off\nsentinel monitor m 127.0.0.1 {primary.port} 1\n"
                                "sentinel auth-user m watch\nsentinel auth-pass m pw\n", more=["--sentinel"], port=port).start()
-        wait_until(lambda: "the right &__sentinel__:hello" in sentinel.log() and "the right +info" in sentinel.log())
+        wait_until(lambda: "the permission &__sentinel__:hello" in sentinel.log() and "the permission +info" in sentinel.log())
         self.assertEqual(NOAUTH, self.client(sentinel).request("SENTINEL", "MASTERS"))
         admin = self.client(sentinel, "admin", "root")
         admin.ask("ACL", "SETUSER", "app", "on", ">pw", "+sentinel|get-master-addr-by-name")
