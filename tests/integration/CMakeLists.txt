@@ -156,6 +156,11 @@ integration_test(slots/open_slots_test 240)
 integration_test(slots/reshard_test 300 HEAVY SHARDS 2)
 integration_test(slots/slot_chaos_test 300 ARGS --trials 5 --seed 1)
 
+integration_test(sync/sync_basics_test 60 QUICK)
+integration_test(sync/sync_holds_test 120)
+integration_test(sync/sync_operations_test 180)
+integration_test(sync/sync_recovery_test 180)
+
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_hand AREA tutorials HEAVY ARGS ByHand)
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_template AREA tutorials HEAVY ARGS ByTemplate)
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_the_old_tool AREA tutorials HEAVY ARGS ByTheOldTool)

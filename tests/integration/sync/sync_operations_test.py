@@ -1,0 +1,186 @@
+#!/usr/bin/python3
+"""Turning synchronous replication on and off, upgrading to it, and changing a cluster that uses it.
+
+Set SKEIN_PREVIOUS to the skein-server of an earlier release to test a rolling upgrade from it.
+"""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.clusters import own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.shards import healthy_roles  # noqa: E402
+from testbed.slots import slot_of  # noqa: E402
+from testbed.sync import OK, SyncTest, configure, pause, request, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
+from testbed.tls import TlsCluster  # noqa: E402
+
+WITHOUT_NEW_DIRECTIVES = {"sync_replication": None, "cluster_failback": None, "cluster_node_timeout": 60_000}
+
+
+class Switching(SyncTest):
+    def test_on_and_off_under_a_writer(self):
+        self.launch([None] * 4, sync_replication=None)
+        self.form()
+        self.assertEqual("off", self.primary.info()["sync_replication_state"])
+        with self.counting() as counter:
+            for _ in range(2):
+                configure([self.primary, self.replica], "sync-replication", "yes")
+                wait_info(self.primary, sync_replication_state="partial", sync_unready_nodes=2)
+                self.assertIn(self.voters[0].address, wait_finding(self.primary, "kSyncNotActive")["text"])
+                configure(self.voters, "sync-replication", "yes")
+                self.wait_in_sync()
+                counter.wait_progress()
+                configure(self.servers, "sync-replication", "no")
+                for server in self.servers:
+                    wait_info(server, sync_replication_state="off")
+                counter.wait_progress()
+            pause(self.replica, *self.voters)
+        self.assertEqual(([], 0), (counter.errors, counter.disconnects))
+        self.assertEqual("1", self.primary.info()["sync_full"])
+
+    def test_a_primary_without_replicas_holds_nothing(self):
+        self.launch([None])
+        self.primary = self.servers[0]
+        self.primary.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        wait_info(self.primary, sync_replication_state="on")
+        for appendonly in ("no", "yes"):
+            configure(self.servers, "appendonly", appendonly)
+            blocked = self.send("BLPOP list 0", "PING")
+            wait_info(self.primary, blocked_clients=1)
+            self.assertEqual(1, self.primary.ask("RPUSH", "list", "value"))
+            self.assertIn(b"value", blocked.read_reply())
+            self.assertEqual(b"+PONG\r\n", blocked.read_reply())
+            self.primary.ask("SET", "key", 1, "PX", 1)
+            wait_reply(self.primary, "GET key", b"$-1\r\n")
+
+
+class Upgrades(SyncTest):
+    def upgrade(self, server):
+        self.assertEqual(0, server.terminate())
+        server.binary = server_binary()
+        server.start()
+        self.cluster.wait_agreed()
+        self.cluster.wait_replicated()
+
+    def upgrade_from(self, binary):
+        self.launch([binary] * 4, save=[3600, 1], **WITHOUT_NEW_DIRECTIVES)
+        self.form()
+        with self.counting() as counter:
+            self.upgrade(self.replica)
+            self.fail_over()
+            # The setting is accepted too early, but it reports that it has no effect yet.
+            configure([self.primary], "sync-replication", "yes")
+            wait_info(self.primary, sync_replication_state="pending", sync_unready_nodes=3)
+            self.assertRegex(wait_finding(self.primary, "kSyncNotActive")["text"], f"does not protect.*{self.replica.address}")
+            wait_log(self.primary, "does not protect this shard yet")
+            counter.wait_progress()
+            for server in (self.replica, *self.voters):
+                self.upgrade(server)
+            configure(self.servers, "sync-replication", "yes")
+            self.wait_in_sync()
+            self.assertNotIn("kSyncNotActive", findings(self.primary))
+            self.kill_primary()
+
+    def test_from_redis(self):
+        self.upgrade_from(reference_binary())
+
+    @unittest.skipUnless(os.environ.get("SKEIN_PREVIOUS"), "SKEIN_PREVIOUS is not set")
+    def test_from_the_previous_release(self):
+        self.upgrade_from(os.environ["SKEIN_PREVIOUS"])
+
+    def test_a_redis_replica_joins_later(self):
+        self.start()
+        with self.counting():
+            self.cluster.options |= WITHOUT_NEW_DIRECTIVES
+            redis = self.cluster.launch(reference_binary()).wait_ready()
+            redis.ask("CLUSTER", "MEET", self.primary.host, self.primary.port)
+            self.replicate(redis, self.primary)
+            wait_info(redis, master_link_status="up")
+            wait_info(self.primary, sync_replication_state="partial", sync_replicas_in_sync=1,
+                      sync_node2=f"id={own_id(redis)},addr={redis.address},state=unsupported")
+            self.assertIn(redis.address, wait_finding(self.primary, "kSyncNotActive")["text"])
+
+
+class Membership(SyncTest):
+    def reshard(self, source, target):
+        self.cluster.cli("--cluster", "reshard", source.address, "--cluster-from", own_id(source), "--cluster-to", own_id(target),
+                         "--cluster-slots", 2, "--cluster-yes")
+        self.cluster.wait_agreed()
+
+    def test_adding_and_removing_a_shard_with_redis_cli(self):
+        self.start(voters=2, cluster_node_timeout=60_000)
+        moving = next(key for key in map(str, range(1_000_000)) if slot_of(key) == len(self.voters))
+        self.primary.ask("SET", moving, 1)
+        with self.counting() as counter:
+            added = []
+            for _ in range(2):
+                role = ["--cluster-slave", "--cluster-master-id", own_id(added[0])] if added else []
+                added.append(self.cluster.launch().wait_ready())
+                self.cluster.cli("--cluster", "add-node", added[-1].address, self.primary.address, *role)
+                self.cluster.wait_agreed()
+            self.cluster.wait_replicated()
+            self.reshard(self.primary, added[0])
+            wait_until(lambda: healthy_roles(added, True), 30, "the new shard to be in sync")
+            self.assertEqual(2, added[0].ask("INCR", moving))
+            self.reshard(added[0], self.primary)
+            for server in reversed(added):
+                self.cluster.wait_replicated()
+                self.cluster.cli("--cluster", "del-node", self.primary.address, own_id(server))
+                server.kill()
+            self.wait_in_sync()
+            self.assertEqual(([], 0), (counter.errors, counter.disconnects))
+            self.kill_primary()
+        self.assertEqual(b"2", self.replica.ask("GET", moving))
+
+    def test_a_writable_replica_leaves_and_returns_with_a_full_sync(self):
+        self.start()
+        self.primary.ask("SET", "key", 1)
+        with self.counting():
+            configure([self.replica], "replica-read-only", "no")
+            self.replica.ask("FLUSHALL")
+            self.assertRegex(request(self.replica, "CLUSTER", "FAILOVER", "FORCE"), b"^-ERR .*not in the in-sync set")
+            wait_info(self.replica, ready=1, sync_node1=f"id={own_id(self.replica)},addr={self.replica.address},state=diverged")
+            wait_info(self.primary, sync_replicas_in_sync=0)
+            self.assertIn("diverged", wait_finding(self.replica, "kSyncReplicaOut")["text"])
+            configure([self.replica], "replica-read-only", "yes")
+            self.wait_in_sync()
+            self.fail_over()
+        self.assertEqual(b"1", self.primary.ask("GET", "key"))
+
+    def test_a_replica_is_not_ready_until_it_is_a_member(self):
+        self.start(voters=2)
+        pause(*self.voters)
+        self.replica.kill()
+        self.replica.start()
+        wait_info(self.replica, master_link_status="up", ready=0, not_ready_reason="syncing")
+        resume(*self.voters)
+        wait_info(self.replica, ready=1)
+        wait_info(self.primary, sync_replicas_in_sync=1)
+        self.assertEqual(OK, request(self.primary, "SET", "key", 1))
+
+
+class Security(SyncTest):
+    def test_tls_and_a_replication_user_with_minimal_permissions(self):
+        self.start(voters=2, kind=TlsCluster, user=["replicator", "on", ">secret", "+psync", "+replconf", "+ping"],
+                   masteruser="replicator", masterauth="secret")
+        self.assertIn("user=replicator", self.primary.ask_text("CLIENT", "LIST", "TYPE", "replica"))
+        client = self.send()
+        client.ask("SET", "key", 0)  # This also reads the TLS session tickets, which would look like a reply.
+        self.wait_in_sync()
+        pause(*self.voters, self.replica)
+        client.send(b"SET key 1\r\n")
+        self.assert_held(client)
+        resume(self.replica)
+        self.assertEqual(OK, client.read_reply())
+        resume(*self.voters)
+        self.assertEqual([], self.primary.ask("ACL", "LOG"))
+        with self.counting():
+            self.kill_primary()
+
+
+if __name__ == "__main__":
+    unittest.main()
