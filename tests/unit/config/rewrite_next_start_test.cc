@@ -126,6 +126,7 @@ TEST_F(NextStarts, EveryDirectiveCanBeSetBackToItsDefault) {
       Config changed;
       if (!changed.set(row, other) || changed.is_default(row)) continue;
       files_["inc.conf"] = std::string(row.name) + " " + std::string(other) + "\n";
+      if (row.name == "sync-replication") files_["inc.conf"] += "cluster-enabled yes\n";
       start("include inc.conf\n");
       ASSERT_TRUE(config_.set(row, row.default_text)) << row.name;
       expect_the_same_after_a_restart();
