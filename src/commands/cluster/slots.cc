@@ -152,6 +152,7 @@ constexpr CommandSpec kClusterCountkeysinslot{
     .group = Group::kCluster,
     .arity = exactly(3),
     .flags = flag::kStale,
+    .traits = {.reads_by_pattern = true},
     .args = kSlotArg,
     .handler = on_member<countkeysinslot>,
 };
@@ -200,6 +201,7 @@ constexpr CommandSpec kClusterGetkeysinslot{
     .group = Group::kCluster,
     .arity = exactly(4),
     .flags = flag::kStale,
+    .traits = {.reads_by_pattern = true},
     .args = kSlotCountArgs,
     .tips = {"nondeterministic_output"},
     .handler = on_member<getkeysinslot>,

@@ -23,8 +23,9 @@ bool shows_change(UncommittedKeys& keys, const CommitSource::Progress& progress,
 // PING, INFO and a replica's handshake can be blocked too, by a pause or a script. They must not wait for the
 // replicas afterwards.
 bool may_show_data(const Command* command) {
-  return command != nullptr && (command->is(flag::kReadOnly | flag::kWrite) || command->traits.executes ||
-                                (command->categories & category::kScripting) != 0);
+  return command != nullptr &&
+         (command->is(flag::kReadOnly | flag::kWrite) || command->traits.executes ||
+          command->traits.reads_by_pattern || (command->categories & category::kScripting) != 0);
 }
 
 }  // namespace

@@ -69,7 +69,7 @@ bool UncommittedKeys::shown_by(const Session& session, const Prepared& request) 
   if (command.traits.executes && session.transaction != nullptr && session.dirty_watch) return true;
   if (request.hinted && command.single_key) return has(request.hash);
   return any_call(session, command, request.arguments, [&](const Command& called, const auto& arguments) {
-    return called.traits.runs_script || shows_libraries(called) ||
+    return called.traits.runs_script || called.traits.reads_by_pattern || shows_libraries(called) ||
            (called.is(flag::kReadOnly | flag::kWrite) && used_by(session.db, called, arguments, true));
   });
 }

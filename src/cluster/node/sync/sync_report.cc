@@ -258,7 +258,8 @@ void SyncReport::log_record(Now now) {
                   name(record->primary().node), replicas.empty() ? "none" : names(replicas));
   for (const insync::Member& member : before.members) {
     if (before.id.shard == record->id.shard && record->find(member.node) == nullptr)
-      text += fmt::format(". Removed {} ({})", name(member.node), state_of(member.node));
+      text += fmt::format(". Removed {} ({})", name(member.node),
+                          member == before.primary() ? "the former primary" : state_of(member.node));
   }
   say(std::move(text));
 }
