@@ -170,7 +170,7 @@ plant(cluster/node/sync/in_sync_set.cc
   [=[  if (next.members.size() == 1) {]=]
   [=[  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
     const NodeId& id = topology_.node(index).id;
-    if (sim::planted.add_lagging_replica && uses_.records.record()->find(id) == nullptr && next.find(id) == nullptr && is_connected(id))
+    if (sim::planted.add_lagging_replica && tracker_.is_all_committed() && uses_.records.record()->find(id) == nullptr && next.find(id) == nullptr && is_connected(id))
       next.members.push_back({id, uses_.records.peer(id).status->incarnation});
   }
   if (next.members.size() == 1) {]=])

@@ -181,7 +181,7 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
     const Planting mistake(omission.first);
     const std::string violation = scenario->run(1).value_or("");
     fmt::print("{}: {}\n", omission.second, violation);
-    EXPECT_THAT(violation, testing::ContainsRegex("lacks|is lost|second record|is emptied"))
+    EXPECT_THAT(violation, testing::ContainsRegex("lacks|is lost|second record|serves a replica while"))
         << omission.second;
   }
 }

@@ -5,7 +5,7 @@
 
 #include <skein/base/clock.h>
 
-#include "../components.h"
+#include "components.h"
 
 namespace skein {
 

@@ -144,13 +144,14 @@ void acceptor_loses_power(SyncStage& stage) {
 void cluster_splits_in_half(SyncStage& stage) {
   stage.sim.cut_apart({stage.primary.id(), HostId{1}});
   stage.write(stage.primary, 5s);
+  stage.sim.run_for(4s);
   stage.replica.fail_over("force");
   stage.sim.run_for(3s);
 }
 
 }  // namespace
 
-SyncStage::SyncStage(std::uint64_t seed, ClusterShape shape)
+SyncStage::SyncStage(std::uint64_t seed, const ClusterShape& shape)
     : sim(Seed{seed}),
       cluster(sim.cluster(with_sync_replication(shape))),
       primary(host(0)),

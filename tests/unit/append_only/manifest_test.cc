@@ -64,7 +64,7 @@ TEST(Manifest, SaysWhatIsWrongAndWhere) {
   EXPECT_THAT(refusal("file a seq 1 type b\nfile b seq 1 type i"),
               HasSubstr("line 2: the final newline is missing"));
   EXPECT_THAT(refusal("\nfile a seq 1 type b\n"),
-              HasSubstr("line 1: Invalid AOF manifest file format: it should be"));
+              HasSubstr("line 1: Invalid AOF manifest file format: expected"));
   EXPECT_THAT(refusal("file a seq 1\n"), HasSubstr("expected \"file"));
   EXPECT_THAT(refusal("file \"a seq 1 type b\n"), HasSubstr("expected \"file"));
   EXPECT_THAT(refusal("file ../a seq 1 type b\n"), HasSubstr("not a plain file name"));

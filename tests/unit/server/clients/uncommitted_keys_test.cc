@@ -8,6 +8,8 @@ namespace {
 
 class UncommittedKeysTest : public testing::Test {
  protected:
+  void SetUp() override { keys_.set_tracking(true, KeyEvents::kAll); }
+
   void change(std::uint64_t hash) {
     const KeyRef key{"", hash, Slot{}};
     keys_.on_changed({0, key, KeyEvent::kSet});

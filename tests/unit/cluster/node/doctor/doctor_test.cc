@@ -352,7 +352,7 @@ TEST_F(Doctor, ANodeThatWasKilledIsNoFirewall) {
   EXPECT_THAT(names(), Not(testing::Contains("kBusPortClosed")));
   // It speaks by its own link all the same.
   health_.at(at('e')).data_received = now_ - 1s;
-  EXPECT_THAT(found(Ailment::kBusPortClosed).text, HasSubstr("10.0.0.5:7000 (eeeeeeee) is heard"));
+  EXPECT_THAT(found(Ailment::kBusPortClosed).text, HasSubstr("10.0.0.5:7000 (eeeeeeee) sends packets"));
 }
 
 TEST_F(Doctor, WhomNobodyCouldCallFailedIsNoFirewall) {

@@ -63,7 +63,7 @@ TEST_F(OpenSlots, KeysThatHadNotLeftForTheNewOwnerAreKept) {
   EXPECT_EQ(owner(1), net_.id(0));
   EXPECT_EQ(arrives_from(1), net_.id(0));
   EXPECT_TRUE(net_.seen<SlotsLost>(1).empty());
-  EXPECT_TRUE(net_.logged(1, "are kept, and it stays open [kKeysKept]"));
+  EXPECT_TRUE(net_.logged(1, "are kept, and the slot stays open [kKeysKept]"));
   net_.expect_one_view();
 }
 
