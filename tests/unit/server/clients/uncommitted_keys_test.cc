@@ -63,6 +63,7 @@ TEST_F(UncommittedKeysTest, StoppingForgetsChangesAndOffsets) {
   keys_.on_flushed(0);
   keys_.set_tracking(false, KeyEvents::kAll & ~kEventsByTime);
   EXPECT_TRUE(keys_.empty());
+  keys_.set_tracking(true, KeyEvents::kAll);
   change(1);
   keys_.assign_offset({10});
   EXPECT_TRUE(keys_.has(1));
