@@ -116,7 +116,12 @@ TEST(GateMask, EachCauseShutsOneGateOfTheNode) {
   for (int cause = 0; cause <= static_cast<int>(GateCause::kKeysInFlight); ++cause) {
     NodeFacts facts;
     GateMask(facts).set(static_cast<GateCause>(cause), true);
-    EXPECT_EQ(std::popcount(facts.gates), 1) << cause;
+    if (static_cast<GateCause>(cause) == GateCause::kFewSyncReplicas) {
+      // This cause refuses both writes and reads of uncommitted keys.
+      EXPECT_EQ(facts.gates, gate::kFewReplicas | gate::kUnwritten);
+    } else {
+      EXPECT_EQ(std::popcount(facts.gates), 1) << cause;
+    }
     EXPECT_GE(facts.gates, gate::kCluster) << cause;
   }
 }

@@ -143,7 +143,7 @@ TEST_F(AppendFolders, TheLockKeepsASecondServerOutAndNamesItsHolder) {
     ASSERT_TRUE(lock);
     ASSERT_TRUE(lock->write(encode_lock_file(std::nullopt, "far", 12), false));
     EXPECT_TRUE(holds(relative(failure_of(folder().lock())),
-                      "aof/.x.lock: another server has it (process 12 on host far)."));
+                      "aof/.x.lock: another server has locked this AOF (process 12 on host far)."));
   }
   EXPECT_TRUE(folder().lock());
 }

@@ -190,7 +190,7 @@ TEST_F(Appending, AFolderThatIsRemovedIsNoticedAndWrittenAnewWithAllData) {
   ASSERT_EQ(say("SET a 1"), kOk);
   fs::remove_all("appendonlydir");
   tick_files();
-  EXPECT_TRUE(has_logged("Error writing to the AOF file: it has been removed."));
+  EXPECT_TRUE(has_logged("Error writing to the AOF file: the file has been removed."));
   await_files();
   EXPECT_EQ(say("SET b 2"), kOk);
   ASSERT_TRUE(start_appending());
