@@ -291,7 +291,9 @@ class Holds(SyncTest):
         self.primary.ask("SET", "large", LARGE)
         self.set_for_test("client-output-buffer-limit", "normal 512kb 0 0")
         with self.replica_stopped():
-            self.assertEqual(b"", self.send("SET key 1", "GET large").read_until_closed())
+            self.hold("SET key 1", gets=OK)  # A reply below the limit is only held.
+            self.assertEqual(b"", self.send("SET key 2", "GET large").read_until_closed())
+            wait_log(self.primary, "overcoming of output buffer limits")
 
     def test_info_log_and_doctor_explain_the_wait(self):
         with self.replica_stopped():

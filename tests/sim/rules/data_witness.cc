@@ -132,7 +132,8 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
     const NodeIndex owner = topology.owner(entry.first);
     return !owner.is_none() && place_of(topology.node(owner).id) != place_of(primary);
   };
-  if (std::ranges::all_of(before.slots(), is_foreign)) return;
+  if (std::ranges::all_of(before.slots(), is_foreign))
+    return journal_.count_exemption(exemption::kEmptiedAfterMove);
   if (overruled_[&source].contains(replica.node().id()))
     return journal_.count_exemption(exemption::kEmptiedAfterTakeover);
   const auto waited = queue_.now() - source.started_at();

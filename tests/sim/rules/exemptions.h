@@ -34,6 +34,7 @@ inline constexpr std::string_view kRedisVoters = "second writer: Redis voters";
 
 inline constexpr std::string_view kEmptiedAfterTakeover = "replica emptied: unreachable at TAKEOVER";
 inline constexpr std::string_view kEmptiedAfterTimeout = "replica emptied: silent past the limit";
+inline constexpr std::string_view kEmptiedAfterMove = "replica emptied: had only another shard's keys";
 inline constexpr std::string_view kKeysWithoutSlots = "stray keys: TAKEOVER of no slots";
 inline constexpr std::string_view kQueuedClaim = "unsaved claim: sent after demotion";
 inline constexpr std::string_view kEpochCollision = "shared epoch: left to the collision rule";

@@ -65,6 +65,22 @@ TEST(SyncReplication, EachKilledPrimaryIsReplacedWithinHalfASecond) {
   finish_without_loss(stage);
 }
 
+// A replica hears another shard's new slot owner before it hears that shard's new record.
+TEST(SyncReplication, ANewPrimaryDoesNotListAReplacedPrimaryAsAcceptor) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    SyncStage stage(seed, {.node_timeout = 15s});
+    stage.host(1).kill();
+    ASSERT_TRUE(stage.sim.run_until([&] { return stage.cluster.primary(Shard{1}) == HostId{4}; }, 1s, 1ms));
+    stage.sim.run_for(40ms);
+    stage.primary.kill();
+    const ClusterNode& winner = stage.replica.node();
+    ASSERT_TRUE(
+        stage.sim.run_until([&] { return winner.shard_record()->primary().node == winner.id(); }, 1s, 100us));
+    EXPECT_TRUE(winner.shard_record()->has_acceptor(stage.host(4).node_id())) << "seed " << seed;
+    finish_without_loss(stage);
+  }
+}
+
 TEST(SyncReplication, AKilledReplicaDelaysWritersBrieflyAndASilentOneForSeconds) {
   SyncStage stage(2, {.replicas_each = 2, .node_timeout = 15s});
   stage.replica.kill();
@@ -155,6 +171,7 @@ TEST(SyncReplication, DoctorNamesTheOnlyMemberAndOnlyTakeoverOverridesIt) {
                 testing::AllOf(testing::HasSubstr("Bring back " + stage.primary.ip()),
                                testing::HasSubstr("TAKEOVER")));
   }
+  EXPECT_THAT(finding_at(stage.host(1), "kFailedPrimary"), testing::HasSubstr("refuses FORCE"));
   EXPECT_FALSE(stage.replica.fail_over("force"));
   EXPECT_TRUE(stage.replica.fail_over("takeover"));
   EXPECT_TRUE(stage.await_write(stage.replica, 5s));

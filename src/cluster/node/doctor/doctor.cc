@@ -94,7 +94,10 @@ std::string failover_advice(const Patient& p, NodeIndex primary) {
         command, loss);
   }
   if (node.has_failed())
-    return fmt::format("start the primary; if it is gone for good: {} FORCE. {}", command, loss);
+    return fmt::format("start the primary; if it is gone for good: {} FORCE. {}{}", command, loss,
+                       p.settings.sync_replication
+                           ? ". A replica outside the in-sync set refuses FORCE and needs TAKEOVER"
+                           : "");
   return fmt::format(
       "the other primaries have not marked it FAIL and may still reach it: check the network. Only if it is "
       "stopped for good and their CLUSTER NODES no longer lists it, so that they cannot vote: {} TAKEOVER. {}",

@@ -146,11 +146,13 @@ std::optional<std::vector<NodeId>> Proposals::choose_acceptors(std::size_t membe
   std::vector<NodeIndex> candidates;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_voter() || !records.is_supported(node.id)) return;
-    // During a failover the record names the new primary before that node owns the slots.
+    // During a failover the record names the new primary before that node owns the slots. If the record's
+    // primary is unreachable, the record may be outdated, so the owner of the slots is taken.
     const insync::Record* record = records.record_of(node.id);
-    const NodeIndex primary = record == nullptr ? index : topology_.find(record->primary().node);
-    if (record != records.record() && primary != kSelf)
-      candidates.push_back(primary.is_none() ? index : primary);
+    const NodeIndex primary = record == nullptr || records.is_unreachable(record->primary().node)
+                                  ? index
+                                  : topology_.find(record->primary().node);
+    if (record != records.record() && primary != kSelf) candidates.push_back(primary);
   });
   // A large cluster has more primaries than acceptors. They are spread over hosts, changed as little as
   // possible, and otherwise differ from shard to shard.
