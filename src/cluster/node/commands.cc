@@ -190,7 +190,7 @@ Result<void> Commands::set_slot_migrating(Slot slot, std::string_view id) {
   const auto to = find_named(id, "I don't know about node");
   if (!to) return to.error();
   if (!topology_.node(*to).is_primary()) return refusal("Target node is not a master");
-  uses_.hearsay.mark_verified(*to);
+  uses_.unverified.mark_verified(*to);
   uses_.decisions.note_slot("kMigrating", slot, kSelf, *to);
   uses_.owners.set_migrating(slot, *to);
   save_lazily();
@@ -202,7 +202,7 @@ Result<void> Commands::set_slot_importing(Slot slot, std::string_view id) {
   const auto from = find_named(id, "I don't know about node");
   if (!from) return from.error();
   if (!topology_.node(*from).is_primary()) return refusal("Target node is not a master");
-  uses_.hearsay.mark_verified(*from);
+  uses_.unverified.mark_verified(*from);
   uses_.decisions.note_slot("kImporting", slot, *from, kSelf);
   uses_.owners.set_importing(slot, *from);
   save_lazily();

@@ -31,7 +31,7 @@ class Commands final : public Part {
     SyncSource& following;
     Forgetting& forgetting;
     Forming& forming;
-    UnverifiedNodes& hearsay;
+    UnverifiedNodes& unverified;
     Heartbeats& heartbeats;
     SlotMoves& moves;
     Discovery& discovery;

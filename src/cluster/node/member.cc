@@ -179,7 +179,7 @@ UnsavedState Member::unsaved_state(Now now) const {
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (!node.in_handshake() && !hearsay.is_evictable(index))
+    if (!node.in_handshake() && !unverified.is_evictable(index))
       unsaved.lines[index.value] = views.line_facts(index, now);
   });
   // A node that is not written must not be named as a primary either.

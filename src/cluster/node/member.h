@@ -96,7 +96,7 @@ class Member final : private KnowledgeOwner, public Part {
   Links bus_links{owned, {own_address, rows}};
   OpenVotes open_votes{owned, {decisions}};
   Addresses addresses{owned, {bus_links, decisions, own_address, rows}};
-  UnverifiedNodes hearsay{owned, {bus_links}};
+  UnverifiedNodes unverified{owned, {bus_links}};
   Heartbeats heartbeats{owned, {bans, guard_state, open_slots, open_votes, own_address, mf_state, records}};
   Proposals proposals{owned, {heartbeats, records}};
   InSyncSet in_sync{owned, {mf_state, proposals, records}};
@@ -104,7 +104,7 @@ class Member final : private KnowledgeOwner, public Part {
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
   SpareSearch spare_search{owned, {heartbeats}};
-  Owners owners{owned, {decisions, hearsay}};
+  Owners owners{owned, {decisions, unverified}};
   Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state, records}};
   Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, votes}};
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners}};
@@ -113,7 +113,7 @@ class Member final : private KnowledgeOwner, public Part {
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats}};
   StateTracker service{owned, {guard, guard_state, in_sync}};
-  Roles roles{owned, {elections, hearsay, moves, news, open_slots, owners, mf_state}};
+  Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state}};
   Succession succession{owned,
                         {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles}};
   SyncReport sync_report{owned, {decisions, in_sync, proposals, records, succession}};
@@ -127,10 +127,10 @@ class Member final : private KnowledgeOwner, public Part {
                       {confirmations, elections, epochs, following, heartbeats, moves, owners, roles, service,
                        mf_state}};
   Removal removal{owned,
-                  {bus_links, decisions, epochs, hearsay, role_checker, messages, open_votes, places, roles,
-                   rows}};
+                  {bus_links, decisions, epochs, unverified, role_checker, messages, open_votes, places,
+                   roles, rows}};
   Discovery discovery{owned,
-                      {addresses, bans, bus_links, decisions, hearsay, heartbeats, places, removal, rows}};
+                      {addresses, bans, bus_links, decisions, unverified, heartbeats, places, removal, rows}};
   Forming forming{owned, {decisions, epochs, discovery, owners, roles, seeds}};
   Examination examination{owned, {guard_state, decisions, forming, sync_report}};
   ManualFailover manual_failover{owned,
@@ -139,10 +139,10 @@ class Member final : private KnowledgeOwner, public Part {
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal}};
   Commands commands{owned,
-                    {bans, decisions, epochs, following, forgetting, forming, hearsay, heartbeats, moves,
+                    {bans, decisions, epochs, following, forgetting, forming, unverified, heartbeats, moves,
                      discovery, owners, removal, roles, rows, views, records}};
   FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease}};
-  Packets packets{owned, {bus_links, decisions, epochs, hearsay, views, detector}};
+  Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector}};
 
  private:
   void resume(const SavedState& saved, MonoTime now);

@@ -56,7 +56,7 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
   outbox_.count_received(packet->type);
   const bool known = !arrival.sender.is_none() && arrival.sender != kSelf;
   // A reply on the outbound link verifies a node that was known only from gossip.
-  if (known && link_node == arrival.sender) uses_.hearsay.mark_verified(arrival.sender);
+  if (known && link_node == arrival.sender) uses_.unverified.mark_verified(arrival.sender);
   arrival.sender_is_settled =
       known && !topology_.node(arrival.sender).in_handshake() && !health(arrival.sender).hearsay;
 

@@ -23,7 +23,7 @@ class Packets final : public Part {
     Links& bus_links;
     Decisions& decisions;
     Epochs& epochs;
-    UnverifiedNodes& hearsay;
+    UnverifiedNodes& unverified;
     const Views& views;
     const FailureDetector& detector;
   };

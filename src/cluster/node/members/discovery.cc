@@ -139,14 +139,14 @@ bool Discovery::on_gossip_about_unknown(const Arrival& arrival, const GossipEntr
 }
 
 bool Discovery::add_unverified(Node node, MonoTime now) {
-  const bool is_full = uses_.hearsay.count() >= kMaxUnverified;
+  const bool is_full = uses_.unverified.count() >= kMaxUnverified;
   const NodeIndex dropped = is_full ? choose_node_to_evict(now) : kNoNode;
   if ((is_full && dropped.is_none()) || !hearsay_rate_.take(now)) return false;
   if (is_full) uses_.removal.remove_node(dropped);
   const auto index = uses_.rows.add(std::move(node), now);
   if (!index) return false;
   uses_.bans.erase(topology_.node(*index).id);
-  uses_.hearsay.mark_unverified(*index, now);
+  uses_.unverified.mark_unverified(*index, now);
   uses_.bus_links.open_link(*index, now);
   return true;
 }
@@ -157,7 +157,7 @@ NodeIndex Discovery::choose_node_to_evict(MonoTime now) const {
   NodeIndex oldest = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node&) {
     const NodeHealth& heard = health_.at(index);
-    if (!uses_.hearsay.is_evictable(index) || now - heard.added <= timeout) return;
+    if (!uses_.unverified.is_evictable(index) || now - heard.added <= timeout) return;
     if (oldest.is_none() || heard.added < health_.at(oldest).added) oldest = index;
   });
   return oldest;
@@ -165,7 +165,7 @@ NodeIndex Discovery::choose_node_to_evict(MonoTime now) const {
 
 void Discovery::expire_unverified(NodeIndex index, MonoTime now) {
   const auto lifetime = std::max(kLifetimes * settings_.node_timeout, kMinLifetime);
-  if (uses_.hearsay.is_evictable(index) && now - health(index).named_at > lifetime)
+  if (uses_.unverified.is_evictable(index) && now - health(index).named_at > lifetime)
     uses_.removal.remove_node(index);
 }
 

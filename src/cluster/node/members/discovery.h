@@ -24,7 +24,7 @@ class Discovery final : public Part {
     Bans& bans;
     Links& bus_links;
     Decisions& decisions;
-    UnverifiedNodes& hearsay;
+    UnverifiedNodes& unverified;
     Heartbeats& heartbeats;
     HandshakePlaces& places;
     Removal& removal;

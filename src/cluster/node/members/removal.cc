@@ -14,7 +14,7 @@ namespace skein::member {
 
 void Removal::remove_node(NodeIndex index) {
   uses_.places.remove(index);
-  uses_.hearsay.forget(index);
+  uses_.unverified.forget(index);
   if (topology_.node(index).slot_count > 0) save_first();
   if (!topology_.node(index).in_handshake() && !health(index).hearsay) save_lazily();
   uses_.decisions.note_removal(index);

@@ -23,7 +23,7 @@ class Removal final : public Part {
     Links& bus_links;
     Decisions& decisions;
     Epochs& epochs;
-    UnverifiedNodes& hearsay;
+    UnverifiedNodes& unverified;
     RoleChecker& role_checker;
     PubSubRelay& messages;
     OpenVotes& open_votes;

@@ -15,7 +15,7 @@ void Owners::move_slot(Slot slot, NodeIndex to) {
     std::erase_if(taken_, [&](const Taken& taken) { return taken.slot == slot; });
   }
   edited_topology_.set_owner(slot, to);
-  if (!to.is_none()) uses_.hearsay.mark_verified(to);
+  if (!to.is_none()) uses_.unverified.mark_verified(to);
   save_first();
 }
 

@@ -13,7 +13,7 @@ class Owners final : public Editor {
  public:
   struct Uses {
     Decisions& decisions;
-    UnverifiedNodes& hearsay;
+    UnverifiedNodes& unverified;
   };
   Owners(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 

@@ -61,7 +61,7 @@ void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
   }
   if (!primary.is_none()) {
     edited_topology_.edit(primary, [](Node& node) { node.flags.set(NodeFlag::kMigrateTo); });
-    if (index == kSelf) uses_.hearsay.mark_verified(primary);
+    if (index == kSelf) uses_.unverified.mark_verified(primary);
   }
   ++shared_.epoch_changes;
   save_lazily();

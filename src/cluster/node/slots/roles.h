@@ -19,7 +19,7 @@ class Roles final : public Editor {
  public:
   struct Uses {
     Elections& elections;
-    UnverifiedNodes& hearsay;
+    UnverifiedNodes& unverified;
     SlotMoves& moves;
     UrgentGossip& news;
     OpenSlots& open_slots;
