@@ -11,7 +11,7 @@
 
 namespace skein::insync {
 
-// What a node's data is worth when its shard needs a new primary.
+// Describes a node's data, so that a shard without a primary can rank its candidates.
 struct Candidacy {
   ReplOffset offset;
   bool has_data = false;
