@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <skein/base/paxos_acceptor.h>
+
 namespace skein::forming {
 
 namespace {
@@ -19,12 +21,8 @@ bool apply_question(FormingState& memory, const Question& question) {
     memory.promised = {memory.promised.round + kMaxRoundStep, ballot.planner};
     return true;
   }
-  const bool accepts = !question.plan.nodes.empty() && memory.accepted != ballot;
-  if (accepts) {
-    memory.accepted = ballot;
-    memory.plan = question.plan;
-  }
-  return std::exchange(memory.promised, ballot) != ballot || accepts;
+  return apply_paxos_request(memory.promised, memory.accepted, ballot, !question.plan.nodes.empty(),
+                             [&] { memory.plan = question.plan; });
 }
 
 Planner::Step Planner::on_survey(std::span<const SeedView> survey, const LocalNode& us,

@@ -3,16 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include <skein/base/paxos_acceptor.h>
+
 namespace skein::insync {
 
 bool apply_request(Vote& vote, const Request& request) {
-  if (request.ballot < vote.promised) return false;
-  const bool accepts = request.value && vote.accepted != request.ballot;
-  if (accepts) {
-    vote.accepted = request.ballot;
-    vote.value = request.value;
-  }
-  return std::exchange(vote.promised, request.ballot) != request.ballot || accepts;
+  return apply_paxos_request(vote.promised, vote.accepted, request.ballot, request.value.has_value(),
+                             [&] { vote.value = request.value; });
 }
 
 Proposer::Proposer(Record base, Record wanted, Ballot ballot, bool is_forced)
