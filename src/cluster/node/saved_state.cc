@@ -211,7 +211,11 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
     }
     if (fields[i] == "syncRecords") {
       auto records = insync::parse_saved_records(fields[i + 1]);
-      if (!records) return Error("malformed syncRecords");
+      if (!records) {
+        return Error(
+            "malformed syncRecords. Do not edit this variable or restore the file from a backup, because it holds this node's "
+            "votes. Move the file away, add the server to the cluster as a new node, and remove its old ID with CLUSTER FORGET");
+      }
       vars.sync = std::move(*records);
       continue;
     }

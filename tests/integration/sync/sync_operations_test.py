@@ -151,6 +151,25 @@ class Membership(SyncTest):
             self.fail_over()
         self.assertEqual(b"1", self.primary.ask("GET", "key"))
 
+    def test_a_forgotten_replica_says_how_to_add_it_again(self):
+        self.start(voters=2)
+        for server in (self.primary, *self.voters):
+            server.ask("CLUSTER", "FORGET", own_id(self.replica))
+        wait_info(self.replica, sync_node1=f"id={own_id(self.replica)},addr={self.replica.address},state=forgotten")
+        meet = f"CLUSTER MEET {self.replica.host} {self.replica.port}"
+        self.assertIn(f"{meet} on {self.primary.address}", wait_finding(self.replica, "kSyncReplicaOut")["cure"])
+        self.primary.ask(*meet.split())
+        wait_info(self.primary, sync_replicas_in_sync=1)
+
+    def test_takeover_is_not_advised_for_a_shard_without_nodes(self):
+        self.start(voters=2)
+        pause(self.replica)
+        self.primary.kill()
+        self.replica.kill()
+        advice = wait_finding(self.voters[0], "kSyncNoPrimary")["cure"]
+        self.assertIn("nothing to promote", advice)
+        self.assertNotIn("TAKEOVER", advice)
+
     def test_a_replica_is_not_ready_until_it_is_a_member(self):
         self.start(voters=2)
         pause(*self.voters)

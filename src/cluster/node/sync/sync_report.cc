@@ -55,6 +55,14 @@ std::string SyncReport::names(const std::vector<NodeId>& nodes) const {
                                        : text;
 }
 
+// A node reports the receiver's shard in every heartbeat, unless it does not know the receiver.
+bool SyncReport::is_forgotten_by_primary() const {
+  const ShardRecords& records = uses_.records;
+  if (!records.follows_own_shard()) return false;
+  const ShardRecords::Peer& primary = records.peer(topology_.node(self().primary).id);
+  return primary.status && primary.status->yours.shard == 0;
+}
+
 // Only the primary knows why a reachable replica is not a member.
 std::string_view SyncReport::state_of(const NodeId& replica) const {
   const ShardRecords& records = uses_.records;
@@ -63,6 +71,7 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
   if (records.is_unreachable(replica)) return "down";
   if (records.peer(replica).is_unsupported) return "unsupported";
   if (replica == self().id && data_.has_diverged) return "diverged";
+  if (replica == self().id && is_forgotten_by_primary()) return "forgotten";
   if (!records.leads()) return "out-of-sync";
   return uses_.in_sync.is_connected(replica) ? "lagging" : "syncing";
 }
@@ -148,7 +157,7 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
 
 void SyncReport::check_other_shards(Findings& found) const {
   const ShardRecords& records = uses_.records;
-  topology_.for_each_node([&](NodeIndex, const Node& node) {
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const insync::Record* record =
         node.is_voter() && records.is_down(node.id) ? records.record_of(node.id) : nullptr;
     if (record == nullptr || record == records.record()) return;
@@ -157,11 +166,19 @@ void SyncReport::check_other_shards(Findings& found) const {
       if (!records.is_unreachable(member.node)) return;
       members.push_back(member.node);
     }
+    std::vector<NodeId> survivors;
+    for (const NodeIndex replica : topology_.replicas_of(index)) {
+      if (const NodeId& id = topology_.node(replica).id; !records.is_unreachable(id)) survivors.push_back(id);
+    }
+    const std::string last_resort =
+        survivors.empty()
+            ? "No other node of the shard is reachable, so there is nothing to promote. If their data is lost, see kFailedPrimary"
+            : fmt::format("{}. These nodes of the shard are reachable: {}", kSyncOverride, names(survivors));
     found.push_back(
         {"kSyncNoPrimary", Severity::kCritical,
          fmt::format("The shard of {} cannot fail over, because no member of its in-sync set can be reached",
                      name_node(node)),
-         fmt::format("Bring back {}. {}", names(members), kSyncOverride)});
+         fmt::format("Bring back {}. {}", names(members), last_resort)});
   });
 }
 
@@ -201,12 +218,17 @@ void SyncReport::check_replicas(Findings& found) const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || (index != kSelf && node.primary != kSelf) || state_of(node.id) == kInSyncState)
       return;
+    const bool is_forgotten = index == kSelf && is_forgotten_by_primary();
     found.push_back(
         {"kSyncReplicaOut", in_sync == 0 ? Severity::kWarning : Severity::kNotice,
          fmt::format("Replica {} is not in sync ({}).{}", name_node(node), state_of(node.id),
                      in_sync == 0 ? " If the primary fails now, the shard may stay down until it returns"
                                   : " Another replica can take over"),
-         "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
+         is_forgotten
+             ? fmt::format(
+                   "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER MEET {} {} on {}. To retire it, stop it",
+                   node.address.ip, node.address.port, name_node(topology_.node(node.primary)))
+             : "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
   });
 }
 

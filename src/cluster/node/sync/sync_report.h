@@ -31,6 +31,7 @@ class SyncReport final : public Part {
 
   [[nodiscard]] std::string name(const NodeId& node) const;
   [[nodiscard]] std::string names(const std::vector<NodeId>& nodes) const;
+  [[nodiscard]] bool is_forgotten_by_primary() const;
   [[nodiscard]] std::string_view state_of(const NodeId& replica) const;
   [[nodiscard]] std::vector<NodeId> find_unready_nodes() const;
   void check_own_primary(Findings& found, MonoTime now) const;
