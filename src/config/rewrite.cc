@@ -228,6 +228,9 @@ RewrittenConfig rewrite_config(std::string_view old_text, const Config& config, 
     const auto files = next.files();
     auto found = load_config(result.text, next.command_line, next.standard_input, *files);
     if (!found) {
+      // A relative --dir is resolved against the directory that the rewritten file now names.
+      const auto dir = options.find(&directive("dir"));
+      if (dir != options.end() && more.overruled.insert(*dir).second) continue;
       result.refusal = found.error().message();
       return result;
     }

@@ -86,6 +86,15 @@ class Reload(unittest.TestCase):
         self.assertEqual(["8", "511", "new.rdb", "new", "30"],
                          [self.get(name) for name in ("databases", "tcp-backlog", "dbfilename", "syslog-ident", "hz")])
 
+    def test_a_relative_dir_option_still_works_after_a_rewrite(self):
+        self.start()
+        (self.server.folder / "data").mkdir()
+        self.server.options["dir"] = "data"
+        for _ in range(2):
+            self.restart()
+            self.client.ask("CONFIG", "REWRITE")
+            self.assertEqual(str(self.server.folder / "data"), self.get("dir"))
+
     def test_a_promotion_overrides_a_pending_replicaof(self):
         self.start(f"replicaof 127.0.0.1 {free_port()}")
         self.write(f"replicaof 127.0.0.2 {free_port()}")
