@@ -40,10 +40,10 @@ function(skein_layer name)
     target_link_libraries(${target} ${scope} ${dep})
   endforeach()
   target_link_libraries(${target} ${scope} ${ARG_LIBS})
-  # A program that has an allocator of its own does without the first three of these objects; the other takes longer than
+  # A program that has an allocator of its own does without the first four of these objects; the other takes longer than
   # its neighbours together and does not see what they see.
   set_source_files_properties(${CMAKE_SOURCE_DIR}/src/base/memory.cc ${CMAKE_SOURCE_DIR}/src/base/memory_growth.cc
-                              ${CMAKE_SOURCE_DIR}/src/base/quiet_thread.cc
+                              ${CMAKE_SOURCE_DIR}/src/base/quiet_thread.cc ${CMAKE_SOURCE_DIR}/src/base/relocator.cc
                               ${CMAKE_SOURCE_DIR}/src/commands/cluster/doctor_json.cc
                               PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   if(name STREQUAL "net" OR "net" IN_LIST ARG_SEES)

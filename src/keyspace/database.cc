@@ -377,6 +377,25 @@ void Database::swap_content(Database& other) {
   other.sweep_.start_over();
 }
 
+std::uint64_t Database::defragment_step(std::uint64_t cursor, Relocator& relocator,
+                                        const std::function<void(const Entry&, bool)>& visit) {
+  std::size_t slot = cursor >> 32;
+  const std::uint32_t bucket =
+      tables_.defragment_step(slot, static_cast<std::uint32_t>(cursor), relocator, [&](Entry* entry) {
+        if (!context_.flying.empty() && context_.flying.has(ref(entry->key()))) return entry;
+        const std::uint64_t hits = relocator.hits;
+        Entry* const moved = Entry::defragment(entry, relocator);
+        if (moved != entry && moved->has_expiring_fields()) {
+          due_hashes_.erase({due_item(*moved).time, entry});
+          enlist(*moved);
+        }
+        visit(*moved, relocator.hits != hits);
+        return moved;
+      });
+  if (bucket == 0) slot = context_.rules.cluster_mode ? counts_.next_used(tables_, slot + 1) : kSlotCount;
+  return slot == kSlotCount ? 0 : slot << 32 | bucket;
+}
+
 std::size_t Database::bucket_count() const {
   if (!context_.rules.cluster_mode) return tables_[0].bucket_count();
   return size() / 4 + 1;

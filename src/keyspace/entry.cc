@@ -324,6 +324,17 @@ Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room roo
   return entry;
 }
 
+Entry* Entry::defragment(Entry* entry, Relocator& relocator) {
+  relocator.relocate(entry, entry->allocated());
+  if (entry->storage() == Storage::kExternal) {
+    auto external = load<External>(entry->value_area());
+    if (relocator.relocate(external.data, external.capacity)) store(entry->value_area(), external);
+  } else if (ValueObject* value = entry->object(); value != nullptr && value->relocatable_size() != 0) {
+    if (relocator.relocate(value, value->relocatable_size())) store(entry->value_area(), value);
+  }
+  return entry;
+}
+
 std::string_view Entry::bytes(Scratch& scratch) const {
   switch (storage()) {
     case Storage::kEmbedded: return {value_area(), embedded_size_};

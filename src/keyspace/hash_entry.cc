@@ -32,6 +32,13 @@ void HashEditor::store_times(std::size_t listpack, std::span<const packed::Field
 void HashEditor::set_time(std::size_t place, std::optional<UnixMillis> expiry) {
   if (!expiry && !entry_->has_expiring_fields()) return;
   const HashView hash(*entry_);
+  if (const std::size_t count = hash.times_.size();
+      expiry && count > 0 && hash.times_.at(count - 1).place < place) {
+    const std::size_t size = packed_bytes(*entry_).size();
+    entry_ = Entry::resize(entry_, Encoding::kExpiringPackedHash, size + packed::FieldTimes::kEach,
+                           Entry::Room::kTight);
+    return packed::FieldTimes::append(entry_->mutable_bytes(), size, {place, *expiry});
+  }
   auto times = hash.times_.all();
   auto at = std::find_if(times.begin(), times.end(), [&](const auto& time) { return time.place >= place; });
   if (at != times.end() && at->place == place) at = times.erase(at);
@@ -61,8 +68,10 @@ bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> ex
     return found.has_value();
   }
   const Listpack list = this->list();
-  const std::size_t at = list.find(list.begin(), Wanted(field), 2);
+  std::size_t at = next_field_ != 0 ? list.find(next_field_, Wanted(field), 2) : list.end();
+  if (at == list.end()) at = list.find(list.begin(), Wanted(field), 2);
   if (at == list.end()) return false;
+  next_field_ = list.next(list.next(at));
   set_time(at, expiry);
   return true;
 }

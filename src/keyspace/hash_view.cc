@@ -33,7 +33,10 @@ std::optional<UnixMillis> HashView::expiry_of(std::string_view field) const {
 }
 
 std::size_t HashView::count_hidden() const {
-  if (table_ != nullptr) return table_->expiries()->count_before(expired_before_);
+  if (table_ != nullptr) {
+    if (hidden_count_ == 0) hidden_count_ = table_->expiries()->count_before(expired_before_);
+    return hidden_count_;
+  }
   std::size_t count = 0;
   for (std::size_t i = 0; i < times_.size(); ++i) count += times_.at(i).expiry < expired_before_ ? 1 : 0;
   return count;
@@ -64,16 +67,13 @@ std::vector<std::string> HashView::hidden(std::size_t most) const {
 }
 
 FieldTable::Field HashView::pick_in_table(Random& random) const {
-  constexpr int kTries = 32;
+  constexpr int kTries = 256;
   for (int i = 0; i < kTries && shown_.empty(); ++i) {
     const FieldTable::Field field = table_->pick(random);
     if (shows(field)) return field;
   }
-  if (shown_.empty()) {
-    table_->each([&](const FieldTable::Field& field) {
-      if (shows(field)) shown_.push_back(field);
-    });
-  }
+  if (shown_.empty())
+    table_->each_unexpired(expired_before_, [&](const FieldTable::Field& field) { shown_.push_back(field); });
   return shown_[random.below(shown_.size())];
 }
 

@@ -231,6 +231,11 @@ class Database {
   [[nodiscard]] DetachedTables detach_all();
   void swap_content(Database& other);
 
+  // Defragments the entries of one bucket, without any event or change to their access clocks. `visit` gets
+  // each entry afterwards, and whether it has moved. Returns the next cursor, or 0 at the end.
+  std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator,
+                                const std::function<void(const Entry&, bool has_moved)>& visit);
+
   // Removes expired keys in about `buckets` more buckets, going round. How many were removed.
   std::size_t expire_some(std::size_t buckets);
   // Removes some expired fields, the earliest first. False when none was due.

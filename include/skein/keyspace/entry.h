@@ -69,6 +69,8 @@ class Entry {
     kTight,  // no more than the size needs, and what it no longer needs is given back
   };
   static Entry* resize(Entry* entry, Encoding encoding, std::size_t size, Room room = Room::kAhead);
+  // Defragments the entry and the allocation that it points to, but not the parts of an object.
+  static Entry* defragment(Entry* entry, Relocator& relocator);
 
   [[nodiscard]] ValueType type() const { return static_cast<ValueType>(kind_ & 15); }
   [[nodiscard]] Encoding encoding() const { return static_cast<Encoding>(kind_ >> 4); }

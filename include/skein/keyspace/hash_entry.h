@@ -53,9 +53,10 @@ class HashView {
   template <typename Visit>
   void each(Visit&& visit) const {
     if (table_ != nullptr) {
-      table_->each([&](const FieldTable::Field& field) {
+      const std::function<void(const FieldTable::Field&)> if_shown = [&](const FieldTable::Field& field) {
         if (shows(field)) visit(field.name, field.value);
-      });
+      };
+      size() < stored() / 8 ? table_->each_unexpired(expired_before_, if_shown) : table_->each(if_shown);
       return;
     }
     for (std::size_t at = list_.begin(); at != list_.end();)
@@ -126,6 +127,7 @@ class HashView {
   packed::FieldTimes times_;
   UnixMillis earliest_ = kNever;
   UnixMillis expired_before_;
+  mutable std::size_t hidden_count_ = 0;  // It is 0 until the hidden fields of a table have been counted.
   mutable std::vector<FieldTable::Field> shown_;  // gathered once where chance finds only hidden ones
 };
 
@@ -174,6 +176,7 @@ class HashEditor {
   // Follows a change of the table: the encoding says whether a field of it expires.
   void relabel_table();
   void splice_list(const packed::Splice& change, std::size_t field) {
+    next_field_ = 0;
     if (entry_->has_expiring_fields()) [[unlikely]]
       return splice_with_times(change, field);
     entry_ = splice(entry_, change);
@@ -189,6 +192,9 @@ class HashEditor {
   const ValueRules& rules_;
   Entry* entry_;
   std::string packed_;  // elements while they are made
+  // The offset after the field whose expiry was set last, or 0. A command usually names fields in their
+  // stored order, so the next one is looked for there first.
+  std::size_t next_field_ = 0;
 };
 
 // A hash of a listpack that is sound, and of fields and values in turn; packed only within the rules.

@@ -63,6 +63,11 @@ class TableSet {
   void replace(std::size_t table, Table::Place place, Entry* entry) {
     own_[table].replace(place, entry, entry->has_expiry());
   }
+  // Shelves keep their arrays compact, so only a single table's array is moved.
+  template <typename Move>
+  std::uint32_t defragment_step(std::size_t table, std::uint32_t bucket, Relocator& relocator, Move&& move) {
+    return own_ == nullptr ? 0 : own_[table].defragment_step(bucket, relocator, is_single(), move);
+  }
 
   // For a set of one table alone: of many it is not known how keys spread over them.
   template <typename Rehash>

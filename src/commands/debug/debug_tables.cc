@@ -19,7 +19,7 @@ std::string table_lines(std::size_t places, std::size_t elements) {
                      places, elements);
 }
 
-constexpr std::size_t kPlacesInBucket = 7;
+constexpr std::size_t kPlacesInBucket = Bucket::kSlots;
 
 bool is_in_table(const Entry& entry) { return row_of(entry.encoding()).word == "hashtable"; }
 

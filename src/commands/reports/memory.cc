@@ -35,7 +35,7 @@ bool read_samples(Call& call) {
 
 void memory_usage(Call& call) {
   // A table's buckets hold seven entries in 64 bytes and are half to fully used.
-  constexpr std::size_t kShareOfBucket = 12;
+  constexpr std::size_t kShareOfBucket = 10;
   if (!read_samples(call)) return;
   const Entry* entry = call.db().find(call.key(2), Use::kCheck);
   if (entry == nullptr) {

@@ -25,6 +25,15 @@ std::vector<FieldTime> FieldTimes::all() const {
   return times;
 }
 
+void FieldTimes::append(char* bytes, std::size_t size, const FieldTime& time) {
+  const std::int64_t earliest = std::min(FieldTimes({bytes, size}).earliest(), time.expiry).value;
+  const auto place = static_cast<std::uint32_t>(time.place);
+  char* const to = bytes + size - sizeof earliest;
+  std::memcpy(to, &place, sizeof place);
+  std::memcpy(to + sizeof place, &time.expiry.value, sizeof time.expiry.value);
+  std::memcpy(to + kEach, &earliest, sizeof earliest);
+}
+
 void FieldTimes::write(char* bytes, std::size_t listpack, std::span<const FieldTime> times) {
   const auto size = static_cast<std::uint32_t>(listpack);
   std::memcpy(bytes, &size, sizeof size);

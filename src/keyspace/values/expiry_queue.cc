@@ -49,17 +49,21 @@ void ExpiryQueue::erase(Item item) {
   }
 }
 
+// Counts from both ends of the queue at once, so the cost depends on the shorter side.
 std::size_t ExpiryQueue::count_before(UnixMillis time) const {
-  std::size_t count = 0;
-  for (const auto& run : runs_) {
-    const auto& items = run.second;
-    if (items.back().time >= time) {
-      const auto end = std::lower_bound(items.begin(), items.end(), Item{time, nullptr}, Earlier{});
-      return count + static_cast<std::size_t>(end - items.begin());
-    }
-    count += items.size();
+  const Item boundary{time, nullptr};
+  const auto middle = runs_.lower_bound(boundary);
+  if (middle == runs_.end()) return size_;
+  const auto& items = middle->second;
+  auto before = static_cast<std::size_t>(std::lower_bound(items.begin(), items.end(), boundary, Earlier{}) -
+                                         items.begin());
+  std::size_t after = items.size() - before;
+  for (auto early = runs_.begin(), late = std::next(middle);; ++early, ++late) {
+    if (early == middle) return before;
+    if (late == runs_.end()) return size_ - after;
+    before += early->second.size();
+    after += late->second.size();
   }
-  return count;
 }
 
 std::size_t ExpiryQueue::memory() const {

@@ -126,13 +126,13 @@ bool FieldTable::put(std::string_view name, std::string_view value, std::optiona
   bytes_ += record->allocated();
   if (place) {
     Record* old = place.get();
-    table_.replace(place, record, false);
+    table_.replace(place, record, !expiry);
     bytes_ -= old->allocated();
     unlist(*old);
     Record::destroy(old);
     return false;
   }
-  table_.insert(hash, record, false,
+  table_.insert(hash, record, !expiry,
                 [this](const Record& other) { return hash_key(other.field().name, seed_); });
   return true;
 }
@@ -152,7 +152,7 @@ bool FieldTable::erase(std::string_view name) {
 // A bucket by chance, and of it a place by chance among more than nearly any has: whoever shares a bucket is
 // then picked no less often than who has one alone.
 FieldTable::Field FieldTable::pick(Random& random) const {
-  constexpr std::size_t kPlaces = 16;
+  constexpr std::size_t kPlaces = 24;
   for (;;) {
     std::size_t wanted = random.below(kPlaces);
     const Record* found = nullptr;
@@ -166,6 +166,25 @@ FieldTable::Field FieldTable::pick(Random& random) const {
 
 void FieldTable::each(const std::function<void(const Field&)>& visit) const {
   table_.walk([&](const Record& record) { visit(record.field()); });
+}
+
+void FieldTable::each_unexpired(UnixMillis time, const std::function<void(const Field&)>& visit) const {
+  if (table_.marked() > 0)
+    table_.sweep_marked(0, UINT32_MAX, [&](const Record& record) { visit(record.field()); });
+  if (expiries_ != nullptr)
+    expiries_->walk_from(time, [&](const ExpiryQueue::Item& item) { visit(field_of(item)); });
+}
+
+std::uint64_t FieldTable::defragment_step(std::uint64_t cursor, Relocator& relocator) {
+  return table_.defragment_step(static_cast<std::uint32_t>(cursor), relocator, true, [&](Record* record) {
+    const Record* const before = record;
+    if (!relocator.relocate(record, record->allocated())) return record;
+    if (const auto expiry = record->field().expiry()) {
+      expiries_->erase({*expiry, before});
+      expiries_->insert({*expiry, record});
+    }
+    return record;
+  });
 }
 
 void FieldTable::each_while(const std::function<bool(const Field&)>& visit) const {

@@ -6,6 +6,7 @@
 // that share bucket and tag have equal slots, of which any may stand for any.
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <cstring>
@@ -86,6 +87,21 @@ class MemberIndex {
     visit_at(low);
     if (low + mask + 1 < heads_.size()) visit_at(low + mask + 1);
     return next_scan_cursor(cursor, mask);
+  }
+
+  // Defragments the buckets that index about one leaf's worth of members. Returns false if `step` is past the
+  // end.
+  bool defragment_step(std::uint64_t step, Relocator& relocator) {
+    constexpr std::size_t kBuckets = 8;
+    for (std::size_t i = step * kBuckets; i < std::min((step + 1) * kBuckets, heads_.size()); ++i) {
+      heads_.defragment_at(i, relocator);
+      for (Bucket* bucket = &heads_[i]; bucket->chained != 0; bucket = bucket->next()) {
+        Bucket* overflow = bucket->next();
+        if (relocator.relocate(overflow, sizeof(Bucket)))
+          std::memcpy(&bucket->leaves[Bucket::kSlots - 2], &overflow, sizeof overflow);
+      }
+    }
+    return step * kBuckets < heads_.size();
   }
 
   [[nodiscard]] std::size_t memory() const { return heads_.memory() + chained_ * sizeof(Bucket); }

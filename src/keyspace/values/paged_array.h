@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <skein/base/memory.h>
+#include <skein/base/relocator.h>
 
 namespace skein {
 
@@ -46,6 +47,12 @@ class PagedArray {
     return bytes;
   }
   [[nodiscard]] std::size_t pages() const { return pages_; }
+  // Defragments the page that starts at element `i`, if there is one.
+  void defragment_at(std::size_t i, Relocator& relocator) {
+    if (i % kPage != 0 || i >= size_) return;
+    const std::size_t number = i / kPage;
+    relocator.relocate(books_[number / kBook][number % kBook], i == 0 ? first_room_ * sizeof(T) : kPageBytes);
+  }
 
  private:
   // Pages are listed in books, so that not even their list is ever long to copy.

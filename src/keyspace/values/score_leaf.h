@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include <skein/base/memory.h>
+#include <skein/base/relocator.h>
 
 namespace skein {
 
@@ -81,6 +82,14 @@ struct ScoreLeaf {
   static std::size_t long_size(std::string_view record) { return is_long(record) ? long_of(record).size : 0; }
   static void free_long(std::string_view record) {
     if (is_long(record)) release(long_of(record).data, long_of(record).size);
+  }
+  void defragment_long_members(Relocator& relocator) {
+    for (unsigned i = 0; i < count; ++i) {
+      if (!is_long(record(i))) continue;
+      Long there = long_of(record(i));
+      if (relocator.relocate(there.data, there.size))
+        std::memcpy(bytes() + offsets()[i] + 1, &there, sizeof there);
+    }
   }
 
   // Where this member is, or `count`.

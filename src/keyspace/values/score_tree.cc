@@ -326,6 +326,7 @@ void ScoreTree::remove(ScoreLeaf* leaf) {
     remove_child(*leaf->parent, place_in(*leaf->parent, leaf));
   }
   free_ids_.push_back(leaf->id);
+  leaves_[leaf->id] = nullptr;
   ScoreLeaf::destroy(leaf);
   --leaf_count_;
 }
@@ -418,6 +419,32 @@ std::size_t ScoreTree::rank_of_member(std::string_view member, bool behind) cons
         return is_before(*last, last->count - 1U);
       },
       is_before);
+}
+
+void ScoreTree::replace_child(ScoreNode* parent, const void* before, void* after) {
+  (parent != nullptr ? parent->children[place_in(*parent, before)] : root_) = after;
+}
+
+bool ScoreTree::defragment_step(std::uint64_t id, Relocator& relocator) {
+  if (id >= leaves_.size()) return false;
+  leaves_.defragment_at(id, relocator);
+  ScoreLeaf*& leaf = leaves_[id];
+  if (leaf == nullptr) return true;
+  leaf->defragment_long_members(relocator);
+  if (const void* const before = leaf; relocator.relocate(leaf, leaf->capacity())) {
+    (leaf->previous != nullptr ? leaf->previous->next : first_) = leaf;
+    if (leaf->next != nullptr) leaf->next->previous = leaf;
+    replace_child(leaf->parent, before, leaf);
+  }
+  const void* child = leaf;
+  for (ScoreNode* node = leaf->parent; node != nullptr && node->children[0] == child; node = node->parent) {
+    if (const void* const before = node; relocator.relocate(node, sizeof(ScoreNode))) {
+      for (unsigned i = 0; i < node->count; ++i) adopt(*node, i);
+      replace_child(node->parent, before, node);
+    }
+    child = node;
+  }
+  return true;
 }
 
 std::size_t ScoreTree::memory() const {

@@ -82,6 +82,10 @@ class ScoreTree {
   // The same for a member, where all scores are equal.
   [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool behind) const;
 
+  // Defragments the leaf with this ID, and the nodes whose first leaf it is. Returns false if `id` is past
+  // the end.
+  bool defragment_step(std::uint64_t id, Relocator& relocator);
+
   [[nodiscard]] std::size_t memory() const;
   [[nodiscard]] std::size_t allocations() const { return leaf_count_ + node_count_; }
 
@@ -116,6 +120,8 @@ class ScoreTree {
   static void move_children(ScoreNode& from, unsigned first, ScoreNode& to);
   static void adopt(ScoreNode& node, unsigned at);
   static void set_edge(ScoreNode& node, unsigned child);
+  // Replaces the pointer to a child that has moved. `parent` is null for the root.
+  void replace_child(ScoreNode* parent, const void* before, void* after);
   ScoreNode* create_node(std::uint16_t level);
   void destroy_node(ScoreNode* node);
   void destroy_below(ScoreNode* node);
@@ -127,7 +133,7 @@ class ScoreTree {
   std::size_t size_ = 0;
   std::size_t leaf_count_ = 0;
   std::size_t node_count_ = 0;
-  PagedArray<ScoreLeaf*, 8> leaves_;  // by id
+  PagedArray<ScoreLeaf*, 8> leaves_;  // by id; null for a free id
   std::vector<std::uint32_t> free_ids_;
 };
 

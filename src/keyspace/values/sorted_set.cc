@@ -194,6 +194,12 @@ std::unique_ptr<ValueObject> SortedSet::copy() const {
   return other;
 }
 
+std::uint64_t SortedSet::defragment_step(std::uint64_t cursor, Relocator& relocator) {
+  const bool in_tree = state_->tree.defragment_step(cursor, relocator);
+  const bool in_index = state_->index.defragment_step(cursor, relocator);
+  return in_tree || in_index ? cursor + 1 : 0;
+}
+
 std::size_t SortedSet::memory() const {
   return allocation_size(sizeof(SortedSet)) + allocation_size(sizeof(State)) + state_->long_bytes +
          state_->index.memory() + state_->tree.memory();

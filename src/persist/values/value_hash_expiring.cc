@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include <skein/keyspace/hash_entry.h>
+#include <skein/keyspace/hash_builder.h>
 
 namespace skein::rdb {
 
@@ -17,7 +17,9 @@ class ExpiringHashBuilder : public ValueBuilder {
     is_empty_ = true;
   }
   [[nodiscard]] bool is_empty() const override { return is_empty_; }
-  OwnedEntry finish(const ValueTarget& target) override { return expiring(std::move(hash_), target); }
+  OwnedEntry finish(const ValueTarget& target) override {
+    return expiring(hash_ ? hash_->finish(target.key) : nullptr, target);
+  }
 
  protected:
   const char* put(const ValueTarget& target, std::string_view field, std::string_view value,
@@ -25,15 +27,13 @@ class ExpiringHashBuilder : public ValueBuilder {
     is_empty_ = false;
     if (expiry && expiry->value < 0) return kNoTime;
     if (!target.keep) return nullptr;
-    HashEditor hash(target.key, hash_.release(), *target.rules);
-    const bool is_new = hash.put(field, value);
-    if (expiry) hash.set_expiry(field, expiry);
-    hash_.reset(hash.entry());
+    if (!hash_) hash_.emplace(*target.rules);
+    const bool is_new = hash_->put(target.key, field, value, expiry);
     return is_new || !target.refuses_twice ? nullptr : kFieldTwice;
   }
 
  private:
-  OwnedEntry hash_;
+  std::optional<skein::HashBuilder> hash_;
   bool is_empty_ = true;
 };
 

@@ -24,14 +24,14 @@ class Arrays {
       owners_[resized.moved->owner].memory = resized.moved->to;
     }
     mine = {resized.array, to};
-    for (std::uint32_t i = kept; i < to; ++i) mine.memory[i].slots[0] = mark(owner, i);
+    for (std::uint32_t i = kept; i < to; ++i) Bucket::store(mine.memory[i].pointer(0), mark(owner, i));
   }
   void check() const {
     for (std::size_t owner = 0; owner < owners_.size(); ++owner) {
       const Array& array = owners_[owner];
       ASSERT_EQ(array.memory == nullptr, array.length == 0);
       for (std::uint32_t i = 0; i < array.length; ++i) {
-        ASSERT_EQ(array.memory[i].slots[0], mark(owner, i)) << "owner " << owner << " line " << i;
+        ASSERT_EQ(array.memory[i].slot(0), mark(owner, i)) << "owner " << owner << " line " << i;
       }
     }
   }

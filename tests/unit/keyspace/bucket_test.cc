@@ -16,8 +16,8 @@ Content content(const Bucket& head) {
        bucket = bucket->chained() ? bucket->next() : nullptr) {
     for (unsigned places = bucket->in_use(); places != 0; places &= places - 1) {
       const int i = std::countr_zero(places);
-      EXPECT_NE(bucket->matches(bucket->tags[i]) & (1U << i), 0U);
-      found.emplace(bucket->tags[i], bucket->slots[i]);
+      EXPECT_NE(bucket->matches(bucket->tag(i)) & (1U << i), 0U);
+      found.emplace(bucket->tag(i), bucket->slot(i));
     }
   }
   return found;
@@ -39,6 +39,31 @@ TEST(Bucket, AChainHoldsWhatWasPutInAtEveryLength) {
   EXPECT_EQ(content(head), Content{});
 }
 
+TEST(Bucket, MatchingIsExactForEveryTagWithAndWithoutSse) {
+  for (unsigned first = 1; first <= 255; ++first) {
+    alignas(kCacheLine) Bucket head;
+    head.clear();
+    for (unsigned i = 0; i < Bucket::kSlots; ++i)
+      head.put(static_cast<std::uint8_t>(1 + (first + i / 2) % 255), 0xffff'ffff'fff0);
+    head.erase(static_cast<int>(first % Bucket::kSlots));
+    for (unsigned tag = 0; tag <= 255; ++tag) {
+      unsigned expected = 0;
+      for (int i = 0; i < Bucket::kSlots; ++i) expected |= head.tag(i) == tag ? 1U << i : 0U;
+      ASSERT_EQ(head.matches(static_cast<std::uint8_t>(tag)), expected);
+      ASSERT_EQ(head.matches_portably(static_cast<std::uint8_t>(tag)), expected);
+    }
+  }
+}
+
+TEST(Bucket, KeepsAll48BitsOfAPointerAndRefusesMore) {
+  alignas(kCacheLine) Bucket head;
+  head.clear();
+  head.put(1, 0xffff'ffff'ffff);
+  head.put(2, 0);
+  EXPECT_EQ(content(head), (Content{{1, 0xffff'ffff'ffff}, {2, 0}}));
+  EXPECT_DEATH(head.put(3, std::uintptr_t{1} << 48), "48");
+}
+
 // Full buckets are common and have little behind them: half a line is most often enough.
 TEST(Bucket, WhatIsBehindIsNoLargerThanItNeedsToBe) {
   if (allocator_name() == "libc") GTEST_SKIP() << "other size classes";
@@ -46,12 +71,13 @@ TEST(Bucket, WhatIsBehindIsNoLargerThanItNeedsToBe) {
   alignas(kCacheLine) Bucket head;
   head.clear();
   const auto before = allocated_bytes();
-  std::array<std::size_t, 16> taken{};
+  std::array<std::size_t, 20> taken{};
   for (std::size_t i = 1; i < taken.size(); ++i) {
-    head.put(0, i * 16);
+    head.put(1, i * 16);
     taken[i] = allocated_bytes() - before;
   }
-  EXPECT_EQ(taken, (std::array<std::size_t, 16>{0, 0, 0, 0, 0, 0, 0, 0, 32, 32, 64, 64, 64, 64, 96, 96}));
+  EXPECT_EQ(taken, (std::array<std::size_t, 20>{0,  0,  0,  0,  0,  0,  0,  0,  0,  0,
+                                                32, 32, 64, 64, 64, 64, 64, 64, 96, 96}));
   head.free_chain();
   EXPECT_EQ(allocated_bytes(), before);
 }

@@ -23,6 +23,8 @@ struct FieldTime {
 
 class FieldTimes {
  public:
+  static constexpr std::size_t kEach = 12;  // The bytes of one field's place and time.
+
   FieldTimes() = default;
   // A listpack, with or without times behind it.
   explicit FieldTimes(std::string_view bytes) {
@@ -49,10 +51,11 @@ class FieldTimes {
   // Writes `times` behind the first `listpack` bytes, where there is room for them, and has the listpack's
   // header say where it ends.
   static void write(char* bytes, std::size_t listpack, std::span<const FieldTime> times);
+  // Adds a time whose place follows all others. The `size` bytes must include at least one time, and kEach
+  // more must be allocated after them.
+  static void append(char* bytes, std::size_t size, const FieldTime& time);
 
  private:
-  static constexpr std::size_t kEach = 12;
-
   [[nodiscard]] UnixMillis time_at(std::size_t offset) const {
     std::int64_t time = 0;
     std::memcpy(&time, bytes_.data() + offset, sizeof time);

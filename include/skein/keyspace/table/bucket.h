@@ -1,131 +1,180 @@
-// One cache line of tagged pointers, and the chain behind it when it is full.
+// One cache line of a hash table, and the chain of overflow buckets that follows it when it is full.
 //
-// Seven pointers, a byte of hash for each, and a byte saying which are in use. A full bucket gives
-// its last place to a link. What that leads to is most often two or three pointers, so it is half a
-// line until it needs a whole one; a half is always the last of its chain. Who hashes, and how many
-// buckets there are, is bucket_table.h's.
+// A bucket has nine slots. Each consists of a six-byte pointer and a tag, which is one byte of the key's
+// hash. Tag 0 marks an empty slot. A full bucket uses its last slot as the link to an overflow bucket. That
+// bucket usually holds few pointers, so it starts as half a cache line with three slots. A half bucket is
+// always the last of its chain. Hashing and the number of buckets are in bucket_table.h.
 #pragma once
 
 #include <bit>
 #include <cstdint>
 #include <cstring>
 
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
+#include <skein/base/assert.h>
 #include <skein/base/memory.h>
+#include <skein/base/relocator.h>
 
 namespace skein {
 
-// Aligned by whoever allocates it: to a line, or a half to half a line.
-struct Bucket {
-  static constexpr int kSlots = 7;
+// The allocator must align a bucket to a cache line, and a half bucket to half of one.
+class Bucket {
+ public:
+  static constexpr int kSlots = 9;
   static constexpr int kHalfSlots = 3;
+  static constexpr std::size_t kPointerBytes = 6;
 
-  std::uint8_t used;  // bit i: place i holds an entry; top bit: the last place is a link
-  std::uint8_t tags[kSlots];
-  std::uintptr_t slots[kSlots];  // a half has memory for three
-
-  [[nodiscard]] bool chained() const { return (used & kChained) != 0; }
-  [[nodiscard]] Bucket* next() const { return reinterpret_cast<Bucket*>(slots[kSlots - 1] & ~kHalfMark); }
-  [[nodiscard]] unsigned in_use() const { return used & (chained() ? 0x3fU : 0x7fU); }
-  // Places whose tag is `t`; now and then one that is not, which the key comparison sorts out.
-  [[nodiscard]] unsigned matches(std::uint8_t t) const {
-    constexpr std::uint64_t kOnes = 0x0101010101010101;
+  // These access a pointer by its address in a bucket. The load includes the two bytes before the pointer,
+  // because the two after it may lie outside the bucket.
+  [[nodiscard]] static std::uintptr_t load(const char* pointer) {
     std::uint64_t word;
-    std::memcpy(&word, this, 8);
-    word ^= kOnes * t;
-    const std::uint64_t zero = (word - kOnes) & ~word & (kOnes << 7);
-    // One bit per byte, gathered into the low byte; byte 0 is `used` and falls out.
-    const auto bits = static_cast<unsigned>(((zero >> 7) * 0x0102040810204080) >> 56);
-    return (bits >> 1) & in_use();
+    std::memcpy(&word, pointer - 2, sizeof word);
+    return word >> 16;
   }
-  // Whether a pointer of the chain that begins here may have its lowest bit set: false is sure, and found
-  // without a look at which places are in use.
+  static void store(char* pointer, std::uintptr_t value) {
+    // Linux hands out larger addresses only to a program that asks for them.
+    SKEIN_ASSERT(value >> 48 == 0);
+    std::memcpy(pointer, &value, kPointerBytes);
+  }
+
+  [[nodiscard]] char* pointer(int i) { return &pointers_[static_cast<unsigned>(i) * kPointerBytes]; }
+  [[nodiscard]] std::uintptr_t slot(int i) const {
+    return load(&pointers_[static_cast<unsigned>(i) * kPointerBytes]);
+  }
+  [[nodiscard]] std::uint8_t tag(int i) const { return tags_[i]; }
+
+  [[nodiscard]] bool chained() const { return link_ != Link::kNone; }
+  [[nodiscard]] Bucket* next() const { return reinterpret_cast<Bucket*>(slot(kSlots - 1)); }
+  // These return one bit for each slot. The link does not count as in use.
+  [[nodiscard]] unsigned in_use() const { return matches(0) ^ kAllSlots; }
+  [[nodiscard]] unsigned matches(std::uint8_t wanted) const {
+#ifdef __SSE2__
+    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(this));
+    const __m128i pattern = _mm_set1_epi32(static_cast<int>(wanted * 0x01010101U));
+    return static_cast<unsigned>(_mm_movemask_epi8(_mm_cmpeq_epi8(bytes, pattern))) & kAllSlots;
+#else
+    return matches_portably(wanted);
+#endif
+  }
+  [[nodiscard]] unsigned matches_portably(std::uint8_t wanted) const {
+    constexpr std::uint64_t kOnes = 0x0101010101010101;
+    constexpr std::uint64_t kLowBits = kOnes * 0x7f;
+    std::uint64_t word;
+    std::memcpy(&word, tags_, sizeof word);
+    word ^= kOnes * wanted;
+    const std::uint64_t zero_bytes = ~(((word & kLowBits) + kLowBits) | word | kLowBits);
+    const auto first_eight = static_cast<unsigned>(((zero_bytes >> 7) * 0x0102040810204080) >> 56);
+    return first_eight | (tags_[8] == wanted ? 0x100U : 0U);
+  }
+
+  // Returns false if no pointer in the chain has its lowest bit set. It is quick because it ignores the tags,
+  // so an empty slot can make it return true.
   [[nodiscard]] bool may_have_marked() const {
-    std::uintptr_t all = 0;
     for (const Bucket* bucket = this;; bucket = bucket->next()) {
-      for (int i = 0; i < kSlots - 1; ++i) all |= bucket->slots[i];
-      if (!bucket->chained()) return ((all | bucket->slots[kSlots - 1]) & 1) != 0;
-      if (!bucket->leads_to_half()) continue;
-      for (int i = 0; i < kHalfSlots; ++i) all |= bucket->next()->slots[i];
-      return (all & 1) != 0;
+      if (bucket->has_odd_pointer<kSlots>()) return true;
+      if (bucket->link_ != Link::kWhole)
+        return bucket->chained() && bucket->next()->has_odd_pointer<kHalfSlots>();
     }
   }
-  void clear() { used = 0; }
+  void clear() { *this = Bucket{}; }
+  void erase(int i) { tags_[i] = 0; }
 
-  // Puts a pointer into the first free place of the chain that begins here.
-  void put(std::uint8_t tag, std::uintptr_t slot) {
+  // Stores a pointer in the first empty slot of the chain. The tag must not be 0.
+  void put(std::uint8_t its_tag, std::uintptr_t value) {
     for (Bucket* bucket = this;; bucket = bucket->next()) {
-      if (bucket->put_here(tag, slot, bucket->chained() ? 0x3f : 0x7f)) return;
+      if (bucket->put_here(its_tag, value, bucket->chained() ? kAllSlots >> 1 : kAllSlots)) return;
       if (!bucket->chained()) bucket->begin_half();
-      if (!bucket->leads_to_half()) continue;
-      if (bucket->next()->put_here(tag, slot, (1U << kHalfSlots) - 1)) return;
+      if (bucket->link_ != Link::kHalf) continue;
+      if (bucket->next()->put_here(its_tag, value, (1U << kHalfSlots) - 1)) return;
       bucket->widen_half();
     }
   }
 
-  // Empties the chain that begins here, handing out each tag and pointer, and frees what is behind this
-  // bucket. `each` may put them back into it.
+  // Empties the chain, frees its overflow buckets, and passes each tag and pointer to `each`, which may put
+  // them back.
   template <typename Each>
   void drain(Each&& each) {
     const Bucket copy = *this;
     clear();
     for (const Bucket* bucket = &copy; bucket != nullptr;
          bucket = bucket->chained() ? bucket->next() : nullptr) {
-      for (unsigned places = bucket->in_use(); places != 0; places &= places - 1) {
-        const int i = std::countr_zero(places);
-        each(bucket->tags[i], bucket->slots[i]);
+      for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
+        const int i = std::countr_zero(used);
+        each(bucket->tag(i), bucket->slot(i));
       }
     }
     copy.free_chain();
   }
 
-  // Frees what is behind this bucket, which still says it is there.
+  // Frees the overflow buckets without clearing the link to them.
   void free_chain() const {
     for (Bucket bucket = *this; bucket.chained();) {
       Bucket* gone = bucket.next();
-      if (bucket.leads_to_half()) {
-        release(gone, kHalf);
-        return;
-      }
+      if (bucket.link_ == Link::kHalf) return release(gone, kHalf);
       bucket = *gone;
       release_lines(gone, sizeof(Bucket));
     }
   }
 
+  void defragment_chain(Relocator& relocator) {
+    for (Bucket* bucket = this; bucket->chained(); bucket = bucket->next()) {
+      Bucket* overflow = bucket->next();
+      if (relocator.relocate(overflow, bucket->link_ == Link::kHalf ? kHalf : sizeof(Bucket)))
+        bucket->link_to(overflow, bucket->link_);
+    }
+  }
+
  private:
-  static constexpr std::uint8_t kChained = 0x80;
-  static constexpr std::uintptr_t kHalfMark = 1;
+  enum class Link : std::uint8_t { kNone, kHalf, kWhole };
+  static constexpr unsigned kAllSlots = (1U << kSlots) - 1;
   static constexpr std::size_t kHalf = kCacheLine / 2;
 
-  [[nodiscard]] bool leads_to_half() const { return (slots[kSlots - 1] & kHalfMark) != 0; }
+  template <int kCount>
+  [[nodiscard]] bool has_odd_pointer() const {
+    int all = 0;
+#pragma GCC unroll 9
+    for (std::size_t i = 0; i < kCount; ++i) all |= pointers_[i * kPointerBytes];
+    return (all & 1) != 0;
+  }
 
-  bool put_here(std::uint8_t tag, std::uintptr_t slot, unsigned places) {
-    const unsigned room = ~unsigned{used} & places;
-    if (room == 0) return false;
-    const int i = std::countr_zero(room);
-    used = static_cast<std::uint8_t>(used | (1U << i));
-    tags[i] = tag;
-    slots[i] = slot;
+  bool put_here(std::uint8_t its_tag, std::uintptr_t value, unsigned allowed) {
+    const unsigned empty = matches(0) & allowed;
+    if (empty == 0) return false;
+    const int i = std::countr_zero(empty);
+    tags_[i] = its_tag;
+    store(pointer(i), value);
     return true;
   }
 
-  // The last place becomes a link, and what was in it the first in the half behind.
+  void link_to(const Bucket* overflow, Link kind) {
+    erase(kSlots - 1);
+    store(pointer(kSlots - 1), reinterpret_cast<std::uintptr_t>(overflow));
+    link_ = kind;
+  }
+
   void begin_half() {
-    auto* half = static_cast<Bucket*>(allocate(kHalf));
-    half->used = 1;
-    half->tags[0] = tags[kSlots - 1];
-    half->slots[0] = slots[kSlots - 1];
-    slots[kSlots - 1] = reinterpret_cast<std::uintptr_t>(half) | kHalfMark;
-    used = static_cast<std::uint8_t>((used & 0x3f) | kChained);
+    auto* half = static_cast<Bucket*>(std::memset(allocate(kHalf), 0, kHalf));
+    half->tags_[0] = tags_[kSlots - 1];
+    store(half->pointer(0), slot(kSlots - 1));
+    link_to(half, Link::kHalf);
   }
 
   void widen_half() {
-    Bucket* half = next();
     auto* whole = static_cast<Bucket*>(allocate_lines(sizeof(Bucket)));
-    std::memcpy(static_cast<void*>(whole), half, kHalf);
-    release(half, kHalf);
-    slots[kSlots - 1] = reinterpret_cast<std::uintptr_t>(whole);
+    whole->clear();
+    std::memcpy(static_cast<void*>(whole), next(), kHalf);
+    release(next(), kHalf);
+    link_to(whole, Link::kWhole);
   }
+
+  std::uint8_t tags_[kSlots];
+  Link link_;
+  char pointers_[kSlots * kPointerBytes];
 };
 static_assert(sizeof(Bucket) == kCacheLine);
+static_assert(std::endian::native == std::endian::little);
 
 }  // namespace skein

@@ -41,9 +41,9 @@ template <typename T>
 class BucketTable {
  public:
   // Keys per bucket, times 16, above which a bucket is added and below a quarter of which
-  // one is taken away. Five and a half of seven places filled costs 14 bytes a key with the chains of the
+  // one is taken away. Seven and a half of nine places filled costs 10 bytes a key with the chains of the
   // buckets that are full; with more of them too many keys are behind one.
-  static constexpr std::size_t kLoadTimes16 = 88;
+  static constexpr std::size_t kLoadTimes16 = 120;
   // The largest small array, from which on buckets are in segments.
   static constexpr std::uint32_t kSegmented = 256;
   static constexpr bool kAlways = true;
@@ -81,11 +81,11 @@ class BucketTable {
   class Place {
    public:
     explicit operator bool() const { return at_ != nullptr; }
-    [[nodiscard]] T* get() const { return untag(*at_); }
+    [[nodiscard]] T* get() const { return untag(Bucket::load(at_)); }
 
    private:
     friend class BucketTable;
-    std::uintptr_t* at_ = nullptr;
+    char* at_ = nullptr;
   };
 
   template <typename Equal>
@@ -95,8 +95,8 @@ class BucketTable {
     for (Bucket* bucket = bucket_at(index_of(hash));;) {
       for (unsigned hits = bucket->matches(tag_of(hash)); hits != 0; hits &= hits - 1) {
         const int i = std::countr_zero(hits);
-        if (equal(*untag(bucket->slots[i]))) {
-          place.at_ = &bucket->slots[i];
+        if (equal(*untag(bucket->slot(i)))) {
+          place.at_ = bucket->pointer(i);
           return place;
         }
       }
@@ -118,7 +118,7 @@ class BucketTable {
       if (bucket->chained()) __builtin_prefetch(bucket->next());
       return;
     }
-    const auto* entry = reinterpret_cast<const char*>(untag(bucket->slots[std::countr_zero(hits)]));
+    const auto* entry = reinterpret_cast<const char*>(untag(bucket->slot(std::countr_zero(hits))));
     __builtin_prefetch(entry);
     __builtin_prefetch(entry + 40);  // a 48-byte entry starts in one line and often ends in the next
   }
@@ -128,7 +128,7 @@ class BucketTable {
     if (buckets_ == 0) return nullptr;
     const Bucket* bucket = bucket_at(index_of(hash));
     const unsigned hits = bucket->matches(tag_of(hash));
-    return hits == 0 ? nullptr : reinterpret_cast<const T*>(untag(bucket->slots[std::countr_zero(hits)]));
+    return hits == 0 ? nullptr : reinterpret_cast<const T*>(untag(bucket->slot(std::countr_zero(hits))));
   }
 
   // `entry` must not be in the table. `rehash` tells the hash of an entry, for the bucket that is split.
@@ -165,9 +165,9 @@ class BucketTable {
 
   // Puts another entry with the same key, or the same one with another mark, in a place.
   void replace(Place place, T* entry, bool marked) {
-    marked_ -= *place.at_ & 1;
+    marked_ -= Bucket::load(place.at_) & 1;
     marked_ += marked ? 1 : 0;
-    *place.at_ = tag(entry, marked);
+    Bucket::store(place.at_, tag(entry, marked));
   }
 
   // Takes the entry with this hash and address out; it is the caller's then.
@@ -177,9 +177,9 @@ class BucketTable {
     for (Bucket* bucket = head;;) {
       for (unsigned hits = bucket->matches(tag_of(hash)); hits != 0; hits &= hits - 1) {
         const int i = std::countr_zero(hits);
-        if (untag(bucket->slots[i]) != entry) continue;
-        marked_ -= bucket->slots[i] & 1;
-        bucket->used = static_cast<std::uint8_t>(bucket->used & ~(1U << i));
+        if (untag(bucket->slot(i)) != entry) continue;
+        marked_ -= bucket->slot(i) & 1;
+        bucket->erase(i);
         --size_;
         if (head->chained()) compact(head);
         if (size_ == 0) {
@@ -249,13 +249,38 @@ class BucketTable {
       if (!bucket_at(i)->may_have_marked()) continue;
       for (const Bucket* bucket = bucket_at(i);; bucket = bucket->next()) {
         for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
-          const std::uintptr_t slot = bucket->slots[std::countr_zero(used)];
+          const std::uintptr_t slot = bucket->slot(std::countr_zero(used));
           if ((slot & 1) != 0) visit(*untag(slot));
         }
         if (!bucket->chained()) break;
       }
     }
     return from >= buckets_ ? 0 : from;
+  }
+
+  // Defragments the bucket at `index`. `move(T*)` returns an entry's address, which it may have changed.
+  // Returns the next index, or 0 after the last bucket. If the table shrinks between two steps, some entries
+  // may be skipped. `owns_array` says that a small array of buckets is an allocation of its own.
+  template <typename Move>
+  std::uint32_t defragment_step(std::uint32_t index, Relocator& relocator, bool owns_array, Move&& move) {
+    if (index >= buckets_) return 0;
+    if (segmented()) {
+      defragment_segment(index, relocator);
+    } else if (index == 0 && owns_array) {
+      relocator.relocate(storage_, std::size_t{capacity_} * sizeof(Bucket));
+    }
+    if (index + 1 < buckets_) prefetch_entries(bucket_at(index + 1));
+    bucket_at(index)->defragment_chain(relocator);
+    for (Bucket* bucket = bucket_at(index);; bucket = bucket->next()) {
+      for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
+        const int i = std::countr_zero(used);
+        const std::uintptr_t slot = bucket->slot(i);
+        // An unchanged bucket is not written to, so that its cache line stays clean.
+        if (T* const moved = move(untag(slot)); moved != untag(slot))
+          Bucket::store(bucket->pointer(i), tag(moved, (slot & 1) != 0));
+      }
+      if (!bucket->chained()) return index + 1 < buckets_ ? index + 1 : 0;
+    }
   }
 
   // A random bucket's entries, for sampling: calls visit for each. Never an empty bucket.
@@ -283,7 +308,7 @@ class BucketTable {
       for (const Bucket* bucket = bucket_at(at);; bucket = bucket->next()) {
         if (!marked_only) prefetch_entries(bucket);
         for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
-          const std::uintptr_t slot = bucket->slots[std::countr_zero(used)];
+          const std::uintptr_t slot = bucket->slot(std::countr_zero(used));
           if (marked_only && (slot & 1) == 0) continue;
           visit(*untag(slot));
           ++seen;
@@ -310,7 +335,7 @@ class BucketTable {
 
   [[gnu::always_inline]] static void prefetch_entries(const Bucket* bucket) {
     for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
-      const auto* entry = reinterpret_cast<const char*>(untag(bucket->slots[std::countr_zero(used)]));
+      const auto* entry = reinterpret_cast<const char*>(untag(bucket->slot(std::countr_zero(used))));
       __builtin_prefetch(entry);
       __builtin_prefetch(entry + 40);
     }
@@ -327,7 +352,11 @@ class BucketTable {
   static std::uintptr_t tag(T* entry, bool marked) {
     return reinterpret_cast<std::uintptr_t>(entry) | (marked ? 1 : 0);
   }
-  static std::uint8_t tag_of(std::uint64_t hash) { return static_cast<std::uint8_t>(hash >> 56); }
+  // Tag 0 marks an empty slot.
+  static std::uint8_t tag_of(std::uint64_t hash) {
+    const auto top = static_cast<std::uint8_t>(hash >> 56);
+    return top == 0 ? 1 : top;
+  }
 
   // 2^low_bits() buckets are addressed by the low bits alone; those behind are halves split off.
   [[nodiscard]] int low_bits() const { return static_cast<int>(std::bit_width(buckets_)) - 1; }
@@ -375,6 +404,15 @@ class BucketTable {
   }
   [[nodiscard]] Bucket* array() const { return static_cast<Bucket*>(storage_); }
   [[nodiscard]] Bucket** directory() const { return static_cast<Bucket**>(storage_); }
+
+  void defragment_segment(std::uint32_t index, Relocator& relocator) {
+    const Position position = position_of(index);
+    if (position.offset != 0) return;
+    if (index == 0)
+      relocator.relocate(storage_, sizeof(Bucket*) * std::bit_ceil(position_of(capacity_ - 1).segment + 1));
+    relocator.relocate(directory()[position.segment],
+                       sizeof(Bucket) * (index == 0 ? kSegmented : segment_size_at(index)));
+  }
 
   template <typename Arrays>
   void add_first_bucket(Arrays& arrays) {
@@ -465,7 +503,7 @@ class BucketTable {
     to->clear();
     Bucket* from = bucket_at(source);
     for (unsigned used = from->in_use(); used != 0; used &= used - 1) {
-      __builtin_prefetch(untag(from->slots[std::countr_zero(used)]));
+      __builtin_prefetch(untag(from->slot(std::countr_zero(used))));
     }
     ++buckets_;
     from->drain([&](std::uint8_t tag, std::uintptr_t slot) {
@@ -490,7 +528,7 @@ class BucketTable {
     for (;;) {
       const Bucket* next = bucket->chained() ? bucket->next() : nullptr;
       for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
-        visit(*untag(bucket->slots[std::countr_zero(used)]));
+        visit(*untag(bucket->slot(std::countr_zero(used))));
       }
       if (next == nullptr) return;
       bucket = next;

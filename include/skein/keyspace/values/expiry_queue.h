@@ -41,6 +41,15 @@ class ExpiryQueue {
       }
     }
   }
+  // Visits the items that are not before `time`.
+  template <typename Visit>
+  void walk_from(UnixMillis time, Visit&& visit) const {
+    for (auto run = runs_.lower_bound({time, nullptr}); run != runs_.end(); ++run) {
+      for (const Item& item : run->second) {
+        if (item.time >= time) visit(item);
+      }
+    }
+  }
 
   // About what it has allocated.
   [[nodiscard]] std::size_t memory() const;

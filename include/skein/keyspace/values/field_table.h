@@ -47,6 +47,8 @@ class FieldTable final : public ValueObject {
   // Each with the same odds. Not of an empty table.
   [[nodiscard]] Field pick(Random& random) const;
   void each(const std::function<void(const Field&)>& visit) const;
+  // Visits the fields that do not expire before `time`, without reading the others.
+  void each_unexpired(UnixMillis time, const std::function<void(const Field&)>& visit) const;
   // Until it says false.
   void each_while(const std::function<bool(const Field&)>& visit) const;
   // One step of a scan with SCAN's guarantee; returns the next cursor, 0 at the end.
@@ -59,6 +61,8 @@ class FieldTable final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override { return table_.size(); }
+  std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
+  [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
   // Fields and members come first.
   bool fetch_part(std::span<const std::string_view> words, int step) const override;
 
@@ -70,8 +74,8 @@ class FieldTable final : public ValueObject {
   void unlist(const Record& record);
 
   std::uint64_t seed_;
-  std::size_t bytes_ = 0;  // of records, in size classes
-  BucketTable<Record> table_;
+  std::size_t bytes_ = 0;      // of records, in size classes
+  BucketTable<Record> table_;  // A record is marked if it has no expiry.
   std::unique_ptr<ExpiryQueue> expiries_;
 };
 

@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include <skein/base/memory.h>
+#include <skein/base/relocator.h>
 
 namespace skein {
 
@@ -25,6 +26,9 @@ class Ring {
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
   [[nodiscard]] std::size_t memory() const { return room_ > 0 ? allocation_size(room_ * sizeof(T)) : 0; }
+  void defragment(Relocator& relocator) {
+    if (room_ > 0) relocator.relocate(items_, room_ * sizeof(T));
+  }
 
   // References are good until one is added or erased.
   [[nodiscard]] T& operator[](std::size_t i) { return items_[(first_ + i) & (room_ - 1)]; }

@@ -60,6 +60,8 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override;
+  std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
+  [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
   // Members come last, behind a score.
   bool fetch_part(std::span<const std::string_view> words, int step) const override;
 

@@ -4,9 +4,13 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string_view>
+
+#include <skein/base/memory.h>
+#include <skein/base/relocator.h>
 
 namespace skein {
 
@@ -16,12 +20,21 @@ class ValueObject {
   ValueObject(const ValueObject&) = delete;
   ValueObject& operator=(const ValueObject&) = delete;
   virtual ~ValueObject() = default;
+  // Relocator can move only memory that came from allocate().
+  static void* operator new(std::size_t size) { return allocate(size); }
+  static void operator delete(void* memory, std::size_t size) { release(memory, size); }
 
   [[nodiscard]] virtual std::unique_ptr<ValueObject> copy() const = 0;
   // Bytes allocated, its own included, in size classes.
   [[nodiscard]] virtual std::size_t memory() const = 0;
   // What freeing it costs, in allocations: many are better freed where nobody waits (Database::discard).
   [[nodiscard]] virtual std::size_t allocations() const = 0;
+
+  // Defragments a small part of the value, such as one bucket. Start with cursor 0; the result is the next
+  // cursor, or 0 at the end. The value may change between steps, so every cursor must be safe.
+  virtual std::uint64_t defragment_step(std::uint64_t /*cursor*/, Relocator& /*relocator*/) { return 0; }
+  // Returns the size of the object itself if it can be moved by copying its bytes, and otherwise 0.
+  [[nodiscard]] virtual std::size_t relocatable_size() const { return 0; }
 
   // Begins to fetch the part that a call with these words is about to look for; at least one word. A hint:
   // whoever has many such calls takes each step, from 0 on, for all of them, as a step reads what the one
