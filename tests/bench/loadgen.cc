@@ -1,5 +1,6 @@
 // A closed-loop load generator: so many connections, each with so many requests in flight,
-// the next batch of a connection sent when its last one is answered.
+// the next batch of a connection sent when its last one is answered. With -R, batches are due at a fixed rate
+// instead, and their latency includes the time that they wait for a free connection.
 //
 // It has to keep a faster server than redis busy from one core of the same machine, so it
 // does as little as it can per operation: requests are rendered before the clock starts, and
@@ -12,6 +13,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <optional>
 #include <random>
 #include <utility>
@@ -41,6 +43,7 @@ struct Options {
   double seconds = 0;
   std::uint64_t warmup = 0;  // operations
   double warmup_seconds = 0;
+  double rate = 0;  // Requests per second, or 0 for as many as possible.
   std::uint64_t first_key = 0;
   std::uint64_t keys = 1'000'000;
   std::uint64_t expire_seconds = 0;
@@ -171,11 +174,9 @@ struct Tally {
   std::vector<std::chrono::nanoseconds> round_trips;  // One per batch, if latency is measured.
 };
 
-// Returns the 99th percentile, or zero if `times` is empty.
-std::chrono::nanoseconds p99(std::vector<std::chrono::nanoseconds> times) {
-  if (times.empty()) return std::chrono::nanoseconds::zero();
-  std::sort(times.begin(), times.end());
-  return times[times.size() * 99 / 100];
+// Returns a percentile of the sorted `times` in nanoseconds, or 0 if there are none.
+std::int64_t percentile(const std::vector<std::chrono::nanoseconds>& times, std::size_t percent) {
+  return times.empty() ? 0 : times[std::min(times.size() * percent / 100, times.size() - 1)].count();
 }
 
 // Length of the element at the front of `bytes`, of which the end may still be to come; 0 when that cannot be
@@ -233,12 +234,18 @@ class Load {
     budget_ = operations ? operations : UINT64_MAX;
     const auto end = SteadyClock::now() + std::chrono::duration_cast<SteadyClock::duration>(
                                               std::chrono::duration<double>(seconds));
-    for (Connection& connection : connections_) send_batch(connection);
+    next_due_ = SteadyClock::now();
+    idle_.clear();
+    for (Connection& connection : connections_) on_idle(connection);
     std::vector<epoll_event> events(connections_.size());
-    while (busy_ > 0) {
-      const int ready = ::epoll_wait(poll_, events.data(), static_cast<int>(events.size()), 30'000);
+    while (busy_ > 0 || (options_.rate > 0 && budget_ > 0)) {
+      // The intervals are shorter than a timer's resolution, so a fixed rate needs polling.
+      const bool polls = options_.rate > 0 && budget_ > 0;
+      if (polls) send_due_batches();
+      const int ready =
+          ::epoll_wait(poll_, events.data(), static_cast<int>(events.size()), polls ? 0 : 30'000);
       if (ready < 0 && errno == EINTR) continue;
-      if (ready <= 0) {
+      if (ready <= 0 && !polls) {
         fmt::print(stderr, "no reply for 30 seconds\n");
         std::exit(1);
       }
@@ -271,6 +278,21 @@ class Load {
     event.events = what;
     event.data.u32 = static_cast<std::uint32_t>(&connection - connections_.data());
     if (::epoll_ctl(poll_, operation, connection.fd, &event) != 0) give_up("epoll_ctl");
+  }
+
+  void on_idle(Connection& connection) {
+    options_.rate > 0 ? idle_.push_back(&connection) : send_batch(connection);
+  }
+
+  void send_due_batches() {
+    const auto interval = std::chrono::duration_cast<SteadyClock::duration>(
+        std::chrono::duration<double>(options_.pipeline / options_.rate));
+    for (const auto now = SteadyClock::now(); next_due_ <= now && !idle_.empty(); next_due_ += interval) {
+      Connection& connection = *idle_.front();
+      idle_.pop_front();
+      send_batch(connection);
+      connection.batch_sent = next_due_;
+    }
   }
 
   void send_batch(Connection& connection) {
@@ -331,7 +353,7 @@ class Load {
     if (was_busy && connection.awaited == 0) {
       --busy_;
       if (options_.measures_latency) tally_.round_trips.push_back(SteadyClock::now() - connection.batch_sent);
-      send_batch(connection);
+      on_idle(connection);
     }
     if (connection.tls && connection.tls->has_hidden_bytes()) receive(connection);
   }
@@ -341,6 +363,8 @@ class Load {
   std::vector<Connection> connections_;
   std::vector<char> buffer_ = std::vector<char>(1 << 20);
   Tally tally_;
+  std::deque<Connection*> idle_;
+  SteadyClock::time_point next_due_;
   std::uint64_t budget_ = 0;
   unsigned busy_ = 0;
   int poll_ = -1;
@@ -353,7 +377,7 @@ class Load {
       "              [-n operations | -t seconds] [-w warm-up operations | -W seconds] [-m get|set|mixed|prefill]\n"
       "              [-r keys] [-d value size] [-f first key] [-e expire seconds] [-s seed] [-i server pid]\n"
       "              [-b a call that each connection begins with]... | [-T a file with certificate and key, for TLS]\n"
-      "              [-l, to measure the p99 round-trip time of a pipeline]\n"
+      "              [-l, to measure the round-trip time of a pipeline] [-R requests per second]\n"
       "              [a call, with __rand_int__ for one of the keys' numbers]\n");
   std::exit(2);
 }
@@ -369,7 +393,7 @@ Mode parse_mode(std::string_view name) {
 Options parse_options(int argc, char** argv) {
   Options options;
   int letter = 0;
-  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:T:l")) != -1) {
+  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:T:R:l")) != -1) {
     const auto number = [] { return std::strtoull(optarg, nullptr, 10); };
     switch (letter) {
       case 'h': options.host = optarg; break;
@@ -383,6 +407,7 @@ Options parse_options(int argc, char** argv) {
       case 't': options.seconds = std::strtod(optarg, nullptr); break;
       case 'w': options.warmup = number(); break;
       case 'W': options.warmup_seconds = std::strtod(optarg, nullptr); break;
+      case 'R': options.rate = std::strtod(optarg, nullptr); break;
       case 'm': options.mode = parse_mode(optarg); break;
       case 'r': options.keys = number(); break;
       case 'd': options.value_size = number(); break;
@@ -409,13 +434,19 @@ int run(const Options& options) {
   Load load(options);
   if (options.warmup > 0 || options.warmup_seconds > 0) load.run(options.warmup, options.warmup_seconds);
   const std::uint64_t cpu_before = settled_cpu_time(options.pids);
+  const std::uint64_t main_cpu_before = main_thread_cpu_time(options.pids);
   const auto start = SteadyClock::now();
-  const Tally tally = load.run(options.operations, options.seconds);
+  Tally tally = load.run(options.operations, options.seconds);
   const std::chrono::duration<double> took = SteadyClock::now() - start;
   const std::uint64_t cpu = settled_cpu_time(options.pids) - cpu_before;
+  auto& times = tally.round_trips;
+  std::sort(times.begin(), times.end());
   fmt::print(
-      "{{\"ops\": {}, \"seconds\": {:.6f}, \"cpu_ns\": {}, \"misses\": {}, \"errors\": {}, \"p99_ns\": {}}}\n",
-      tally.replies, took.count(), cpu, tally.misses, tally.errors, p99(tally.round_trips).count());
+      R"({{"ops": {}, "seconds": {:.6f}, "cpu_ns": {}, "main_cpu_ns": {}, "misses": {}, "errors": {}, )"
+      R"("p50_ns": {}, "p99_ns": {}, "max_ns": {}}})"
+      "\n",
+      tally.replies, took.count(), cpu, main_thread_cpu_time(options.pids) - main_cpu_before, tally.misses,
+      tally.errors, percentile(times, 50), percentile(times, 99), percentile(times, 100));
   if (tally.errors) fmt::print(stderr, "first error: {}\n", tally.first_error);
   return tally.errors ? 1 : 0;
 }

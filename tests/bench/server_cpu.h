@@ -27,6 +27,17 @@ namespace skein::bench {
   return sum;
 }
 
+// The same for the main threads alone.
+[[nodiscard]] inline std::uint64_t main_thread_cpu_time(std::span<const int> pids) {
+  std::uint64_t sum = 0;
+  for (const int pid : pids) {
+    std::uint64_t nanoseconds = 0;
+    std::ifstream(fmt::format("/proc/{}/schedstat", pid)) >> nanoseconds;
+    sum += nanoseconds;
+  }
+  return sum;
+}
+
 // The kernel adds a running thread's time only when it is next scheduled: asks until the
 // idle servers have gone to sleep and the figure stands still.
 [[nodiscard]] inline std::uint64_t settled_cpu_time(std::span<const int> pids) {
