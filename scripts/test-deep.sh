@@ -34,8 +34,31 @@ deep_tsan() {
   build tsan skein-server unit_net unit_disk unit_server
   run_in_process tsan -R '^unit_(net|disk|server)$' || status=1
   run_end_to_end tsan -j "$((cores < 9 ? cores + 1 : 10))" \
-    -L '^(quick|area_(cluster|encryption|keyspace|persistence|process|replicas|scripts))$' || status=1
+    -L '^(quick|area_(cluster|encryption|keyspace|persistence|process|replicas|scripts|threads))$' || status=1
   scripts/report-tests.py "$results"/tsan.*.xml
+  SKEIN_SERVER=$root/build/tsan/bin/skein-server SKEIN_STRESS_SECONDS=${SKEIN_STRESS_SECONDS:-1200} \
+    /usr/bin/python3 tests/integration/clients/io_stress_test.py || status=1
+  catch_relaxed_store || status=1
+  return $status
+}
+
+# Checks that TSan notices when the message ring publishes without ordering.
+catch_relaxed_store() {
+  local planted=build/tsan/planted report
+  mkdir -p $planted
+  sed 's/published_.store(written_)/published_.store(written_, std::memory_order_relaxed)/' src/net/message_ring.h >$planted/message_ring.h
+  c++ -std=c++20 -O1 -fsanitize=thread -I $planted -I include tests/unit/net/message_ring_test.cc src/base/assert.cc \
+    -lgtest -lgtest_main -lfmt -o $planted/ring_test || return 1
+  report=$(TSAN_OPTIONS=halt_on_error=1 timeout 300 $planted/ring_test 2>&1) || true
+  grep -m 1 'ThreadSanitizer: data race' <<<"$report" || { echo "TSan missed the planted relaxed store."; return 1; }
+}
+
+deep_threads() {
+  local status=0
+  export SKEIN_TEST_IO_THREADS=4
+  build release integration_programs
+  run_ctest threads --test-dir build/release/tests/integration -j "$((cores < 3 ? 4 * cores : 10))" || status=1
+  deep_conformance || status=1
   return $status
 }
 
@@ -172,7 +195,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan trials faults conformance differential hostile scripts families encryption packages arm64)
+serving=(fresh asan tsan threads trials faults conformance differential hostile scripts families encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

@@ -77,6 +77,10 @@ set_tests_properties(unit_cluster_node PROPERTIES COST 200)
 target_include_directories(unit_cluster_node PRIVATE ${CMAKE_SOURCE_DIR}/src/cluster/node unit/cluster/node)
 
 target_include_directories(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/src/net)
+# The same tests with the event loop that uses only asio's public interface. It does not run timers before clients.
+add_test(NAME unit_net_nested_loop COMMAND unit_net --gtest_filter=-ClientNet.ALoopMayEndBeforeATurnThatIsDue)
+set_tests_properties(unit_net_nested_loop PROPERTIES ENVIRONMENT SKEIN_EVENT_LOOP=nested)
+skein_label_test(unit_net_nested_loop AREA clients QUICK NEEDS unit_net)
 target_include_directories(unit_persist PRIVATE ${CMAKE_SOURCE_DIR}/src/persist)
 
 # Of the server what can be tested without sockets, some of it behind headers of its own.

@@ -1,6 +1,7 @@
 #include "checks.h"
 
 #include <skein/base/host_text.h>
+#include <skein/base/relocator.h>
 #include <skein/base/text.h>
 #include <skein/config/title.h>
 
@@ -35,7 +36,7 @@ Result<void> check_shutdown_words(std::string_view text) {
 }
 
 Result<void> check_activedefrag(std::string_view text) {
-  if (!equals_ignore_case(text, "yes")) return {};
+  if (!equals_ignore_case(text, "yes") || Relocator::is_supported()) return {};
   return Error(
       "Active defragmentation cannot be enabled: it requires a Redis server compiled with a modified "
       "Jemalloc like "

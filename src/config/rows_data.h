@@ -15,7 +15,6 @@ inline constexpr std::string_view kRdbFormatWords[] = {"redis", "valkey", "redis
 inline constexpr std::string_view kFsyncWords[] = {"everysec", "always", "no"};
 
 inline constexpr std::string_view kAlwaysLazy = "Skein always frees large values in the background";
-inline constexpr std::string_view kNoDefrag = "Skein has no active defragmentation";
 
 inline constexpr std::array kKeyspaceRows{
     /// The number of databases that `SELECT` can choose from outside cluster mode.
@@ -62,26 +61,22 @@ inline constexpr std::array kMemoryRows{
     integer<&S::lfu_log_factor>("lfu-log-factor", "10", 0, kIntMax),
     /// The number of idle minutes after which a key's LFU counter drops by one; 0 disables decay.
     integer<&S::lfu_decay_time>("lfu-decay-time", "1", 0, kIntMax),
-    /// In Redis, enables active defragmentation.
-    boolean<&S::activedefrag>("activedefrag", "no")
-        .checked(check_activedefrag)
-        .no_effect("Skein rejects the value yes, as Debian's redis-server does"),
-    /// In Redis, sets the lowest CPU percentage for defragmentation.
-    integer<&S::active_defrag_cycle_min>("active-defrag-cycle-min", "1", 1, 99).no_effect(kNoDefrag),
-    /// In Redis, sets the highest CPU percentage for defragmentation.
-    integer<&S::active_defrag_cycle_max>("active-defrag-cycle-max", "25", 1, 99).no_effect(kNoDefrag),
-    /// In Redis, sets the fragmentation percentage at which defragmentation starts.
-    integer<&S::active_defrag_threshold_lower>("active-defrag-threshold-lower", "10", 0, 1000)
-        .no_effect(kNoDefrag),
-    /// In Redis, sets the fragmentation percentage at which defragmentation runs fastest.
-    integer<&S::active_defrag_threshold_upper>("active-defrag-threshold-upper", "100", 0, 1000)
-        .no_effect(kNoDefrag),
-    /// In Redis, sets the collection size above which a value is defragmented in steps.
-    integer<&S::active_defrag_max_scan_fields>("active-defrag-max-scan-fields", "1000", 1, kLongMax)
-        .no_effect(kNoDefrag),
-    /// In Redis, sets how much memory must be wasted before defragmentation starts.
-    memory<&S::active_defrag_ignore_bytes>("active-defrag-ignore-bytes", "104857600", 1, kLongMax)
-        .no_effect(kNoDefrag),
+    /// Moves keys and values out of partly used memory pages while the server runs, so that the pages can be
+    /// returned to the kernel.
+    boolean<&S::activedefrag>("activedefrag", "no").checked(check_activedefrag),
+    /// The percentage of the main thread's time that defragmentation uses at the lower threshold.
+    integer<&S::active_defrag_cycle_min>("active-defrag-cycle-min", "1", 1, 99),
+    /// The percentage of the main thread's time that defragmentation uses at the upper threshold.
+    integer<&S::active_defrag_cycle_max>("active-defrag-cycle-max", "25", 1, 99),
+    /// Defragmentation starts when the wasted memory reaches this percentage of the allocated memory.
+    integer<&S::active_defrag_threshold_lower>("active-defrag-threshold-lower", "10", 0, 1000),
+    /// Defragmentation runs fastest when the wasted memory reaches this percentage of the allocated memory.
+    integer<&S::active_defrag_threshold_upper>("active-defrag-threshold-upper", "100", 0, 1000),
+    /// The number of parts of a large value that are defragmented between two checks of the time limit;
+    /// values above 64 act as 64.
+    integer<&S::active_defrag_max_scan_fields>("active-defrag-max-scan-fields", "1000", 1, kLongMax),
+    /// Defragmentation does not start while less memory than this is wasted.
+    memory<&S::active_defrag_ignore_bytes>("active-defrag-ignore-bytes", "104857600", 1, kLongMax),
     /// Lets jemalloc return unused memory to the kernel from a background thread.
     boolean<&S::jemalloc_bg_thread>("jemalloc-bg-thread", "yes").acts(SettingAction::kAllocatorThread),
 };

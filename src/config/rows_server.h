@@ -89,10 +89,14 @@ inline constexpr std::array kNetworkRows{
     /// The number of keys tracked for client-side caching above which keys are invalidated early; 0 means no
     /// limit.
     integer<&S::tracking_table_max_keys>("tracking-table-max-keys", "1000000", 0, kLongMax),
-    /// In Redis, sets the number of threads for socket I/O.
-    integer<&S::io_threads>("io-threads", "1", 1, 128).at_start().no_effect(),
-    /// In Redis, makes the I/O threads read requests as well as write replies.
-    boolean<&S::io_threads_do_reads>("io-threads-do-reads", "no").at_start().no_effect(),
+    /// The number of threads that serve client sockets, including the main thread, and at most one per
+    /// available CPU core.
+    integer<&S::io_threads>("io-threads", "1", 1, 128).at_start(),
+    /// In Redis 7, makes the I/O threads read requests as well as write replies.
+    boolean<&S::io_threads_do_reads>("io-threads-do-reads", "no")
+        .at_start()
+        .holds("yes")
+        .no_effect("Skein's I/O threads always do both"),
 };
 
 inline constexpr std::array kProcessRows{

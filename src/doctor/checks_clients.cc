@@ -94,6 +94,16 @@ std::optional<Problem> shutdown_refused(const NodeCondition& node) {
       "the save, and loses the writes that are only in memory"};
 }
 
+std::optional<Problem> io_threads_are_capped(const NodeCondition& node) {
+  if (!node.capped_io_threads) return std::nullopt;
+  const auto [configured, cores] = *node.capped_io_threads;
+  return Problem{
+      fmt::format("io-threads is {}, but it acts as {}, the number of CPU cores that this process may use",
+                  configured, cores),
+      fmt::format("set io-threads to {} in the configuration, or allow the server more cores and restart it",
+                  cores)};
+}
+
 constexpr Check kClientChecks[] = {
     {"kFullOfClients", Severity::kCritical, full_of_clients},
     {"kOtherHostsRefused", Severity::kWarning, other_hosts_refused},
@@ -104,6 +114,7 @@ constexpr Check kClientChecks[] = {
     {"kFailingOver", Severity::kWarning, failing_over},
     {"kEnding", Severity::kWarning, shutting_down},
     {"kEndRefused", Severity::kWarning, shutdown_refused},
+    {"kIoThreadsCapped", Severity::kNotice, io_threads_are_capped},
 };
 
 }  // namespace

@@ -58,6 +58,15 @@ std::optional<Problem> memory_is_full(const NodeCondition& node) {
                           "that evicts"};
 }
 
+std::optional<Problem> memory_is_fragmented(const NodeCondition& node) {
+  if (!node.fragmentation) return std::nullopt;
+  return Problem{
+      fmt::format("memory is fragmented: {} MiB are allocated, and another {} MiB are unused but cannot "
+                  "be returned to the kernel",
+                  node.fragmentation->allocated >> 20, node.fragmentation->wasted >> 20),
+      "run CONFIG SET activedefrag yes, and CONFIG REWRITE to keep the setting"};
+}
+
 std::optional<Problem> copies_are_kept(const NodeCondition& node) {
   if (node.kept_copies.empty()) return std::nullopt;
   return Problem{
@@ -83,6 +92,7 @@ constexpr Check kStorageChecks[] = {
     {"kMemoryFull", Severity::kCritical, memory_is_full},
     {"kClusterStateUnsaved", Severity::kCritical, cluster_state_unsaved},
     {"kLastSnapshotFailed", Severity::kWarning, last_snapshot_failed},
+    {"kMemoryFragmented", Severity::kNotice, memory_is_fragmented},
     {"kKeptCopies", Severity::kNotice, copies_are_kept},
 };
 

@@ -9,6 +9,7 @@
 #include <skein/base/memory.h>
 #include <skein/net/client_net.h>
 
+#include "remote_socket.h"
 #include "socket_batch.h"
 
 namespace skein {
@@ -45,29 +46,44 @@ ClientConnection::ClientConnection(ClientNet& net, ByteStream stream)
 }
 
 ClientConnection::~ClientConnection() {
-  if (is_open() && net_ != nullptr) net_->unwatch(*this);
+  if (is_open()) net_->unwatch(*this);
   count(0, (asides_ != nullptr ? asides_->memory : 0) + owner_memory_ + coding_memory_);
   drop_input();
 }
 
-bool ClientConnection::leave_net() {
-  SKEIN_ASSERT(net_ != nullptr && is_open() && net_->ready_.empty());
-  if (block_ != nullptr && begin_ == end_) drop_input();
-  if (block_ != nullptr && !move_to_own(end_ - begin_)) return false;
+ByteStream ClientConnection::release_stream() {
   net_->unwatch(*this);
-  count(0, input_memory());
-  listed_ = is_unwatchable_ = false;
-  net_ = nullptr;
-  return true;
+  return std::move(stream_);
 }
 
-void ClientConnection::join(ClientNet& net) {
-  SKEIN_ASSERT(net_ == nullptr);
-  net_ = &net;
-  count(input_memory(), 0);
-  net.watch(*this, false);
-  if (!input().empty()) net.make_ready(*this);
-  if (reading_ && stream_.has_hidden_bytes()) net.read_in_next_turn(*this);
+ByteStream ClientConnection::replace_stream(std::unique_ptr<ByteStream::Coding> stand_in) {
+  net_->unwatch_socket(*this);
+  ByteStream socket = std::exchange(stream_, stream_.make_stand_in(std::move(stand_in)));
+  is_remote_ = true;
+  count_coding();
+  return socket;
+}
+
+void ClientConnection::restore_stream(ByteStream stream) {
+  stream_.close();
+  stream_ = std::move(stream);
+  is_remote_ = false;
+  count(0, std::exchange(coding_memory_, 0));
+  net_->watch(*this, false);
+  if (!is_plain()) recheck_coded();
+}
+
+void ClientConnection::recall() {
+  stays_local_ = true;
+  if (is_remote_) RemoteSocket::of(*this).recall();
+}
+
+std::size_t ClientConnection::remote_backlog() const { return RemoteSocket::of(*this).backlog(); }
+
+bool ClientConnection::confirm_sent() {
+  if (!is_remote_ || RemoteSocket::of(*this).confirm_sent()) return true;
+  send_later();
+  return false;
 }
 
 void ClientConnection::drop_input() {
@@ -82,9 +98,7 @@ void ClientConnection::drop_input() {
 }
 
 // Modulo 2^64: `less` may be the larger.
-void ClientConnection::count(std::size_t more, std::size_t less) {
-  if (net_ != nullptr) net_->input_memory_ += more - less;
-}
+void ClientConnection::count(std::size_t more, std::size_t less) { net_->input_memory_ += more - less; }
 
 void ClientConnection::set_owner_memory(std::size_t bytes) {
   count(bytes, std::exchange(owner_memory_, bytes));
@@ -297,8 +311,14 @@ ClientConnection::ReadResult ClientConnection::read_aside() {
 void ClientConnection::set_reading(bool on) {
   reading_ = on;
   if (on && watched_ != Watched::kInput && is_open()) watch(Watched::kInput);
-  if (on && stream_.has_hidden_bytes()) [[unlikely]]
-    net_->read_in_next_turn(*this);
+  if (!is_plain()) [[unlikely]]
+    recheck_coded();
+}
+
+// Looks for work of which no epoll event will tell.
+void ClientConnection::recheck_coded() {
+  if (reading_ && stream_.has_hidden_bytes()) net_->read_in_next_turn(*this);
+  if (is_remote_) RemoteSocket::of(*this).check_events();
 }
 
 void ClientConnection::stop_reading() {
@@ -312,6 +332,11 @@ void ClientConnection::watch(Watched what) {
 }
 
 void ClientConnection::watch_for() { net_->watch(*this, true); }
+
+std::uint32_t ClientConnection::wanted_events() const {
+  return (watched_ == Watched::kInput ? EPOLLIN : 0U) | (watched_ != Watched::kNothing ? EPOLLRDHUP : 0U) |
+         (writing_ ? EPOLLOUT : 0U);
+}
 
 // Nearly all replies are one piece.
 std::size_t ClientConnection::write_pieces(const Output& output, asio::error_code& error) {
@@ -376,6 +401,7 @@ void ClientConnection::close() {
   if (!is_open()) return;
   net_->unwatch(*this);
   stream_.close();
+  is_remote_ = false;
   net_->release_later(*this);
 }
 

@@ -10,9 +10,23 @@
 #include <skein/base/clock.h>
 
 #include "loop_front.h"
+#include "remote_socket.h"
 #include "socket_batch.h"
 
 namespace skein {
+
+namespace {
+
+std::string_view unsent_of(const ClientNet::Owed& owed) {
+  std::string_view piece;
+  owed.output->for_each_piece(1, [&](std::string_view only) { piece = only; });
+  return piece;
+}
+std::string_view unsent_of(const ClientNet::Piece& piece) { return piece.bytes; }
+void mark_sent(const ClientNet::Owed& owed, std::size_t sent) { owed.output->consume(sent); }
+void mark_sent(ClientNet::Piece& piece, std::size_t sent) { piece.bytes.remove_prefix(sent); }
+
+}  // namespace
 
 // Joins the clients' readiness set with the loop.
 class ClientNet::Front final : public LoopFront::Owner {
@@ -22,8 +36,9 @@ class ClientNet::Front final : public LoopFront::Owner {
   Front& operator=(const Front&) = delete;
   ~Front() { front_.serve(nullptr); }
   LoopFront* operator->() { return &front_; }
-  [[nodiscard]] bool wants_turn() const override {
-    return !net_.listed_.empty() || !net_.to_read_.empty() || !net_.unwatchable_.empty();
+  [[nodiscard]] bool wants_turn() override {
+    return !net_.listed_.empty() || !net_.to_read_.empty() || !net_.unwatchable_.empty() ||
+           (net_.relay_ != nullptr && net_.relay_->has_work());
   }
   void turn(std::span<const epoll_event> events) override { net_.turn(events); }
 
@@ -90,18 +105,25 @@ void ClientNet::receive_together(std::span<const epoll_event> events) {
   }
 }
 
+// With I/O threads, nearly all of the main thread's connections are remote, and cannot be batched.
 void ClientNet::send_together(std::span<const Owed> owed) {
+  if (relay_ == nullptr) send_in_batches(owed);
+}
+
+void ClientNet::send_together(std::span<Piece> pieces) { send_in_batches(pieces); }
+
+template <typename Item>
+void ClientNet::send_in_batches(std::span<Item> owed) {
   SocketBatch* const batch = batch_for(owed.size());
   if (batch == nullptr) return;
   std::array<SocketBatch::Part, SocketBatch::kMost> parts;
-  std::array<const Owed*, SocketBatch::kMost> sending;
+  std::array<Item*, SocketBatch::kMost> sending;
   while (owed.size() >= kWorthABatch) {
-    const std::span<const Owed> now = owed.first(std::min(owed.size(), parts.size()));
+    const std::span<Item> now = owed.first(std::min(owed.size(), parts.size()));
     owed = owed.subspan(now.size());
     std::size_t count = 0;
-    for (const Owed& each : now) {
-      std::string_view piece;
-      each.output->for_each_piece(1, [&](std::string_view only) { piece = only; });
+    for (Item& each : now) {
+      std::string_view piece = unsent_of(each);
       const ByteStream& stream = each.connection->stream_;
       if (!stream.is_plain()) [[unlikely]] {
         coded_.resize(parts.size());
@@ -123,7 +145,7 @@ void ClientNet::send_together(std::span<const Owed> owed) {
       if (sent == 0) continue;
       ++writes;
       bytes_out += sent;
-      sending[i]->output->consume(sent);
+      mark_sent(*sending[i], sent);
     }
     if (!may_go_on) return give_up_batches(patience_);
   }
@@ -142,6 +164,7 @@ void ClientNet::turn(std::span<const epoll_event> events) {
     auto& connection = *static_cast<ClientConnection*>(event.data.ptr);
     if (connection.is_open()) collect(connection, event.events);
   }
+  if (relay_ != nullptr) relay_->before_serving();
   if (!to_read_.empty()) [[unlikely]]
     collect_coded();
   if (began != MonoTime{} && on_read) [[unlikely]]
@@ -152,7 +175,10 @@ void ClientNet::turn(std::span<const epoll_event> events) {
   });
   if (!ready_.empty()) handler_.serve(ready_);
   ready_.clear();
+  if (relay_ != nullptr) relay_->after_serving();
 }
+
+void ClientNet::request_turn() { (*front_)->request_turn(); }
 
 // A client has a say in what its bytes cost to decode, so they are read in order and for a time; the others
 // are the first in the next turn.
@@ -254,32 +280,35 @@ void ClientNet::make_ready(ClientConnection& connection) {
   if (connection.listed_ || !connection.is_open()) return;
   connection.listed_ = true;
   listed_.push_back(&connection);
+  request_turn();
 }
 
 void ClientNet::read_in_next_turn(ClientConnection& connection) {
   if (connection.awaits_read_) return;
   connection.awaits_read_ = true;
   to_read_.push_back(&connection);
+  request_turn();
 }
 
 void ClientNet::watch(ClientConnection& connection, bool known) {
+  if (connection.is_remote()) return RemoteSocket::of(connection).check_events();
   epoll_event event{};
-  switch (connection.watched_) {
-    case ClientConnection::Watched::kInput: event.events = EPOLLIN | EPOLLRDHUP; break;
-    case ClientConnection::Watched::kEnd: event.events = EPOLLRDHUP; break;
-    case ClientConnection::Watched::kNothing: break;
-  }
-  if (connection.writing_) event.events |= EPOLLOUT;
+  event.events = connection.wanted_events();
   event.data.ptr = &connection;
   const int what = known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
   if (connection.stream_.watch_in((*front_)->set(), what, &event) || connection.is_unwatchable_) return;
   connection.is_unwatchable_ = true;
   unwatchable_.push_back(&connection);
+  request_turn();
+}
+
+void ClientNet::unwatch_socket(ClientConnection& connection) {
+  connection.stream_.watch_in((*front_)->set(), EPOLL_CTL_DEL, nullptr);
+  (*front_)->forget(&connection);
 }
 
 void ClientNet::unwatch(ClientConnection& connection) {
-  connection.stream_.watch_in((*front_)->set(), EPOLL_CTL_DEL, nullptr);
-  (*front_)->forget(&connection);
+  if (!connection.is_remote()) unwatch_socket(connection);
   std::erase(listed_, &connection);
   if (connection.awaits_read_) std::erase(to_read_, &connection);
   connection.awaits_read_ = false;

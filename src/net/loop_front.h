@@ -1,27 +1,18 @@
-// The wait of an asio loop, with a readiness set of our own in front of asio's.
+// An epoll set of our own, which an asio loop waits for (loop_wait.h).
 //
-// asio waits in its reactor's epoll set. A set of ours could stand in that one as a descriptor, but then
-// every turn would pay for two waits and for arming the inner set again, which with few clients is as much as
-// the request itself. So it is the other way round: the loop waits in our set, and the reactor's set stands
-// in ours. The reactor is asked for its events when it has some; posted handlers, timers and other threads'
-// posts work as ever, as the scheduler goes on calling one task for waiting and this is that task.
-//
-// In the set stand the sockets of clients, which their owner serves together (client_net.h), and streams that
-// are told one by one (loop_stream.h). Asio would wait twice for each of these and arm it again every time.
-//
-// Read by asio, a socket is tried whenever a read is armed, mostly in vain: 18,881 of 38,931 receives at
-// 20,000 requests. And a loop driven by poll() from outside would lose other threads' posts.
-//
-// Two private members of asio have to be reached for it: the scheduler's pointer to its task, and the
-// reactor's descriptor. Both have been there since asio 1.20; should that change, this does not compile.
+// It contains the sockets of clients, which their owner serves together (client_net.h), and streams that are
+// notified one by one (loop_stream.h). asio would try a receive each time a read is started, which fails for
+// about every second request, or else would need a system call to arm each wait.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include <sys/epoll.h>
@@ -29,6 +20,8 @@
 #include <asio/execution_context.hpp>
 
 namespace skein {
+
+class LoopWait;
 
 // One for each loop, which makes it when it is first asked for and ends it with itself.
 class LoopFront final : public asio::execution_context::service {
@@ -39,7 +32,7 @@ class LoopFront final : public asio::execution_context::service {
   class Owner {
    public:
     // Whether there is a turn to take though nothing in the set is ready.
-    [[nodiscard]] virtual bool wants_turn() const = 0;
+    [[nodiscard]] virtual bool wants_turn() = 0;
     // Some of the set are ready, or it was wanted. Behind whatever else was ready in this round of the loop.
     virtual void turn(std::span<const epoll_event> events) = 0;
 
@@ -77,7 +70,12 @@ class LoopFront final : public asio::execution_context::service {
   ~LoopFront() override;
 
   // There is one owner at a time, or none.
-  void serve(Owner* owner) { owner_ = owner; }
+  void serve(Owner* owner);
+  // Must be called when the owner starts to want a turn.
+  void request_turn() {
+    if (needs_waking_) [[unlikely]]
+      wake();
+  }
 
   // The epoll set, for the owner's sockets. Their events' data is an even pointer and not null.
   [[nodiscard]] int set() const { return set_; }
@@ -88,22 +86,45 @@ class LoopFront final : public asio::execution_context::service {
   // it is not watched, where the system has no room for it.
   bool watch(Watched& watched, int descriptor, std::uint32_t before, std::uint32_t events);
   // Once, before the loop waits again.
-  void call_late(std::shared_ptr<Late> late) { late_.push_back(std::move(late)); }
+  void call_late(std::shared_ptr<Late> late) {
+    late_.push_back(std::move(late));
+    request_turn();
+  }
+
+  // LoopWait calls the following functions.
+
+  [[nodiscard]] bool is_in_use() const { return owner_ != nullptr || !watched_.empty(); }
+  [[nodiscard]] bool wants_turn() const { return owner_ != nullptr && owner_->wants_turn(); }
+  [[nodiscard]] bool has_late() const { return !late_.empty(); }
+  void run_late() {
+    if (has_late()) [[unlikely]] {
+      for (const auto& late : std::exchange(late_, {})) late->before_wait();
+    }
+  }
+  // Collects the events for the next turn. Returns whether a descriptor with null data was among them, which
+  // is left out of the turn.
+  bool poll(int timeout_ms) {
+    const int count = ::epoll_wait(set_, events_.data(), static_cast<int>(events_.size()), timeout_ms);
+    count_ = static_cast<std::size_t>(std::max(count, 0));
+    for (std::size_t i = 0; i < count_; ++i) {
+      if (events_[i].data.ptr != nullptr) continue;
+      events_[i] = events_[--count_];
+      return true;
+    }
+    return false;
+  }
+  [[nodiscard]] bool has_events() const { return count_ != 0; }
+  // Returns whether a stream was notified. If so, LoopWait::work_started was called once before that.
+  bool take_turn();
 
  private:
-  class Wait;
-  class Turn;
-
   void shutdown() override;
-  [[nodiscard]] bool wants_turn() const { return owner_ != nullptr && owner_->wants_turn(); }
-  void run_late();
-  // Whether somebody was told by itself.
-  bool take_turn();
+  void wake();
 
   Owner* owner_ = nullptr;
   int set_;
-  std::unique_ptr<Wait> wait_;
-  Turn* turn_;
+  std::unique_ptr<LoopWait> wait_;
+  bool needs_waking_ = false;
   std::array<epoll_event, kPerTurn + 1> events_;  // with the reactor's
   std::size_t count_ = 0;
   std::unordered_set<Watched*> watched_;

@@ -43,6 +43,7 @@
 #include "life/shutdown.h"
 #include "life/shutdown_state.h"
 #include "life/startup_loader.h"
+#include "node/active_defrag.h"
 #include "node/active_expiry.h"
 #include "node/certificates.h"
 #include "node/forked_debugging.h"
@@ -125,7 +126,8 @@ struct Components final : private ClosingListener {
   Migrations migrations{{loop, config, keyspace, dispatcher, turns, waiting, facts, gates, turn}};
   MemoryLimit memory_limit{{loop, config.settings(), keyspace, turn}, *memory_owner};
   LazyFree lazy_free{{keyspace, jobs}};
-  ActiveExpiry expiry{{config, keyspace}};
+  ActiveExpiry expiry{{loop, config, keyspace, stats, turn, loading}};
+  ActiveDefrag defrag{{loop, config, log, keyspace, stats, turn, loading, snapshots}};
 
   // These components manage the node as a whole: its role, ports, settings, startup and shutdown.
   SentinelHandover sentinels{loop, config.settings(), log};
@@ -151,7 +153,7 @@ struct Components final : private ClosingListener {
   ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
   Cron cron{{loop, config, facts, turns, turn}};
   InfoSource info{{config, process, keyspace, role, acceptor, turns, snapshots, replication, migrations,
-                   memory_limit, sentinels, lazy_free, expiry, cron, status, stopping, certificates,
+                   memory_limit, sentinels, lazy_free, expiry, defrag, cron, status, stopping, certificates,
                    sync_commit}};
   SettingEffects settings_effects;
   std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.
@@ -165,7 +167,8 @@ struct Components final : private ClosingListener {
   LongCall long_call{{loop, config, log, keyspace, role, facts, gates, dispatcher, turns, wait_clock, turn,
                       loading, replication, stopping}};
   ConditionSource condition{{config, role, acceptor, facts, gates, access, loading, snapshots, replication,
-                             append_only, memory_limit, sentinels, stopping, long_call, certificates}};
+                             append_only, memory_limit, sentinels, stopping, long_call, certificates, defrag,
+                             process}};
 
  private:
   void add_periodic_tasks();

@@ -69,6 +69,9 @@ Result<void> Daemon::start() {
   if (const auto created = node_.status.create_readiness_file(); !created)
     node_.log.notice("Cannot publish readiness, so skein-healthcheck will fail: " +
                      created.error().message());
+  const IoThreadPlan& threads = node_.process.io_threads;
+  if (const std::string notice = threads.describe(); !notice.empty()) node_.log.notice(notice);
+  if (threads.workers() > 0) node_.turns.start_io_threads(threads.workers(), threads.ring_bytes);
   node_.cron.start();
   node_.log.notice("Server initialized");
   if (!node_.process.config_file.empty()) remove_unfinished_replacements(node_.process.config_file);

@@ -142,12 +142,12 @@ std::optional<PidFile> write_pid_file(const Settings& settings, bool background,
   return std::nullopt;
 }
 
-Result<void> make_room_for_clients(Config& config, Log& log) {
+Result<void> make_room_for_clients(Config& config, const IoThreadPlan& threads, Log& log) {
   const std::uint32_t wanted = config->maxclients;
   // Where there are enough, links of the cluster bus take none of theirs.
   constexpr std::uint32_t kForLinks = 256;
   const bool more = config->cluster_enabled && wanted < UINT32_MAX - kForLinks;
-  const DescriptorRoom room = raise_descriptor_limit(wanted + (more ? kForLinks : 0));
+  const DescriptorRoom room = raise_descriptor_limit(wanted + (more ? kForLinks : 0), threads.descriptors());
   if (room.clients >= wanted) return {};
   if (room.clients == 0) {
     return Error(fmt::format(
@@ -197,7 +197,8 @@ class Outside final : public ProcessEvents {
 };
 
 // The last steps before it serves: whatever fails is told to the log and to whoever waits for the start.
-int run_daemon(LoadedConfig loaded, const ProcessInfo& process, bool background, Starter starter, Log& log) {
+int run_daemon(LoadedConfig loaded, ProcessInfo process, bool background, Starter starter, Log& log) {
+  process.io_threads = plan_io_threads(loaded.config.settings());
   const bool titled = loaded.config->set_proc_title;
   Outside outside(process, starter, titled);
   const auto give_up = [&](const Error& error) {
@@ -205,7 +206,8 @@ int run_daemon(LoadedConfig loaded, const ProcessInfo& process, bool background,
     outside.on_startup_failed(error.message());
     return 1;
   };
-  if (auto room = make_room_for_clients(loaded.config, log); !room) return give_up(room.error());
+  if (auto room = make_room_for_clients(loaded.config, process.io_threads, log); !room)
+    return give_up(room.error());
   if (!process.command_line.sentinel) tell_what_is_missing(log, loaded.config.settings(), process.supervised);
   if (titled) set_title(title_of(loaded.config.settings(), process));
   const Settings at_start = loaded.config.settings();

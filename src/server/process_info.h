@@ -11,6 +11,7 @@
 #include <skein/config/command_line.h>
 
 #include "build_info.h"
+#include "io_thread_plan.h"
 
 namespace skein {
 
@@ -27,6 +28,7 @@ struct ProcessInfo {
   std::string run_id;
   std::string supervised = "no";
   std::uint64_t startup_memory = 0;
+  IoThreadPlan io_threads;
 };
 
 class ProcessEvents {

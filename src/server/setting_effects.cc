@@ -90,7 +90,8 @@ Result<void> SettingEffects::reopen_ports(const Directive& directive, const Sett
 }
 
 Result<void> SettingEffects::apply_client_limit() {
-  const std::uint32_t room = raise_descriptor_limit(parts_.config->maxclients).clients;
+  const std::uint32_t room =
+      raise_descriptor_limit(parts_.config->maxclients, parts_.process.io_threads.descriptors()).clients;
   if (room >= parts_.config->maxclients) return {};
   return Error(
       fmt::format("The operating system is not able to handle the specified number of clients, try with {}",

@@ -41,6 +41,20 @@ struct NodeCondition {
   };
   std::optional<MemoryShortage> memory_shortage;
 
+  // Set while activedefrag is off although it would free a lot of memory.
+  struct Fragmentation {
+    std::uint64_t allocated = 0;
+    std::uint64_t wasted = 0;
+  };
+  std::optional<Fragmentation> fragmentation;
+
+  // Set if io-threads is higher than the number of available cores.
+  struct CappedThreads {
+    int configured = 0;
+    int cores = 0;
+  };
+  std::optional<CappedThreads> capped_io_threads;
+
   // Conditions that block or reject clients.
   std::optional<int> loading_percent;  // Set while the dataset is loading and clients get LOADING.
   struct Pause {

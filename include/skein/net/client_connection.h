@@ -4,8 +4,8 @@
 // finds out which connections are readable; a waiting connection holds no more memory than the bytes that
 // wait for the rest of their request.
 //
-// A connection belongs to one ClientNet at a time, and only that net's thread touches it. It changes hands as
-// a whole: its socket and coding, its input, and whether it is read or waits to send.
+// Only the thread of its ClientNet may use a connection. Its socket can move to an I/O thread (io_threads.h),
+// and the connection is then called remote.
 #pragma once
 
 #include <cstdint>
@@ -33,12 +33,6 @@ class ClientConnection {
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
   ~ClientConnection();
-
-  // Between two turns of its net, which knows nothing of it afterwards. Until it joins a net it can only be
-  // destroyed, on any thread. False, and it stays, where there is no memory for its input.
-  [[nodiscard]] bool leave_net();
-  // On that net's thread. Input that came along is served in the next turn.
-  void join(ClientNet& net);
 
   // The owner's object that belongs to this connection.
   void* owner = nullptr;
@@ -96,9 +90,25 @@ class ClientConnection {
   [[nodiscard]] SocketOptions options() const { return stream_.options(); }
   [[nodiscard]] int shown_number() const { return stream_.shown_number(); }
   [[nodiscard]] bool is_plain() const { return stream_.is_plain(); }
+  // Closes the connection without closing its socket, and without a call of ClientHandler::on_released.
+  [[nodiscard]] ByteStream release_stream();
+
+  [[nodiscard]] bool is_remote() const { return is_remote_; }
+  [[nodiscard]] bool may_become_remote() const {
+    return !is_remote_ && !stays_local_ && !writing_ && !read_out_ && !is_unwatchable_ && is_open();
+  }
+  // Brings the socket back from its I/O thread for good. Until it has arrived, it accepts no bytes.
+  void recall();
+  // Returns the bytes that were flushed but that an I/O thread still holds, because the socket is full.
+  [[nodiscard]] std::size_t backlog() const { return is_remote_ ? remote_backlog() : 0; }
+  // Returns whether the socket has accepted all flushed bytes, so that closing it loses none. If not,
+  // ClientHandler::on_writable is called when it has.
+  [[nodiscard]] bool confirm_sent();
 
  private:
   friend class ClientNet;
+  friend class RemoteSocket;
+  friend class WorkerLink;
 
   enum class ReadResult : std::uint8_t { kData, kNothing, kEnded, kBroken };
   // The events of the socket's input that the readiness set is asked to tell.
@@ -127,6 +137,12 @@ class ClientConnection {
   std::size_t write_pieces(const Output& output, asio::error_code& error);
   void watch(Watched what);
   void watch_for();
+  [[nodiscard]] std::uint32_t wanted_events() const;
+  void recheck_coded();
+  // Puts `stand_in` in the socket's place, and returns the socket.
+  [[nodiscard]] ByteStream replace_stream(std::unique_ptr<ByteStream::Coding> stand_in);
+  void restore_stream(ByteStream stream);
+  [[nodiscard]] std::size_t remote_backlog() const;
   void drop_input();
   void adopt_window(char* data, std::size_t size);
   [[nodiscard]] std::size_t room_for(std::size_t received, std::size_t size) const;
@@ -143,7 +159,7 @@ class ClientConnection {
     count(now, std::exchange(coding_memory_, now));
   }
 
-  ClientNet* net_;  // null while it changes hands
+  ClientNet* net_;
   ByteStream stream_;
   // Packed, as there may be many idle connections.
   bool sends_very_large_ : 1 = false;  // arguments: one was set aside after the last receive
@@ -155,6 +171,8 @@ class ClientConnection {
   bool is_unwatchable_ : 1 = false;
   bool listed_ : 1 = false;       // in ClientNet's list for the next turn
   bool awaits_read_ : 1 = false;  // in its queue of those with a coding that are to be read
+  bool is_remote_ : 1 = false;
+  bool stays_local_ : 1 = false;
   Watched watched_ = Watched::kNothing;
   std::uint32_t coding_memory_ = 0;  // as it was last counted
   char* data_ = nullptr;             // in a shared block, or of its own

@@ -46,12 +46,27 @@ class ClientHandler {
 
 class ClientNet {
  public:
+  // Exchanges bytes with other threads in each turn.
+  class Relay {
+   public:
+    virtual void before_serving() = 0;
+    virtual void after_serving() = 0;
+    // Is called before the loop sleeps. If it returns false, new work must wake the loop.
+    [[nodiscard]] virtual bool has_work() = 0;
+
+   protected:
+    ~Relay() = default;
+  };
+
   ClientNet(asio::io_context& loop, ClientHandler& handler);
   ~ClientNet();
 
   [[nodiscard]] asio::io_context& loop() { return loop_; }
   [[nodiscard]] ClientHandler& handler() { return handler_; }
   [[nodiscard]] ReadBlocks& blocks() { return blocks_; }
+  void set_relay(Relay* relay) { relay_ = relay; }
+  // Must be called when the relay gets work outside a turn.
+  void request_turn();
   // Serves `connection` in the next turn although nothing came from it.
   void make_ready(ClientConnection& connection);
   // Memory that holds what all clients have sent and has not been executed, and what their owner has counted
@@ -66,6 +81,12 @@ class ClientNet {
   };
   // Sends what it can of each, or nothing: what is left is for ClientConnection::flush, errors as well.
   void send_together(std::span<const Owed> owed);
+  struct Piece {
+    ClientConnection* connection;
+    std::string_view bytes;
+  };
+  // The same for bytes that the caller keeps. What was sent is removed from the front of each piece.
+  void send_together(std::span<Piece> pieces);
   // Calls for each socket from now on, as where the system allows nothing else.
   void call_for_each() { give_up_batches(UINT64_MAX); }
 
@@ -83,10 +104,14 @@ class ClientNet {
 
  private:
   friend class ClientConnection;
+  friend class RemoteSocket;
   class Front;
 
   void watch(ClientConnection& connection, bool known);
   void unwatch(ClientConnection& connection);
+  void unwatch_socket(ClientConnection& connection);
+  template <typename Item>
+  void send_in_batches(std::span<Item> owed);
   void read_in_next_turn(ClientConnection& connection);
   void release_later(ClientConnection& connection);
   void turn(std::span<const epoll_event> events);
@@ -100,6 +125,7 @@ class ClientNet {
 
   asio::io_context& loop_;
   ClientHandler& handler_;
+  Relay* relay_ = nullptr;
   asio::executor_work_guard<asio::io_context::executor_type>
       work_;  // the loop runs on though nothing is pending in it
   ReadBlocks blocks_;

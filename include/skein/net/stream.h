@@ -72,6 +72,15 @@ class ByteStream {
     return is_plain() ? write_plain(pieces, error) : coding_->write(*this, pieces, error);
   }
   void close();
+  // Returns a stream that shows this one's descriptor but does all its I/O through `coding`. Its Coding::end
+  // must call forget_descriptor(), because this stream still owns the socket.
+  [[nodiscard]] ByteStream make_stand_in(std::unique_ptr<Coding> coding) const {
+    ByteStream stand_in;
+    stand_in.descriptor_ = descriptor_;
+    stand_in.coding_ = std::move(coding);
+    return stand_in;
+  }
+  void forget_descriptor() { descriptor_ = -1; }
 
   // Without an event loop: blocks until there is something to read, or room to write, or it has failed. False
   // when the time is over first.

@@ -24,6 +24,23 @@ struct CommitFigures {
   std::uint64_t dropped_clients = 0;
 };
 
+struct DefragFigures {
+  int cpu_percent = 0;  // It is 0 unless a pass is under way.
+  std::uint64_t hits = 0;
+  std::uint64_t misses = 0;
+  std::uint64_t key_hits = 0;
+  std::uint64_t key_misses = 0;
+  milliseconds total_time{0};
+  milliseconds current_time{0};
+};
+
+struct IoThreadFigures {
+  std::size_t clients = 0;
+  std::uint64_t reads = 0;
+  std::uint64_t writes = 0;
+  double cpu_seconds = 0;
+};
+
 struct InfoFacts {
   // Server.
   std::string executable;
@@ -83,6 +100,8 @@ struct InfoFacts {
       0;  // for so long yet a primary that has asked for a failover refuses writes
   std::string_view not_ready_reason;  // empty while the server is ready
   std::optional<CommitFigures> sync;
+  DefragFigures defrag;
+  std::vector<IoThreadFigures> io_threads;  // The main thread is not listed.
   // TLS; no certificates where it is off.
   struct Certificate {
     std::string_view use;  // "server", "client" or "ca"

@@ -85,7 +85,7 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   to.field("lru_clock", static_cast<std::uint32_t>(from.call.now.wall.value / 1000) & kAccessClockMask);
   to.field("executable", facts.executable);
   to.field("config_file", facts.config_file);
-  to.field("io_threads_active", 0);
+  to.field("io_threads_active", facts.io_threads.empty() ? 0 : 1);
   if (facts.shutdown_in_millis) to.field("shutdown_in_milliseconds", *facts.shutdown_in_millis);
   for (std::size_t i = 0; i < facts.listeners.size(); ++i)
     to.field(fmt::format("listener{}", i), facts.listeners[i]);
@@ -138,7 +138,7 @@ void write_memory_section(const InfoSource& from, InfoText& to) {
   to.field("mem_cluster_links", facts.cluster_links_memory);
   to.field("mem_aof_buffer", 0);
   to.field("mem_allocator", facts.allocator);
-  to.field("active_defrag_running", 0);
+  to.field("active_defrag_running", facts.defrag.cpu_percent);
   to.field("lazyfree_pending_objects", facts.lazyfree_pending);
   to.field("lazyfreed_objects", facts.lazyfreed);
 }
@@ -151,6 +151,12 @@ void write_cpu_section(const InfoSource& from, InfoText& to) {
   to.decimals("used_cpu_user_children", from.facts.cpu_user_children, kMicros);
   to.decimals("used_cpu_sys_main_thread", from.facts.cpu_system_main_thread, kMicros);
   to.decimals("used_cpu_user_main_thread", from.facts.cpu_user_main_thread, kMicros);
+  std::size_t number = 0;
+  for (const IoThreadFigures& thread : from.facts.io_threads) {
+    to.field(fmt::format("io_thread_{}", ++number),
+             fmt::format("clients={},reads={},writes={},used_cpu={:.6f}", thread.clients, thread.reads,
+                         thread.writes, thread.cpu_seconds));
+  }
 }
 
 }  // namespace skein

@@ -141,9 +141,13 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.field("latest_fork_usec", persistence.last_fork_micros);
   to.field("total_forks", persistence.forks);
   to.field("migrate_cached_sockets", facts.migrate_cached_sockets);
-  to.zeros({"slave_expires_tracked_keys", "active_defrag_hits", "active_defrag_misses",
-            "active_defrag_key_hits", "active_defrag_key_misses", "total_active_defrag_time",
-            "current_active_defrag_time"});
+  to.zeros({"slave_expires_tracked_keys"});
+  to.field("active_defrag_hits", facts.defrag.hits);
+  to.field("active_defrag_misses", facts.defrag.misses);
+  to.field("active_defrag_key_hits", facts.defrag.key_hits);
+  to.field("active_defrag_key_misses", facts.defrag.key_misses);
+  to.field("total_active_defrag_time", facts.defrag.total_time.count());
+  to.field("current_active_defrag_time", facts.defrag.current_time.count());
   const Tracking::Figures tracking = from.services.tracking.figures();
   to.field("tracking_total_keys", tracking.keys);
   to.field("tracking_total_items", tracking.items);
@@ -153,8 +157,14 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.field("dump_payload_sanitizations", 0);
   to.field("total_reads_processed", facts.reads);
   to.field("total_writes_processed", facts.writes);
-  to.zeros({"io_threaded_reads_processed", "io_threaded_writes_processed", "reply_buffer_shrinks",
-            "reply_buffer_expands"});
+  IoThreadFigures threaded;
+  for (const IoThreadFigures& thread : facts.io_threads) {
+    threaded.reads += thread.reads;
+    threaded.writes += thread.writes;
+  }
+  to.field("io_threaded_reads_processed", threaded.reads);
+  to.field("io_threaded_writes_processed", threaded.writes);
+  to.zeros({"reply_buffer_shrinks", "reply_buffer_expands"});
   const RefusalLog& refusals = from.services.access.refusals();
   to.field("acl_access_denied_auth", refusals.total(RefusalLog::Reason::kAuth));
   to.field("acl_access_denied_cmd", refusals.total(RefusalLog::Reason::kCommand));

@@ -47,7 +47,7 @@ bool ClientOutputs::flush(Client& client) {
     // Reading resumes when the buffered requests have been executed.
     if (std::exchange(client.is_stalled, false)) client.connection.set_reading(false);
   }
-  if (session.closing && output.empty()) clients_.close(client, false);
+  if (session.closing && output.empty() && client.connection.confirm_sent()) clients_.close(client, false);
   return client.life != Client::Life::kClosed;
 }
 
@@ -82,7 +82,7 @@ const OutputLimit& ClientOutputs::limit_of(const Session& session) const {
 // Of what its socket has left over.
 bool ClientOutputs::is_over_limit(Session& session) const {
   const OutputLimit& limit = limit_of(session);
-  const std::size_t owed = session.output().size();
+  const std::size_t owed = session.output().size() + Client::of(session).connection.backlog();
   const std::size_t left_over = room_of(session).left_over;
   if (left_over != 0 && owed > left_over) return true;
   if (limit.hard != 0 && owed >= limit.hard) return true;

@@ -76,7 +76,7 @@ void ClientTurns::serve(std::span<ClientConnection* const> ready) {
   parts_.turn.end();
   in_turn_ = false;
   gate_.end_turn(ready);
-  if (ready.size() >= ClientNet::kWorthABatch) {
+  if (ready.size() >= ClientNet::kWorthABatch && io_threads_ == nullptr) {
     for (ClientConnection* const connection : ready) outputs_.expect_flush(Client::of(*connection));
     outputs_.send_expected();
   }
@@ -148,6 +148,10 @@ void ClientTurns::finish(Client& client) {
   }
   // Bytes that the client sends while nothing of it may be executed stay in its socket, and push back on it.
   client.connection.set_reading(may_execute(client) || (client.is_stalled && may_buffer_more(client)));
+  // Unauthenticated clients stay on this thread, so that their stricter limits apply to the socket itself.
+  if (io_threads_ != nullptr && !client.connection.is_remote() && client.session.authenticated() &&
+      !client.session.closing)
+    io_threads_->offload(client.connection);
 }
 
 // One read can double the buffer, so stopping at a quarter of the limit never gets the client disconnected.
@@ -243,6 +247,7 @@ void ClientTurns::drop_uncommitted(MonoTime since) {
 }
 
 void ClientTurns::close_all() {
+  if (io_threads_ != nullptr) io_threads_->begin_shutdown();
   clients_.each([this](Client& client) {
     if (client.session.is_replica() || !client.holds.is_blocked()) {
       // The event loop will not run again, so replies cannot wait for a replica or another lease check.
@@ -252,6 +257,7 @@ void ClientTurns::close_all() {
     clients_.close(client, false);
   });
   clients_.let_go_closed();
+  if (io_threads_ != nullptr) io_threads_->stop();
 }
 
 template <typename Work>
@@ -323,6 +329,7 @@ void ClientTurns::reset_statistics() {
   query_limit_disconnections_ = 0;
   outputs_.reset_statistics();
   memory_.reset_statistics();
+  if (io_threads_ != nullptr) io_threads_->reset_statistics();
 }
 
 }  // namespace skein

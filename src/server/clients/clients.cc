@@ -58,7 +58,7 @@ Client& Clients::adopt(ByteStream stream) {
 void Clients::close(Client& client, bool after_replies) {
   client.session.closing = true;
   if (client.life == Client::Life::kClosed) return;
-  if (after_replies && !client.session.output().empty()) {
+  if (after_replies && (!client.session.output().empty() || !client.connection.confirm_sent())) {
     // The client goes once its output has left. Anything it still sends is ignored.
     client.connection.set_reading(false);
     return;

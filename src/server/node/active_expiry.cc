@@ -3,6 +3,8 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/server/snapshots/loading.h>
+#include <skein/stats/command_stats.h>
 
 namespace skein {
 
@@ -11,7 +13,7 @@ namespace {
 struct ExpireEffort {
   explicit ExpireEffort(int effort)
       : max_share(0.25 + 0.02 * (effort - 1)), min_share(0.005 * effort), min_expired(0.02 * (11 - effort)) {}
-  // A cycle may use at most this fraction of the cron period.
+  // The slices of a cycle use at most this fraction of the main thread's time.
   double max_share;
   // A cycle may use this fraction of the cron period even if it finds few expired keys. That is enough to
   // scan three million keys twice a second.
@@ -20,52 +22,64 @@ struct ExpireEffort {
   double min_expired;
 };
 // A cycle scans this many buckets between two reads of the clock.
-constexpr std::size_t kExpireStep = 512;
+constexpr std::size_t kExpireStep = 64;
+// A cycle scans at least this many buckets of each database.
+constexpr std::size_t kMinBuckets = 512;
 }  // namespace
 
-// The scan continues while it finds many expired keys and has time left. It aims to cover at least a tenth of
-// each database's buckets per second.
-std::optional<microseconds> ActiveExpiry::sweep(int hz) {
-  if (!is_on_) return std::nullopt;
+bool ActiveExpiry::sweep(int hz) {
+  // After an unfinished cycle, the next database goes first, so that a large one cannot starve the others.
+  if (cycle_.databases_left > 0) {
+    ++time_cap_hits_;
+    go_to_next_database();
+  }
+  cycle_ = {.hz = hz, .databases_left = parts_.keyspace.count()};
+  run_slice();
+  return is_on_ && !parts_.loading.is_loading() && parts_.keyspace.context().rules.delete_expired;
+}
+
+void ActiveExpiry::go_to_next_database() {
+  db_ = (db_ + 1) % parts_.keyspace.count();
+  --cycle_.databases_left;
+  cycle_.scanned = 0;
+}
+
+bool ActiveExpiry::run_slice() {
+  const bool may_run = is_on_ && !parts_.loading.is_loading();
+  if (!may_run || !parts_.keyspace.context().rules.delete_expired) cycle_.databases_left = 0;
+  if (!may_run) return false;
   const MonoTime start = read_boot_clock();
-  const ExpireEffort effort(parts_.config->active_expire_effort);
-  const std::chrono::duration<double, std::micro> period(1e6 / hz);
-  while (on_replica_.expire_next()) {
-    if (read_boot_clock() - start > period * effort.max_share) break;
-  }
-  if (!parts_.keyspace.context().rules.delete_expired) return std::nullopt;
-  for (int i = 0; i < parts_.keyspace.count(); ++i) {
-    Database& db = parts_.keyspace.db(i);
-    // If any keys have a TTL, hash field expiry gets only half of the time budget.
-    const auto for_fields = period * effort.max_share * (db.expiring() > 0 ? 0.5 : 1.0);
-    while (db.expire_some_fields()) {
-      if (read_boot_clock() - start <= for_fields) continue;
-      ++time_cap_hits_;
-      break;
+  const microseconds before = cycle_.took;
+  bool has_more = true;
+  while (has_more && cycle_.took - before < SliceTimer::kSlice) {
+    if (!on_replica_.expire_next()) {
+      has_more = cycle_.databases_left > 0;
+      if (has_more && !step(parts_.keyspace.db(db_))) go_to_next_database();
     }
-    if (db.expiring() == 0) continue;
-    // This minimum makes a full scan take at most ten seconds, whatever the size of the database.
-    const std::size_t min_buckets = db.bucket_count() / static_cast<std::size_t>(10 * hz) + kExpireStep;
-    const std::uint64_t rounds = db.expiry_rounds();
-    std::size_t scanned = 0;
-    for (;;) {
-      const std::size_t found = db.expire_some(kExpireStep);
-      scanned += kExpireStep;
-      const auto took = read_boot_clock() - start;
-      if (took > period * effort.max_share) {
-        ++time_cap_hits_;
-        break;
-      }
-      const bool is_worth_it = static_cast<double>(found) >= kExpireStep * effort.min_expired;
-      if (scanned >= min_buckets && took > period * effort.min_share && !is_worth_it) break;
-      // Stop when the cursor wraps for the second time, because the first wrap may have ended only a partial
-      // scan.
-      if (db.expiry_rounds() > rounds + 1) break;
-    }
+    cycle_.took = before + std::chrono::duration_cast<microseconds>(read_boot_clock() - start);
   }
-  const auto took = std::chrono::duration_cast<microseconds>(read_boot_clock() - start);
+  const microseconds took = cycle_.took - before;
   time_spent_ += took;
-  return took;
+  parts_.stats.events.add("expire-cycle", took, parts_.keyspace.context().now);
+  if (has_more) slices_.schedule(took, ExpireEffort(parts_.config->active_expire_effort).max_share);
+  return has_more;
+}
+
+// The scan continues while it finds many expired keys. Otherwise it covers enough buckets to complete a round
+// of the database in ten seconds.
+bool ActiveExpiry::step(Database& db) {
+  const bool had_fields = db.expire_some_fields();
+  if (db.expiring() == 0) return had_fields;
+  if (cycle_.scanned == 0) cycle_.rounds_before = db.expiry_rounds();
+  // The first wrap of the cursor may have ended only a partial round, so the scan stops at the second.
+  if (db.expiry_rounds() > cycle_.rounds_before + 1) return had_fields;
+  const ExpireEffort effort(parts_.config->active_expire_effort);
+  const std::chrono::duration<double> period(1.0 / cycle_.hz);
+  const std::size_t min_buckets = db.bucket_count() / static_cast<std::size_t>(10 * cycle_.hz) + kMinBuckets;
+  const std::size_t found = db.expire_some(kExpireStep);
+  cycle_.scanned += kExpireStep;
+  return had_fields || static_cast<double>(found) >= kExpireStep * effort.min_expired ||
+         cycle_.scanned < min_buckets || cycle_.took <= period * effort.min_share;
 }
 
 }  // namespace skein

@@ -1,5 +1,5 @@
-// Implements the active expire cycle, which uses part of each cron tick to delete expired keys that no client
-// accesses.
+// Implements the active expire cycle, which deletes expired keys and hash fields that no client accesses.
+// Each cron tick starts a cycle, which runs in short slices until it finds little to delete.
 #pragma once
 
 #include <cstdint>
@@ -8,30 +8,43 @@
 #include <skein/base/time.h>
 
 #include "replica_expiry.h"
+#include "slice_timer.h"
 
 namespace skein {
 
+class CommandStats;
 class Config;
+class Database;
 class Keyspace;
+class Loading;
 
 class ActiveExpiry {
  public:
   struct Parts {
+    asio::io_context& loop;
     const Config& config;
     Keyspace& keyspace;
+    CommandStats& stats;
+    Turn& turn;
+    const Loading& loading;
   };
-  explicit ActiveExpiry(Parts parts) : parts_(parts), on_replica_(parts.keyspace) {}
+  explicit ActiveExpiry(Parts parts)
+      : parts_(parts),
+        on_replica_(parts.keyspace),
+        slices_(parts.loop, parts.turn, [this] { run_slice(); }) {}
 
   [[nodiscard]] ReplicaExpiry& on_replica() { return on_replica_; }
 
   // Implements DEBUG SET-ACTIVE-EXPIRE.
   void set_on(bool on) { is_on_ = on; }
-  // Runs one cycle with a time budget derived from `hz`. Returns its duration, or nullopt if expired keys may
-  // not be deleted now.
-  std::optional<microseconds> sweep(int hz);
+  // Starts a cycle and runs its first slice. `hz` is how often this is called per second. Returns false if
+  // expired keys may not be deleted now.
+  bool sweep(int hz);
+  // Runs the next slice of the current cycle, and schedules the one after it. Returns whether there is one.
+  bool run_slice();
 
   [[nodiscard]] microseconds time_spent() const { return time_spent_; }
-  // Returns how often a cycle has stopped because it reached its time limit.
+  // Returns how often a cycle was still unfinished at the next cron tick.
   [[nodiscard]] std::uint64_t time_cap_hits() const { return time_cap_hits_; }
   void reset_statistics() {
     time_spent_ = {};
@@ -39,8 +52,24 @@ class ActiveExpiry {
   }
 
  private:
+  struct Cycle {
+    int hz = 0;
+    int databases_left = 0;
+    microseconds took{};
+    // These describe the scan of the current database.
+    std::size_t scanned = 0;
+    std::uint64_t rounds_before = 0;
+  };
+
+  // Returns false when the cycle is done with the current database.
+  bool step(Database& db);
+  void go_to_next_database();
+
   Parts parts_;
   ReplicaExpiry on_replica_;
+  SliceTimer slices_;
+  Cycle cycle_;
+  int db_ = 0;
   bool is_on_ = true;
   microseconds time_spent_{};
   std::uint64_t time_cap_hits_ = 0;

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/command/call.h>
 #include <skein/disk/child.h>
 #include <skein/resp/request_parser.h>
 #include <skein/resp/request_text.h>

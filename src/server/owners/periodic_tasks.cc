@@ -29,10 +29,8 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime now) { info.sample(stats.total_calls(), now); });
   cron.add(kEveryTick, [this](MonoTime now) { turns.check_limits(now); });
   cron.add(kEveryTick, [this](MonoTime) { tracking.forget_some(); });
-  cron.add(kEveryTick, [this](MonoTime) {
-    if (const auto took = loading.is_loading() ? std::nullopt : expiry.sweep(cron.hz()))
-      stats.events.add("expire-cycle", *took, facts.now.wall);
-  });
+  cron.add(kEveryTick, [this](MonoTime) { expiry.sweep(cron.hz()); });
+  cron.add(kEveryTick, [this](MonoTime now) { defrag.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime now) { snapshots.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime) { replication.on_cron(facts.now); });
   cron.add(kEveryTick, [this](MonoTime now) { append_only.on_cron(now); });

@@ -107,11 +107,9 @@ void notify_supervisor(std::string_view supervisor, std::string_view message) {
   ::close(descriptor);
 }
 
-DescriptorRoom raise_descriptor_limit(std::uint32_t clients) {
-  DescriptorRoom room{.clients = clients,
-                      .wanted = rlim_t{clients} + kOwnDescriptors,
-                      .granted = 0,
-                      .error = {}};
+DescriptorRoom raise_descriptor_limit(std::uint32_t clients, std::uint32_t for_threads) {
+  const rlim_t own = kOwnDescriptors + for_threads;
+  DescriptorRoom room{.clients = clients, .wanted = rlim_t{clients} + own, .granted = 0, .error = {}};
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return room;
   room.granted = limit.rlim_cur;
@@ -130,8 +128,7 @@ DescriptorRoom raise_descriptor_limit(std::uint32_t clients) {
     const rlim_t attempt = room.granted + (refused - room.granted) / 2;
     (raise_to(attempt) ? room.granted : refused) = attempt;
   }
-  room.clients =
-      room.granted > kOwnDescriptors ? static_cast<std::uint32_t>(room.granted - kOwnDescriptors) : 0;
+  room.clients = room.granted > own ? static_cast<std::uint32_t>(room.granted - own) : 0;
   return room;
 }
 

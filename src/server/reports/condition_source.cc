@@ -20,9 +20,11 @@
 
 #include "client_acceptor.h"
 #include "life/shutdown_state.h"
+#include "node/active_defrag.h"
 #include "node/certificates.h"
 #include "node/memory_limit.h"
 #include "node/role.h"
+#include "process_info.h"
 
 namespace skein {
 
@@ -60,6 +62,9 @@ void ConditionSource::fill_persistence(NodeCondition& node) {
   node.last_snapshot_failed = !files.last_background_ok;
   node.refuses_for_snapshots = parts_.snapshots.refuses_writes();
   node.cluster_state_unsaved = parts_.role.is_in_cluster() && !parts_.role.cluster().is_saved();
+  if (const Fragmentation& memory = parts_.defrag.fragmentation();
+      should_suggest_defrag(parts_.config.settings(), memory))
+    node.fragmentation = {.allocated = memory.allocated, .wasted = memory.wasted};
   if (!parts_.memory_limit.refuses()) return;
   node.memory_shortage = {.used = allocated_bytes(),
                           .limit = parts_.config->maxmemory,
@@ -85,6 +90,8 @@ void ConditionSource::fill_clients(NodeCondition& node) {
                    .has_written = work->has_written,
                    .refuses = !parts_.facts.busy_refusal.empty()};
   }
+  if (const IoThreadPlan& threads = parts_.process.io_threads; threads.is_capped())
+    node.capped_io_threads = {.configured = threads.configured, .cores = threads.threads};
   node.is_failing_over = parts_.replication.is_failing_over();
   if (!parts_.acceptor.has_capacity()) node.max_clients = parts_.config->maxclients;
   if (parts_.access.refuses_strangers()) node.strangers_refused = parts_.acceptor.protected_refusals();

@@ -7,6 +7,7 @@
 namespace skein {
 
 class Access;
+class ActiveDefrag;
 class AppendOnly;
 class Certificates;
 class Config;
@@ -21,6 +22,7 @@ class SentinelHandover;
 class Snapshots;
 struct ShutdownState;
 struct NodeFacts;
+struct ProcessInfo;
 
 class ConditionSource {
  public:
@@ -40,6 +42,8 @@ class ConditionSource {
     const ShutdownState& stopping;
     LongCalls& long_calls;
     const Certificates& certificates;
+    const ActiveDefrag& defrag;
+    const ProcessInfo& process;
   };
   explicit ConditionSource(Parts parts) : parts_(parts) {}
 

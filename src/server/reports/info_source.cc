@@ -24,6 +24,7 @@
 #include "cron.h"
 #include "life/service_status.h"
 #include "life/shutdown_state.h"
+#include "node/active_defrag.h"
 #include "node/active_expiry.h"
 #include "node/certificates.h"
 #include "node/lazy_free.h"
@@ -181,6 +182,13 @@ void InfoSource::fill_work(InfoFacts& facts) {
   facts.net_output_bytes = net.bytes_out;
   facts.reads = net.reads;
   facts.writes = net.writes;
+  if (const IoThreads* const threads = parts_.turns.io_threads()) {
+    for (const IoThreads::Figures& thread : threads->figures()) {
+      facts.io_threads.push_back({thread.connections, thread.reads, thread.writes,
+                                  std::chrono::duration<double>(thread.cpu).count()});
+    }
+  }
+  facts.defrag = parts_.defrag.figures();
   facts.ops_per_second = rates_.operations.per_second();
   facts.input_kbps = rates_.input.per_second() / 1024;
   facts.output_kbps = rates_.output.per_second() / 1024;
@@ -205,6 +213,7 @@ void InfoSource::reset_statistics() {
   parts_.turns.reset_statistics();
   parts_.acceptor.reset_statistics();
   parts_.expiry.reset_statistics();
+  parts_.defrag.reset_statistics();
   parts_.lazy_free.reset_statistics();
   parts_.memory_limit.reset_statistics();
   parts_.snapshots.reset_statistics();

@@ -10,6 +10,7 @@
 
 namespace skein {
 
+class ActiveDefrag;
 class ActiveExpiry;
 class Certificates;
 class ClientTurns;
@@ -45,6 +46,7 @@ class InfoSource {
     SentinelHandover& sentinels;
     LazyFree& lazy_free;
     ActiveExpiry& expiry;
+    ActiveDefrag& defrag;
     Cron& cron;
     const ServiceStatus& status;
     const ShutdownState& stopping;

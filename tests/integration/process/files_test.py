@@ -84,8 +84,8 @@ class Owned(ProcessTest):
 
         def followed():
             with Connection(self.port) as client:
-                client.ask("CONFIG", "SET", "active-defrag-ignore-bytes", "1000")
-                client.ask("CONFIG", "SET", "active-defrag-ignore-bytes", "1001")
+                client.ask("CONFIG", "SET", "sanitize-dump-payload", "yes")
+                client.ask("CONFIG", "SET", "sanitize-dump-payload", "clients")
             return (self.folder / "log").exists()
 
         wait_until(followed, 15, "a log under the old name")
@@ -189,8 +189,8 @@ class Started(ProcessTest):
             self.assertIn(line, self.output())
         with Connection(self.port) as client:
             self.assertEqual(b"-ERR\r\n", client.request("SAVE").replace(b" ", b""))
-            client.ask("CONFIG", "SET", "active-defrag-ignore-bytes", "77")
-        wait_until(lambda: "CONFIG SET: active-defrag-ignore-bytes is accepted but has no effect" in self.output(), 5, "the warning")
+            client.ask("CONFIG", "SET", "sanitize-dump-payload", "clients")
+        wait_until(lambda: "CONFIG SET: sanitize-dump-payload is accepted but has no effect" in self.output(), 5, "the warning")
 
     @beyond_redis
     def test_nowhere_to_listen(self):

@@ -101,9 +101,9 @@ class Configuration(ProcessTest):
 
     @beyond_redis
     def test_what_does_not_act_is_named_once(self):
-        self.ready(self.spawn(self.conf("active-defrag-ignore-bytes 1kb\nactive-defrag-ignore-bytes 2kb\nappendonly no\ntimeout 5 # five\n")))
+        self.ready(self.spawn(self.conf("sanitize-dump-payload clients\n" * 2 + "appendonly no\ntimeout 5 # five\n")))
         warnings = re.findall(r"(?m)^\d+:C .* # .*server\.conf:(\d+): (\S+) is accepted", self.output())
-        self.assertEqual([("6", "active-defrag-ignore-bytes")], warnings)
+        self.assertEqual([("6", "sanitize-dump-payload")], warnings)
         self.assertRegex(self.output(), r"server\.conf:8: timeout: '# five' is taken as a comment")
 
     def test_the_file_is_found_again_after_dir(self):

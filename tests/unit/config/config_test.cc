@@ -223,11 +223,13 @@ TEST(ConfigGet, OurOwnDirectivesCanBeSetBack) {
 
 TEST(Config, WhatDoesNotActIsNamedWithItsValue) {
   Config config;
-  EXPECT_EQ(idle_notice(config, directive("active-defrag-ignore-bytes")), "");
-  ASSERT_TRUE(config.set("active-defrag-ignore-bytes", "77"));
-  EXPECT_NE(idle_notice(config, directive("active-defrag-ignore-bytes")), "");
+  EXPECT_EQ(idle_notice(config, directive("sanitize-dump-payload")), "");
+  ASSERT_TRUE(config.set("sanitize-dump-payload", "clients"));
+  EXPECT_NE(idle_notice(config, directive("sanitize-dump-payload")), "");
   ASSERT_TRUE(config.set("timeout", "77"));
   EXPECT_EQ(idle_notice(config, directive("timeout")), "");
+  ASSERT_TRUE(config.set("activedefrag", "yes"));
+  EXPECT_EQ(idle_notice(config, directive("activedefrag")), "");
   ASSERT_TRUE(config.set("sanitize-dump-payload", "yes"));
   EXPECT_EQ(idle_notice(config, directive("sanitize-dump-payload")), "");
 }

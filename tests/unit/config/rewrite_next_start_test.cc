@@ -120,9 +120,7 @@ TEST_F(NextStarts, EveryDirectiveCanBeSetBackToItsDefault) {
       continue;
     for (const std::string_view other :
          {"1", "no", "yes", "3mb", "debug", "volatile-ttl", "everysec", "always", "127.0.0.1", "x"}) {
-      if (row.name == "dir" || row.name == "replicaof" || row.name == "activedefrag" ||
-          row.name == "appendonly")
-        break;
+      if (row.name == "dir" || row.name == "replicaof" || row.name == "appendonly") break;
       Config changed;
       if (!changed.set(row, other) || changed.is_default(row)) continue;
       files_["inc.conf"] = std::string(row.name) + " " + std::string(other) + "\n";

@@ -32,6 +32,14 @@ const std::vector<Sick>& all_that_is_known() {
       {"kLastSnapshotFailed", [](NodeCondition& node) { node.last_snapshot_failed = true; }},
       {"kKeptCopies",
        [](NodeCondition& node) { node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"}; }},
+      {"kMemoryFragmented",
+       [](NodeCondition& node) {
+         node.fragmentation = {1000, 900};
+       }},
+      {"kIoThreadsCapped",
+       [](NodeCondition& node) {
+         node.capped_io_threads = {8, 2};
+       }},
       {"kMemoryFull",
        [](NodeCondition& node) {
          node.memory_shortage = {100, 90, "noeviction"};

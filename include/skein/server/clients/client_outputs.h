@@ -37,7 +37,8 @@ class ClientOutputs {
   void flush_early(Client& client, bool is_served);
   [[nodiscard]] OutputRoom room_of(const Session& session) const;
   void cut_if_over_limit(Client& client) {
-    if (!client.session.output().empty() && is_over_limit(client.session)) cut(client);
+    const bool has_output = !client.session.output().empty() || client.connection.backlog() != 0;
+    if (has_output && is_over_limit(client.session)) cut(client);
   }
 
   // Cut for their limits, replicas among them.

@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include <skein/net/io_threads.h>
 #include <skein/server/clients/batches.h>
 #include <skein/server/clients/client_memory.h>
 
@@ -34,6 +35,13 @@ class ClientTurns final : public ClientHandler {
   };
   explicit ClientTurns(Parts parts);
   ~ClientTurns() override;
+
+  // From now on, each client's socket moves to one of these threads after its first authenticated command.
+  void start_io_threads(std::size_t workers, std::size_t ring_bytes) {
+    io_threads_ = std::make_unique<IoThreads>(net_, workers, ring_bytes);
+  }
+  // Returns null if the main thread does all I/O.
+  [[nodiscard]] const IoThreads* io_threads() const { return io_threads_.get(); }
 
   // Listeners are told in the order they were added, and must stay while clients do.
   void tell_of_closing(ClosingListener& listener) { closing_listeners_.push_back(&listener); }
@@ -100,6 +108,7 @@ class ClientTurns final : public ClientHandler {
 
   Parts parts_;
   ClientNet net_;
+  std::unique_ptr<IoThreads> io_threads_;
   Clients clients_;
   ReplyGate gate_;
   ClientOutputs outputs_;

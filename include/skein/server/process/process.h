@@ -22,7 +22,7 @@ struct DescriptorRoom {
   std::uint64_t granted = 0;  // of them
   std::string error;          // why not all of them
 };
-[[nodiscard]] DescriptorRoom raise_descriptor_limit(std::uint32_t clients);
+[[nodiscard]] DescriptorRoom raise_descriptor_limit(std::uint32_t clients, std::uint32_t for_threads = 0);
 // How many descriptors there may be now.
 [[nodiscard]] std::uint64_t descriptor_limit();
 

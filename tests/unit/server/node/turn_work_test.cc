@@ -14,9 +14,18 @@ class Sweeping : public WiredTest {
   // A round of the sweep an hour from now.
   bool sweep_later(int hz = 1) {
     node_->keyspace.context().now = read_wall_clock() + std::chrono::hours{1};
-    const bool has_swept = node_->expiry.sweep(hz).has_value();
+    const bool has_swept = node_->expiry.sweep(hz);
+    while (node_->expiry.run_slice()) {
+    }
     node_->turn.end();
     return has_swept;
+  }
+  void add_expired_keys() {
+    Database& db = node_->keyspace.db(0);
+    for (int i = 0; i < 50'000; ++i) {
+      const std::string key = std::to_string(i);
+      db.adopt(db.ref(key), OwnedEntry(Entry::create_integer(key, i, UnixMillis{1})), KeyEvent::kSet);
+    }
   }
 };
 
@@ -58,11 +67,19 @@ TEST_F(Sweeping, DebugSwitchesItOffAndOn) {
   EXPECT_TRUE(sweep_later());
 }
 
-TEST_F(Sweeping, ARoundThatRunsOutOfTimeIsCountedUntilResetstat) {
-  constexpr int kHzThatLeavesNoTime = 100'000'000;
+TEST_F(Sweeping, ManyExpiredKeysAreDeletedInSlicesWithoutAnotherCronTick) {
   boot();
-  for (int i = 0; i < 20; ++i) ASSERT_EQ(run(fmt::format("SET key{} 1 EX 1000", i)), "+OK");
-  sweep_later(kHzThatLeavesNoTime);
+  add_expired_keys();
+  node_->expiry.sweep(10);
+  EXPECT_GT(node_->keyspace.total_keys(), 25'000U);
+  EXPECT_TRUE(wait_for([&] { return node_->keyspace.total_keys() < 25'000; }));
+}
+
+TEST_F(Sweeping, ACycleThatIsUnfinishedAtTheNextTickIsCountedUntilResetstat) {
+  boot();
+  add_expired_keys();
+  node_->expiry.sweep(10);
+  node_->expiry.sweep(10);
   EXPECT_EQ(info("expired_time_cap_reached_count"), "1");
   ASSERT_EQ(run("CONFIG RESETSTAT"), "+OK");
   EXPECT_EQ(info("expired_time_cap_reached_count"), "0");
@@ -115,6 +132,8 @@ TEST_F(HoldingWriters, KeysThatExpiredBeforeTheHoldAreInTheOffsetAtWhichWritersS
   online_replica();
   node_->keyspace.context().now = read_wall_clock() + std::chrono::hours{1};
   ASSERT_TRUE(node_->expiry.sweep(1));
+  while (node_->expiry.run_slice()) {
+  }
   node_->gatekeeper.pause_writes(GateCause::kManualFailover, true);
   EXPECT_EQ(offset(), size_of("SELECT 0; DEL a"));
 }

@@ -1,0 +1,88 @@
+// Everything that the main thread shares with one I/O thread. docs/internals/io-threads.md has the protocol.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <cstring>
+
+#include "loop_front.h"
+#include "message_ring.h"
+
+namespace skein {
+
+enum class ToWorker : std::uint8_t {
+  kOpen = 1,  // A ByteStream*, which the worker now owns.
+  kData,      // Bytes to send.
+  kCredit,    // A uint32_t: the main thread has consumed this many more bytes of input.
+  kConfirm,   // Asks for kSent as soon as the socket has accepted all bytes.
+  kRecall,    // Asks for kReturned as soon as the socket has accepted all bytes.
+  kClose,     // Closes the socket, if the worker still has it. It is always the last message.
+};
+
+enum class ToMain : std::uint8_t {
+  kData = 1,  // Received bytes.
+  kSent,      // A SentReport.
+  kHangUp,    // The client has closed its side, but some of its input has not been forwarded yet.
+  kEnd,       // The client has closed its side, and all input has been forwarded.
+  kFailed,    // The connection is broken.
+  kReturned,  // A ByteStream*, which the main thread now owns.
+  kClosed,    // Answers kClose. The connection's number may be used again.
+};
+
+struct SentReport {
+  std::uint32_t sent;     // The bytes that the socket has accepted since the last report.
+  std::uint32_t backlog;  // The bytes that the socket has not accepted, and that the worker keeps.
+};
+
+template <typename Payload>
+[[nodiscard]] Payload payload_of(std::string_view bytes) {
+  Payload payload;
+  SKEIN_ASSERT(bytes.size() >= sizeof payload);
+  std::memcpy(&payload, bytes.data(), sizeof payload);
+  return payload;
+}
+
+struct IoChannel {
+  IoChannel(std::size_t ring_bytes, Doorbell& main_doorbell)
+      : to_worker(ring_bytes, main_doorbell, worker_doorbell),
+        to_main(ring_bytes, worker_doorbell, main_doorbell),
+        input_window(ring_bytes / 8),
+        output_window(ring_bytes / 4) {}
+
+  // Consumed bytes are acknowledged when they reach this fraction of their window, so that small requests and
+  // replies cause no extra messages.
+  static constexpr std::size_t kAcknowledgementsPerWindow = 4;
+
+  Doorbell worker_doorbell;
+  MessageRing<ToWorker> to_worker;
+  MessageRing<ToMain> to_main;
+  // A side stops forwarding a connection's bytes while this many are unacknowledged.
+  const std::size_t input_window;
+  const std::size_t output_window;
+  std::atomic<bool> is_stopping = false;
+};
+
+// Wakes an event loop when a doorbell rings. The descriptor is edge-triggered, so it is never read.
+class DoorbellWatch final : private LoopFront::Watched {
+ public:
+  DoorbellWatch(asio::execution_context& loop, const Doorbell& doorbell)
+      : front_(LoopFront::of(loop)), descriptor_(doorbell.descriptor()) {
+    const bool is_watched = front_.watch(*this, descriptor_, 0, kEvents);
+    SKEIN_ASSERT(is_watched);
+  }
+  DoorbellWatch(const DoorbellWatch&) = delete;
+  DoorbellWatch& operator=(const DoorbellWatch&) = delete;
+  ~DoorbellWatch() { front_.watch(*this, descriptor_, kEvents, 0); }
+
+ private:
+  static constexpr std::uint32_t kEvents = EPOLLIN | EPOLLET;
+
+  // Any event makes ClientNet take a turn, in which the rings are read.
+  void on_ready(std::uint32_t /*events*/) override {}
+  void abandon() override {}
+
+  LoopFront& front_;
+  int descriptor_;
+};
+
+}  // namespace skein

@@ -1,0 +1,173 @@
+// A fixed-size queue of messages from one thread to another, and the doorbell that wakes a sleeping thread.
+//
+// Each side works on private positions and publishes them once per event loop iteration. The published
+// positions and the flags are sequentially consistent, because a thread sets its flag and then reads the
+// position while the other thread writes the position and then reads the flag. With a weaker order both could
+// miss the other's write, and the thread would sleep forever.
+#pragma once
+
+#include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <bit>
+#include <cstdint>
+#include <cstring>
+#include <optional>
+#include <string_view>
+
+#include <skein/base/assert.h>
+#include <skein/base/memory.h>
+
+namespace skein {
+
+// To sleep, a thread calls arm(), checks its rings once more, and then waits for the descriptor.
+class Doorbell {
+ public:
+  Doorbell() : descriptor_(::eventfd(0, EFD_CLOEXEC)) { SKEIN_ASSERT(descriptor_ >= 0); }
+  Doorbell(const Doorbell&) = delete;
+  Doorbell& operator=(const Doorbell&) = delete;
+  ~Doorbell() { ::close(descriptor_); }
+
+  [[nodiscard]] int descriptor() const { return descriptor_; }
+  void arm() { is_armed_ = true; }
+  void disarm() {
+    if (is_armed_) is_armed_ = false;
+  }
+  // Blocks until the doorbell has been rung. It may also return because of an earlier ring.
+  void wait() const {
+    eventfd_t ignored = 0;
+    ::eventfd_read(descriptor_, &ignored);
+  }
+  // Any thread may call this. It makes a system call only if the owner is going to sleep.
+  void ring() {
+    if (is_armed_ && is_armed_.exchange(false)) ::eventfd_write(descriptor_, 1);
+  }
+
+ private:
+  alignas(kCacheLine) std::atomic<bool> is_armed_ = false;
+  int descriptor_;
+};
+
+// `Kind` is an enum of one byte, whose value 0 is not used.
+template <typename Kind>
+class MessageRing {
+ public:
+  struct Message {
+    std::uint32_t connection;
+    Kind kind;
+    std::string_view bytes;  // It is valid until release().
+  };
+
+  // `capacity` must be a power of two. The memory is mapped directly, like a socket's buffer: it does not
+  // count towards maxmemory, and a fork does not make it copy-on-write.
+  MessageRing(std::size_t capacity, Doorbell& producer, Doorbell& consumer)
+      : memory_(static_cast<char*>(
+            ::mmap(nullptr, capacity, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0))),
+        capacity_(capacity),
+        producer_(producer),
+        consumer_(consumer) {
+    SKEIN_ASSERT(memory_ != MAP_FAILED && std::has_single_bit(capacity));
+    ::madvise(memory_, capacity, MADV_DONTFORK);
+  }
+  MessageRing(const MessageRing&) = delete;
+  MessageRing& operator=(const MessageRing&) = delete;
+  ~MessageRing() { ::munmap(memory_, capacity_); }
+
+  [[nodiscard]] std::size_t max_message() const { return capacity_ / 16; }
+
+  // The producer calls the following functions.
+
+  // Appends a message and returns where to write its `size` bytes, or null if the ring is too full.
+  [[nodiscard]] char* add(std::uint32_t connection, Kind kind, std::size_t size) {
+    if (!has_room(size)) return nullptr;
+    if (const std::size_t padding = padding_before(size); padding != 0)
+      append({0, static_cast<std::uint32_t>(padding - sizeof(Header)), kPadding});
+    return append({connection, static_cast<std::uint32_t>(size), static_cast<std::uint8_t>(kind)});
+  }
+  [[nodiscard]] bool has_room(std::size_t size) {
+    const std::uint64_t end = written_ + padding_before(size) + footprint(size);
+    return end - known_released_ <= capacity_ || end - (known_released_ = released_) <= capacity_;
+  }
+  // Asks the consumer to ring the producer's doorbell when it frees space. Arm the doorbell first.
+  void request_room() { wants_room_ = true; }
+  [[nodiscard]] std::size_t unpublished() const { return written_ - last_published_; }
+  void publish() {
+    if (unpublished() == 0) return;
+    last_published_ = written_;
+    published_.store(written_);
+    consumer_.ring();
+  }
+
+  // The consumer calls the following functions.
+
+  [[nodiscard]] bool has_messages() {
+    return read_ != known_published_ || read_ != (known_published_ = published_);
+  }
+  [[nodiscard]] std::optional<Message> next() {
+    while (has_messages()) {
+      const char* const at = address_of(read_);
+      Header header{};
+      std::memcpy(&header, at, sizeof header);
+      read_ += footprint(header.size);
+      // The producer's core has these lines, so fetching them takes as long as several messages.
+      if (known_published_ - read_ > kPrefetched) __builtin_prefetch(address_of(read_ + kPrefetched));
+      if (header.kind != kPadding)
+        return Message{header.connection, static_cast<Kind>(header.kind), {at + sizeof header, header.size}};
+    }
+    return std::nullopt;
+  }
+  // Gives the space of the messages that were read back to the producer.
+  void release() {
+    if (last_released_ == read_) return;
+    last_released_ = read_;
+    released_.store(read_);
+    if (wants_room_ && wants_room_.exchange(false)) producer_.ring();
+  }
+
+ private:
+  struct Header {
+    std::uint32_t connection;
+    std::uint32_t size : 24;
+    std::uint32_t kind : 8;
+  };
+  static constexpr std::uint8_t kPadding = 0;
+  static constexpr std::size_t kPrefetched = 4 * kCacheLine;
+
+  static std::size_t footprint(std::size_t size) { return sizeof(Header) + (size + 7) / 8 * 8; }
+  [[nodiscard]] char* address_of(std::uint64_t position) const {
+    return memory_ + (position & (capacity_ - 1));
+  }
+  // A message never wraps around, so the end of the memory is skipped if the message does not fit there.
+  [[nodiscard]] std::size_t padding_before(std::size_t size) const {
+    const std::size_t rest = capacity_ - (written_ & (capacity_ - 1));
+    return rest < footprint(size) ? rest : 0;
+  }
+  char* append(const Header& header) {
+    char* const at = address_of(written_);
+    std::memcpy(at, &header, sizeof header);
+    written_ += footprint(header.size);
+    return at + sizeof header;
+  }
+
+  char* const memory_;
+  const std::size_t capacity_;
+  Doorbell& producer_;
+  Doorbell& consumer_;
+
+  // Positions count the bytes since the start. Each group has its own cache line.
+  alignas(kCacheLine) std::uint64_t written_ = 0;
+  std::uint64_t last_published_ = 0;
+  std::uint64_t known_released_ = 0;
+
+  alignas(kCacheLine) std::uint64_t read_ = 0;
+  std::uint64_t last_released_ = 0;
+  std::uint64_t known_published_ = 0;
+
+  alignas(kCacheLine) std::atomic<std::uint64_t> published_ = 0;
+  alignas(kCacheLine) std::atomic<std::uint64_t> released_ = 0;
+  std::atomic<bool> wants_room_ = false;
+};
+
+}  // namespace skein

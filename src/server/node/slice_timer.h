@@ -1,0 +1,49 @@
+// Runs background work on the main thread in short slices, with pauses in which clients are served.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+#include <skein/base/time.h>
+#include <skein/server/clients/turn.h>
+
+namespace skein {
+
+class SliceTimer {
+ public:
+  // A slice should end at its first check of the clock after this time.
+  static constexpr microseconds kSlice{250};
+
+  SliceTimer(asio::io_context& loop, Turn& turn, std::function<void()> slice)
+      : timer_(loop), turn_(turn), slice_(std::move(slice)) {}
+
+  // Schedules the next slice so that slices take `share` of the time, if the last one took `took`. The slice
+  // runs as an event loop iteration of its own. It is dropped if a script has paused at that time.
+  void schedule(microseconds took, double share) {
+    // A slice can take longer because the process was not running, which is no reason to pause for longer.
+    const microseconds worked = std::min(took, 4 * kSlice);
+    timer_.expires_after(std::chrono::duration_cast<nanoseconds>(worked * (1 / share - 1)));
+    is_scheduled_ = true;
+    timer_.async_wait([this](const asio::error_code& cancelled) {
+      if (cancelled) return;
+      is_scheduled_ = false;
+      if (turn_.is_held()) return;
+      turn_.begin();
+      slice_();
+      turn_.end();
+    });
+  }
+  [[nodiscard]] bool is_scheduled() const { return is_scheduled_; }
+
+ private:
+  asio::steady_timer timer_;
+  Turn& turn_;
+  std::function<void()> slice_;
+  bool is_scheduled_ = false;
+};
+
+}  // namespace skein

@@ -1,0 +1,100 @@
+#!/usr/bin/python3
+"""Tests activedefrag with real servers. Sanitizer builds move every allocation, but have no allocator statistics."""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, wait_until  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+
+EAGER = {"active_defrag_ignore_bytes": "2mb", "active_defrag_cycle_min": 60, "active_defrag_cycle_max": 75,
+         "enable_debug_command": "yes"}
+# Creates values of every kind, and then deletes three of four keys and members.
+FRAGMENT = """
+local count = 40000
+for i = 1, count do
+  local value = string.rep('v', i * 7919 % 400)
+  redis.call('SET', 'string' .. i, value, 'EX', 1000)
+  redis.call('HSET', 'hash' .. i, 'field', i)
+  redis.call('HSET', 'large hash', i, value)
+  redis.call('SADD', 'large set', value .. i)
+  redis.call('ZADD', 'large zset', i * 7919 % count, value .. i)
+  if i % 3 == 0 then
+    redis.call('HEXPIRE', 'hash' .. i, 1000, 'FIELDS', 1, 'field')
+    redis.call('HEXPIRE', 'large hash', 1000, 'FIELDS', 1, i)
+  end
+end
+for i = 1, count do
+  if i % 4 ~= 0 then
+    local value = string.rep('v', i * 7919 % 400)
+    redis.call('DEL', 'string' .. i, 'hash' .. i)
+    redis.call('HDEL', 'large hash', i)
+    redis.call('SREM', 'large set', value .. i)
+    redis.call('ZREM', 'large zset', value .. i)
+  end
+end
+"""
+
+
+class Defrag(unittest.TestCase):
+    def start(self, **options):
+        self.server = self.enterContext(Server(busy_reply_threshold=0, **EAGER | options))
+        with self.server.connect(timeout=300) as client:
+            client.ask("EVAL", FRAGMENT, 0)
+
+    def figure(self, name):
+        return float(self.server.info()[name])
+
+    def wait_for_a_pass(self):
+        keys = self.server.ask("DBSIZE")
+        wait_until(lambda: self.figure("active_defrag_key_hits") + self.figure("active_defrag_key_misses") >= keys, 60, "a pass")
+
+    def test_memory_is_freed_and_clients_see_no_change(self):
+        self.start()
+        digest, changes = self.server.ask("DEBUG", "DIGEST"), self.figure("rdb_changes_since_last_save")
+        watcher = self.enterContext(self.server.connect())
+        watcher.ask("WATCH", "string4", "hash12", "large hash")
+        if not self.server.is_sanitized():
+            wait_until(lambda: self.figure("allocator_frag_ratio") > 2, 10, "fragmentation")
+            wait_until(lambda: "activedefrag yes" in findings(self.server).get("kMemoryFragmented", {}).get("cure", ""), 10, "advice")
+        self.assertEqual(0, self.figure("active_defrag_hits"))
+
+        self.server.ask("CONFIG", "SET", "activedefrag", "yes")
+        self.wait_for_a_pass()
+        if not self.server.is_sanitized():
+            wait_until(lambda: self.figure("allocator_frag_ratio") < 1.2, 60, "the fragmentation to fall")
+        wait_until(lambda: self.figure("active_defrag_running") == 0, 60, "defragmentation to stop")
+        self.assertNotIn("kMemoryFragmented", findings(self.server))
+        self.assertGreater(self.figure("active_defrag_hits"), 20_000)
+        self.assertEqual((digest, changes), (self.server.ask("DEBUG", "DIGEST"), self.figure("rdb_changes_since_last_save")))
+        watcher.ask("MULTI")
+        self.assertEqual(b"*0\r\n", watcher.request("EXEC"))
+        self.server.ask("CONFIG", "SET", "activedefrag", "no")
+        self.server.ask("CONFIG", "RESETSTAT")
+        self.assertEqual((0, 0), (self.figure("active_defrag_hits"), self.figure("total_active_defrag_time")))
+
+    def test_it_pauses_while_a_child_runs_and_resumes(self):
+        self.start(hz=100, rdb_key_save_delay=100_000)
+        self.server.ask("BGSAVE")
+        self.server.ask("CONFIG", "SET", "activedefrag", "yes")
+        started = self.figure("server_time_usec")
+        wait_until(lambda: self.figure("server_time_usec") > started + 300_000, 10, "30 cron ticks")
+        self.assertEqual((1, 0), (self.figure("rdb_bgsave_in_progress"), self.figure("active_defrag_misses")))
+        self.server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+        os.kill(int(self.server.log().split("saving started by pid ")[1].split()[0]), 9)
+        self.wait_for_a_pass()
+
+    def test_a_script_that_has_paused_sees_nothing_move(self):
+        self.start()
+        slow = "local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < 2 do redis.call('GET', 'string4') end"
+        with self.server.connect() as client:
+            client.send(b'MULTI\r\nCONFIG SET activedefrag yes\r\nEVAL "%s" 0\r\nINFO stats\r\nEXEC\r\n' % slow.encode())
+            self.assertIn(b"active_defrag_misses:0\r\n", [client.read_reply() for _ in range(5)][-1])
+        self.wait_for_a_pass()
+
+
+if __name__ == "__main__":
+    unittest.main()
