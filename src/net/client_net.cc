@@ -65,6 +65,11 @@ SocketBatch* ClientNet::batch_for(std::size_t sockets) {
   return batch_.get();
 }
 
+void ClientNet::allocate_buffers() {
+  batch_for(kWorthABatch);
+  static_cast<void>(blocks_.window(ReadBlocks::kWindow));
+}
+
 // Descriptors or memory may be short for a while; mostly the system forbids it, and will go on doing so.
 void ClientNet::give_up_batches(std::uint64_t turns) {
   batch_.reset();

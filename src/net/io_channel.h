@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <cstring>
+#include <latch>
 
 #include "loop_front.h"
 #include "message_ring.h"
@@ -59,6 +60,7 @@ struct IoChannel {
   // A side stops forwarding a connection's bytes while this many are unacknowledged.
   const std::size_t input_window;
   const std::size_t output_window;
+  std::latch has_started{1};
   std::atomic<bool> is_stopping = false;
 };
 

@@ -29,13 +29,19 @@ struct WorkerSocket {
   // A broken socket stays open until kClose, because the main thread still shows its descriptor.
   ByteStream broken;
   bool must_confirm = false;
+  bool ignores_window = false;
   bool is_in_batch = false;
 };
 
 class IoWorker final : private ClientHandler, private ClientNet::Relay {
  public:
   explicit IoWorker(IoChannel& channel) : channel_(channel) { net_.set_relay(this); }
-  void run() { loop_.run(); }
+  // If the buffers were allocated when the first clients arrive, maxmemory would evict keys for them.
+  void run() {
+    net_.allocate_buffers();
+    channel_.has_started.count_down();
+    loop_.run();
+  }
 
  private:
   void serve(std::span<ClientConnection* const> ready) override {
@@ -49,7 +55,17 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
       report(socket);
       return post(socket.number, connection.is_read_out() ? ToMain::kEnd : ToMain::kHangUp);
     }
-    socket.broken = connection.release_stream();
+    // A Unix socket reports a close as a hang-up while it still holds requests. They are limited by the
+    // socket's buffer, so they are read regardless of the window. Any lasting error is then reported again.
+    if (socket.unacknowledged_input >= channel_.input_window && !std::exchange(socket.ignores_window, true)) {
+      update_reading(socket);
+      return connection.send_later();
+    }
+    fail(socket);
+  }
+
+  void fail(WorkerSocket& socket) {
+    socket.broken = socket.connection.release_stream();
     socket.backlog.clear();
     post(socket.number, ToMain::kFailed);
   }
@@ -123,7 +139,8 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
 
   void update_reading(WorkerSocket& socket) const {
     if (socket.connection.is_open() && !socket.connection.is_read_out())
-      socket.connection.set_reading(socket.unacknowledged_input < channel_.input_window);
+      socket.connection.set_reading(socket.ignores_window ||
+                                    socket.unacknowledged_input < channel_.input_window);
   }
 
   void handle(const MessageRing<ToWorker>::Message& message) {
@@ -177,7 +194,7 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
   void keep_unsent(WorkerSocket& socket, std::string_view bytes) {
     if (!bytes.empty() && socket.connection.is_open()) {
       socket.backlog.append(bytes);
-      if (socket.backlog.has_passed_bound()) return on_broken(socket.connection, false);
+      if (socket.backlog.has_passed_bound()) return fail(socket);
     }
     report_if_due(socket);
   }

@@ -34,6 +34,7 @@ WorkerLink::WorkerLink(ClientNet& net, std::size_t number, std::size_t ring_byte
     ::pthread_setname_np(::pthread_self(), name.c_str());
     run_io_worker(channel_);
   });
+  channel_.has_started.wait();
 }
 
 IoThreads::Figures WorkerLink::figures() {

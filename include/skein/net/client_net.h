@@ -87,6 +87,8 @@ class ClientNet {
   };
   // The same for bytes that the caller keeps. What was sent is removed from the front of each piece.
   void send_together(std::span<Piece> pieces);
+  // Allocates the buffers that would otherwise be allocated on first use.
+  void allocate_buffers();
   // Calls for each socket from now on, as where the system allows nothing else.
   void call_for_each() { give_up_batches(UINT64_MAX); }
 

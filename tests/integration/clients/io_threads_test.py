@@ -81,6 +81,14 @@ class OverTcp(unittest.TestCase):
         wait_until(lambda: self.server.ask("EXISTS", "done"), 10, "the pipeline to run")
         self.assertTrue(b"$%d\r\n%s\r\n" % (len(LARGE), LARGE) * 4 + b"+OK\r\n" * 2 == client.read_until_closed())
 
+    def test_requests_that_are_sent_just_before_a_close_are_executed(self):
+        self.start()
+        for _ in range(3):
+            client = self.connect()
+            client.send(b"CLIENT REPLY OFF\r\n" + b"INCR counter\r\n" * 60_000)
+            client.close()
+        wait_until(lambda: self.server.ask("GET", "counter") == b"180000", 10, "all increments")
+
     def test_a_blocked_client_that_disconnects_takes_nothing(self):
         self.start()
         client = self.connect()

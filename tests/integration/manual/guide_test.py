@@ -107,6 +107,7 @@ class Reference(unittest.TestCase):
 
     def test_each_field_of_info_that_redis_lacks_is_named(self):
         added = self.beyond_redis(lambda server: set(server.info()), cluster_enabled="yes", appendonly="yes")
+        added = {re.sub(r"^io_thread_\d+$", "io_thread_1", name) for name in added}
         # `a_b_c`, `_d` stands for a_b_c and a_b_d.
         named = set()
         for whole, ends in re.findall(r"`([a-z]\w*)`((?:, `_\w+`)*)", (DOCS / "reference/info.md").read_text()):

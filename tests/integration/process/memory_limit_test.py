@@ -408,7 +408,9 @@ class Uncounted(MemoryTest):
                 stack.enter_context(server.connect(timeout=10)).ask("SUBSCRIBE", "news")
             for _ in range(100):
                 server.ask("PUBLISH", "news", "x" * 100_000)
-            self.assertLess(figure(server, "memory", "mem_not_counted_for_evict"), MIB)
+            # An I/O thread keeps its own copy of what each socket has not accepted (docs/internals/io-threads.md).
+            at_threads = 50 * 100_000 * figure(server, "server", "io_threads_active")
+            self.assertLess(figure(server, "memory", "mem_not_counted_for_evict"), MIB + at_threads)
 
     def test_telling_clients_of_keys_that_went_costs_no_more_keys(self):
         """Each key that goes is told to ten who cache it, in more memory than it had."""

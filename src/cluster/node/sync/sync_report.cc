@@ -66,12 +66,12 @@ bool SyncReport::is_forgotten_by_primary() const {
 // Only the primary knows why a reachable replica is not a member.
 std::string_view SyncReport::state_of(const NodeId& replica) const {
   const ShardRecords& records = uses_.records;
+  if (replica == self().id && is_forgotten_by_primary()) return "forgotten";
   if (const insync::Member* member = records.record()->find(replica))
     return problem_name(uses_.in_sync.problem_of(*member));
   if (records.is_unreachable(replica)) return "down";
   if (records.peer(replica).is_unsupported) return "unsupported";
   if (replica == self().id && data_.has_diverged) return "diverged";
-  if (replica == self().id && is_forgotten_by_primary()) return "forgotten";
   if (!records.leads()) return "out-of-sync";
   return uses_.in_sync.is_connected(replica) ? "lagging" : "syncing";
 }
