@@ -92,6 +92,12 @@ class Pipelines(unittest.TestCase):
             sender.join()
             return [reply.replace(b"id\r\n" + own, b"id\r\n") if own else reply for reply in replies]
 
+    def require_redis_7_0(self):
+        """Redis 8 has another reply to HELLO, and stops answering an unauthenticated client that draws many replies."""
+        version = self.servers[1].info("server")["redis_version"]
+        if not version.startswith("7.0."):
+            self.skipTest(f"the installed redis-server is {version}, not 7.0")
+
     def same(self, servers, requests):
         ours, theirs = (self.replies(server, requests) for server in servers)
         for number, (one, other) in enumerate(zip(ours, theirs)):
@@ -111,6 +117,7 @@ class Pipelines(unittest.TestCase):
         self.same(self.servers, self.around(["SELECT", "5"], ["DBSIZE"], ["SELECT", "99"], ["SELECT", "0"], ["DBSIZE"]))
 
     def test_hello(self):
+        self.require_redis_7_0()
         self.same(self.servers, self.around(["HELLO", "3"], ["GET", "nosuch"], ["MGET", "nosuch", "pipeline:1"],
                                             ["HELLO", "2"], ["GET", "nosuch"], ["HELLO", "9"]))
 
@@ -124,10 +131,12 @@ class Pipelines(unittest.TestCase):
         self.same(self.servers, self.around(["DEL", "sum"], ["MULTI"], *commands, ["GET", "sum"], ["EXEC"]))
 
     def test_reset(self):
+        self.require_redis_7_0()
         self.same(self.servers, self.around(["SELECT", "3"], ["HELLO", "3"], ["CLIENT", "SETNAME", "joe"], ["MULTI"],
                                             ["GET", "a"], ["RESET"], ["CLIENT", "GETNAME"], ["GET", "nosuch"]))
 
     def test_auth(self):
+        self.require_redis_7_0()
         self.same(self.locked, self.around(["AUTH", "wrong"], ["GET", "a"], ["AUTH", "sesame"], before=2))
         self.same(self.locked, self.around(["AUTH", "default", "sesame"], ["HELLO", "3", "AUTH", "default", "wrong"],
                                            ["RESET"], before=0, after=1))
@@ -247,7 +256,9 @@ class Limits(unittest.TestCase):
 
     def test_the_refusal_of_one_client_too_many(self):
         server = self.start(maxclients=5)
-        clients = [Connection(server.port) for _ in range(5)]
+        clients = [Connection(server.port)]
+        wait_until(lambda: "connected_clients:1\r" in clients[0].ask_text("INFO", "clients"), 10, "the startup probe to leave")
+        clients += [Connection(server.port) for _ in range(4)]
         for client in clients:
             self.assertEqual(b"+PONG\r\n", client.request("PING"))
         with Connection(server.port) as extra:

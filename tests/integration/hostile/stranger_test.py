@@ -201,7 +201,8 @@ class Lines(unittest.TestCase):
 class Descriptors(unittest.TestCase):
     def test_without_descriptors_it_says_so_and_goes_on_later(self):
         with Server(maxclients=1000, prefix=("bash", "-c", 'ulimit -n 128; exec "$@"', "-")) as server:
-            resource.prlimit(server.pid, resource.RLIMIT_NOFILE, (48, 128))
+            for_threads = 6 * sum(name.startswith("io_thread_") for name in server.info("cpu"))
+            resource.prlimit(server.pid, resource.RLIMIT_NOFILE, (48 + for_threads, 128))
             clients = [Connection(server.port) for _ in range(60)]
             wait_until(lambda: "Too many open files" in server.log(), 10, "the line")
             self.assertEqual(b"+PONG\r\n", clients[0].request("PING"))

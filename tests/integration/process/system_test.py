@@ -135,11 +135,12 @@ class Refused(SystemTest):
     def test_a_client_that_cannot_be_watched_is_closed(self):
         add, highest = 1, 60
         # The other set is the listeners', and stands in the clients'.
-        with Server() as alike:
+        one_thread = ["env", "-u", "SKEIN_TEST_IO_THREADS"]  # Other threads have epoll sets of their own.
+        with Server(prefix=one_thread) as alike:
             one, other = (str(number) for number, name in descriptors_of(alike.pid).items() if "eventpoll" in name)
             members = [line.split()[:2] for line in pathlib.Path(f"/proc/{alike.pid}/fdinfo/{one}").read_text().splitlines()]
             of_clients = one if ["tfd:", other] in members else other
-        server = self.start(Server(prefix=under(f"epoll_ctl:{errno.ENOSPC}:0={of_clients}:1={add}:2>{highest}")))
+        server = self.start(Server(prefix=[*one_thread, *under(f"epoll_ctl:{errno.ENOSPC}:0={of_clients}:1={add}:2>{highest}")]))
         clients, answers = [server.connect() for _ in range(highest + 10)], []
         for client in clients:
             try:

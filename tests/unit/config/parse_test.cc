@@ -222,7 +222,8 @@ TEST(Parse, DoesNotWarnOfWhatIsTheCaseAnyway) {
 }
 
 TEST(Parse, WarnsOnceOfWhatDoesNotActYet) {
-  const auto loaded = parsed("sanitize-dump-payload clients\nsanitize-dump-payload clients\nappendonly no\ntimeout 4\n");
+  const auto loaded =
+      parsed("sanitize-dump-payload clients\nsanitize-dump-payload clients\nappendonly no\ntimeout 4\n");
   ASSERT_EQ(loaded.warnings.size(), 1U);
   EXPECT_TRUE(loaded.warnings[0].text.starts_with("sanitize-dump-payload is accepted but has no effect"));
   EXPECT_EQ(loaded.warnings[0].origin.str(), "a.conf:2");

@@ -209,8 +209,6 @@ Follower& Replicas::State::add(Session& session) {
   Follower& added = *followers_.emplace_back(std::move(follower));
   without_replicas_since_ = {};
   changed_ = true;
-  // A replica that shared an I/O thread with busy clients could fall behind for good.
-  added.connection.recall();
   if (parts_.config->repl_disable_tcp_nodelay && !session.unix_socket)
     added.connection.options().set_no_delay(false);
   return added;

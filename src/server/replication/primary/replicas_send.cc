@@ -115,10 +115,12 @@ std::size_t Replicas::State::send_some(Follower& follower) {
     follower.head.erase(0, sent);
     return sent;
   }
-  if (follower.phase() == Phase::kReceivingSnapshot && follower.snapshot != nullptr) {
-    return follower.payload ? send_payload(follower) : send_file(follower);
-  }
-  if (follower.phase() != Phase::kOnline) return 0;
+  const bool sends_snapshot = follower.phase() == Phase::kReceivingSnapshot && follower.snapshot != nullptr;
+  if (!sends_snapshot && follower.phase() != Phase::kOnline) return 0;
+  // A replica that shared an I/O thread with busy clients could fall behind for good. The socket is not
+  // recalled earlier, because it accepts nothing on its way back, and a refusal is written only once.
+  follower.connection.recall();
+  if (sends_snapshot) return follower.payload ? send_payload(follower) : send_file(follower);
   if (follower.spill && !follower.spill->empty()) return send_spill(follower);
   return send_pieces(follower, *follower.stream);
 }
