@@ -166,7 +166,24 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
     return find_running(member) != nullptr ||
            (seen_[&host].shard == before.id.shard && is_complete(host, shard.slots));
   });
-  if (winner != nullptr && !is_kept) exempt_missing(*winner, shard.slots, exemption::kSyncAllMembersLost);
+  if (winner == nullptr) return;
+  if (!is_kept) return exempt_missing(*winner, shard.slots, exemption::kSyncAllMembersLost);
+  exempt_moved_writes(*winner, before);
+}
+
+// is_complete() ignores migrated slots, whose keys may have left the shard. A write to such a slot is exempt
+// if a member of `before` executed it, and the files of all members lost it in their restart.
+void SyncRules::exempt_moved_writes(const Host& winner, const insync::Record& before) {
+  std::vector<KeyValue> missing = missing_on(winner, {});
+  for (const insync::Member& member : before.members) {
+    if (find_running(member) != nullptr) return;
+    const WriteLedger::Set held = ledger_.held_in(cluster_.hosts().at(member.node)->data().data());
+    std::erase_if(missing, [&](KeyValue value) { return held[value]; });
+  }
+  for (const KeyValue value : missing) {
+    if (before.find(ledger_.at(value).host->node_id()) != nullptr && outcome(value).exemption.empty())
+      outcome(value).exemption = exemption::kSyncAllMembersLost;
+  }
 }
 
 void SyncRules::check_lost_writes() {

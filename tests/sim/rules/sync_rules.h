@@ -55,6 +55,7 @@ class SyncRules {
   void end_protection(const SlotBitmap& slots);
   void on_new_record(const Host& host, const insync::Record& record);
   void review_recovery(const Shard& shard, const insync::Record& before);
+  void exempt_moved_writes(const Host& winner, const insync::Record& before);
   [[nodiscard]] bool is_contested(const Host& host, Slot slot);
 
   const DataWitness& cluster_;

@@ -120,9 +120,29 @@ bool SlotMoves::close_slot(Slot slot, Host& host) {
   return host.set_slot(slot, "stable");
 }
 
+// If the source's epoch rises between the two SETSLOT NODE commands, the target gives the slot back and
+// reopens it. After the second command nobody claims it. redis-cli --cluster fix then assigns it to the node
+// that has its keys.
+void SlotMoves::assign_if_abandoned(Slot slot) {
+  for (const auto& target : sim_.hosts()) {
+    if (!target->is_running() || !target->node().topology().self().is_primary()) continue;
+    const Topology& topology = target->node().topology();
+    if (topology.importing_from(slot).is_none()) continue;
+    for (const auto& source : sim_.hosts()) {
+      if (!source->is_running() || source->node_id() != topology.node(topology.importing_from(slot)).id)
+        continue;
+      const Topology& its = source->node().topology();
+      if (its.self().is_primary() && !its.owner(slot).is_none() &&
+          its.node(its.owner(slot)).id == target->node_id())
+        return static_cast<void>(sim_.set_slot(target->id(), slot, "node", target->id()));
+    }
+  }
+}
+
 bool SlotMoves::fix() {
   bool all_is_well = true;
   for (const Slot slot : sim_.data().operated()) {
+    if (sim_.find_owner(slot) == kNobody) assign_if_abandoned(slot);
     const HostId owner = sim_.find_owner(slot);
     if (owner == kNobody || !sim_.host(owner).is_running()) return false;
     // The owner first, so that it sends nobody elsewhere any more.

@@ -47,6 +47,7 @@ class SlotMoves {
   [[nodiscard]] const Dataset::Keys* keys_at(HostId host, Slot slot) const;
   bool take_keys_home(Slot slot, Host& owner);
   bool close_slot(Slot slot, Host& host);
+  void assign_if_abandoned(Slot slot);
   // Nobody else has keys of the slot.
   [[nodiscard]] bool is_home(Slot slot, const Host& owner) const;
 
