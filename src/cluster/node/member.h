@@ -106,7 +106,7 @@ class Member final : private KnowledgeOwner, public Part {
   SpareSearch spare_search{owned, {heartbeats}};
   Owners owners{owned, {decisions, unverified}};
   Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state, records}};
-  Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, votes}};
+  Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, records, votes}};
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners}};
   RestartGuard guard{owned, {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records}};
   Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};

@@ -79,6 +79,30 @@ void primary_restarts_with_old_data(SyncStage& stage) {
   stage.sim.run_for(3s);
 }
 
+// The old primary has the same config epoch as its successor, and asks the voters to confirm it while the
+// successor is down. The successor has imported a slot, so it would stay a primary after losing the others.
+void replaced_primary_asks_to_stay(SyncStage& stage) {
+  stage.write(stage.primary);
+  stage.host(2).bump_epoch();
+  stage.sim.run_for(2s);
+  stage.sim.cut_off(stage.primary.id());
+  stage.primary.bump_epoch();
+  stage.sim.run_for(50ms);
+  stage.primary.lose_power();
+  stage.await_write(stage.replica, 20s);
+  stage.sim.network().mend_all();
+  const Slot imported = stage.cluster.slots(Shard{1}).second;
+  stage.sim.open_slot(imported, HostId{1}, stage.replica.id());
+  stage.sim.give_slot(imported, HostId{1}, stage.replica.id());
+  stage.sim.run_for(1s);
+  stage.replica.kill();
+  stage.host(1).bump_epoch();
+  stage.host(2).bump_epoch();
+  stage.sim.run_for(1s);
+  stage.primary.start();
+  stage.sim.run_for(20s);
+}
+
 void intact_member_is_silent(SyncStage& stage) {
   stage.replica.pause();
   stage.primary.kill();
@@ -214,6 +238,7 @@ std::span<const SyncScenario> sync_scenarios() {
       {"only_member_dies", {}, only_member_dies},
       {"removed_replica_remains", {.replicas_each = 2}, removed_replica_remains},
       {"primary_restarts_with_old_data", {}, primary_restarts_with_old_data},
+      {"replaced_primary_asks_to_stay", {}, replaced_primary_asks_to_stay},
       {"intact_member_is_silent", {}, intact_member_is_silent},
       {"offsets_are_reused", {.replicas_each = 2}, offsets_are_reused},
       {"abandoned_file_is_loaded", {}, abandoned_file_is_loaded},

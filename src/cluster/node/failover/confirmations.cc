@@ -8,6 +8,7 @@
 #include "heartbeats.h"
 #include "shown/decisions.h"
 #include "slots/epochs.h"
+#include "sync/shard_records.h"
 
 namespace skein::member {
 
@@ -80,11 +81,15 @@ void Confirmations::send_in_epoch(MessageType type, NodeIndex to, Epoch epoch, M
 void Confirmations::on_confirmation_request(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   const VoteRequest ask{arrival.sender, packet.current_epoch, packet.config_epoch, packet.slots};
+  const insync::Record* record = uses_.records.record_of(packet.sender);
   const VoteFacts facts{.now = arrival.now.mono,
                         .node_timeout = settings_.node_timeout,
                         .restarted = shared_.restarted,
                         .promoted = shared_.promoted,
-                        .without_lease = lease_.verdict() == LeaseVerdict::kTooFewAnswers};
+                        .without_lease = lease_.verdict() == LeaseVerdict::kTooFewAnswers,
+                        .is_chosen = record == nullptr
+                                         ? std::nullopt
+                                         : std::optional(record->primary().node == packet.sender)};
   const VoteVerdict verdict = judge_confirmation(ask, voter_, topology_, facts);
   uses_.votes.tell_vote(verdict, ask, facts, arrival.now);
   if (!is_grant(verdict)) return;

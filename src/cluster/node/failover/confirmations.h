@@ -12,6 +12,7 @@ class Decisions;
 class Epochs;
 class Heartbeats;
 class ManualFailoverState;
+class ShardRecords;
 class Votes;
 
 class Confirmations final : public Part {
@@ -22,6 +23,7 @@ class Confirmations final : public Part {
     Epochs& epochs;
     Heartbeats& heartbeats;
     const ManualFailoverState& mf_state;
+    const ShardRecords& records;
     Votes& votes;
   };
   Confirmations(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}

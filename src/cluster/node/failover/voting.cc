@@ -132,6 +132,8 @@ VoteVerdict judge_vote(const VoteRequest& ask, const Voter& us, const Topology& 
 VoteVerdict judge_confirmation(const VoteRequest& ask, const Voter& us, const Topology& topology,
                                const VoteFacts& facts) {
   if (!topology.self().is_voter()) return VoteVerdict::kNotAVoter;
+  // A replaced primary would win its slots back, and its successor would delete their keys.
+  if (facts.is_chosen == false) return VoteVerdict::kNotChosen;
   const Voter::Vote* last = us.last_vote_for(ask.candidate);
   const bool is_again =
       last != nullptr && last->candidate == ask.candidate && last->epoch == ask.current_epoch;
