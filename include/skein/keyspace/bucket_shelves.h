@@ -15,7 +15,7 @@
 
 namespace skein {
 
-struct Bucket;
+class Bucket;
 
 class BucketShelves {
  public:

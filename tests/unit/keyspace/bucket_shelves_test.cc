@@ -4,6 +4,8 @@
 #include <map>
 #include <numeric>
 
+#include <gtest/gtest.h>
+
 #include <skein/base/memory.h>
 #include <skein/base/random.h>
 #include <skein/keyspace/table/bucket.h>

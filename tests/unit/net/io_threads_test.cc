@@ -166,7 +166,7 @@ TEST_P(WithIoThreads, AClientThatIsNotReadIsPushedBackAndItsInputIsCounted) {
 
 TEST_P(WithIoThreads, ASlowReaderKeepsItsOutputOnTheMainThreadAndBlocksNobody) {
   ThreadedClient& slow = connect();
-  const std::string text = fill_socket(slow);
+  fill_socket(slow);
   wait_for_workers();
   EXPECT_FALSE(slow.output.empty());
   EXPECT_LE(slow.connection.backlog(), GetParam() / 2);
