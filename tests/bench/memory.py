@@ -20,7 +20,7 @@ from bench_servers import finish_probe, load, start, start_probe, wait_until
 
 MILLION = 1_000_000
 # Bytes of used_memory per key that Skein may take, and resident memory beside it, both less the empty server's.
-BOUNDS = {"plain": 62.5, "cluster": 64.5, "ttl": 62.5}
+BOUNDS = {"plain": 59, "cluster": 61, "ttl": 59}
 RESIDENT_SHARE = 1.04
 WORST_WAIT_MS = 2.0
 # Both servers take an idle connection's buffers back, a share of the connections each second.
