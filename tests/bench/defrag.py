@@ -40,9 +40,10 @@ def resident_per_used(server: Server) -> float:
 def measure(binary: str, keys: int) -> None:
     server = start("peer", binary=binary, latency_monitor_threshold=1)
     try:
-        for script in (FILL, DELETE):
+        # With the same seeds in both phases, the small values would be the ones that remain.
+        for phase, script in enumerate((FILL, DELETE)):
             for first in range(0, keys, BATCH):
-                server.ask("EVAL", f"math.randomseed({first}) {script}", 0, first, first + BATCH - 1)
+                server.ask("EVAL", f"math.randomseed({first + phase * keys}) {script}", 0, first, first + BATCH - 1)
         started = time.monotonic()
         server.ask("CONFIG", "SET", "activedefrag", "yes")
         print(f"{binary}\n  used memory {server.info('memory')['used_memory_human']}, resident / used {resident_per_used(server):.2f}")
