@@ -80,6 +80,10 @@ TEST_F(Sweeping, ACycleThatIsUnfinishedAtTheNextTickIsCountedUntilResetstat) {
   add_expired_keys();
   node_->expiry.sweep(10);
   node_->expiry.sweep(10);
+  // The commands below run the event loop, which would continue the cycle and change the statistics.
+  node_->expiry.set_on(false);
+  ASSERT_FALSE(node_->expiry.run_slice());
+  EXPECT_GT(node_->expiry.time_spent().count(), 0);
   EXPECT_EQ(info("expired_time_cap_reached_count"), "1");
   ASSERT_EQ(run("CONFIG RESETSTAT"), "+OK");
   EXPECT_EQ(info("expired_time_cap_reached_count"), "0");
