@@ -65,8 +65,8 @@ bool ActiveExpiry::run_slice() {
   return has_more;
 }
 
-// The scan continues while it finds many expired keys. Otherwise it covers enough buckets to complete a round
-// of the database in ten seconds.
+// The scan continues while it finds many expired keys. Otherwise each cycle scans at least enough buckets to
+// visit every key of the database once every ten seconds.
 bool ActiveExpiry::step(Database& db) {
   const bool had_fields = db.expire_some_fields();
   if (db.expiring() == 0) return had_fields;
