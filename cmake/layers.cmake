@@ -17,7 +17,7 @@ skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
 skein_layer(cluster/forming SELDOM SEES base cluster/topology)
 skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
-            FOLDERS members failover failover/lost_data sync slots shown doctor)
+            FOLDERS members failover failover/lost_data migration sync slots shown doctor)
 skein_layer(cluster/router SEES base cluster/topology)
 
 # Commands and their callers. A spec stores pointers to its handler functions, so command/table/flags.h forward-declares their
@@ -82,8 +82,8 @@ skein_layer(server/migrations SEES base config keyspace dispatch services net se
 skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command listening dispatch scripting services commands tls net disk server/log server/process server/clients
-                        server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel cluster/node
-            FOLDERS node life owners reports)
+                        server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
+            FOLDERS node life owners reports resharding backup LIBS nlohmann_json::nlohmann_json)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/main.cc)
   set(build_info ${CMAKE_BINARY_DIR}/build_info.cc)

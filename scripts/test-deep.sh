@@ -35,7 +35,7 @@ deep_tsan() {
   run_in_process tsan -R '^unit_(net|disk|server)$' || status=1
   run_end_to_end tsan -j "$((cores < 9 ? cores + 1 : 10))" \
     -L '^(quick|area_(cluster|encryption|keyspace|persistence|process|replicas|scripts|threads))$' || status=1
-  scripts/report-tests.py "$results"/tsan.*.xml
+  scripts/report-tests.py "$results"/tsan.*.xml || status=1
   SKEIN_SERVER=$root/build/tsan/bin/skein-server SKEIN_STRESS_SECONDS=${SKEIN_STRESS_SECONDS:-1200} \
     /usr/bin/python3 tests/integration/clients/io_stress_test.py || status=1
   catch_relaxed_store || status=1
@@ -142,6 +142,14 @@ deep_faults() {
   /usr/bin/python3 tests/integration/sync_faults/run.py
 }
 
+# Slot migration under faults and with a 500 MB value, and a backup of 5 million keys.
+deep_migration() {
+  build release skein-server
+  SKEIN_FAULTS=100 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/slots/migration_faults_test.py
+  SKEIN_LARGE_VALUE_MB=500 /usr/bin/python3 tests/integration/slots/atomic_migration_test.py -k large_value
+  SKEIN_BACKUP_KEYS_PER_SLOT=306 /usr/bin/python3 tests/integration/persistence/backup_test.py -k into_five
+}
+
 deep_conformance() {
   build release skein-server
   SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
@@ -195,7 +203,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan threads trials faults conformance differential hostile scripts families encryption packages arm64)
+serving=(fresh asan tsan threads trials faults migration conformance differential hostile scripts families encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

@@ -32,9 +32,10 @@ constexpr std::size_t kElementsPerCommand = 64;
 // Encodes commands and writes them to a sink, inserting checksum records between them.
 class Commands {
  public:
+  // With an empty secret, there are no checksum records.
   Commands(ByteSink& sink, const RdbFacts& facts, const std::string& secret)
       : sink_(sink), facts_(facts), secret_(secret) {
-    write(ChecksumRecord::begin_line(secret));
+    if (!secret.empty()) write(ChecksumRecord::begin_line(secret));
   }
 
   void line(std::string_view line) { text_.append(line); }
@@ -72,8 +73,10 @@ class Commands {
     text_.clear();
   }
   void put(std::string_view bytes) {
-    block_.add(bytes);
-    block_size_ += bytes.size();
+    if (!secret_.empty()) {
+      block_.add(bytes);
+      block_size_ += bytes.size();
+    }
     write(bytes);
   }
   void write(std::string_view bytes) {
@@ -81,6 +84,7 @@ class Commands {
   }
   void seal() {
     flush();
+    if (secret_.empty()) return;
     // If the dataset has no replication ID, the checksum record has "-" in its place.
     const auto& repl = facts_.replication;
     write(block_.seal(secret_, repl ? repl->id.view() : "-", repl ? repl->offset : ReplOffset{}));
@@ -231,7 +235,24 @@ void write_value(Commands& out, const Entry& entry, RdbAudience audience) {
   }
 }
 
+void write_key(Commands& out, const Entry& entry, const BaseOptions& options, std::uint64_t& written) {
+  if (out.failed()) return;
+  write_value(out, entry, options.audience);
+  if (entry.has_expiry()) out.whole({"PEXPIREAT", entry.key(), Digits(entry.expiry().value)});
+  if (++written % kProgressKeys == 0 && options.progress) options.progress(written);
+}
+
 }  // namespace
+
+Result<void> write_slots(const Database& db, std::span<const Slot> slots, const BaseOptions& options,
+                         ByteSink& sink) {
+  const RdbFacts no_facts;
+  Commands out(sink, no_facts, {});
+  std::uint64_t written = 0;
+  for (const Slot slot : slots)
+    db.walk_slot(slot, [&](const Entry& entry) { write_key(out, entry, options, written); });
+  return out.finish();
+}
 
 Result<void> write_base(const Keyspace& keyspace, const RdbFacts& facts, const BaseOptions& options,
                         ByteSink& sink) {
@@ -242,12 +263,7 @@ Result<void> write_base(const Keyspace& keyspace, const RdbFacts& facts, const B
     const Database& db = keyspace.db(i);
     if (db.size() == 0) continue;
     out.whole({"SELECT", Digits(i)});
-    db.walk([&](const Entry& entry) {
-      if (out.failed()) return;
-      write_value(out, entry, options.audience);
-      if (entry.has_expiry()) out.whole({"PEXPIREAT", entry.key(), Digits(entry.expiry().value)});
-      if (++written % kProgressKeys == 0 && options.progress) options.progress(written);
-    });
+    db.walk([&](const Entry& entry) { write_key(out, entry, options, written); });
   }
   if (options.progress) options.progress(written);
   // End by selecting the replication stream's current database, so that replication can resume from here.

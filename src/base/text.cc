@@ -180,6 +180,12 @@ std::string to_lower(std::string_view text) {
   return out;
 }
 
+std::string_view take_until(char separator, std::string_view& rest) {
+  const std::string_view piece = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(piece.size() + 1, rest.size()));
+  return piece;
+}
+
 std::string to_upper(std::string_view text) {
   std::string out(text);
   std::transform(out.begin(), out.end(), out.begin(), upper);

@@ -20,6 +20,11 @@ struct FixedOptions {
     app.add_option("--check-takeover",
                    "Check a Redis or Valkey server, and optionally its config file, for compatibility")
         ->type_name("<[user@]host:port>");
+    app.add_option("--backup", "Write an RDB file for each shard of a cluster, and a manifest")
+        ->type_name("<[user@]host:port> <directory>");
+    app.add_option("--restore",
+                   "Load a backup or an RDB file into an empty cluster with any number of shards")
+        ->type_name("<[user@]host:port> <path>");
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
         ->type_name("<megabytes>");
     app.prefix_command();
@@ -123,6 +128,14 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
     out.task = CommandLine::Task::kCheckTakeover;
     out.checked_server = words[2];
     words = words.subspan(2);
+  } else if (const std::string name = first.substr(0, first.find('='));
+             name == "--backup" || name == "--restore") {
+    if (words.size() < 4 || first != name || words[3].empty() || words[3].starts_with("--"))
+      return Error(name + " needs the host:port of any node, and then the path of the backup");
+    out.task = name == "--backup" ? CommandLine::Task::kBackup : CommandLine::Task::kRestore;
+    out.checked_server = words[2];
+    out.backup_path = words[3];
+    words = words.subspan(3);
   } else if (words.size() > 1 && fixed.knows(first)) {
     return parse_fixed(fixed, words);
   }
@@ -166,6 +179,7 @@ std::string help_text(std::string_view program) {
   text += "  echo 'maxclients 500' | " + name + " -\n";
   text += "  " + name + " /etc/skein/sentinel.conf --sentinel\n";
   text += "  " + name + " --check-takeover 127.0.0.1:6379 /etc/redis/redis.conf\n";
+  text += "  " + name + " --backup 127.0.0.1:7000 /var/backups/monday\n";
   return text;
 }
 

@@ -139,8 +139,15 @@ inline constexpr std::array kClusterRows{
     /// The number of primaries in a cluster formed from seeds; 0 derives it from the number of seeds and
     /// `cluster-replicas`, with at least three if possible. Skein only.
     integer<&S::cluster_shards>("cluster-shards", "0", 0, kMostSeeds),
-    /// The target number of replicas per primary when nodes form or join a cluster through seeds. Skein only.
+    /// The target number of replicas per primary when nodes form or join a cluster through seeds, and for the
+    /// new shards of `CLUSTER REBALANCE`. Skein only.
     integer<&S::cluster_replicas>("cluster-replicas", "1", 0, kMostSeeds),
+    /// The number of finished jobs that `CLUSTER GETSLOTMIGRATIONS` lists. From Valkey.
+    integer<&S::cluster_slot_migration_log_max_len>("cluster-slot-migration-log-max-len", "1000", 0, kIntMax),
+    /// The source of an atomic slot migration pauses writes once at most this many bytes wait to be sent to
+    /// the target; -1 means any number. From Valkey.
+    memory<&S::slot_migration_max_failover_repl_bytes>("slot-migration-max-failover-repl-bytes", "0", -1,
+                                                       kLongMax),
     /// Makes a primary fail over to an up-to-date replica before it shuts down. Skein only.
     boolean<&S::cluster_handover_on_shutdown>("cluster-handover-on-shutdown", "yes"),
     /// Lets this replica take over if that spreads the primaries more evenly across hosts; with `restart`,

@@ -18,9 +18,24 @@ void ClusterRouter::update(const Topology& topology, bool cluster_ok) {
   if (!changed.empty()) note_left_slots(topology, changed);
   if (!topology_ || topology_->revision() != topology.revision()) topology_ = topology;
   cluster_ok_ = cluster_ok;
-  if (!same_state) return fill_served_slots(served_, *topology_, cluster_ok_);
-  for (const Slot slot : changed)
-    served_[slot.value] = cluster_ok_ && topology_->owner(slot) == kSelf && !is_moving(slot) ? 1 : 0;
+  if (same_state) {
+    for (const Slot slot : changed) update_served(slot);
+  } else {
+    fill_served_slots(served_, *topology_, cluster_ok_);
+    blocked_.for_each([this](Slot slot) { update_served(slot); });
+  }
+}
+
+void ClusterRouter::update_served(Slot slot) {
+  served_[slot.value] =
+      cluster_ok_ && topology_->owner(slot) == kSelf && !is_moving(slot) && !blocked_.has(slot) ? 1 : 0;
+}
+
+void ClusterRouter::set_blocked(const SlotBitmap& slots, bool is_stalled) {
+  is_stalled_ = is_stalled;
+  const SlotBitmap before = std::exchange(blocked_, slots);
+  before.for_each([this](Slot slot) { update_served(slot); });
+  slots.for_each([this](Slot slot) { update_served(slot); });
 }
 
 bool ClusterRouter::would_lose_slots(const Topology& next) const {
@@ -130,6 +145,9 @@ std::optional<std::string> ClusterRouter::judge(const Session& session) {
                          .allow_reads_when_down = settings_.cluster_allow_reads_when_down,
                          .allow_shard_channels_when_down = settings_.cluster_allow_pubsubshard_when_down};
   const Route route = judge_route(query_, *topology_, facts, [this] { return count_keys(); });
+  if (blocked_.has(query_.slot) && !query_.shard_channels &&
+      (route.verdict == RouteVerdict::kServe || route.verdict == RouteVerdict::kMoved))
+    return std::string(is_stalled_ ? errors::kHandoverStalled : errors::kSlotHandover);
   const auto redirect = [&](std::string_view word) {
     const auto target = format_target(topology_->node(route.target),
                                       settings_.cluster_preferred_endpoint_type, session.uses_tls);

@@ -64,6 +64,8 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
   const Command* command = request.command;
   session.last_command = command;
   if (command == nullptr || !command->takes(request.arguments.size())) [[unlikely]] {
+    if (session.shuts(gate::kImport))
+      return parts_.facts.run_import(session, request.arguments) ? Dispatched::kDone : Dispatched::kSuspended;
     if (command == nullptr && session.is_replica()) {
       // An answer that names the word unknown would end the link: it says how far it is each second.
       Prepared original = request;

@@ -53,6 +53,8 @@ void Dispatcher::redirect(Session& session, const Command& command, std::string_
 Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& request, std::uint32_t shut) {
   const Command& command = *request.command;
   shut = judged_by_calls(session, command, shut);
+  if ((shut & gate::kImport) != 0)
+    return parts_.facts.run_import(session, request.arguments) ? Passed::kAnswered : Passed::kSuspended;
   // A call that waited for a key takes data that another client was allowed to write.
   if (request.ready_key != nullptr) shut &= ~(gate::kMemory | gate::kFewReplicas);
   const auto refuse = [&](std::string_view error) {
@@ -79,6 +81,10 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   }
   if ((shut & gate::kCluster) != 0) {
     if (const auto error = route_call(*parts_.facts.router, session, command, request.arguments)) {
+      if (*error == errors::kSlotHandover) {
+        node_->waiting.admit(session, SuspendReason::kSlotHandover, command, request.arguments);
+        return Passed::kSuspended;
+      }
       redirect(session, command, *error);
       return Passed::kAnswered;
     }

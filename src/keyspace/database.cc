@@ -50,7 +50,7 @@ Entry* Database::live(const KeyRef& key, Table::Place& at) {
   Entry* entry = at.get();
   if (entry->has_expiry() && entry->expired_at(context_.now)) [[unlikely]] {
     if (!context_.rules.delete_expired) return context_.rules.expired_live_on ? entry : nullptr;
-    if (!context_.flying.empty() && context_.flying.has(key)) return nullptr;
+    if (context_.is_pinned(key)) return nullptr;
     remove_expired(key, entry);
     at = {};
     return nullptr;
@@ -188,7 +188,7 @@ bool Database::vacate(const KeyRef& key) {
 
 bool Database::evict(const KeyRef& key) {
   const auto at = place(key);
-  if (!at || (!context_.flying.empty() && context_.flying.has(key))) return false;
+  if (!at || context_.is_pinned(key)) return false;
   Entry* entry = at.get();
   if (context_.rules.delete_expired && entry->expired_at(context_.now)) {
     remove_expired(key, entry);
@@ -286,6 +286,7 @@ const Entry* Database::random_entry() {
   constexpr int kTries = 100;
   for (int tries = 0; tries < kTries && size() > 0; ++tries) {
     const std::size_t slot = counts_.pick(tables_, false, context_.random);
+    if (is_hidden(slot)) continue;
     const auto below = [&](std::uint64_t bound) { return context_.random.below(bound); };
     const Entry* chosen = nullptr;
     std::uint64_t seen = 0;
@@ -316,7 +317,7 @@ std::uint64_t Database::scan(std::uint64_t cursor, std::size_t count,
   std::size_t slot = context_.rules.cluster_mode ? cursor & (kSlotCount - 1) : 0;
   std::uint64_t at = context_.rules.cluster_mode ? cursor >> kSlotBits : cursor;
   while (looks-- > 0 && seen < count) {
-    at = tables_[slot].scan_step(at, counted);
+    at = is_hidden(slot) ? 0 : tables_[slot].scan_step(at, counted);
     if (at != 0) continue;
     if (!context_.rules.cluster_mode) return 0;
     slot = counts_.next_used(tables_, slot + 1);
@@ -326,9 +327,19 @@ std::uint64_t Database::scan(std::uint64_t cursor, std::size_t count,
 }
 
 void Database::for_each(const std::function<void(const Entry&)>& visit) const {
-  for (const auto& table : tables_) {
-    if (table.size() > 0) table.for_each(visit);
+  for (std::size_t slot = 0; slot < tables_.count(); ++slot) {
+    if (tables_[slot].size() > 0 && !is_hidden(slot)) tables_[slot].for_each(visit);
   }
+}
+
+Database::Counts Database::count_visible() const {
+  Counts visible{size(), expiring()};
+  if (!context_.rules.cluster_mode) return visible;
+  for (const Slot slot : context_.hidden.all()) {
+    visible.keys -= tables_[slot.value].size();
+    visible.expiring -= tables_[slot.value].marked();
+  }
+  return visible;
 }
 
 std::size_t Database::count_in_slot(Slot slot) const {
@@ -349,7 +360,17 @@ std::vector<std::string> Database::keys_in_slot(Slot slot, std::size_t limit) co
 
 std::size_t Database::erase_slot(Slot slot) {
   context_.flying.before_losing(slot);
-  const auto keys = keys_in_slot(slot, SIZE_MAX);
+  std::uint64_t cursor = 0;
+  return erase_some_in_slot(slot, cursor, SIZE_MAX).size();
+}
+
+std::vector<std::string> Database::erase_some_in_slot(Slot slot, std::uint64_t& cursor, std::size_t count) {
+  std::vector<std::string> keys;
+  if (count_in_slot(slot) == 0) return keys;
+  do {
+    cursor =
+        tables_[slot.value].scan_step(cursor, [&](const Entry& entry) { keys.emplace_back(entry.key()); });
+  } while (cursor != 0 && keys.size() < count);
   for (const auto& key : keys) {
     const KeyRef where{key, hash_key(key, context_.rules.hash_seed), slot};
     const auto at = place(where);
@@ -357,7 +378,7 @@ std::size_t Database::erase_slot(Slot slot) {
     touched(where, KeyEvent::kRecounted);
     remove(where, at.get());
   }
-  return keys.size();
+  return keys;
 }
 
 DetachedTables Database::detach_all() {
@@ -407,7 +428,7 @@ void Database::note_expiry(const KeyRef& key, const Entry& entry) {
 
 std::size_t Database::expire_some(std::size_t buckets) {
   if (expiring() == 0 || !context_.rules.delete_expired) return 0;
-  const auto expired = sweep_.go_on(tables_, counts_, buckets, context_.now);
+  const auto expired = sweep_.go_on(tables_, counts_, buckets, context_.now, context_.hidden);
   for (const auto& key : expired) (void)find_live(ref(key));
   return expired.size();
 }

@@ -15,7 +15,7 @@ Entry* Database::live_hash(const KeyRef& key, Table::Place& at) {
   Entry* const entry = at.get();
   const HashView hash(*entry, expired_before());
   if (!hash.hides_fields()) return entry;
-  const bool may_remove = context_.rules.delete_expired && !context_.flying.has(key);
+  const bool may_remove = context_.rules.delete_expired && !context_.is_pinned(key);
   if (!hash.is_all_hidden()) return may_remove ? remove_fields(key, at, hash.hidden(kFieldsAtOnce)) : entry;
   if (may_remove) {
     const std::size_t fields = HashView(*entry).size();
@@ -72,7 +72,7 @@ bool Database::expire_some_fields() {
   std::vector<std::string> keys;
   due_hashes_.walk_before(context_.now, [&](const ExpiryQueue::Item& item) {
     const std::string_view key = static_cast<const Entry*>(item.thing)->key();
-    if (context_.flying.empty() || !context_.flying.has(ref(key))) keys.emplace_back(key);
+    if (!context_.has_pinned_keys() || !context_.is_pinned(ref(key))) keys.emplace_back(key);
     return keys.size() < kHashesAtOnce;
   });
   for (const std::string& key : keys) {

@@ -29,11 +29,6 @@ Database* random_database(Keyspace& keyspace, bool expiring_only) {
   return &keyspace.db(at);
 }
 
-bool is_flying(const Keyspace& keyspace, const KeyRef& key) {
-  const FlyingKeys& flying = keyspace.context().flying;
-  return !flying.empty() && flying.has(key);
-}
-
 }  // namespace
 
 bool has_candidates(const Keyspace& keyspace, const EvictionRule& rule) {
@@ -65,7 +60,7 @@ std::optional<Victim> VictimChooser::next(Keyspace& keyspace, const EvictionRule
   if (db == nullptr) return std::nullopt;
   if (rule.order == EvictionOrder::kAny) {
     const auto victim = any(keyspace, *db, rule);
-    if (victim && is_flying(keyspace, victim->key)) return std::nullopt;
+    if (victim && keyspace.context().is_pinned(victim->key)) return std::nullopt;
     return victim;
   }
   look_at_some(*db);
@@ -118,7 +113,7 @@ std::optional<Victim> VictimChooser::judge_again(Keyspace& keyspace, const Candi
   if (entry == nullptr || (rule_.expiring_only && !entry->has_expiry())) return std::nullopt;
   KeyRef key = candidate.where;
   key.bytes = entry->key();
-  if (urgency(db, *entry) < candidate.urgency || is_flying(keyspace, key)) return std::nullopt;
+  if (urgency(db, *entry) < candidate.urgency || keyspace.context().is_pinned(key)) return std::nullopt;
   return Victim{&db, key};
 }
 

@@ -31,7 +31,7 @@ bool ExpirySweep::follow_hints(const TableSet::Table& table, std::size_t buckets
 }
 
 std::vector<std::string> ExpirySweep::go_on(const TableSet& tables, const SlotCounts& counts,
-                                            std::size_t buckets, UnixMillis now) {
+                                            std::size_t buckets, UnixMillis now, const HiddenSlots& hidden) {
   std::vector<std::string> expired;
   double ttl_sum = 0;  // two keys may each live to the end of time
   std::int64_t ttl_count = 0;
@@ -60,7 +60,7 @@ std::vector<std::string> ExpirySweep::go_on(const TableSet& tables, const SlotCo
       continue;
     }
     const TableSet::Table& here = tables[slot_];
-    if (here.marked() > 0) {
+    if (here.marked() > 0 && !hidden.has(Slot{static_cast<std::uint16_t>(slot_)})) {
       const auto step = static_cast<std::uint32_t>(std::min<std::size_t>(buckets, 64));
       const std::uint32_t start = bucket_;
       bucket_ = here.sweep_marked(start, step, look);

@@ -112,6 +112,7 @@ void KeyNotices::on_changed(const KeyChange& change) {
   // The text is made for somebody alone.
   const bool is_heard_elsewhere = elsewhere_ != nullptr && elsewhere_->has_listeners();
   if (is_silent_ || (!channels_.has_listeners() && !is_heard_elsewhere)) return;
+  if (hidden_ != nullptr && hidden_->has(change.key.slot)) return;
   const Notice& notice = kNotices[static_cast<std::size_t>(change.event)];
   const auto tell = [&](std::string_view kind, std::string_view about, std::string_view message) {
     channel_ = kind;

@@ -60,7 +60,9 @@ void RespClient::flush() {
   sending_ = std::exchange(queued_, {});
   stream_.send({sending_}, [self = shared_from_this()](const asio::error_code& error) {
     self->sending_.clear();
-    error ? self->fail(Failure::kWrite, error.message()) : self->flush();
+    if (error) return self->fail(Failure::kWrite, error.message());
+    self->flush();
+    if (self->owner_ != nullptr) self->owner_->on_socket_written();
   });
 }
 

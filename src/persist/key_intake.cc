@@ -9,7 +9,8 @@
 
 namespace skein::rdb {
 
-KeyIntake::KeyIntake(Keyspace* into, std::uint64_t seed) {
+KeyIntake::KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(const Entry&)> on_entry)
+    : on_entry_(std::move(on_entry)) {
   if (into != nullptr) {
     batch_.emplace(*into);
   } else {
@@ -25,7 +26,7 @@ void KeyIntake::select(int db) {
 }
 
 void KeyIntake::expect(std::uint64_t keys) {
-  if (batch_) batch_->expect(keys);
+  if (batch_ && !on_entry_) batch_->expect(keys);
 }
 
 std::string_view KeyIntake::keep_key(std::string_view key) {
@@ -91,7 +92,9 @@ void KeyIntake::take(KeyRecord& record) {
   // The bytes of the record's key may be gone; those of its entry are not.
   if (record.losses.any() && !record.is_gone && (record.target.keep || !batch_)) [[unlikely]]
     losses_.add(record.losses, record.target.keep ? record.entry->key() : record.target.key);
-  if (record.target.keep) {
+  if (record.target.keep && on_entry_) {
+    on_entry_(*record.entry);
+  } else if (record.target.keep) {
     record.entry->set_access_clock(batch_->db().access_clock(record.use));
     refuse_twice(batch_->add(std::move(record.entry), record.at));
   } else if (!batch_ && !record.is_gone) {

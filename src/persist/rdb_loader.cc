@@ -39,7 +39,7 @@ constexpr std::size_t kKeptBuffer = 1024UL * 1024;
 class RdbLoader::State {
  public:
   State(Keyspace* into, RdbLoadOptions options)
-      : keyspace_(into), options_(std::move(options)), intake_(into, options_.seed) {
+      : keyspace_(into), options_(std::move(options)), intake_(into, options_.seed, options_.on_entry) {
     if (into != nullptr) rules_ = into->context().rules.values;
   }
 

@@ -47,6 +47,7 @@ void write_facts(Encoder& out, const RdbFacts& facts) {
     }
   }
   write_aux(out, "aof-base", facts.aof_base ? 1 : 0);
+  if (!facts.slot_migration.empty()) write_aux(out, "skein-slot-migration", facts.slot_migration);
 }
 
 void write_functions(Encoder& out, const RdbFacts& facts) {

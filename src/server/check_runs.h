@@ -13,5 +13,8 @@ struct CommandLine;
                                    const std::optional<std::string>& standard_input);
 [[nodiscard]] int run_takeover_check(const CommandLine& command_line,
                                      const std::optional<std::string>& standard_input);
+// Runs --backup or --restore.
+[[nodiscard]] int run_backup_task(const CommandLine& command_line,
+                                  const std::optional<std::string>& standard_input);
 
 }  // namespace skein

@@ -84,6 +84,7 @@ void Components::on_closed(Session& session) {
   channels.forget(session);
   tracking.stop(session);
   monitors.forget(session);
+  slot_migrations.on_closed(session);
 }
 
 Result<void> Components::add_cluster_member() {
@@ -93,8 +94,10 @@ Result<void> Components::add_cluster_member() {
   role.set_cluster(*cluster);
   services.cluster = &cluster->node();
   services.cluster_actions = cluster.get();
+  services.slot_migrations = &slot_migrations;
   facts.router = &cluster->router();
   facts.served_slots = cluster->router().served_slots();
+  slot_migrations.advance();
   gatekeeper.refresh();
   return {};
 }

@@ -60,6 +60,7 @@
 #include "process_info.h"
 #include "reports/condition_source.h"
 #include "reports/info_source.h"
+#include "resharding/slot_migrations.h"
 #include "setting_effects.h"
 
 namespace skein {
@@ -102,7 +103,7 @@ struct Components final : private ClosingListener {
   Slowlog slowlog;
   SessionRegistry sessions;
   Channels channels{keyspace.context().rules.hash_seed};
-  KeyNotices key_notices{keyspace.context().events, channels};
+  KeyNotices key_notices{keyspace.context().events, channels, &keyspace.context().hidden};
   CallListeners call_listeners;
   Tracking tracking{keyspace, sessions, call_listeners};
   Monitors monitors{call_listeners, read_wall_micros};
@@ -144,6 +145,9 @@ struct Components final : private ClosingListener {
                          append_only, migrations, lease, tuning, expiry}};
   RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
                             replication, sentinels, gatekeeper, stopping}};
+  SlotMigrations slot_migrations{{loop, config.settings(), log, keyspace, role, commands, facts, gates,
+                                  dispatcher, turns, waiting, turn, loading, snapshots, replication,
+                                  append_only, memory_limit, gatekeeper, role_changes}};
   StartupLoader loader{
       {config, log, keyspace, role, facts, turn, loading, snapshots, replication, append_only, sentinels}};
   FinalSave final_save{

@@ -292,6 +292,8 @@ int run_server(int argc, char** argv) {
     case CommandLine::Task::kCheckSystem: return show_system_check();
     case CommandLine::Task::kCheckConfig: return run_config_check(*command_line, process.standard_input);
     case CommandLine::Task::kCheckTakeover: return run_takeover_check(*command_line, process.standard_input);
+    case CommandLine::Task::kBackup:
+    case CommandLine::Task::kRestore: return run_backup_task(*command_line, process.standard_input);
     case CommandLine::Task::kTestMemory: return try_memory(command_line->test_megabytes);
     case CommandLine::Task::kServe: break;
   }

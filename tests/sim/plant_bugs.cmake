@@ -220,4 +220,37 @@ plant(cluster/node/sync/succession.cc
   [[!records.has_abandoned_data()]]
   [[(sim::planted.compare_any_file || !records.has_abandoned_data())]])
 
+# The handover rules of atomic slot migration.
+plant(cluster/node/migration/migration_jobs.cc
+  [[steps_.push_back({.kind = Step::kPauseWrites});]]
+  [[if (sim::planted.skipped_handover_rule != 1) steps_.push_back({.kind = Step::kPauseWrites});]])
+plant(cluster/node/migration/handover.cc
+  [[  if (store.marks().shard.is_none()) return true;]]
+  [[  if (store.marks().shard.is_none()) return true;
+  if (sim::planted.skipped_handover_rule == 2 && store.marks().phase == MigrationPhase::kGranted) return true;
+  if (sim::planted.skipped_handover_rule == 3 && store.marks().phase == MigrationPhase::kTaken) return true;
+  if (sim::planted.skipped_handover_rule == 7 && store.marks().phase == MigrationPhase::kReleased) return true;]])
+plant(cluster/node/migration/migration_jobs.cc
+  [[uses_.store.reports().is_asked)]]
+  [[uses_.store.reports().is_asked && sim::planted.skipped_handover_rule != 4)]])
+plant(cluster/node/migration/mark_store.cc
+  [[  if (!announced_ ||]]
+  [[  if (sim::planted.skipped_handover_rule == 4 && self().is_primary() && marks_.phase == MigrationPhase::kImported) return MigrationPhase::kNone;
+  if (!announced_ ||]])
+plant(cluster/node/migration/handover.cc
+  [[store.operators_choice() || is_other_shard_gone();]]
+  [[store.operators_choice() || is_other_shard_gone() || (sim::planted.skipped_handover_rule == 5 && now.mono - changed_at_ > kOutcomeDelay);]])
+plant(cluster/node/migration/handover.cc
+  [[if (!has_released && store.reports().phase == MigrationPhase::kTaken)]]
+  [[if (!has_released && (store.reports().phase == MigrationPhase::kTaken || sim::planted.skipped_handover_rule == 6))]])
+plant(cluster/node/migration/handover.cc
+  [[(missing.empty() && reports.phase == MigrationPhase::kReleased);]]
+  [[(missing.empty() && (reports.phase == MigrationPhase::kReleased || sim::planted.skipped_handover_rule == 8));]])
+plant(cluster/node/slots/claims.cc
+  [[uses_.marks.is_handing_over(slot) && !is_of_own_shard]]
+  [[uses_.marks.is_handing_over(slot) && !is_of_own_shard && !(sim::planted.skipped_handover_rule == 9 && uses_.marks.marks().phase == MigrationPhase::kTaken)]])
+plant(cluster/node/migration/handover.cc
+  [[if (has_slots && self().config_epoch <= reports.epoch)]]
+  [[if (has_slots && self().config_epoch <= reports.epoch && sim::planted.skipped_handover_rule != 10)]])
+
 write_planted()

@@ -59,6 +59,9 @@ struct PlantedBugs {
   bool vote_before_saving = false;         // 11: reports a vote before it is saved
   bool break_any_tie = false;              // 12: takes any half of the acceptors for a quorum
   bool count_reachable_acceptors = false;  // 12: counts the quorum among the nodes that it can reach
+
+  // This leaves out the rule of docs/internals/slot-migration.md that has this number.
+  int skipped_handover_rule = 0;
 };
 
 inline PlantedBugs planted;

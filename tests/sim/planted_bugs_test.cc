@@ -10,6 +10,7 @@
 
 #include "planted_bugs.h"
 #include "runs/forming_stage.h"
+#include "runs/migration_run.h"
 #include "runs/seed_run.h"
 #include "runs/story.h"
 #include "runs/sync_scenarios.h"
@@ -185,6 +186,24 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
         << omission.second;
   }
 }
+
+class SkippedHandoverRule : public testing::TestWithParam<int> {};
+
+TEST_P(SkippedHandoverRule, IsCaught) {
+  for (std::uint64_t seed = first_seed(1); seed < first_seed(1) + seeds_wanted(kMostSeeds); ++seed) {
+    planted.skipped_handover_rule = GetParam();
+    const SeedRun run = run_migration_seed(Seed{seed}, false);
+    planted = {};
+    if (!run.broken) continue;
+    fmt::print("rule {}: found by seed {}: {}\n", GetParam(), seed, *run.broken);
+    EXPECT_FALSE(run_migration_seed(Seed{seed}, false).broken)
+        << "seed " << seed << " fails with the rule too";
+    return;
+  }
+  FAIL() << "no seed needs this rule";
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, SkippedHandoverRule, testing::Range(1, 11));
 
 }  // namespace
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <span>
 
 #include <skein/base/result.h>
 #include <skein/keyspace/keyspace.h>
@@ -23,5 +24,9 @@ struct BaseOptions {
 // Writes the keyspace to `sink`. Function libraries cannot be written as commands, so `facts` must have none.
 [[nodiscard]] Result<void> write_base(const Keyspace& keyspace, const RdbFacts& facts,
                                       const BaseOptions& options, ByteSink& sink);
+
+// Writes only the keys of these slots, without checksum records, for an atomic slot migration.
+[[nodiscard]] Result<void> write_slots(const Database& db, std::span<const Slot> slots,
+                                       const BaseOptions& options, ByteSink& sink);
 
 }  // namespace skein::append_only

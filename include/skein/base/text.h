@@ -32,6 +32,9 @@ std::size_t write_int64(char* out, std::int64_t value);
 [[nodiscard]] std::string to_lower(std::string_view text);
 [[nodiscard]] std::string to_upper(std::string_view text);
 
+// Returns the text before the next `separator`, and removes both from `rest`.
+std::string_view take_until(char separator, std::string_view& rest);
+
 // "text" with \n, \r, \t, \a, \b, \\, \" and \xHH for what does not print.
 [[nodiscard]] std::string quote(std::string_view text);
 // The words of a line: blanks apart, "double quotes" with escapes, 'single quotes' with \'.

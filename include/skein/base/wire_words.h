@@ -23,5 +23,7 @@ inline constexpr std::string_view kSkeinCapability = "skein";
 inline constexpr std::string_view kOldestPeerIs = "oldest-peer=";
 // In a cluster a replica names the node that it means to copy.
 inline constexpr std::string_view kSourceIs = "source=";
+// A primary sends its slot migration marks to its replicas after this prefix.
+inline constexpr std::string_view kMigrationMarksAre = "slot-migration=";
 
 }  // namespace skein::wire_words

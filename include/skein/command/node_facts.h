@@ -60,6 +60,8 @@ struct NodeFacts {
   // shut.
   std::function<bool(int db, const Command& command, std::span<const std::string_view> arguments)>
       shows_unwritten;
+  // Runs a request of a session that shuts gate::kImport. Returns false if it has suspended the request.
+  std::function<bool(Session& session, std::span<const std::string_view> arguments)> run_import;
   // Of the replicas that are connected, and of theirs.
   PeerAge oldest_replica = PeerAge::kCurrent;
   // The error for calls that meet kBusy; empty: they wait.

@@ -19,6 +19,8 @@ struct CommandLine {
     kCheckSystem,
     kCheckConfig,
     kCheckTakeover,
+    kBackup,
+    kRestore,
     kTestMemory
   };
   Task task = Task::kServe;
@@ -28,7 +30,8 @@ struct CommandLine {
   std::string options;             // the other words as lines of configuration
   bool sentinel = false;           // --sentinel, or started under a name with "sentinel"
   std::size_t test_megabytes = 0;  // of --test-memory
-  std::string checked_server;      // of --check-takeover
+  std::string checked_server;      // of --check-takeover, --backup and --restore
+  std::string backup_path;         // of --backup and --restore
 };
 
 // `words[0]` is the program as it was started. Refuses only what names no task: a

@@ -312,6 +312,8 @@ struct ClusterSettings {
   std::vector<ServerAddress> cluster_seeds;  // our own, as the next two
   int cluster_shards{};
   int cluster_replicas{};
+  int cluster_slot_migration_log_max_len{};
+  std::int64_t slot_migration_max_failover_repl_bytes{};
   bool cluster_handover_on_shutdown{};  // our own
   bool notify_cluster_wide{};           // our own
   // Our own. The first secret signs, and a second one is taken from others as well.

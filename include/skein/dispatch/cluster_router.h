@@ -34,6 +34,9 @@ class ClusterRouter final : public Router {
   // has. Until the first call nothing is served.
   void update(const Topology& topology, bool cluster_ok);
 
+  // Commands for the keys of these slots get errors::kSlotHandover, or errors::kHandoverStalled.
+  void set_blocked(const SlotBitmap& slots, bool is_stalled);
+
   [[nodiscard]] std::optional<std::string> refuse(const Command& command,
                                                   std::span<const std::string_view> arguments,
                                                   const Session& session) override;
@@ -58,6 +61,7 @@ class ClusterRouter final : public Router {
   // False when the keys of the call cannot be found.
   [[nodiscard]] bool gather(const Command& command, std::span<const std::string_view> arguments);
   void begin();
+  void update_served(Slot slot);
   void note_left_slots(const Topology& next, std::span<const Slot> changed);
   [[nodiscard]] std::optional<std::string> judge(const Session& session);
   [[nodiscard]] KeyPresence count_keys() const;
@@ -67,6 +71,8 @@ class ClusterRouter final : public Router {
   std::optional<Topology> topology_;
   bool cluster_ok_ = false;
   std::array<std::uint8_t, kSlotCount> served_{};
+  SlotBitmap blocked_;
+  bool is_stalled_ = false;
   std::vector<Slot> left_;
   std::vector<Slot> moved_;
 

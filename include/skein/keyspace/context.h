@@ -12,6 +12,7 @@
 #include <skein/base/random.h>
 #include <skein/keyspace/access_clock.h>
 #include <skein/keyspace/flying_keys.h>
+#include <skein/keyspace/hidden_slots.h>
 #include <skein/keyspace/key_events.h>
 #include <skein/keyspace/value_rules.h>
 #include <skein/keyspace/values/value_object.h>
@@ -121,7 +122,14 @@ struct KeyspaceContext {
   KeyspaceCounters counters;
   KeyspaceDebts owed;
   FlyingKeys flying;  // neither expire nor are evicted
+  HiddenSlots hidden;
   Random random{0};
+
+  // Returns whether the key must neither expire nor be evicted, because it is being migrated.
+  [[nodiscard]] bool is_pinned(const KeyRef& key) const {
+    return hidden.has(key.slot) || (!flying.empty() && flying.has(key));
+  }
+  [[nodiscard]] bool has_pinned_keys() const { return !hidden.empty() || !flying.empty(); }
 };
 
 }  // namespace skein

@@ -71,6 +71,12 @@ class Database {
   [[nodiscard]] int index() const { return index_; }
   [[nodiscard]] std::size_t size() const { return counts_.keys(); }
   [[nodiscard]] std::size_t expiring() const { return counts_.expiring(); }
+  struct Counts {
+    std::size_t keys = 0;
+    std::size_t expiring = 0;
+  };
+  // Leaves out the hidden slots, as `scan`, `for_each` and `random_entry` do.
+  [[nodiscard]] Counts count_visible() const;
   // Hashes of which a field has an expiry.
   [[nodiscard]] std::size_t expiring_hashes() const { return due_hashes_.size(); }
   [[nodiscard]] UnixMillis now() const { return context_.now; }
@@ -221,11 +227,18 @@ class Database {
     }
   }
 
+  template <typename Visit>
+  void walk_slot(Slot slot, Visit&& visit) const {
+    tables_[slot.value].walk(visit);
+  }
+
   [[nodiscard]] std::size_t count_in_slot(Slot slot) const;
   // Up to `limit` keys of a slot.
   [[nodiscard]] std::vector<std::string> keys_in_slot(Slot slot, std::size_t limit) const;
   // Removes all keys of a slot; how many there were.
   std::size_t erase_slot(Slot slot);
+  // Removes about `count` keys of a slot, continuing at `cursor`, and returns their names.
+  std::vector<std::string> erase_some_in_slot(Slot slot, std::uint64_t& cursor, std::size_t count);
 
   // Takes everything out. The caller decides where it is freed.
   [[nodiscard]] DetachedTables detach_all();
@@ -254,6 +267,9 @@ class Database {
   using Table = TableSet::Table;
 
   [[nodiscard]] static Slot slot_of(std::string_view key);
+  [[nodiscard]] bool is_hidden(std::size_t slot) const {
+    return context_.hidden.has(Slot{static_cast<std::uint16_t>(slot)});
+  }
   [[nodiscard]] const Table& table(const KeyRef& key) const { return tables_[key.slot.value]; }
   [[nodiscard]] Table::Place place(const KeyRef& key) const {
     return table(key).find(key.hash, [&](const Entry& e) { return e.key_equals(key.bytes); });

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <skein/base/time.h>
+#include <skein/keyspace/hidden_slots.h>
 #include <skein/keyspace/slot_counts.h>
 #include <skein/keyspace/table_set.h>
 
@@ -26,7 +27,8 @@ class ExpirySweep {
   }
   // The expired keys in about `buckets` more buckets, and in no bucket twice.
   [[nodiscard]] std::vector<std::string> go_on(const TableSet& tables, const SlotCounts& counts,
-                                               std::size_t buckets, UnixMillis now);
+                                               std::size_t buckets, UnixMillis now,
+                                               const HiddenSlots& hidden = {});
   // The mean time to live of the keys last seen, in milliseconds; 0 if unknown.
   [[nodiscard]] std::int64_t average_ttl() const { return average_ttl_; }
   // Of the keys with an expiry that were looked at lately, how many had expired.

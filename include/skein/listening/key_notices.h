@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include <skein/base/time.h>
+#include <skein/keyspace/hidden_slots.h>
 #include <skein/keyspace/key_events.h>
 
 namespace skein {
@@ -23,7 +24,9 @@ class KeyNotices final : public KeyListener {
   };
 
   // Both must outlive it.
-  KeyNotices(KeyEvents& events, Channels& channels) : events_(events), channels_(channels) {}
+  // Keys in `hidden` slots cause no notifications.
+  KeyNotices(KeyEvents& events, Channels& channels, const HiddenSlots* hidden = nullptr)
+      : events_(events), hidden_(hidden), channels_(channels) {}
 
   // Bits of notify-keyspace-events (NotifyClass). Nothing is listened to that is not wanted, so it costs
   // nothing.
@@ -40,6 +43,7 @@ class KeyNotices final : public KeyListener {
 
  private:
   KeyEvents& events_;
+  const HiddenSlots* hidden_;
   Channels& channels_;
   std::uint32_t classes_ = 0;
   Elsewhere* elsewhere_ = nullptr;

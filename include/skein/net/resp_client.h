@@ -30,7 +30,8 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
    public:
     virtual ~Owner() = default;
     virtual void on_socket_up() {}
-    // Called when exchange() has written more bytes after it had to wait for the socket.
+    // Called when bytes from send() have been written, or when exchange() has written more after it had to
+    // wait for the socket.
     virtual void on_socket_written() {}
     virtual void on_socket_read(std::string_view /*bytes*/) {}
     virtual void on_socket_reply(const Reply& /*reply*/) {}

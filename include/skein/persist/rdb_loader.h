@@ -22,6 +22,7 @@
 
 namespace skein {
 
+class Entry;
 class Keyspace;
 struct RdbFacts;
 
@@ -49,6 +50,9 @@ struct RdbLoadOptions {
   std::uint64_t seed = Random::from_system().next();
   // For who looks into a file: what stands beside the keys, and where the next record begins.
   std::function<void(std::uint64_t offset, std::string_view what)> tell;
+  // If this is set, it gets each key instead of the keyspace, which then only supplies the rules for values.
+  // Memory use does not grow with the number of keys, and duplicate keys are not detected.
+  std::function<void(const Entry&)> on_entry{};
 };
 
 // Whether a file begins as a snapshot does, also as one of a version or a server that is not supported.

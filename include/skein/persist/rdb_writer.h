@@ -42,6 +42,7 @@ struct RdbFacts {
   std::optional<Replication> unsealed_end;
   std::vector<std::string> functions;  // libraries' code, kept as it came
   bool aof_base = false;
+  std::string slot_migration{};  // The marks of atomic slot migration, for a replica's full sync.
 };
 
 struct RdbWriteOptions {

@@ -91,6 +91,10 @@ inline constexpr std::string_view kUncommittedRead =
 inline constexpr std::string_view kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 inline constexpr std::string_view kCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot";
 inline constexpr std::string_view kTryAgain = "TRYAGAIN Multiple keys request during rehashing of slot";
+// A client's command waits instead of getting this error. Only a script's undeclared key causes it.
+inline constexpr std::string_view kSlotHandover = "TRYAGAIN The slot is being handed over to another node";
+inline constexpr std::string_view kHandoverStalled =
+    "CLUSTERDOWN The migration of this hash slot is stalled. See CLUSTER DOCTOR on this node";
 inline constexpr std::string_view kClusterDown = "CLUSTERDOWN The cluster is down";
 inline constexpr std::string_view kClusterDownReadOnly =
     "CLUSTERDOWN The cluster is down and only accepts read commands";

@@ -26,6 +26,7 @@ class ReplicationActions;
 class Scripts;
 class SentinelActions;
 class SessionRegistry;
+class SlotMigrationActions;
 class Slowlog;
 class SnapshotActions;
 class Tracking;
@@ -62,6 +63,7 @@ class Services final : public NodeView, public ServiceParts {
   // Null outside cluster mode.
   ClusterNode* cluster = nullptr;
   ClusterActions* cluster_actions = nullptr;
+  SlotMigrationActions* slot_migrations = nullptr;
   // Null in everything that is no Sentinel.
   SentinelActions* sentinel = nullptr;
 };

@@ -91,6 +91,8 @@ enum class SuspendReason : std::uint8_t {
   kNoLease,       // a write, while this primary may have been replaced
   kKeysInFlight,  // a key of the call is on its way to another node
   kMigrating,     // MIGRATE itself
+  kSlotHandover,  // the outcome of an atomic slot migration
+  kImport,        // a migration link, while this node cannot take more data
   kHandover,      // SHUTDOWN, while a replica takes over
   kSeeds,         // CLUSTER BOOTSTRAP, while other nodes are asked
   kRunsLong,      // its own next slice

@@ -195,6 +195,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     packet.forming = value.substr(0, value.find('\0'));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kSync)) {
     packet.sync = value.substr(0, value.find('\0'));
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kMigration)) {
+    packet.migration = value.substr(0, value.find('\0'));
   }
   return true;  // an extension of a later version
 }
@@ -345,6 +347,7 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   const auto own_flags = static_cast<std::uint8_t>(packet.marked ? header.own_flags[0] : 0);
   packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
   packet.has_functions = (own_flags & wire::kHasFunctions) != 0;
+  packet.migrates_slots = (own_flags & wire::kMigratesSlots) != 0;
   packet.port_is_tls = (own_flags & wire::kPortIsTls) != 0;
   packet.answers_ping = (own_flags & wire::kAnswersPing) != 0;
   packet.disk_fails = (own_flags & wire::kDiskFails) != 0;

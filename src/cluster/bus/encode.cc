@@ -52,7 +52,7 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   header.own_flags[0] = static_cast<char>(
       (from.hears_key_events ? wire::kHearsKeyEvents : 0) | (from.disk_fails ? wire::kDiskFails : 0) |
       (from.port_is_tls ? wire::kPortIsTls : 0) | (from.answers_ping ? wire::kAnswersPing : 0) |
-      (from.has_functions ? wire::kHasFunctions : 0));
+      (from.has_functions ? wire::kHasFunctions : 0) | (from.migrates_slots ? wire::kMigratesSlots : 0));
   return bytes;
 }
 
@@ -182,6 +182,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
   }
   if (!extensions.sync.empty()) {
     append_extension(bytes, wire::Extension::kSync, extensions.sync);
+    ++count;
+  }
+  if (!extensions.migration.empty()) {
+    append_extension(bytes, wire::Extension::kMigration, extensions.migration);
     ++count;
   }
   if (extensions.placement) {

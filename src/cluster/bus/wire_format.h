@@ -203,7 +203,8 @@ enum class Extension : std::uint16_t {
   kDoubts = 0x5306,
   kForming = 0x5307,
   kPlacement = 0x5308,
-  kSync = 0x5309
+  kSync = 0x5309,
+  kMigration = 0x530a
 };
 
 // Bits of the first message flag byte.
@@ -222,6 +223,7 @@ inline constexpr std::uint8_t kPortIsTls = 4;
 inline constexpr std::uint8_t kOffersToSign = 8;  // link_guard.h
 inline constexpr std::uint8_t kAnswersPing = 16;
 inline constexpr std::uint8_t kHasFunctions = 32;
+inline constexpr std::uint8_t kMigratesSlots = 64;
 
 // Bits of Seal's flags.
 inline constexpr std::uint8_t kIsSigned = 1;

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/cluster/topology/slot_ranges.h>
+
 namespace skein::forming {
 
 namespace {
@@ -55,6 +57,34 @@ class Colocation {
   std::map<std::string, std::map<std::size_t, std::size_t>> weights_;
 };
 
+// Adds the unused slots to the shards' `slots`, so that the shards are as even and compact as possible. Dumps
+// from a cluster with equal ranges get those ranges back.
+void assign_unused_slots(Plan& plan) {
+  SlotBitmap used;
+  std::vector<std::size_t> extra(plan.shards);
+  std::vector<std::ptrdiff_t> surplus;  // Relative to an equal range.
+  for (std::size_t shard = 0; shard < plan.shards; ++shard) {
+    used = used | plan.slots[shard];
+    extra[shard] = plan.slots[shard].empty() ? 1 : 0;
+    const auto [first, last] = plan.slots_of(shard);
+    surplus.push_back(static_cast<std::ptrdiff_t>(plan.slots[shard].count() + extra[shard]) -
+                      (last.value - first.value + 1));
+  }
+  for (std::size_t given = used.count() + static_cast<std::size_t>(std::ranges::count(extra, 1));
+       given < kSlotCount; ++given) {
+    const auto smallest = std::ranges::min_element(surplus);
+    ++*smallest;
+    ++extra[static_cast<std::size_t>(smallest - surplus.begin())];
+  }
+  std::size_t shard = 0;
+  for (Slot slot{0}; slot.value < kSlotCount; ++slot.value) {
+    if (used.has(slot)) continue;
+    while (extra[shard] == 0) ++shard;
+    --extra[shard];
+    plan.slots[shard].set(slot);
+  }
+}
+
 bool is_up(const Node& node) { return !node.flags.has_any(NodeFlag::kFail | NodeFlag::kNoAddress); }
 
 }  // namespace
@@ -77,13 +107,21 @@ std::pair<Slot, Slot> Plan::slots_of(std::size_t shard) const {
           Slot{static_cast<std::uint16_t>(edge(shard + 1) - 1)}};
 }
 
+SlotBitmap Plan::slots_for(const NodeId& id) const {
+  const std::size_t shard = index_of(id).value_or(shards);
+  if (shard >= shards) return {};
+  if (!slots.empty()) return slots[shard];
+  SlotBitmap range;
+  for (auto [slot, last] = slots_of(shard); slot <= last; ++slot.value) range.set(slot);
+  return range;
+}
+
 std::string Plan::describe() const {
   std::string text;
   for (std::size_t shard = 0; shard < shards; ++shard) {
     const PlanNode& primary = nodes[shard];
-    const auto [first, last] = slots_of(shard);
-    text +=
-        fmt::format("{} is the primary of slots {}-{}\n", primary.address.text(), first.value, last.value);
+    text += fmt::format("{} is the primary of slots {}\n", primary.address.text(),
+                        format_slot_ranges(slots_for(primary.id)));
     for (const PlanNode& replica : std::span(nodes).subspan(shards)) {
       if (replica.shard != shard) continue;
       text += fmt::format("  {} is its replica{}\n", replica.address.text(),
@@ -93,9 +131,18 @@ std::string Plan::describe() const {
   return text;
 }
 
-Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch) {
-  SKEIN_ASSERT(shards > 0 && shards <= nodes.size());
+Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch,
+                 const std::map<NodeId, SlotBitmap>& key_slots) {
+  SKEIN_ASSERT(shards > 0 && shards <= nodes.size() && key_slots.size() <= shards);
   Plan plan{interleave_hosts(std::move(nodes)), shards, first_epoch};
+  if (!key_slots.empty()) {
+    std::ranges::stable_sort(plan.nodes, {}, [&](const PlanNode& node) {
+      return key_slots.contains(node.id) ? first_slot(key_slots.at(node.id)).value : kSlotCount;
+    });
+    plan.slots.resize(shards);
+    for (std::size_t i = 0; i < key_slots.size(); ++i) plan.slots[i] = key_slots.at(plan.nodes[i].id);
+    assign_unused_slots(plan);
+  }
   for (std::size_t i = 0; i < plan.nodes.size(); ++i) plan.nodes[i].shard = i % shards;
   // The loop terminates because every swap lowers the penalty for nodes of a shard that share a host.
   Colocation crowding(plan);

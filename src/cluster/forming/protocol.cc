@@ -10,6 +10,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
+#include <skein/cluster/topology/slot_ranges.h>
 
 namespace skein::forming {
 
@@ -20,23 +21,18 @@ constexpr std::array<std::string_view, 4> kStageNames{"none", "planned", "joinin
 // the cluster bus accepts.
 constexpr std::uint64_t kMaxCounter = std::uint64_t{1} << 55;
 
-// Returns the text before the next `separator`, and removes both from `rest`.
-std::string_view take_until(char separator, std::string_view& rest) {
-  const std::string_view piece = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(piece.size() + 1, rest.size()));
-  return piece;
-}
-
 std::string print(std::uint64_t number) { return std::to_string(number); }
 std::string print(bool flag) { return flag ? "1" : "0"; }
 std::string print(const NodeId& id) { return std::string(id.view()); }
 std::string print(Stage stage) { return std::string(kStageNames[static_cast<std::size_t>(stage)]); }
 std::string print(const Ballot& ballot) { return fmt::format("{},{}", ballot.round, ballot.planner.view()); }
 std::string print(const std::vector<std::string>& ips) { return fmt::format("{}", fmt::join(ips, ",")); }
+std::string print(const SlotBitmap& slots) { return format_slot_ranges(slots); }
 std::string print(const Plan& plan) {
   std::string text = fmt::format("{},{}", plan.first_epoch.value, plan.shards);
   for (const PlanNode& place : plan.nodes)
     text += fmt::format(",{},{},{}", place.id.view(), place.address.text(), place.shard);
+  for (const SlotBitmap& slots : plan.slots) text += "/" + print(slots);
   return text;
 }
 
@@ -67,7 +63,23 @@ bool read(std::string_view text, std::vector<std::string>& ips) {
   while (!text.empty() && ips.size() < kMaxMachineIps) ips.emplace_back(take_until(',', text));
   return text.empty() && std::ranges::all_of(ips, is_ip_address);
 }
-bool read(std::string_view text, Plan& plan) {
+bool read(std::string_view text, SlotBitmap& slots) {
+  slots = parse_slot_ranges(text).value_or(SlotBitmap{});
+  return !slots.empty();
+}
+bool read_shard_slots(std::string_view text, Plan& plan) {
+  SlotBitmap all;
+  std::size_t count = 0;
+  while (!text.empty() && plan.slots.size() < plan.shards) {
+    if (!read(take_until('/', text), plan.slots.emplace_back())) return false;
+    all = all | plan.slots.back();
+    count += plan.slots.back().count();
+  }
+  return text.empty() &&
+         (count == 0 || (plan.slots.size() == plan.shards && count == kSlotCount && all.count() == count));
+}
+bool read(std::string_view shard_slots, Plan& plan) {
+  std::string_view text = take_until('/', shard_slots);
   plan = {};
   if (!read(take_until(',', text), plan.first_epoch.value) || !read(take_until(',', text), plan.shards))
     return false;
@@ -83,7 +95,7 @@ bool read(std::string_view text, Plan& plan) {
     plan.nodes.push_back(std::move(place));
   }
   return text.empty() && plan.shards > 0 && plan.shards <= plan.nodes.size() && plan.first_epoch.value > 0 &&
-         plan.first_epoch.value < kMaxCounter;
+         plan.first_epoch.value < kMaxCounter && read_shard_slots(shard_slots, plan);
 }
 
 // Each of these visitors calls `field(name, value)` for every serialized field of its struct.
@@ -115,6 +127,7 @@ constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   field("replicas", answer.replicas);
   field("spare", answer.is_spare);
   field("ips", answer.machine_ips);
+  field("keySlots", answer.key_slots);
 };
 
 template <typename Whole, typename Fields>

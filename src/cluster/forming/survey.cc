@@ -8,6 +8,7 @@
 
 #include <skein/base/host_text.h>
 #include <skein/cluster/forming/seed_names.h>
+#include <skein/cluster/topology/slot_ranges.h>
 
 namespace skein::forming {
 
@@ -60,7 +61,7 @@ bool is_in_cluster(const SeedView& view, std::size_t seeds) {
   const std::optional<Answer>& answer = view.reply->answer;
   if (!answer) return view.reply->serves;
   const bool has_formed_alone = answer->seeds == 1 && view.reply->current_epoch != Epoch{};
-  return !is_forming(*answer) && !answer->cluster.is_none() &&
+  return !is_forming(*answer) && !answer->cluster.is_none() && answer->key_slots.empty() &&
          (answer->members > 1 || seeds == 1 || has_formed_alone);
 }
 
@@ -110,10 +111,11 @@ std::optional<SurveyFinding> check_eligible(std::span<const SeedView> survey) {
   if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return its.is_loading; }))
     return SurveyFinding{Verdict::kLoading, "the dataset is still loading at " + seeds.text,
                          "none: wait for loading to finish"};
-  if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return its.has_keys; })) {
-    return SurveyFinding{
-        Verdict::kHasData, "there are keys at " + seeds.text,
-        "remove those nodes from cluster-seeds; or, to delete their keys, run FLUSHALL and CLUSTER RESET there"};
+  if (const SeedList seeds =
+          whose_answer(survey, [](const Answer& its) { return its.has_keys && its.key_slots.empty(); })) {
+    return SurveyFinding{Verdict::kHasData, "there are keys at " + seeds.text,
+                         "remove those nodes from cluster-seeds; or, to keep their keys, " +
+                             std::string(kRestoreAdvice)};
   }
   if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return !its.is_free(); })) {
     return SurveyFinding{
@@ -237,12 +239,41 @@ std::optional<SurveyFinding> check_quorum(std::span<const SeedView> survey, cons
   return std::nullopt;
 }
 
+std::map<NodeId, SlotBitmap> find_key_slots(std::span<const SeedView> survey) {
+  std::map<NodeId, SlotBitmap> found;
+  for (const SeedView& view : survey) {
+    if (view.reply && !view.reply->answer->key_slots.empty())
+      found[view.reply->id] = view.reply->answer->key_slots;
+  }
+  return found;
+}
+
+// Nodes that have loaded dumps keep their slots, so the dumps must not overlap or leave a shard without
+// slots.
+std::optional<SurveyFinding> check_dumps(std::span<const SeedView> survey, const ClusterSpec& wish) {
+  const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
+  SlotBitmap used;
+  std::string problem;
+  for (const auto& [id, slots] : dumps) {
+    if (const SlotBitmap shared = used & slots; !shared.empty())
+      problem = fmt::format("overlap, for example in slot {}", first_slot(shared).value);
+    used = used | slots;
+  }
+  if (problem.empty() && dumps.size() + (kSlotCount - used.count()) < wish.shards_for(survey.size()))
+    problem = "leave no slots for the other shards";
+  if (problem.empty()) return std::nullopt;
+  const SeedList seeds = whose_answer(survey, [](const Answer& its) { return !its.key_slots.empty(); });
+  return SurveyFinding{Verdict::kHasData, fmt::format("the keys at {} {}", seeds.text, problem),
+                       std::string(kRestoreAdvice)};
+}
+
 }  // namespace
 
 SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us) {
   if (auto finding = check_members(survey, us)) return std::move(*finding);
   if (auto finding = check_eligible(survey)) return std::move(*finding);
   if (auto finding = check_quorum(survey, us)) return std::move(*finding);
+  if (auto finding = check_dumps(survey, us.wish)) return std::move(*finding);
   if (!SeedList(survey, [&](const SeedView& view) { return view.reply && view.reply->id == us.id; })) {
     return {Verdict::kNotASeed, "this node is not a seed, and the seeds have not formed a cluster yet",
             "run CLUSTER DOCTOR on a seed to see why, or CLUSTER BOOTSTRAP there to form it"};
@@ -270,8 +301,9 @@ Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish) {
     if (memory.accepted > (latest != nullptr ? latest->accepted : Ballot{})) latest = &memory;
   }
   if (latest != nullptr) return latest->plan;
-  const std::size_t shards = std::min(wish.shards_for(survey.size()), nodes.size());
-  return choose_plan(std::move(nodes), shards, newest.next());
+  const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
+  const std::size_t shards = std::min(std::max(wish.shards_for(survey.size()), dumps.size()), nodes.size());
+  return choose_plan(std::move(nodes), shards, newest.next(), dumps);
 }
 
 }  // namespace skein::forming

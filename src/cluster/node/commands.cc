@@ -16,6 +16,7 @@
 #include "members/node_editor.h"
 #include "members/removal.h"
 #include "members/unverified_nodes.h"
+#include "migration/mark_store.h"
 #include "shown/decisions.h"
 #include "shown/node_lines.h"
 #include "shown/views.h"
@@ -100,6 +101,7 @@ Result<void> Commands::check_slot_edit(SlotEdit edit, Slot first, Slot last, Slo
 void Commands::apply_slot_edit(SlotEdit edit, const SlotBitmap& slots) {
   uses_.decisions.set_slot_verdict(edit == SlotEdit::kAdd ? "kAddedByOperator" : "kDeletedByOperator");
   slots.for_each([&](Slot slot) {
+    if (edit == SlotEdit::kAdd) uses_.marks.delete_leftovers(slot);
     if (!topology_.importing_from(slot).is_none()) uses_.owners.set_importing(slot, kNoNode);
     uses_.owners.move_slot(slot, edit == SlotEdit::kAdd ? kSelf : kNoNode);
   });
@@ -156,6 +158,9 @@ Result<void> Commands::set_slot(Args args, Now now) {
   if (!slot) return slot.error();
   if (auto timeout = drop_timeout(args); !timeout) return timeout;
   const auto action = args[1];
+  if (!equals_ignore_case(action, "node")) {
+    if (auto allowed = uses_.marks.on_set_slot(*slot, kNoNode); !allowed) return allowed;
+  }
   if (equals_ignore_case(action, "migrating") && args.size() == 3) return set_slot_migrating(*slot, args[2]);
   if (equals_ignore_case(action, "importing") && args.size() == 3) return set_slot_importing(*slot, args[2]);
   if (equals_ignore_case(action, "node") && args.size() == 3) return set_slot_node(*slot, args[2], now);
@@ -204,6 +209,7 @@ Result<void> Commands::set_slot_importing(Slot slot, std::string_view id) {
   if (!topology_.node(*from).is_primary()) return refusal("Target node is not a master");
   uses_.unverified.mark_verified(*from);
   uses_.decisions.note_slot("kImporting", slot, *from, kSelf);
+  uses_.marks.delete_leftovers(slot);
   uses_.owners.set_importing(slot, *from);
   save_lazily();
   return {};
@@ -220,6 +226,8 @@ Result<void> Commands::set_slot_node(Slot slot, std::string_view id, Now now) {
     return refusal("Can't assign hashslot {} to a different node while I still hold keys for this hash slot.",
                    slot.value);
   }
+  if (auto allowed = uses_.marks.on_set_slot(slot, to); !allowed) return allowed;
+  if (to == kSelf) uses_.marks.delete_leftovers(slot);
   if (!has_keys) uses_.owners.set_migrating(slot, kNoNode);
   uses_.decisions.set_slot_verdict("kAssignedByOperator");
   uses_.owners.move_slot(slot, to);
@@ -283,6 +291,7 @@ Result<void> Commands::reset(Args args, Now) {
   save_first();
   uses_.forming.on_reset();
   uses_.records.on_reset(hard);
+  uses_.marks.set({});
   data_age_.on_lost();
   if (self().is_replica()) {
     uses_.roles.set_primary(kSelf);

@@ -13,6 +13,7 @@ class Forgetting;
 class Forming;
 class UnverifiedNodes;
 class Heartbeats;
+class MarkStore;
 class Discovery;
 class Owners;
 class Removal;
@@ -41,6 +42,7 @@ class Commands final : public Part {
     NodeEditor& rows;
     const Views& views;
     ShardRecords& records;
+    MarkStore& marks;
   };
   Commands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -9,6 +9,7 @@
 #include "heartbeats.h"
 #include "members/bans.h"
 #include "members/own_address.h"
+#include "migration/mark_store.h"
 #include "slots/open_slots.h"
 #include "sync/shard_records.h"
 
@@ -66,6 +67,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   const std::optional<Placement> placement = placement_for(to);
   const std::string sync =
       placement || extras.answers_sync ? uses_.records.message_for(to, now.mono) : std::string{};
+  const std::string migration = placement && !at_once ? uses_.marks.message_for(to, now.mono) : std::string{};
   if (at_once) {
     header.current_epoch = uses_.open_slots.saved_claims().current_epoch;
     header.config_epoch = uses_.open_slots.saved_claims().config_epoch;
@@ -91,7 +93,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                         .shard = shard_id_for(to),
                         .forming = extras.forming,
                         .placement = placement,
-                        .sync = sync},
+                        .sync = sync,
+                        .migration = migration},
                        settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
@@ -187,6 +190,7 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.flags = node.flags;
   header.state_ok = shared_.state == ClusterState::kOk;
   header.has_functions = data_.has_functions;
+  header.migrates_slots = true;
   header.hears_key_events = hears_key_events_;
   header.disk_fails = data_.disk_fails;
   return header;

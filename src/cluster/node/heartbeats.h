@@ -11,6 +11,7 @@ class OpenSlots;
 class OpenVotes;
 class OwnAddress;
 class ManualFailoverState;
+class MarkStore;
 class ShardRecords;
 
 // Optional questions and answers to attach to one heartbeat.
@@ -33,6 +34,7 @@ class Heartbeats final : public Part {
     const OwnAddress& own_address;
     const ManualFailoverState& mf_state;
     ShardRecords& records;
+    const MarkStore& marks;
   };
   Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

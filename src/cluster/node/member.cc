@@ -56,6 +56,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
   epochs.restore(saved);
   records.restore(saved.sync);
+  marks.restore(saved);
   failback.restore(saved.handed_over_to);
   forming.restore(saved.forming, now);
   rows.resume(now);
@@ -175,7 +176,7 @@ void Member::settle_input(Now now) {
 UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
                         write_lease.sure_epoch(), forming.memory(), failback.handed_over_to(),
-                        records.saved()},
+                        records.saved(), marks.marks(), marks.is_unclaimed()},
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

@@ -36,6 +36,9 @@
 #include "members/seeds.h"
 #include "members/spare_search.h"
 #include "members/unverified_nodes.h"
+#include "migration/handover.h"
+#include "migration/mark_store.h"
+#include "migration/migration_jobs.h"
 #include "packets.h"
 #include "pubsub_relay.h"
 #include "shown/decisions.h"
@@ -86,6 +89,7 @@ class Member final : private KnowledgeOwner, public Part {
 
   GuardState guard_state{owned};
   OpenSlots open_slots{owned};
+  MarkStore marks{owned};
   NodeEditor rows{owned};
   ManualFailoverState mf_state{owned};
   Views views{owned};
@@ -97,9 +101,10 @@ class Member final : private KnowledgeOwner, public Part {
   OpenVotes open_votes{owned, {decisions}};
   Addresses addresses{owned, {bus_links, decisions, own_address, rows}};
   UnverifiedNodes unverified{owned, {bus_links}};
-  Heartbeats heartbeats{owned, {bans, guard_state, open_slots, open_votes, own_address, mf_state, records}};
+  Heartbeats heartbeats{owned,
+                        {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks}};
   Proposals proposals{owned, {heartbeats, records}};
-  InSyncSet in_sync{owned, {mf_state, proposals, records}};
+  InSyncSet in_sync{owned, {mf_state, proposals, records, marks}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
@@ -107,7 +112,7 @@ class Member final : private KnowledgeOwner, public Part {
   Owners owners{owned, {decisions, unverified}};
   Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state, records}};
   Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, records, votes}};
-  SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners}};
+  SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners, marks}};
   RestartGuard guard{owned, {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records}};
   Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
@@ -120,19 +125,23 @@ class Member final : private KnowledgeOwner, public Part {
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, in_sync}};
-  Claims claims{owned, {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease}};
+  Claims claims{owned, {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks}};
   SyncSource following{owned, {guard, guard_state, mf_state, views, write_lease, records, succession}};
   ReplicaMigration migration{owned, {decisions, roles, records}};
   Promotion promotion{owned,
                       {confirmations, elections, epochs, following, heartbeats, moves, owners, roles, service,
-                       mf_state}};
+                       mf_state, marks}};
   Removal removal{owned,
                   {bus_links, decisions, epochs, unverified, role_checker, messages, open_votes, places,
                    roles, rows}};
   Discovery discovery{owned,
                       {addresses, bans, bus_links, decisions, unverified, heartbeats, places, removal, rows}};
   Forming forming{owned, {decisions, epochs, discovery, owners, roles, seeds}};
-  Examination examination{owned, {guard_state, decisions, forming, sync_report}};
+  Handover handover{owned,
+                    {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
+                     write_lease}};
+  MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks}};
+  Examination examination{owned, {guard_state, decisions, forming, sync_report, handover}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records}};
@@ -140,7 +149,7 @@ class Member final : private KnowledgeOwner, public Part {
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal}};
   Commands commands{owned,
                     {bans, decisions, epochs, following, forgetting, forming, unverified, heartbeats, moves,
-                     discovery, owners, removal, roles, rows, views, records}};
+                     discovery, owners, removal, roles, rows, views, records, marks}};
   FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease}};
   Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector}};
 

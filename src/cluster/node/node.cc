@@ -152,6 +152,16 @@ const insync::Record* ClusterNode::shard_record(const NodeId& node) const {
 }
 
 insync::Member ClusterNode::sync_identity() const { return member_->records.me(); }
+
+SlotMigrator& ClusterNode::migrator() { return member_->migration_jobs; }
+const SlotMigrator& ClusterNode::migrator() const { return member_->migration_jobs; }
+
+std::vector<MigrationStep> ClusterNode::advance_migration(const MigrationOwnerStatus& status, Now now) {
+  std::vector<MigrationStep> steps = member_->migration_jobs.advance(status, now);
+  if (member_->knowledge().outbox.is_save_due()) member_->settle_input(now);
+  return steps;
+}
+
 DoctorReport ClusterNode::doctor_report(Now now) const {
   return member_->examination.doctor_report(now.mono);
 }

@@ -25,6 +25,8 @@ class Outbox {
   // State changed that later effects must not show before it is saved.
   void mark_barrier();
   [[nodiscard]] bool is_all_saved() const { return !dirty_ && !under_way_; }
+  // Returns whether the state has changed since the last save began.
+  [[nodiscard]] bool is_save_due() const { return dirty_; }
   // A barrier is waiting for its save at the moment.
   [[nodiscard]] bool has_barrier() const { return last_barrier_ > saved_barrier_; }
   // Returns the number of the latest barrier, for is_saved().

@@ -56,6 +56,7 @@ void Member::register_packet_handlers() {
   packets.on(kVerifiedHeartbeat, messages, &PubSubRelay::on_heartbeat);
   packets.on(kVerifiedHeartbeat, claims, &Claims::on_heartbeat);
   packets.on(kVerifiedHeartbeat, moves, &SlotMoves::learn_open_slots);
+  packets.on(kVerifiedHeartbeat, marks, &MarkStore::on_heartbeat);
   packets.on(kVerifiedHeartbeat, open_slots, &OpenSlots::note_open_elsewhere);
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {
     epochs.resolve_collision(arrival.sender, arrival.packet.config_epoch);

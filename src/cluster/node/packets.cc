@@ -141,6 +141,7 @@ void Packets::learn_header(const Arrival& arrival) {
         packet.offset > DataStatus::kUnknownOffset ? std::optional(packet.offset) : std::nullopt;
   }
   health(arrival.sender).has_functions = packet.has_functions;
+  health(arrival.sender).migrates_slots = packet.migrates_slots;
   health(arrival.sender).disk_fails = packet.disk_fails;
   if (const NodeIndex primary = topology_.node(arrival.sender).primary; !primary.is_none()) {
     note_progress(health(arrival.sender), packet.offset, uses_.views.shown_offset(primary), arrival.now.mono);

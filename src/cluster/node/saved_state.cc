@@ -183,6 +183,8 @@ struct Vars {
   forming::FormingState forming;
   NodeId handed_over_to;
   insync::SavedRecords sync;
+  MigrationMarks migration;
+  bool is_migration_unclaimed = false;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
 };
 
@@ -219,6 +221,16 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       vars.sync = std::move(*records);
       continue;
     }
+    if (fields[i] == "slotMigration") {
+      auto marks = parse_migration_marks(fields[i + 1]);
+      if (!marks) {
+        return Error(
+            "malformed slotMigration. If no slot migration involves this node's shard, remove the variable and its value");
+      }
+      vars.migration = std::move(*marks);
+      continue;
+    }
+    if (fields[i] == "slotMigrationUnclaimed") vars.is_migration_unclaimed = fields[i + 1] == "1";
     if (fields[i] == "handedOverTo") {
       const auto id = NodeId::parse(fields[i + 1]);
       if (!id) return Error(fmt::format("malformed handedOverTo '{}'", fields[i + 1]));
@@ -336,6 +348,8 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.forming = vars.forming;
   state.handed_over_to = vars.handed_over_to;
   state.sync = vars.sync;
+  state.migration = vars.migration;
+  state.is_migration_unclaimed = vars.is_migration_unclaimed;
   for (const auto& [primary, candidate] : vars.open_votes) {
     const OpenVote vote{state.topology.find(primary), state.topology.find(candidate)};
     // A line that was taken out of the file is a node that was forgotten.

@@ -20,7 +20,8 @@ bool is_written(const UnsavedState& state, std::size_t index) {
 }
 
 bool have_same_members(const UnsavedState& one, const UnsavedState& other) {
-  if (one.state.current_epoch != other.state.current_epoch || one.state.forming != other.state.forming)
+  if (one.state.current_epoch != other.state.current_epoch || one.state.forming != other.state.forming ||
+      one.state.migration != other.state.migration)
     return false;
   for (std::size_t i = 0; i < std::max(one.lines.size(), other.lines.size()); ++i) {
     if (is_written(one, i) != is_written(other, i)) return false;

@@ -56,7 +56,7 @@ std::uint64_t mix(const Folded& f, std::size_t size) {
 
 // Which gates a command has to pass.
 std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
-  std::uint32_t gates = gate::kReplyMode | gate::kOneShot | gate::kListens;
+  std::uint32_t gates = gate::kReplyMode | gate::kOneShot | gate::kListens | gate::kImport;
   const auto has = [&](std::uint32_t f) { return (flags & f) != 0; };
   if (!has(flag::kNoAuth)) gates |= gate::kAuth | gate::kRights;
   if (!spec.traits.runs_in_multi) gates |= gate::kMulti;
@@ -210,7 +210,9 @@ const Command* CommandTable::resolve_original(std::span<const std::string_view> 
     if (known == renamed_.end()) return find_word_of_primaries(nullptr, arguments[0]);
     command = *known;
   }
-  if (const Command* const meant = within(command, arguments)) return meant;
+  if (const Command* const meant = within(command, arguments);
+      meant != nullptr && !meant->traits.differs_in_stream)
+    return meant;
   // Such words may have steps of their own: CLUSTER SYNCSLOTS CONF ASM-TASK.
   for (std::size_t at = 1; command != nullptr && !command->spec->subcommands.empty(); ++at)
     command = at < arguments.size() ? find_word_of_primaries(command, arguments[at]) : nullptr;

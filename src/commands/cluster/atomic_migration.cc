@@ -7,22 +7,13 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
-#include <skein/cluster/topology/slot_bitmap.h>
+#include <skein/cluster/topology/slot_ranges.h>
 
 #include "family.h"
 
 namespace skein {
 
 namespace {
-
-// Adds the slots from `first` to `last` to `slots`. Returns false if the range is invalid.
-bool add_named_slots(std::string_view first, std::string_view last, SlotBitmap& slots) {
-  const auto from = parse_uint64(first);
-  const auto to = parse_uint64(last);
-  if (!from || !to || *from > *to || *to >= kSlotCount) return false;
-  for (std::uint64_t slot = *from; slot <= *to; ++slot) slots.set({static_cast<std::uint16_t>(slot)});
-  return true;
-}
 
 void note_whole_move(Call& call, const AtomicMove& move) {
   if (ClusterNode* const member = following_member(call)) member->follow_move(move);
@@ -45,7 +36,7 @@ void trimslots(Call& call) {
   bool is_valid = call.is_word(1, "ranges") && numbers % 2 == 0 && parse_uint64(call.arg(2)) == numbers / 2;
   SlotBitmap slots;
   for (std::size_t at = kRangesAt; is_valid && at < call.size(); at += 2)
-    is_valid = add_named_slots(call.arg(at), call.arg(at + 1), slots);
+    is_valid = add_slot_range(call.arg(at), call.arg(at + 1), slots);
   is_valid ? drop_keys_of_slots(call, slots) : call.reply.error(errors::kSyntax);
 }
 
@@ -53,7 +44,7 @@ void trimslots(Call& call) {
 void flushslot(Call& call) {
   const bool has_mode = call.size() == 4 && (call.is_word(3, "async") || call.is_word(3, "sync"));
   SlotBitmap slots;
-  const bool is_valid = (call.size() == 3 || has_mode) && add_named_slots(call.arg(2), call.arg(2), slots);
+  const bool is_valid = (call.size() == 3 || has_mode) && add_slot_range(call.arg(2), call.arg(2), slots);
   is_valid ? drop_keys_of_slots(call, slots) : call.reply.error(errors::kSyntax);
 }
 
@@ -71,7 +62,7 @@ void establish_move(Call& call) {
   AtomicMove move{AtomicMove::Step::kCopying, value_of_step(call, "name"), {}};
   std::size_t at = 3;
   while (at < call.size() && !call.is_word(at, "slotsrange")) at += 2;
-  for (++at; at + 1 < call.size() && add_named_slots(call.arg(at), call.arg(at + 1), move.slots);) at += 2;
+  for (++at; at + 1 < call.size() && add_slot_range(call.arg(at), call.arg(at + 1), move.slots);) at += 2;
   note_whole_move(call, move);
 }
 
@@ -84,23 +75,17 @@ void finish_move(Call& call) {
                          {}});
 }
 
-std::string_view take_part(std::string_view& text, char end) {
-  const std::string_view part = text.substr(0, text.find(end));
-  text.remove_prefix(std::min(text.size(), part.size() + 1));
-  return part;
-}
-
 // In Redis, both the source and the target of a slot migration send this to their replicas:
 // CLUSTER SYNCSLOTS CONF ASM-TASK "id:source:target:import|migrate:state:first-last ..."
 void follow_task(Call& call) {
   std::string_view text = call.arg(4);
-  for (int ids = 0; ids < 3; ++ids) take_part(text, ':');
-  const bool imports = take_part(text, ':') == "import";
-  const std::string_view state = take_part(text, ':');
+  for (int ids = 0; ids < 3; ++ids) take_until(':', text);
+  const bool imports = take_until(':', text) == "import";
+  const std::string_view state = take_until(':', text);
   SlotBitmap slots;
   while (!text.empty()) {
-    const std::string_view first = take_part(text, '-');
-    add_named_slots(first, take_part(text, ' '), slots);
+    const std::string_view first = take_until('-', text);
+    static_cast<void>(add_slot_range(first, take_until(' ', text), slots));
   }
   if (!call.keyspace.context().rules.cluster_mode) return call.reply.ok();
   const bool is_completed = state == "completed";
@@ -152,7 +137,7 @@ constexpr const CommandSpec* kMoveSteps[] = {&kConfStep, &kEstablishStep, &kFini
 
 // SYNCSLOTS subcommands that do not affect which keys are valid have no spec and are ignored. See
 // is_passed_over.
-constexpr CommandSpec kClusterSyncslots{
+constexpr CommandSpec kClusterSyncslotsInStream{
     .name = "SYNCSLOTS",
     .group = Group::kCluster,
     .arity = at_least(3),

@@ -86,9 +86,16 @@ extern const CommandSpec kClusterReplicate;
 extern const CommandSpec kClusterReset;
 extern const CommandSpec kClusterSaveconfig;
 extern const CommandSpec kClusterSetConfigEpoch;
-// primary_words.cc
-extern const CommandSpec kClusterFlushslot;
+// resharding.cc
+extern const CommandSpec kClusterCancelslotmigrations;
+extern const CommandSpec kClusterDrain;
+extern const CommandSpec kClusterGetslotmigrations;
+extern const CommandSpec kClusterMigrateslots;
+extern const CommandSpec kClusterRebalance;
 extern const CommandSpec kClusterSyncslots;
+// atomic_migration.cc
+extern const CommandSpec kClusterFlushslot;
+extern const CommandSpec kClusterSyncslotsInStream;
 extern const CommandSpec kTrimslots;
 // cluster_doctor.cc
 extern const CommandSpec kClusterDoctor;

@@ -84,7 +84,8 @@ void countkeysinslot(Call& call, ClusterNode&) {
     return;
   }
   const Slot which{static_cast<std::uint16_t>(*slot)};
-  call.reply.integer(static_cast<std::int64_t>(call.keyspace.db(0).count_in_slot(which)));
+  const bool is_hidden = call.keyspace.context().hidden.has(which);
+  call.reply.integer(is_hidden ? 0 : static_cast<std::int64_t>(call.keyspace.db(0).count_in_slot(which)));
 }
 
 void getkeysinslot(Call& call, ClusterNode&) {
@@ -97,6 +98,7 @@ void getkeysinslot(Call& call, ClusterNode&) {
     return;
   }
   const Slot which{static_cast<std::uint16_t>(*slot)};
+  if (call.keyspace.context().hidden.has(which)) return call.reply.array(0);
   const auto keys = call.keyspace.db(0).keys_in_slot(which, static_cast<std::size_t>(*count));
   call.reply.array(keys.size());
   for (const auto& key : keys) call.reply.bulk(key);

@@ -43,6 +43,15 @@ void info(Call& call, ClusterNode& member) {
                  services_of(call).cluster_actions->links_over_limit());
   if (const std::uint64_t dropped = services_of(call).cluster_actions->messages_dropped(); dropped != 0)
     fmt::format_to(std::back_inserter(out), "cluster_stats_messages_dropped:{}\r\n", dropped);
+  // These lines appear once the shard has taken part in an atomic slot migration.
+  if (const SlotMigrator& migrator = member.migrator(); !migrator.marks().shard.is_none()) {
+    const MigrationJob* const job = migrator.current_job();
+    const Database& db = call.keyspace.db(0);
+    fmt::format_to(std::back_inserter(out),
+                   "cluster_slot_migration:{}\r\ncluster_slots_blocked:{}\r\ncluster_hidden_keys:{}\r\n",
+                   job != nullptr ? job->state_name() : "none", migrator.slot_access().blocked.count(),
+                   db.size() - db.count_visible().keys);
+  }
   call.reply.verbatim("txt", out);
 }
 

@@ -8,6 +8,7 @@
 #include <skein/commands/replication/specs.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
+#include <skein/services/slot_migration_actions.h>
 #include <skein/session/waiting_room.h>
 
 namespace skein {
@@ -58,6 +59,10 @@ std::optional<PeerAge> parse_oldest_peer(std::string_view word) {
 
 // Words we do not know are of later versions: what they offer is not used.
 Option read_capability(Call& call, std::size_t at) {
+  SlotMigrationActions* const migrations = services_of(call).slot_migrations;
+  if (call.origin == CallOrigin::kPrimary && migrations != nullptr &&
+      call.arg(at).starts_with(wire_words::kMigrationMarksAre))
+    migrations->follow_marks(call.arg(at).substr(wire_words::kMigrationMarksAre.size()));
   if (call.is_word(at, "eof")) introduced(call).capable_of_eof = true;
   if (call.is_word(at, "psync2")) introduced(call).capable_of_psync2 = true;
   if (call.is_word(at, wire_words::kSkeinCapability)) introduced(call).is_skein = true;

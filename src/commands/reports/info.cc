@@ -71,8 +71,9 @@ void write_keyspace_section(const InfoSource& from, InfoText& to) {
   const Keyspace& keyspace = from.call.keyspace;
   for (int i = 0; i < keyspace.count(); ++i) {
     const Database& db = keyspace.db(i);
-    if (db.size() == 0) continue;
-    auto line = fmt::format("keys={},expires={},avg_ttl={}", db.size(), db.expiring(), db.average_ttl());
+    const auto [keys, expiring] = db.count_visible();
+    if (keys == 0) continue;
+    auto line = fmt::format("keys={},expires={},avg_ttl={}", keys, expiring, db.average_ttl());
     // Tools that are made for 7.0 see its line for as long as no field expires.
     if (db.expiring_hashes() > 0) line += fmt::format(",subexpiry={}", db.expiring_hashes());
     to.field(fmt::format("db{}", i), line);

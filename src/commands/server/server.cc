@@ -11,7 +11,7 @@ namespace skein {
 
 namespace {
 
-void dbsize(Call& call) { call.reply.integer(static_cast<std::int64_t>(call.db().size())); }
+void dbsize(Call& call) { call.reply.integer(static_cast<std::int64_t>(call.db().count_visible().keys)); }
 
 constexpr CommandSpec kDbsize{
     .name = "DBSIZE",

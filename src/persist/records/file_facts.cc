@@ -44,6 +44,8 @@ void FileFacts::take_aux(std::string_view name, std::string_view value, std::uin
     facts_.used_memory = parse_uint64(value).value_or(0);
   } else if (name == "aof-base") {
     facts_.aof_base = value == "1";
+  } else if (name == "skein-slot-migration") {
+    facts_.slot_migration = value;
   }
   if (replication_id_ && replication_offset_) {
     const bool is_db = stream_db_ >= 0 && static_cast<std::uint64_t>(stream_db_) < databases;

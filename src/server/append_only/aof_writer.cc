@@ -381,6 +381,11 @@ void AofWriter::on_cron(MonoTime now, bool may_sync) {
   if (!is_done && now - last_sync_ >= kSyncEvery) checkpoint(syncs);
 }
 
+void AofWriter::start_fsync() {
+  on_end_of_turn();
+  if (stream_ && !is_busy() && error_.empty() && synced_ != written_) checkpoint(true);
+}
+
 Result<void> AofWriter::flush(bool sync) {
   if (!is_on()) return {};
   if (auto waited = wait_for_disk(AofJob::kTimeout); !waited) return waited;

@@ -97,6 +97,8 @@ class AofWriter final : public CommitSource {
 
   void on_end_of_turn();
   void on_cron(MonoTime now, bool may_sync);
+  // Starts a background fsync of all pending data under any policy, unless a job is already running.
+  void start_fsync();
   // Applies a change of `appendfsync`.
   void apply_settings();
 

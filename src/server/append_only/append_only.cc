@@ -104,6 +104,8 @@ void AppendOnly::on_new_data() { state_->rewriting.run(state_->machine().schedul
 
 void AppendOnly::on_end_of_turn() { state_->files.stream().on_end_of_turn(); }
 
+void AppendOnly::start_fsync() { state_->files.stream().start_fsync(); }
+
 void AppendOnly::flush_if_due(MonoTime now) {
   const Parts& parts = state_->parts;
   if (state_->is_on())

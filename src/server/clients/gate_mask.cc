@@ -14,6 +14,7 @@ std::uint32_t gate_of(GateCause cause) {
     case GateCause::kFailover:
     case GateCause::kManualFailover:
     case GateCause::kShutdown:
+    case GateCause::kSlotHandover:
     case GateCause::kBeingPromoted: return gate::kPauseWrite;
     case GateCause::kLoading:
     case GateCause::kHoldingBack: return gate::kLoading;

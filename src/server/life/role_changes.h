@@ -40,6 +40,7 @@ class RoleChanges {
 
   // Takes up the initial role. It is called once the dataset has been loaded at startup.
   void begin();
+  [[nodiscard]] bool has_begun() const { return has_begun_; }
   // Starts or stops replication to match the cluster state. During loading, the change is deferred until
   // loading ends.
   void follow_cluster();

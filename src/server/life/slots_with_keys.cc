@@ -20,7 +20,7 @@ Result<void> claim_slots_with_keys(ClusterRunner& cluster, const Keyspace& keysp
     const Slot slot{static_cast<std::uint16_t>(i)};
     const Topology& topology = node.topology();
     if (keyspace.db(0).count_in_slot(slot) == 0 || topology.owner(slot) == kSelf) continue;
-    if (!topology.importing_from(slot).is_none()) continue;
+    if (!topology.importing_from(slot).is_none() || node.migrator().slot_access().hidden.has(slot)) continue;
     const std::string number = std::to_string(i);
     const NodeIndex owner = topology.owner(slot);
     Result<void> done;

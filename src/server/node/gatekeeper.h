@@ -51,8 +51,9 @@ class Gatekeeper final : public ClientActions {
   void set(GateCause cause, bool on);
   // Starts or stops refusing writes on a primary that has asked a Sentinel to replace it.
   void set_resigned(bool on);
-  // Pauses or resumes writes for `cause`, which is kFailover, kManualFailover or kShutdown. While any of them
-  // is set, no key changes or expires, and nothing is added to the replication stream.
+  // Pauses or resumes writes for `cause`, which is kFailover, kManualFailover, kShutdown or kSlotHandover.
+  // While any of them is set, no key changes or expires. Except for the last, nothing is added to the
+  // replication stream either.
   void pause_writes(GateCause cause, bool on);
   // Pauses writes for a manual failover. The pause ends at `until` unless the cluster code ends it earlier.
   void pause_for_manual_failover(MonoTime until);

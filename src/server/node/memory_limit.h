@@ -65,6 +65,10 @@ class MemoryLimit {
   // Whether so many bytes more would be within the limit with all gone that may go. Evicts nothing: what fits
   // is taken at once, and room is made for it afterwards.
   [[nodiscard]] bool fits(std::size_t bytes) const;
+  // Returns whether this many more bytes would be within the limit without any eviction.
+  [[nodiscard]] bool has_free(std::size_t bytes) const {
+    return parts_.settings.maxmemory == 0 || used() + bytes <= enough();
+  }
 
   // For how long there has been too much, in all and now.
   [[nodiscard]] microseconds exceeded_in_all() const { return exceeded_before_ + exceeded_now(); }

@@ -62,6 +62,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void on_sync_input() override { node_->sync_commit.on_cluster_input(); }
 
+  void after_input() override { node_->slot_migrations.advance(); }
+
   void on_source_changed() override { node_->role_changes.follow_cluster(); }
 
   [[nodiscard]] DataStatus data_facts() const override {

@@ -35,6 +35,8 @@ class NodeTurn final : public Adapter<Turn> {
     // tick.
     if (node_->role.is_in_cluster() && node_->role.cluster().node().wants_data())
       node_->role.cluster().tell_data();
+    if (node_->slot_migrations.is_busy()) [[unlikely]]
+      node_->slot_migrations.advance();
     node_->wait_clock.follow();
     // The replication stream or an expiry may have changed a key that a client is blocked on.
     if (!is_held() && node_->waiting.keys().has_ready()) [[unlikely]]

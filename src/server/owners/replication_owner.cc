@@ -29,7 +29,9 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     node_->keyspace.libraries().clear();
     node_->keyspace.libraries().add_texts(facts.functions);
     node_->append_only.on_new_data();
-    if (node_->role.is_in_cluster()) node_->role.cluster().node().forget_followed_moves();
+    if (!node_->role.is_in_cluster()) return;
+    node_->role.cluster().node().forget_followed_moves();
+    node_->slot_migrations.follow_marks(facts.slot_migration);
   }
 
   void free_later(std::vector<DetachedTables> tables) override {

@@ -93,7 +93,7 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
 }
 
 bool Replication::tells_effects() const {
-  return !follows_primary() && (log_.is_open() || log_.readers() != 0);
+  return !follows_primary() && (log_.is_open() || log_.readers() != 0 || feed_.has_tap());
 }
 
 // Effects are told only where somebody may read them.
@@ -109,6 +109,15 @@ ReplicationLog::Reader Replication::read_stream(ReplicaOnlyRanges& asides) {
   auto reader = log_.read_from(log_.end());
   refresh_feed();
   return reader;
+}
+
+void Replication::set_tap(EffectTap* tap) {
+  feed_.set_tap(tap);
+  refresh_feed();
+}
+
+void Replication::send_migration_marks(std::string_view text) {
+  if (tells_effects()) feed_.add_capability(wire_words::kMigrationMarksAre, text);
 }
 
 void Replication::on_stream_left() {

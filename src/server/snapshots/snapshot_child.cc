@@ -107,6 +107,8 @@ class KeyDelay {
 
 Result<void> write(const SnapshotPlan& plan, const std::function<void(std::uint64_t)>& progress,
                    ByteSink& sink) {
+  if (!plan.slots.empty())
+    return append_only::write_slots(plan.keyspace.db(0), plan.slots, {.progress = progress}, sink);
   if (plan.as_commands) {
     return append_only::write_base(
         plan.keyspace, plan.facts,

@@ -33,6 +33,7 @@ struct SnapshotPlan {
   // Of a dump: it may take the place of somebody else's, of a link or of a mounted file.
   const DumpKeeper* keeper = nullptr;
   const DumpPlace* place = nullptr;
+  std::span<const Slot> slots{};  // If there are any, only their keys are written, as commands.
 };
 
 // Writes the file at once, in this process: beside `path` first, then in its place.

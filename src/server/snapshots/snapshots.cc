@@ -187,9 +187,12 @@ class Snapshots::State {
     return config_->aof_use_rdb_preamble || !keyspace_.libraries().all().empty();
   }
 
-  Result<void> begin_stream(const RdbWriteOptions& what, StreamReader reader) {
+  Result<void> begin_stream(const RdbWriteOptions& what, StreamReader reader,
+                            std::span<const Slot> slots = {}) {
     SKEIN_ASSERT(!job_);
-    auto child = SnapshotChild::write_stream(loop_, plan(what, "redis-rdb-to-slaves"),
+    SnapshotPlan planned = plan(what, slots.empty() ? "redis-rdb-to-slaves" : "skein-slot-migration");
+    planned.slots = slots;
+    auto child = SnapshotChild::write_stream(loop_, planned,
                                              {.on_bytes = std::move(reader.on_bytes),
                                               .want_more = std::move(reader.want_more)},
                                              child_hooks());
@@ -509,6 +512,9 @@ Result<void> Snapshots::write_base(const std::string& path) { return state_->wri
 bool Snapshots::base_is_snapshot() const { return state_->base_is_snapshot(); }
 Result<void> Snapshots::snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader) {
   return state_->begin_stream(what, std::move(reader));
+}
+Result<void> Snapshots::slots_to_stream(std::span<const Slot> slots, StreamReader reader) {
+  return state_->begin_stream({}, std::move(reader), slots);
 }
 void Snapshots::end_stalled_child() { state_->end_stalled_child(); }
 void Snapshots::resume_stream() { state_->resume_stream(); }

@@ -78,19 +78,35 @@ class ByItself(Forming):
         self.start(self.places[5:])
         self.wait_formed()
 
-    def test_a_seed_with_keys_is_named_and_keeps_them(self):
+    def start_from_dumps(self, *dumps):
+        """Starts all nodes. The last ones have a dump each, with the given keys."""
+        servers = self.start(self.places[:-len(dumps)])
+        for (_, port), keys in zip(self.places[-len(dumps):], dumps):
+            used = Server(port=port, **self.cluster.options)
+            self.cluster.servers.append(used)
+            with Server() as former:
+                former.ask("MSET", *(word for key in keys for word in (key, key)))
+                former.ask("SAVE")
+                (used.folder / "dump.rdb").write_bytes((former.folder / "dump.rdb").read_bytes())
+            servers.append(used.start())
+        return servers
+
+    def test_seeds_with_disjoint_dumps_keep_their_keys(self):
+        self.prepare()
+        first, *_ = self.start_from_dumps(["a", "b"], ["c"])
+        self.wait_formed()
+        self.cluster.wait_replicated()
+        self.assertEqual(["a\n", "b\n", "c\n"], [self.cluster.cli("-c", "-p", first.port, "get", key) for key in "abc"])
+        self.assertEqual(6, sum(server.ask("DBSIZE") for server in self.cluster.servers))
+
+    def test_seeds_with_overlapping_dumps_are_named_and_keep_their_keys(self):
         self.prepare(3)
-        with Server() as former:
-            former.ask("SET", "precious", "1")
-            former.ask("SAVE")
-            dump = (former.folder / "dump.rdb").read_bytes()
-        used = Server(port=self.places[2][1], **self.cluster.options)
-        self.cluster.servers.append(used)
-        (used.folder / "dump.rdb").write_bytes(dump)
-        used.start()
-        first, _ = self.start(self.places[:2])
-        wait_until(lambda: f"there are keys at {used.address}" in obstacle(first), 10, "the refusal")
-        self.assertEqual(1, used.ask("DBSIZE"))
+        first, kept, used = self.start_from_dumps(["a", "b"], ["b"])
+        wait_until(lambda: "overlap" in obstacle(first), 10, "the refusal")
+        self.assertIn(used.address, obstacle(first))
+        self.assertIn("--restore", findings(first)["kNotFormed"]["cure"])
+        self.assertNotIn("FLUSHALL", first.ask_text("CLUSTER", "DOCTOR") + used.ask_text("CLUSTER", "DOCTOR"))
+        self.assertEqual((2, 1), (kept.ask("DBSIZE"), used.ask("DBSIZE")))
         used.ask("FLUSHALL")
         used.ask("CLUSTER", "RESET")
         self.wait_formed(replicas=0)

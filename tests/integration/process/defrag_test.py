@@ -73,6 +73,7 @@ class Defrag(unittest.TestCase):
         watcher.ask("MULTI")
         self.assertEqual(b"*0\r\n", watcher.request("EXEC"))
         self.server.ask("CONFIG", "SET", "activedefrag", "no")
+        wait_until(lambda: self.figure("active_defrag_running") == 0, 10, "the last pass to be abandoned")
         self.server.ask("CONFIG", "RESETSTAT")
         self.assertEqual((0, 0), (self.figure("active_defrag_hits"), self.figure("total_active_defrag_time")))
 

@@ -45,7 +45,8 @@ enum class DataNode::MessageKind : std::uint8_t {
   kRestore,  // MIGRATE's key
   kRestored,
   kNotRestored,
-  kTakeOver  // CLUSTER FAILOVER FORCE, as a client sends it
+  kTakeOver,  // CLUSTER FAILOVER FORCE, as a client sends it
+  kMigration = MigrationLink::kPacketKind
 };
 
 struct DataNode::Message {
@@ -54,6 +55,7 @@ struct DataNode::Message {
   std::int64_t offset = 0;
   NodeId source;  // of kSync: whom the replica means
   SyncToken token;
+  KeyValue marks = 0;  // of kFullCopy
 };
 
 DataNode::DataNode(Host& host, EventQueue& queue, Network& network, MachineId machine, DataWitness& witness,
@@ -89,6 +91,7 @@ void DataNode::end() {
   commit_ = {};
   changed_at_.clear();
   takeover_link_ = {};
+  migration_.reset();
 }
 
 DataStatus DataNode::facts() const {
@@ -110,7 +113,8 @@ DataStatus DataNode::facts() const {
 
 bool DataNode::may_write() const {
   const MonoTime now = host_.now().mono;
-  return now >= writers_paused_until_ && (now < host_.node().write_lease_end());
+  return now >= writers_paused_until_ && !migration_.pauses_writes() &&
+         (now < host_.node().write_lease_end());
 }
 
 bool DataNode::is_in_flight(Slot slot, KeyNumber key) const {
@@ -124,6 +128,8 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
   if (node.is_holding_back() || node.state() != ClusterState::kOk) return {Verdict::kRefused, {}};
   const NodeIndex owner = topology.owner(request.slot);
   if (owner.is_none()) return {Verdict::kRefused, {}};
+  if (const SlotAccess& access = node.migrator().slot_access(); access.blocked.has(request.slot))
+    return {access.is_overdue ? Verdict::kRefused : Verdict::kWait, {}};
   const bool arrives = request.asking && !topology.importing_from(request.slot).is_none();
   if (owner != kSelf && !arrives) return {Verdict::kMoved, topology.node(owner).id};
   if (!topology.self().is_primary()) return {Verdict::kRefused, {}};
@@ -227,6 +233,7 @@ void DataNode::look_again() {
 
 void DataNode::change(const Change& change) {
   data_.apply(change);
+  migration_.on_change(change);
   if (commit_.is_on) changed_at_[{change.slot, change.key}] = data_.offset();
   for (const auto& [link, acknowledged] : replicas_) {
     send(link, {MessageKind::kStream, data_.history(), data_.offset().value}, {change});
@@ -301,6 +308,7 @@ void DataNode::note_own_data() {
 void DataNode::tick() {
   const MonoTime now = host_.now().mono;
   note_own_data();
+  migration_.tick();
   if (source_) {
     const MonoTime last = std::max(link_opened_, is_in_sync_ ? last_heard_ : MonoTime{});
     if (link_.is_none()) {
@@ -327,6 +335,7 @@ void DataNode::ask_to_take_over(const std::string& ip, std::uint16_t port) {
 
 void DataNode::link_up(LinkId link) {
   host_.when_running([this, link] {
+    migration_.on_link_up(link);
     if (link == takeover_link_) return send(link, {MessageKind::kTakeOver, 0, 0});
     if (link == link_ && source_) {
       link_is_up_ = true;
@@ -343,6 +352,7 @@ void DataNode::link_up(LinkId link) {
 
 void DataNode::link_down(LinkId link) {
   host_.when_running([this, link] {
+    migration_.on_link_down(link);
     replicas_.erase(link);
     if (link == link_) {
       link_ = {};
@@ -363,6 +373,8 @@ void DataNode::send(LinkId link, const Message& message, const std::vector<Chang
 
 void DataNode::packet(const Arrival& arrival) {
   host_.when_running([this, arrival] {
+    if (static_cast<MessageKind>(arrival.bytes->front()) == MessageKind::kMigration)
+      return migration_.on_packet(arrival.link, *arrival.bytes);
     Message message;
     std::memcpy(&message, arrival.bytes->data(), sizeof(Message));
     std::vector<Change> changes((arrival.bytes->size() - sizeof(Message)) / sizeof(Change));
@@ -378,6 +390,7 @@ void DataNode::packet(const Arrival& arrival) {
           if (const auto ack = acks_.find(arrival.link); ack != acks_.end()) {
             ack->second.offset = replica->second;
             update_commit();
+            host_.settle_migration();
           }
           release_restores();
         }
@@ -397,7 +410,10 @@ void DataNode::packet(const Arrival& arrival) {
       is_in_sync_ = has_had_data_ = true;
       witness_.on_holds_that_of(host_, source_->primary);
     }
-    for (const Change& change : changes) data_.apply(change);
+    for (const Change& change : changes) {
+      data_.apply(change);
+      if (change.slot == kMarksSlot) migration_.follow_marks(change.value);
+    }
     if (message.kind == MessageKind::kPing) return;
     send(link_, {MessageKind::kAck, 0, data_.offset().value});
     host_.data_has_come();
@@ -417,7 +433,9 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
   if (auto missing = data_.changes_since(message.history, ReplOffset{message.offset})) {
     send(replica, {MessageKind::kContinue, data_.history(), data_.offset().value}, *missing);
   } else {
-    send(replica, {MessageKind::kFullCopy, data_.history(), data_.offset().value}, data_.contents());
+    send(replica,
+         {MessageKind::kFullCopy, data_.history(), data_.offset().value, {}, {}, migration_.own_marks()},
+         data_.contents());
     witness_.on_full_copy_served(host_);
   }
   replicas_[replica] = ReplOffset{message.offset};
@@ -430,6 +448,7 @@ void DataNode::on_full_copy(const Message& message, const std::vector<Change>& c
   witness_.on_full_copy(host_, source_->primary, data_, contents);
   data_.replace(message.history, ReplOffset{message.offset}, contents);
   host_.full_copy_is_saved();
+  migration_.follow_marks(message.marks);
   is_in_sync_ = has_had_data_ = true;
   witness_.on_holds_that_of(host_, source_->primary);
   send(link_, {MessageKind::kAck, 0, message.offset});

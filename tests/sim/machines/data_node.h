@@ -20,6 +20,7 @@
 
 #include "dataset.h"
 #include "event_queue.h"
+#include "migration_link.h"
 #include "network.h"
 
 namespace skein::sim {
@@ -72,6 +73,7 @@ class DataNode final : public Peer, public SlotKeys {
   void migrate(Slot slot, KeyNumber key, const NodeAddress& target, std::function<void(bool)> done);
   void erase(Slot slot, KeyNumber key);
 
+  [[nodiscard]] MigrationLink& migration() { return migration_; }
   [[nodiscard]] const Dataset& data() const { return data_; }
   // The replication ID and offset at which a data file ends.
   [[nodiscard]] static DataPlace position_of(const Dataset& file);
@@ -89,6 +91,7 @@ class DataNode final : public Peer, public SlotKeys {
   void packet(const Arrival& arrival) override;
 
  private:
+  friend class MigrationLink;
   enum class Verdict { kServe, kWait, kMoved, kAsk, kRefused };
   struct Judgement {
     Verdict verdict;
@@ -145,6 +148,7 @@ class DataNode final : public Peer, public SlotKeys {
   Random random_;
 
   Dataset data_;
+  MigrationLink migration_{host_, *this};
   std::uint64_t last_link_ = 0;
 
   // As a replica.

@@ -24,6 +24,8 @@ struct Change {
   KeyNumber key = 0;
   Slot slot;
 };
+// A change to this slot carries slot migration marks instead of a key. Its value identifies their text.
+inline constexpr Slot kMarksSlot{kSlotCount};
 // How far the offset goes for each change.
 inline constexpr std::int64_t kChangeBytes = 32;
 

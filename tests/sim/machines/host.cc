@@ -180,6 +180,20 @@ void Host::take_request(WriteRequest request) {
 
 void Host::give_data_facts() { node_->on_data(data_.facts(), now()); }
 
+bool Host::has_migration() const {
+  return node_->migrator().is_busy() || node_->migrator().slot_access().revision > 0 ||
+         !node_->migrator().marks().shard.is_none();
+}
+
+void Host::settle_migration() {
+  if (has_migration()) settle();
+}
+
+void Host::fsync_data() {
+  synced_data_ = data_.data().to_file();
+  settle();
+}
+
 void Host::data_has_come() {
   if (!node_->wants_data()) return;
   give_data_facts();
@@ -356,13 +370,21 @@ void Host::receive(const Arrival& arrival) {
 
 void Host::settle() {
   const auto life = starts_;
-  for (Effects effects = node_->take_effects(); !effects.empty(); effects = node_->take_effects()) {
-    for (const auto& effect : effects) {
-      std::visit([this](const auto& what) { carry_out(what); }, effect);
-      if (life != starts_ || !is_up()) return;
+  const auto carry_out_effects = [&] {
+    for (Effects effects = node_->take_effects(); !effects.empty(); effects = node_->take_effects()) {
+      for (const auto& effect : effects) {
+        std::visit([this](const auto& what) { carry_out(what); }, effect);
+        if (life != starts_ || !is_up()) return false;
+      }
     }
+    world_.witness.after_step(*this);
+    return true;
+  };
+  if (!carry_out_effects()) return;
+  if (has_migration()) {
+    data_.migration().advance();
+    if (!carry_out_effects()) return;
   }
-  world_.witness.after_step(*this);
   if (SyncRules* rules = world_.data_witness.sync_rules()) rules->after_step(*this);
   const Topology& topology = node_->topology();
   if (topology.self().is_primary()) force_expires_ = {};

@@ -107,6 +107,14 @@ class Host final : public Peer {
   void data_has_come();
   // All of it, in a file that is on the disk before the old data goes.
   void full_copy_is_saved() { snapshot_ = synced_data_ = data_.data().to_file(); }
+  // Processes an input to the SlotMigrator, if the node has ever had one.
+  void settle_migration();
+  [[nodiscard]] SlotMigrator& migrator() { return node_->migrator(); }
+  [[nodiscard]] std::vector<MigrationStep> advance_migration(const MigrationOwnerStatus& status) {
+    return node_->advance_migration(status, now());
+  }
+  [[nodiscard]] ReplOffset fsynced() const { return synced_data_.offset(); }
+  void fsync_soon() { disk_step(&Host::fsync_data); }
   // Whom it followed when it was last looked at; none: nobody.
   [[nodiscard]] const NodeId& followed() const { return followed_; }
 
@@ -176,6 +184,8 @@ class Host final : public Peer {
   void tick_later();
   void receive(const Arrival& arrival);
   void give_data_facts();
+  void fsync_data();
+  [[nodiscard]] bool has_migration() const;
   void disk_step(void (Host::*next)());
   void settle();
 

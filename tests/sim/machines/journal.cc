@@ -28,6 +28,9 @@ std::string_view event_name(EventKind kind) {
     case EventKind::kFullCopy: return "full copies";
     case EventKind::kKeyMoved: return "keys moved";
     case EventKind::kSlotMoved: return "slots moved";
+    case EventKind::kMigrationDone: return "atomic migrations";
+    case EventKind::kMigrationFailed: return "aborted migrations";
+    case EventKind::kMigrationInherited: return "handovers continued after a failover or restart";
     case EventKind::kOperator: return "operator commands";
     case EventKind::kCount: break;
   }

@@ -37,6 +37,9 @@ enum class EventKind : std::uint8_t {
   kFullCopy,
   kKeyMoved,
   kSlotMoved,
+  kMigrationDone,
+  kMigrationFailed,
+  kMigrationInherited,
   kOperator,
   kCount
 };

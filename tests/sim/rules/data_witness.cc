@@ -111,6 +111,7 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
   journal_.count(EventKind::kWrite);
   last_acknowledgement_[&host] = queue_.now();
   last_writer_[slot] = &host;
+  migrations_.on_acknowledged(host, slot, value);
   if (!host.node().topology().self().is_primary()) broken(host, "acknowledges a write as a replica");
   sync_ ? sync_->on_shown(host, value) : writes_->on_acknowledged(host, value);
 }

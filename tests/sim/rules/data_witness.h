@@ -24,6 +24,7 @@
 #include "machines/dataset.h"
 #include "machines/event_queue.h"
 #include "machines/journal.h"
+#include "migration_rules.h"
 
 namespace skein::sim {
 
@@ -66,6 +67,8 @@ class DataWitness {
   void on_full_copy(const Host& replica, const NodeId& primary, const Dataset& before,
                     const std::vector<Change>& contents);
   void on_key_moved() { journal_.count(EventKind::kKeyMoved); }
+  [[nodiscard]] MigrationRules& migrations() { return migrations_; }
+  [[nodiscard]] const MigrationRules& migrations() const { return migrations_; }
   void on_operated(Slot slot) { operated_.insert(slot); }
   [[nodiscard]] const std::set<Slot>& operated() const { return operated_; }
 
@@ -114,6 +117,7 @@ class DataWitness {
   std::map<NodeId, NodeId> places_;        // by node, named after the first that had it
   std::map<const Host*, NodeId> data_of_;  // which place's data it holds
   std::set<Slot> operated_;
+  MigrationRules migrations_;
   std::map<SlotKey, KeyValue> resting_;
   bool allows_key_loss_ = false;
   std::map<const Host*, WorldTime> last_acknowledgement_;

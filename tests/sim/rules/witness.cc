@@ -340,7 +340,8 @@ void Witness::after_step(const Host& host) {
   memory.last_vote_epoch = node.last_vote_epoch();
   const Node& self = node.topology().self();
   const bool grew = self.is_primary() && memory.own_epoch != Epoch{} && self.config_epoch > memory.own_epoch;
-  const bool is_promoted = memory.was_replica && self.is_voter();
+  const bool is_promoted =
+      memory.was_replica && (self.is_voter() || (self.is_primary() && node.migrator().is_busy()));
   // A replica that takes over may never have had an epoch of its own.
   const bool is_taken_over = is_promoted && host.promotion_kind() == PromotionKind::kTakenOver;
   if (is_taken_over || (grew && !is_promoted)) epochs_without_votes_.insert(self.config_epoch);

@@ -118,6 +118,9 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
     // A confirmation may override a promotion only if the winner has acknowledged nothing.
     if (later.winner == &host || later.epoch <= (later.has_acknowledged ? first_epoch : epoch)) continue;
     if (!later.slots.has(slot)) continue;
+    // MigrationRules checks the writers of different shards.
+    if (cluster_.migrations().is_in_use() && !cluster_.migrations().is_same_shard(host, *later.winner))
+      continue;
     const nanoseconds after = queue_.now() - later.at;
     if (!later.winner->is_up() && !later.has_acknowledged &&
         after >= rejoin_delay(host.settings().node_timeout))

@@ -120,12 +120,14 @@ TEST_P(Defragmenting, ALargeSortedSetKeepsItsOrderAndItsIndex) {
 
 TEST_P(Defragmenting, ALongListKeepsItsElements) {
   auto& list = store_object<List>(Encoding::kListBuffers, List::Limits{.elements = 1});
-  for (int i = 0; i < 4000; ++i) list.push(List::End::kTail, name_of(i));
+  // The elements are long enough to fill many slabs of 64 KiB, which jemalloc uses on ARM64.
+  const std::string padding(500, 'x');
+  for (int i = 0; i < 4000; ++i) list.push(List::End::kTail, name_of(i) + padding);
   for (std::size_t i = 0; i < 1000; ++i) list.erase(i + 1, 3);
   EXPECT_GT(run_pass(), 100U);
   packed::Element::Scratch scratch;
   for (int i = 0; i < 1000; ++i)
-    ASSERT_EQ(large<List>().at(static_cast<std::size_t>(i)).bytes(scratch), name_of(4 * i));
+    ASSERT_EQ(large<List>().at(static_cast<std::size_t>(i)).bytes(scratch), name_of(4 * i) + padding);
 }
 
 TEST_P(Defragmenting, AValueMayBeReplacedOrFlushedBetweenSteps) {

@@ -175,7 +175,8 @@ struct PacketHeader {
   bool paused = false;  // writes are held for a manual failover
   bool forced = false;  // the vote is asked for although the primary is up
   bool understands_extensions = false;
-  bool has_functions = false;  // The sender has function libraries. Only in marked packets.
+  bool has_functions = false;   // The sender has function libraries. Only in marked packets.
+  bool migrates_slots = false;  // The sender supports atomic slot migration. Only in marked packets.
   // Clients of the sender listen to what happens to keys. Of marked packets alone.
   bool hears_key_events = false;
   bool port_is_tls = false;  // and `other_port` is without TLS. Of marked packets alone
@@ -201,8 +202,9 @@ struct Packet : PacketHeader {
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
   std::optional<Placement> placement;
-  std::string_view sync;     // Encoded by cluster/node/sync/message.h.
-  std::string_view forming;  // a question or its answer: cluster/forming/protocol.h
+  std::string_view sync;       // Encoded by cluster/node/sync/message.h.
+  std::string_view migration;  // Encoded by cluster/node/migration/marks.h.
+  std::string_view forming;    // a question or its answer: cluster/forming/protocol.h
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
   void for_each_forgotten(Visit&& visit) const {
@@ -248,6 +250,7 @@ struct Extensions {
   std::string_view forming{};
   std::optional<Placement> placement{};
   std::string_view sync{};
+  std::string_view migration{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

@@ -2,6 +2,7 @@
 // agree on it through agreement.h, and cluster/node applies it.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -36,17 +37,23 @@ struct Plan {
   std::vector<PlanNode> nodes;  // Primaries come first, in shard order. Empty means no plan.
   std::size_t shards = 0;
   Epoch first_epoch;  // The node at index i gets the config epoch first_epoch + i.
+  // The slots of each shard, if some nodes started with keys. Otherwise the shards get equal ranges.
+  std::vector<SlotBitmap> slots{};
   friend bool operator==(const Plan&, const Plan&) = default;
 
   [[nodiscard]] std::optional<std::size_t> index_of(const NodeId& id) const;
   [[nodiscard]] std::pair<Slot, Slot> slots_of(std::size_t shard) const;
+  // Returns the slots that the node is to own, which may be none.
+  [[nodiscard]] SlotBitmap slots_for(const NodeId& id) const;
   // Returns a human-readable description with one line per node.
   [[nodiscard]] std::string describe() const;
 };
 
 // Spreads primaries across hosts, and avoids putting two nodes of a shard on one host where possible.
-// Requires at least `shards` nodes, in any order.
-[[nodiscard]] Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch);
+// Requires at least `shards` nodes, in any order. Each node in `key_slots` becomes a primary and keeps those
+// slots, which must be disjoint and leave at least one slot for each other shard.
+[[nodiscard]] Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch,
+                               const std::map<NodeId, SlotBitmap>& key_slots = {});
 
 // Chooses the primary that this node should replicate after joining an existing cluster. Returns kNoNode if
 // every primary has `replicas` live replicas. A replica moves only if its current primary has more than that.

@@ -67,11 +67,14 @@ struct Answer {
   // The IP addresses of the sender's machine, sent while it is in no cluster. They keep the receiver from
   // mistaking the machine's other addresses for unresponsive nodes.
   std::vector<std::string> machine_ips{};
+  // The slots of the keys that a new node has loaded at startup. A plan must leave them with that node.
+  SlotBitmap key_slots{};
   friend bool operator==(const Answer&, const Answer&) = default;
 
-  // Returns whether the node is empty and in no cluster, so that it may take part in forming one.
+  // Returns whether the node is in no cluster and may take part in forming one.
   [[nodiscard]] bool is_free() const {
-    return members == 1 && cluster.is_none() && !has_keys && !is_loading && memory.stage != Stage::kPlanned;
+    return members == 1 && ((cluster.is_none() && !has_keys) || !key_slots.empty()) && !is_loading &&
+           memory.stage != Stage::kPlanned;
   }
 };
 

@@ -67,6 +67,11 @@ struct SurveyFinding {
   std::size_t member = 0;  // For kJoin, the survey index of the seed to send MEET to.
 };
 
+// The fix for a node whose keys keep it out of a cluster.
+inline constexpr std::string_view kRestoreAdvice =
+    "move the RDB files into one directory, restart these nodes without data, and load the files with "
+    "skein-server --restore HOST:PORT DIRECTORY";
+
 [[nodiscard]] SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us);
 
 // Returns the plan to propose for the seeds that answer, after a kPlan verdict. If seeds have already

@@ -51,7 +51,8 @@ struct NodeHealth {
   // believed, nor saved, nor told on.
   bool hearsay = false;
   MonoTime named_at{};
-  bool has_functions = false;  // According to its newest packet.
+  bool has_functions = false;          // According to its newest packet.
+  std::optional<bool> migrates_slots;  // Whether it supports atomic slot migration, once it was heard.
   // Set while a CLUSTER FORGET of this node waits for a failover.
   std::optional<MonoTime> forget_deadline;
   // The host at which it last answered a connection from this node.

@@ -29,6 +29,7 @@
 #include <skein/cluster/node/effects.h>
 #include <skein/cluster/node/failover/lease.h>
 #include <skein/cluster/node/inputs.h>
+#include <skein/cluster/node/migration/migrator.h>
 #include <skein/cluster/node/saved_state.h>
 #include <skein/cluster/node/settings.h>
 #include <skein/cluster/node/sync/commit.h>
@@ -169,6 +170,11 @@ class ClusterNode {
   [[nodiscard]] const insync::Record* shard_record() const;
   [[nodiscard]] const insync::Record* shard_record(const NodeId& node) const;
   [[nodiscard]] insync::Member sync_identity() const;
+
+  // Atomic slot migration; see migration/migrator.h. `advance_migration` can also produce effects.
+  [[nodiscard]] SlotMigrator& migrator();
+  [[nodiscard]] const SlotMigrator& migrator() const;
+  [[nodiscard]] std::vector<MigrationStep> advance_migration(const MigrationOwnerStatus& status, Now now);
 
   // CLUSTER DOCTOR: findings, each with its cure, and the last decisions; as data and for people.
   [[nodiscard]] DoctorReport doctor_report(Now now) const;

@@ -14,6 +14,7 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/forming/protocol.h>
+#include <skein/cluster/node/migration/marks.h>
 #include <skein/cluster/node/sync/record.h>
 #include <skein/cluster/topology/topology.h>
 
@@ -37,6 +38,8 @@ struct SavedState {
   // The node that holds the primary role which this one gave up at its shutdown, and may take back.
   NodeId handed_over_to{};
   insync::SavedRecords sync{};
+  MigrationMarks migration{};
+  bool is_migration_unclaimed = false;  // See MarkStore::set_unclaimed.
 };
 
 // What a node's line shows that the topology does not hold.

@@ -86,6 +86,8 @@ struct CommandTraits {
   bool runs_while_listening = false;
   // A Sentinel takes it, too: about connections, and no data.
   bool in_sentinel = false;
+  // In a replication stream this name means another command, which is `said_by_primaries`.
+  bool differs_in_stream = false;
   // Guarded by enable-debug-command.
   bool is_debug = false;
   // No command but a word that is known: left out of everything that lists commands.

@@ -17,6 +17,7 @@ enum : std::uint32_t {
   kOneShot = 1U << 3,    // ASKING: forgotten after the next command
   kListens = 1U << 4,    // may be sent what it has not asked for just now
   kRights = 1U << 5,     // its user may not do everything
+  kImport = 1U << 6,     // it is the link of an atomic slot migration
   // Shut by the node.
   kCluster = 1U << 8,  // keys must be routed
   kPauseWrite = 1U << 9,

@@ -21,6 +21,7 @@ enum class GateCause : std::uint8_t {
   kFailover,        // The FAILOVER command has paused writes.
   kManualFailover,  // A manual cluster failover has paused writes.
   kShutdown,        // A shutdown has paused writes.
+  kSlotHandover,    // An atomic slot migration has paused writes.
   kBeingPromoted,
   kLoading,
   // This primary has lost its data, so it refuses reads despite cluster-allow-reads-when-down.

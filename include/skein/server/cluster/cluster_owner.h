@@ -23,6 +23,8 @@ class ClusterOwner {
   virtual void on_source_changed() = 0;
   // Called after each input while synchronous replication is in use, before the router is updated.
   virtual void on_sync_input() = 0;
+  // Called after each input, when its effects have been performed.
+  virtual void after_input() = 0;
 
   // Returns the replication offset and sync state to put in outgoing packets. Called for every tick and
   // packet.

@@ -60,7 +60,12 @@ class ClusterRunner final : public ClusterActions,
 
   // Does what the member decided. With `operators` it returns only when what must be saved
   // is saved.
-  void carry_out_effects(bool operators) { run_effects(operators, node_->uses_sync_replication()); }
+  void carry_out_effects(bool operators) {
+    run_effects(operators, node_->uses_sync_replication());
+    owner_.after_input();
+  }
+  // Like carry_out_effects(false), for use from ClusterOwner::after_input.
+  void carry_out_own_effects() { run_effects(false, node_->uses_sync_replication()); }
   // Like carry_out_effects(false), for the end of an event loop iteration.
   void on_end_of_turn() { run_effects(false, false); }
   // The data has changed: a member that wants to know is told.

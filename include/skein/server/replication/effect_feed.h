@@ -15,16 +15,27 @@
 
 namespace skein {
 
+// Sees each effect that changes data. The command has its original name or its name on this node.
+class EffectTap {
+ public:
+  virtual ~EffectTap() = default;
+  virtual void on_effect(std::span<const std::string_view> arguments) = 0;
+};
+
 class EffectFeed final : public EffectSink {
  public:
   explicit EffectFeed(ReplicationLog& log) : log_(log), writer_(log) {}
 
   void add(int db, std::span<const std::string_view> arguments) override {
+    if (tap_ != nullptr) [[unlikely]]
+      tap_->on_effect(arguments);
     if (is_for_62_) [[unlikely]]
       return writer_.add(db, for_redis_62(arguments));
     writer_.add(db, arguments);
   }
   void add_call(int db, std::span<const std::string_view> arguments) override {
+    if (tap_ != nullptr) [[unlikely]]
+      tap_->on_effect(arguments);
     if (is_for_62_) [[unlikely]]
       return writer_.add_call(db, for_redis_62(arguments));
     writer_.add_call(db, arguments);
@@ -48,12 +59,16 @@ class EffectFeed final : public EffectSink {
 
   // Effects are in Redis 7.0's words, unless the oldest reader is older still.
   void suit(PeerAge oldest) { is_for_62_ = oldest == PeerAge::kRedis62; }
-  // As a capability, because all servers pass over those that they do not know.
-  void tell_oldest_peer(PeerAge age) {
-    const std::string word = std::string(wire_words::kOldestPeerIs) + std::string(name_of(age));
+  void tell_oldest_peer(PeerAge age) { add_capability(wire_words::kOldestPeerIs, name_of(age)); }
+  // Sends a value to Skein replicas as a capability, because all servers ignore those that they do not know.
+  void add_capability(std::string_view prefix, std::string_view value) {
+    const std::string word = std::string(prefix) + std::string(value);
     const std::string_view words[] = {"REPLCONF", "capa", word};
     writer_.add_bare(words);
   }
+
+  void set_tap(EffectTap* tap) { tap_ = tap; }
+  [[nodiscard]] bool has_tap() const { return tap_ != nullptr; }
 
   // Keep-alive, and the question how far each replica is.
   void ping() {
@@ -72,6 +87,7 @@ class EffectFeed final : public EffectSink {
   ReplicationLog& log_;
   EffectEncoder writer_;
   bool is_for_62_ = false;
+  EffectTap* tap_ = nullptr;
 };
 
 }  // namespace skein

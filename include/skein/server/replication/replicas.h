@@ -94,6 +94,8 @@ class Replicas {
   [[nodiscard]] ReplicationActions::Keepers kept_by(ReplOffset written) const;
   // As Replication's.
   void on_file_kept(std::optional<ReplOffset> until);
+  // Returns the value of the last on_file_kept.
+  [[nodiscard]] std::optional<ReplOffset> fsynced() const;
   // Replies from here on wait until a replica in sync has what this turn writes, or for half a second.
   void hold_replies(Session& session);
   // A replica that waits for a full sync gets it at once, without repl-diskless-sync-delay: this node is

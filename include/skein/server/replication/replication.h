@@ -88,6 +88,9 @@ class Replication final : public ReplicationActions,
   void change_id() override;
   // Keys went without a command of their own: before anything else enters the stream.
   void tell_owed_removals();
+  // Shows this primary's effects to `tap` until it is replaced. Null removes it.
+  void set_tap(EffectTap* tap);
+  void send_migration_marks(std::string_view text);
   // The bytes that replicas make the log hold beyond its backlog.
   [[nodiscard]] std::size_t memory_beyond_backlog() const { return log_.memory_beyond_backlog(); }
   // The keys of a slot are about to be deleted without a command: their removal is an effect.

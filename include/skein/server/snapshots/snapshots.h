@@ -78,6 +78,8 @@ class Snapshots final : public SnapshotActions {
     std::function<void()> drop_hung = {};  // others wait for the child; may lead to kill_child
   };
   Result<void> snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader);
+  // Streams the keys of these slots as commands. There must be at least one slot.
+  Result<void> slots_to_stream(std::span<const Slot> slots, StreamReader reader);
   void resume_stream();
   // Ends the child if there is one; its outcome is an error. Its temporary file is gone.
   void kill_child();

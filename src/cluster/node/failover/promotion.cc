@@ -7,6 +7,7 @@
 #include "failover/manual_failover_state.h"
 #include "failover/promotion.h"
 #include "heartbeats.h"
+#include "migration/mark_store.h"
 #include "slots/epochs.h"
 #include "slots/owners.h"
 #include "slots/roles.h"
@@ -45,6 +46,8 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   streamed.arrived().for_each([&](Slot slot) {
     if (is_given_up(slot)) uses_.owners.move_slot(slot, kSelf);
   });
+  if (uses_.marks.marks().phase == MigrationPhase::kReleased)
+    uses_.owners.move_slots(uses_.marks.marks().slots, kSelf, uses_.marks.other_primary());
   uses_.moves.open_inherited_slots(shown);
   drop_keys_of_others(streamed, holds_data_of_others);
   save_first();
@@ -67,7 +70,9 @@ bool Promotion::is_given_up(Slot slot) const {
 void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_data_of_others) {
   std::vector<Slot> others;
   const auto drop_unless_ours = [&](Slot slot) {
-    if (topology_.owner(slot) != kSelf && topology_.importing_from(slot).is_none()) others.push_back(slot);
+    if (topology_.owner(slot) != kSelf && topology_.importing_from(slot).is_none() &&
+        !uses_.marks.is_handing_over(slot))
+      others.push_back(slot);
   };
   if (holds_data_of_others) {
     for (std::uint16_t i = 0; i < kSlotCount; ++i) {

@@ -10,6 +10,7 @@ class Elections;
 class Epochs;
 class SyncSource;
 class Heartbeats;
+class MarkStore;
 class Owners;
 class Roles;
 class StateTracker;
@@ -30,6 +31,7 @@ class Promotion final : public Part {
     Roles& roles;
     StateTracker& service;
     ManualFailoverState& mf_state;
+    MarkStore& marks;
   };
   Promotion(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/node/doctor.h>
+#include <skein/cluster/topology/slot_ranges.h>
 
 #include "members/discovery.h"
 #include "members/forming.h"
@@ -68,6 +69,16 @@ bool Forming::is_automatic() const {
   return !settings_.wish.seeds.empty() && !was_reset_ && voter_.current_epoch == Epoch{};
 }
 
+// At startup, a node claims the slots of the keys that it has loaded.
+bool Forming::has_only_dump() const {
+  return is_automatic() && topology_.node_count() == 1 && self().slot_count > 0 && keys_.total_keys() > 0;
+}
+
+// A plan that was accepted before this node got its present keys could make it delete them.
+bool Forming::keeps_own_keys(const forming::Plan& plan) const {
+  return plan.nodes.empty() || (topology_.slots_of(kSelf) - plan.slots_for(self().id)).empty();
+}
+
 forming::Answer Forming::own_status() const {
   const forming::ClusterSpec& wish = settings_.wish;
   forming::Answer answer{.memory = state_,
@@ -75,6 +86,7 @@ forming::Answer Forming::own_status() const {
                          .has_keys = keys_.total_keys() > 0,
                          .is_loading = !data_.is_whole,
                          .would_plan = is_automatic()};
+  if (has_only_dump()) answer.key_slots = topology_.slots_of(kSelf);
   for (std::uint16_t slot = 0; topology_.assigned_slots() > 0 && answer.cluster.is_none(); ++slot) {
     if (const NodeIndex owner = topology_.owner({slot}); !owner.is_none())
       answer.cluster = topology_.node(owner).id;
@@ -104,7 +116,8 @@ std::string Forming::answer_to(const Arrival& arrival) {
   if (answer.is_free()) {
     answer.machine_ips = settings_.machine_ips;
     answer.machine_ips.resize(std::min(answer.machine_ips.size(), forming::kMaxMachineIps));
-    if (forming::apply_question(answer.memory, *question)) save_state(answer.memory);
+    if (keeps_own_keys(question->plan) && forming::apply_question(answer.memory, *question))
+      save_state(answer.memory);
     if (question->from_member) {
       sought_ = arrival.now.mono;
       seeker_ = fmt::format("{}:{}", arrival.origin.remote_ip, arrival.packet.port);
@@ -139,7 +152,7 @@ std::vector<ServerAddress> Forming::seeds_to_ask(MonoTime now) const {
 }
 
 void Forming::advance(Now now) {
-  const bool is_alone = topology_.assigned_slots() == 0 && count_members() == 1;
+  const bool is_alone = (topology_.assigned_slots() == 0 && count_members() == 1) || has_only_dump();
   const bool has_place = state_.plan.index_of(self().id).has_value();
   const bool seeks = is_alone && state_.stage != Stage::kPlanned &&
                      (is_manual() || is_automatic() || has_place || state_.stage == Stage::kJoining);
@@ -184,6 +197,11 @@ void Forming::seek(Now now) {
         fmt::format("{} belongs to an existing cluster with these seeds, and may have its data", seeker_),
         "run CLUSTER DOCTOR there to check that cluster; CLUSTER BOOTSTRAP COMMIT here forms a new, empty one"};
   }
+  if (finding.verdict == SurveyVerdict::kJoin && has_only_dump()) {
+    finding = {
+        SurveyVerdict::kHasData, "this node has keys, so it cannot join " + finding.reason,
+        "restart it without its RDB and AOF files and nodes.conf. skein-server --restore HOST:PORT FILE loads an RDB file into an empty cluster"};
+  }
   note_obstacle(finding, now);
   // Wait briefly for all seeds before joining, because a slow seed may report a different cluster.
   const bool is_settled = uses_.seeds.is_complete() || now.mono - obstacle_since_ >= kLogDelay;
@@ -202,7 +220,8 @@ bool Forming::learn_plan(Now now) {
     if (!view.reply || !view.reply->answer || view.reply->answer->memory.stage != Stage::kPlanned) continue;
     const forming::Plan& plan = view.reply->answer->memory.plan;
     // If its epoch has reached the plan's, this node has already applied the plan and was reset afterwards.
-    if (!plan.index_of(self().id) || voter_.current_epoch >= plan.first_epoch) continue;
+    if (!plan.index_of(self().id) || voter_.current_epoch >= plan.first_epoch || !keeps_own_keys(plan))
+      continue;
     adopt_plan(plan, now);
     return true;
   }
@@ -232,6 +251,7 @@ void Forming::plan(const forming::LocalNode& us, Now now) {
 
 void Forming::adopt_plan(const forming::Plan& plan, Now now) {
   planner_.stop();
+  if (!keeps_own_keys(plan)) return;
   const auto place = plan.index_of(self().id);
   // If the plan does not include this node, the node only announces it, and joins once the others have
   // applied it.
@@ -241,8 +261,7 @@ void Forming::adopt_plan(const forming::Plan& plan, Now now) {
   uses_.epochs.learn_current_epoch({plan.first_epoch.value + plan.nodes.size() - 1});
   if (place && *place < plan.shards) {
     uses_.decisions.set_slot_verdict("kPlanned");
-    const auto [first, last] = plan.slots_of(*place);
-    for (std::uint16_t slot = first.value; slot <= last.value; ++slot) uses_.owners.move_slot({slot}, kSelf);
+    plan.slots_for(self().id).for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
   }
   uses_.decisions.decide(EventLevel::kNotice, "kPlanAgreed",
                          fmt::format("The seeds have agreed on a cluster of {} shards and {} nodes",
@@ -292,7 +311,8 @@ std::string Forming::list_missing_primaries() const {
   std::string lacking;
   const forming::Plan& plan = state_.plan;
   for (std::size_t shard = 0; shard < plan.shards; ++shard) {
-    if (!topology_.owner(plan.slots_of(shard).first).is_none()) continue;
+    const Slot first = plan.slots.empty() ? plan.slots_of(shard).first : first_slot(plan.slots[shard]);
+    if (!topology_.owner(first).is_none()) continue;
     const forming::PlanNode& place = plan.nodes[shard];
     lacking += " " + place.address.text();
     for (const forming::SeedView& view : uses_.seeds.survey()) {
@@ -364,7 +384,7 @@ void Forming::finish_joining(Now now) {
 
 bool Forming::is_empty_primary() const {
   return self().is_primary() && self().slot_count == 0 && topology_.importing().empty() &&
-         keys_.total_keys() == 0;
+         !lease_.is_needed() && keys_.total_keys() == 0;
 }
 
 bool Forming::knows_cluster() const {

@@ -62,6 +62,8 @@ class Forming final : public Part {
   [[nodiscard]] forming::Answer own_status() const;
   [[nodiscard]] std::size_t count_members() const;
   [[nodiscard]] bool is_automatic() const;
+  [[nodiscard]] bool has_only_dump() const;
+  [[nodiscard]] bool keeps_own_keys(const forming::Plan& plan) const;
   [[nodiscard]] bool is_manual() const { return request_ && !request_->outcome; }
   [[nodiscard]] std::vector<ServerAddress> seeds_to_ask(MonoTime now) const;
   [[nodiscard]] NodeId own_primary() const;

@@ -39,10 +39,13 @@ BootstrapOutcome Forming::bootstrap(const BootstrapRequest& order, Now now) {
     return request_->outcome;
   }
   const forming::Answer own = own_status();
-  if (own.members > 1 || state_.stage == forming::Stage::kPlanned || topology_.assigned_slots() == kSlotCount)
+  if (own.members > 1 || state_.stage == forming::Stage::kPlanned ||
+      (topology_.assigned_slots() == kSlotCount && !has_only_dump()))
     return fmt::format("This node is already in a cluster of {} nodes; nothing was changed\n", own.members);
   if (!own.is_free())
-    return Error("ERR This node has keys or slots. To delete them, run FLUSHALL and CLUSTER RESET");
+    return Error(own.has_keys ? fmt::format("ERR This node has keys or slots. To keep the keys, {}",
+                                            forming::kRestoreAdvice)
+                              : "ERR This node has keys or slots. To give up its slots, run CLUSTER RESET");
   auto wish = spec_of(order);
   if (!wish) return wish.error();
   request_ = Request{order, std::move(*wish), now.mono};

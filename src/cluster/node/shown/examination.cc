@@ -2,6 +2,7 @@
 
 #include "failover/lost_data/guard_state.h"
 #include "members/forming.h"
+#include "migration/handover.h"
 #include "shown/decisions.h"
 #include "shown/examination.h"
 #include "sync/sync_report.h"
@@ -43,6 +44,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
 
 FindingCounts Examination::count_own_findings(MonoTime now) const {
   FindingCounts counts = skein::count_findings(uses_.sync_report.findings(now));
+  counts.add(skein::count_findings(uses_.handover.findings(now)));
   counts.add(
       look_at_self(now, [](const Patient& patient) { return skein::count_findings(examine(patient)); }));
   return counts;
@@ -71,6 +73,8 @@ DoctorReport Examination::doctor_report(MonoTime now) const {
   }
   if (auto sync = uses_.sync_report.findings(now); !sync.empty())
     report.findings = join_findings(std::move(sync), std::move(report.findings));
+  if (auto stalled = uses_.handover.findings(now); !stalled.empty())
+    report.findings = join_findings(std::move(stalled), std::move(report.findings));
   for (const Decisions::Decision& decision : uses_.decisions.last())
     report.decisions.push_back({decision.at, decision.verdict, decision.text});
   return report;

@@ -11,6 +11,7 @@ namespace skein::member {
 class GuardState;
 class Decisions;
 class Forming;
+class Handover;
 class SyncReport;
 
 class Examination final : public Part {
@@ -20,6 +21,7 @@ class Examination final : public Part {
     Decisions& decisions;
     const Forming& forming;
     const SyncReport& sync_report;
+    const Handover& handover;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

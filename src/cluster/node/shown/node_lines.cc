@@ -99,6 +99,8 @@ std::string UnsavedState::text() const {
   if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);
   if (!state.handed_over_to.is_none()) text += fmt::format(" handedOverTo {}", state.handed_over_to.view());
   if (!state.sync.shards.empty()) text += " syncRecords " + encode(state.sync);
+  if (!state.migration.shard.is_none()) text += " slotMigration " + encode(state.migration);
+  if (state.is_migration_unclaimed) text += " slotMigrationUnclaimed 1";
   for (const OpenVote& vote : state.open_votes) {
     text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
                         state.topology.node(vote.candidate).id.view());

@@ -1,9 +1,12 @@
 #include <fmt/format.h>
 
+#include <skein/cluster/topology/slot_ranges.h>
+
 #include "failover/lost_data/guard_state.h"
 #include "failover/manual_failover_state.h"
 #include "failover/write_lease.h"
 #include "heartbeats.h"
+#include "migration/mark_store.h"
 #include "slots/claims.h"
 #include "slots/epochs.h"
 #include "slots/owners.h"
@@ -162,12 +165,20 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
   std::vector<Slot> arrived;
   std::size_t claimed = 0;
   std::size_t taken_from_us = 0;
+  const bool has_successor = !uses_.roles.find_successor().is_none();
+  const bool is_of_own_shard = (!claim.former.is_none() && claim.former == own_primary) ||
+                               claim.claimant == uses_.roles.find_successor();
   SlotBitmap::from_wire(slots).for_each([&](Slot slot) {
     ++claimed;
     const NodeIndex owner = topology_.owner(slot);
     if (owner == claim.claimant) return;
     if (uses_.moves.has_arrived_before(claim, slot)) return arrived.push_back(slot);
     if (!is_newer(claim, slot)) return;
+    // During a handover the marks decide what becomes of the keys and of this node's role.
+    if (uses_.marks.is_handing_over(slot) && !is_of_own_shard) {
+      if (has_successor && !owner.is_none() && owner == own_primary) ++taken_from_us;
+      return uses_.owners.move_slot(slot, claim.claimant);
+    }
     if (owner == kSelf && keys_.keys_in(slot) > 0) {
       const bool is_open =
           topology_.migrating_to(slot) == claim.claimant || uses_.owners.is_from_former_owner(claim, slot);
@@ -279,10 +290,15 @@ bool Claims::is_disowned(const Claim& claim, Slot slot) const {
 void Claims::note_successor(NodeIndex former, NodeIndex successor, MonoTime now) {
   if (former.is_none() || !topology_.contains(former) || !topology_.node(successor).is_primary()) return;
   const Node& before = topology_.node(former);
-  if (before.config_epoch >= topology_.node(successor).config_epoch) return;
   // A primary that is still importing its first slots has none to lose, so only this shows that it was
-  // replaced.
-  if (former == kSelf && uses_.moves.has_only_arriving_slots() && may_have_been_replaced(now)) {
+  // replaced. In an atomic migration it may have claimed them already, even in the successor's epoch.
+  const bool has_only_migrating_slots = former == kSelf && self().is_primary() && uses_.marks.has_job() &&
+                                        before.config_epoch <= topology_.node(successor).config_epoch &&
+                                        (topology_.slots_of(kSelf) - uses_.marks.marks().slots).empty();
+  if (!has_only_migrating_slots && before.config_epoch >= topology_.node(successor).config_epoch) return;
+  if (has_only_migrating_slots ||
+      (former == kSelf && uses_.moves.has_only_arriving_slots() && may_have_been_replaced(now))) {
+    release_all_slots();
     log(EventLevel::kWarning,
         fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
                     topology_.node(successor).id.view()));

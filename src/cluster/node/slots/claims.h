@@ -8,6 +8,7 @@ namespace skein::member {
 class GuardState;
 class Epochs;
 class Heartbeats;
+class MarkStore;
 class Owners;
 class Roles;
 class SlotMoves;
@@ -25,6 +26,7 @@ class Claims final : public Part {
     Roles& roles;
     ManualFailoverState& mf_state;
     const WriteLease& write_lease;
+    const MarkStore& marks;
   };
   Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -25,9 +25,10 @@ class Epochs final : public Editor {
   // that.
   void assign_epoch(NodeIndex index, Epoch epoch);
 
-  // These two give this node a new config epoch without an election. The first resolves an epoch collision.
+  // These three give this node a new config epoch without an election. The first resolves an epoch collision.
   void resolve_collision(NodeIndex other, Epoch others_epoch);
   Result<Epoch> take_new_epoch();
+  void take_unvoted_epoch();
   // Returns the config epoch that this node took without an election, while a replica may not have seen it
   // yet.
   [[nodiscard]] const std::optional<Epoch>& unheard_epoch() const { return unheard_epoch_; }
@@ -44,7 +45,6 @@ class Epochs final : public Editor {
 
  private:
   void set_config_epoch_of(NodeIndex index, Epoch epoch);
-  void take_unvoted_epoch();
   void note_own_epoch();
   void forget_own_epoch();
 

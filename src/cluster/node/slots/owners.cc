@@ -23,6 +23,12 @@ void Owners::move_all_slots(NodeIndex from, NodeIndex to) {
   topology_.slots_of(from).for_each([&](Slot slot) { move_slot(slot, to); });
 }
 
+void Owners::move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to) {
+  slots.for_each([&](Slot slot) {
+    if (topology_.owner(slot) == from) move_slot(slot, to);
+  });
+}
+
 void Owners::set_migrating(Slot slot, NodeIndex to) { edited_topology_.set_migrating(slot, to); }
 
 void Owners::set_importing(Slot slot, NodeIndex from) { edited_topology_.set_importing(slot, from); }

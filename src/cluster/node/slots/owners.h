@@ -19,6 +19,8 @@ class Owners final : public Editor {
 
   void move_slot(Slot slot, NodeIndex to);
   void move_all_slots(NodeIndex from, NodeIndex to);
+  // Moves those of the slots that `from` owns.
+  void move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to);
   void set_migrating(Slot slot, NodeIndex to);    // kNoNode clears the migrating state.
   void set_importing(Slot slot, NodeIndex from);  // kNoNode clears the importing state.
   void close_all_slots();

@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "heartbeats.h"
+#include "migration/mark_store.h"
 #include "shown/decisions.h"
 #include "slots/open_slots.h"
 #include "slots/owners.h"
@@ -99,6 +100,7 @@ void SlotMoves::pass_on_given_slots(const Arrival& arrival, std::span<const Show
 }
 
 NodeIndex SlotMoves::taker_of(Slot slot, std::span<const ShownSlot> shown) const {
+  if (uses_.marks.is_handing_over(slot)) return uses_.marks.other_primary();
   const auto at = std::find_if(shown.begin(), shown.end(),
                                [&](const ShownSlot& one) { return one.slot == slot && !one.arrives; });
   const NodeIndex taker = at == shown.end() ? kNoNode : topology_.find(at->other);
@@ -190,8 +192,8 @@ void SlotMoves::claim_arrived(std::span<const Slot> slots, Now now) {
 }
 
 bool SlotMoves::has_arriving_slots_shown() const {
-  return std::any_of(shown_slots_.begin(), shown_slots_.end(),
-                     [](const ShownSlot& slot) { return slot.arrives; });
+  return uses_.marks.has_job() || std::any_of(shown_slots_.begin(), shown_slots_.end(),
+                                              [](const ShownSlot& slot) { return slot.arrives; });
 }
 
 void SlotMoves::note_left(Slot slot, const Claim& claim) {
@@ -236,7 +238,8 @@ void SlotMoves::reopen(Slot slot, bool arrives, NodeIndex other) {
 
 // A new primary that is being given its first slots: what has arrived is with it and its replicas alone.
 bool SlotMoves::has_only_arriving_slots() const {
-  return self().is_primary() && self().slot_count == 0 && !topology_.importing().empty();
+  return self().is_primary() && self().slot_count == 0 &&
+         (uses_.marks.has_job() || !topology_.importing().empty());
 }
 
 void SlotMoves::redirect_open_slots(NodeIndex from, NodeIndex to) {

@@ -8,6 +8,7 @@ namespace skein::member {
 
 class Decisions;
 class Heartbeats;
+class MarkStore;
 class OpenSlots;
 class Owners;
 
@@ -18,6 +19,7 @@ class SlotMoves final : public Part {
     Heartbeats& heartbeats;
     const OpenSlots& open_slots;
     Owners& owners;
+    const MarkStore& marks;
   };
   SlotMoves(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

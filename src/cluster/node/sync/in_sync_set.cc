@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "migration/mark_store.h"
+
 namespace skein::member {
 
 namespace {
@@ -191,6 +193,8 @@ insync::Record InSyncSet::choose_next_record() const {
   next.is_on = settings_.sync_replication || !is_serving() || !tracker_.committed();
   for (const insync::Member& member : joining_) {
     if (!acceptors_ || !tracker_.has_committed_data(member.incarnation)) continue;
+    // A replica that has restarted can have the data but not the slot migration marks that came with it.
+    if (!uses_.marks.is_up_to_date(member.node)) continue;
     std::erase_if(next.members, [&](const insync::Member& old) { return old.node == member.node; });
     next.members.push_back(member);
   }

@@ -9,12 +9,15 @@
 
 namespace skein::member {
 
+class MarkStore;
+
 class InSyncSet final : public Part {
  public:
   struct Uses {
     const ManualFailoverState& mf_state;
     Proposals& proposals;
     ShardRecords& records;
+    const MarkStore& marks;
   };
   // Why a replica is, or should be, outside the in-sync set.
   enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging };
@@ -39,6 +42,9 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool blocks_writes() const {
     return uses_.records.is_on() && self().is_primary() &&
            (!uses_.records.leads() || (settings_.min_sync_replicas > 0 && !tracker_.committed()));
+  }
+  [[nodiscard]] bool has_committed(ReplOffset offset) const {
+    return is_serving() && tracker_.committed() >= offset;
   }
   // Returns whether replies are waiting for a commit that can be expected soon.
   [[nodiscard]] bool has_pending_commits() const;

@@ -263,8 +263,10 @@ void Succession::align_roles(Now now) {
       !uses_.mf_state.is_yielding()) {
     each_other([&](NodeIndex index) {
       const Node& node = topology_.node(index);
-      if (node.is_voter() && records.is_in_shard(node.id) &&
-          (!self().is_voter() || node.id == records.record()->primary().node))
+      if (!node.is_primary() || !records.is_in_shard(node.id)) return;
+      const bool leads = node.id == records.record()->primary().node;
+      // If the shard has given all its slots away, only the record shows who the primary is.
+      if (self().is_voter() ? leads && node.is_voter() : node.is_voter() || (leads && successor.is_none()))
         successor = index;
     });
   }

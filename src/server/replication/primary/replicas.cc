@@ -412,6 +412,7 @@ std::uint64_t Replicas::acknowledged_by(ReplOffset written) const { return state
 ReplicationActions::Keepers Replicas::kept_by(ReplOffset written) const { return state_->kept_by(written); }
 void Replicas::on_file_kept(std::optional<ReplOffset> until) { state_->on_file_kept(until); }
 void Replicas::ask_for_offsets() { state_->asks_acknowledgements_ = true; }
+std::optional<ReplOffset> Replicas::fsynced() const { return state_->file_kept_; }
 void Replicas::hurry_full_syncs(bool on) { state_->hurry_full_syncs(on); }
 void Replicas::hold_replies(Session& session) { state_->hold_replies(session); }
 void Replicas::end_waits() {

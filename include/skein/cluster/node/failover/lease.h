@@ -149,6 +149,9 @@ class Lease {
     has_news_ = true;
   }
 
+  // A primary in an atomic slot migration needs a lease even without slots, because it can be replaced.
+  void set_migrating(bool is_migrating) { is_migrating_ = is_migrating; }
+
   // After every input and with time. Cheap when nothing it depends on has changed.
   LeaseVerdict judge(const Topology& topology, Epoch current_epoch, milliseconds node_timeout, MonoTime now);
   [[nodiscard]] LeaseVerdict verdict() const { return verdict_; }
@@ -244,6 +247,7 @@ class Lease {
   MonoTime doubt_until_{};  // of kElectionPossible and kCalledFailed
   bool called_failed_ = false;
   bool is_confirmable_ = false;
+  bool is_migrating_ = false;
   bool lacks_others_ = false;  // it is voted out, and the others that answer are no majority
   std::uint64_t lapses_ = 0;
   std::uint64_t renewals_ = 0;

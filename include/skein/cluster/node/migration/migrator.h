@@ -1,0 +1,139 @@
+// The interface between the state machine of atomic slot migration and its owner, which has the data and the
+// connection between the two primaries (the link). See docs/internals/slot-migration.md.
+//
+// The inputs only record what has happened. After any of them, and after every other input to the
+// ClusterNode, the owner calls ClusterNode::advance_migration until it returns no steps. Each time, the owner
+// applies `slot_access` first and then performs the steps in order.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <skein/base/result.h>
+#include <skein/base/time.h>
+#include <skein/cluster/node/migration/marks.h>
+
+namespace skein {
+
+struct MigrationRequest {
+  SlotBitmap slots;
+  NodeId target;
+};
+
+// The control messages on the link, in the order in which they are sent.
+enum class LinkMessage : std::uint8_t {
+  kBusy,    // The target's reply to ESTABLISH if the source should retry later.
+  kAccept,  // The target's reply to ESTABLISH otherwise.
+  kSnapshotEnd,
+  kRequestPause,  // It carries the target's shard ID.
+  kPaused,        // It carries the source's shard ID.
+  kRequestFailover,
+  kGrant
+};
+
+struct MigrationStep {
+  enum class Kind : std::uint8_t {
+    kReplicateMarks,  // Append `text` to the replication stream. Replicas pass it to `follow_marks`.
+    kConnect,         // Open the link to the target of `current_job`, and send ESTABLISH.
+    kCopy,            // Send a snapshot of the slots, kSnapshotEnd, and then all later writes to them.
+    kSend,            // Send `message` after all data that is queued for the link.
+    kPauseWrites,
+    kResumeWrites,
+    kSyncAof,
+    kCloseLink  // `text` is the reason if the job has failed.
+  };
+  Kind kind = Kind::kCloseLink;
+  LinkMessage message = LinkMessage::kAccept;
+  ShardId shard{};
+  std::string text{};
+};
+
+struct MigrationOwnerStatus {
+  // The node has loaded its data, follows no primary, and may append to its replication stream now.
+  bool may_write = false;
+  ReplOffset end;                     // The end of the replication stream.
+  std::optional<ReplOffset> fsynced;  // It is unset if there is no AOF.
+  bool is_caught_up = false;          // So few writes are queued for the link that writers can be paused.
+  std::size_t max_finished_jobs = 1000;
+};
+
+// How a job affects access to the keys.
+struct SlotAccess {
+  // Clients must not see the keys of these slots, which must neither expire nor be evicted.
+  SlotBitmap hidden;
+  SlotBitmap to_delete;     // The hidden slots whose keys this primary must delete.
+  SlotBitmap blocked;       // Commands for these slots wait for the outcome of the handover.
+  bool is_overdue = false;  // Those commands get CLUSTERDOWN instead.
+  std::uint64_t revision = 0;
+};
+
+// An entry of CLUSTER GETSLOTMIGRATIONS.
+struct MigrationJob {
+  enum class State : std::uint8_t {
+    kQueued,
+    kConnecting,
+    kAccepted,
+    kCopying,
+    kCopied,          // The target has the snapshot.
+    kPauseRequested,  // Only the target has this state.
+    kPaused,
+    kGranting,
+    kSettling,  // The link has no further use, and the marks decide the outcome.
+    kSucceeded,
+    kFailed,
+    kCancelled
+  };
+
+  JobId id;
+  bool is_export = false;
+  SlotBitmap slots;
+  NodeId source;
+  NodeId target;
+  State state = State::kQueued;
+  std::string message{};
+  UnixMillis created{};
+  UnixMillis updated{};
+
+  [[nodiscard]] bool is_finished() const { return state >= State::kSucceeded; }
+  // Returns the name that Valkey uses for the nearest state.
+  [[nodiscard]] std::string_view state_name() const;
+};
+
+class SlotMigrator {
+ public:
+  virtual ~SlotMigrator() = default;
+
+  // The messages of these three functions' errors are complete error replies.
+  // Queues one job for each request, or none, and returns their IDs.
+  virtual Result<std::vector<JobId>> start_exports(std::span<const MigrationRequest> requests, Now now) = 0;
+  virtual Result<void> cancel_exports(Now now) = 0;
+  // Handles ESTABLISH. An error that starts with TRYAGAIN is the message kBusy.
+  virtual Result<void> start_import(const NodeId& source, const JobId& job, const SlotBitmap& slots,
+                                    Now now) = 0;
+
+  // `detail` is the sender's shard ID or, for kBusy, the reason.
+  virtual void on_link_message(LinkMessage message, std::string_view detail, Now now) = 0;
+  // Reports that the link has broken or that the copy is invalid. After the grant this does not end the job.
+  virtual void on_link_failed(std::string reason, Now now) = 0;
+  // Keeps this node a primary when it has given its last slot away, as CLUSTER DRAIN needs.
+  virtual void set_draining(bool is_draining) = 0;
+
+  // Replaces a replica's marks with those from its primary's stream or full sync.
+  virtual void follow_marks(std::string_view text) = 0;
+  [[nodiscard]] virtual const MigrationMarks& marks() const = 0;
+
+  // Returns false if no job is running or queued. The owner then need not call advance_migration when only
+  // its status has changed.
+  [[nodiscard]] virtual bool is_busy() const = 0;
+  [[nodiscard]] virtual const SlotAccess& slot_access() const = 0;
+  [[nodiscard]] virtual const MigrationJob* current_job() const = 0;
+  // Returns the queued, running and finished jobs, the newest first.
+  [[nodiscard]] virtual std::vector<const MigrationJob*> jobs() const = 0;
+};
+
+}  // namespace skein

@@ -1,0 +1,29 @@
+// The slots whose keys are stored on this node but served by another shard, because an atomic slot migration
+// is importing them or has left them behind. Clients do not see these keys, and they neither expire nor are
+// evicted. RDB and AOF files contain them.
+#pragma once
+
+#include <algorithm>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include <skein/base/ids.h>
+
+namespace skein {
+
+class HiddenSlots {
+ public:
+  HiddenSlots() = default;
+  // The slots must be sorted.
+  explicit HiddenSlots(std::vector<Slot> slots) : slots_(std::move(slots)) {}
+
+  [[nodiscard]] bool empty() const { return slots_.empty(); }
+  [[nodiscard]] bool has(Slot slot) const { return !empty() && std::ranges::binary_search(slots_, slot); }
+  [[nodiscard]] std::span<const Slot> all() const { return slots_; }
+
+ private:
+  std::vector<Slot> slots_;
+};
+
+}  // namespace skein

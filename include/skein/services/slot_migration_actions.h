@@ -1,0 +1,60 @@
+// What the commands of atomic slot migration, CLUSTER REBALANCE and CLUSTER DRAIN need from the server.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <skein/base/ids.h>
+#include <skein/base/result.h>
+#include <skein/base/time.h>
+
+namespace skein {
+
+class Session;
+
+struct RebalanceRequest {
+  bool is_drain = false;
+  bool is_dry_run = false;
+  bool is_forced = false;
+  std::vector<NodeId> excluded{};
+};
+
+struct RebalanceStatus {
+  std::string_view operation = "none";
+  std::string_view state = "none";
+  std::size_t slots_moved = 0;
+  std::size_t slots_total = 0;
+  double slots_per_second = 0;
+  std::optional<seconds> time_left;
+  std::string message;
+};
+
+class SlotMigrationActions {
+ public:
+  virtual ~SlotMigrationActions() = default;
+
+  // Performs the steps that follow from an input to the SlotMigrator.
+  virtual void advance() = 0;
+  // Makes `session` the link of the import that has just started. The link sends the reply to ESTABLISH.
+  virtual void accept_link(Session& session) = 0;
+  // Applies the marks that this replica's primary has sent.
+  virtual void follow_marks(std::string_view text) = 0;
+
+  // These describe the link of the current job.
+  struct LinkFigures {
+    UnixMillis last_ack{};
+    std::uint64_t cow_bytes = 0;
+    std::uint64_t queued_bytes = 0;
+  };
+  [[nodiscard]] virtual LinkFigures link_figures() const = 0;
+
+  // Returns the plan as text. The messages of errors are complete error replies.
+  virtual Result<std::string> start_rebalance(const RebalanceRequest& request) = 0;
+  virtual Result<void> stop_rebalance() = 0;
+  [[nodiscard]] virtual RebalanceStatus rebalance_status() const = 0;
+};
+
+}  // namespace skein

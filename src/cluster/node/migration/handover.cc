@@ -1,0 +1,368 @@
+#include "migration/handover.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/topology/slot_ranges.h>
+
+#include "failover/lost_data/restart_guard.h"
+#include "failover/write_lease.h"
+#include "heartbeats.h"
+#include "migration/mark_store.h"
+#include "shown/decisions.h"
+#include "slots/epochs.h"
+#include "slots/owners.h"
+#include "slots/roles.h"
+#include "sync/in_sync_set.h"
+#include "sync/shard_records.h"
+
+namespace skein::member {
+
+namespace {
+
+// The source waits this long after the grant before it asks, because its question aborts an import.
+constexpr seconds kOutcomeDelay{1};
+// The marks are replicated again this often while a replica reports other ones. A replica that restarts can
+// have the marks in its AOF's offset but not in its nodes.conf.
+constexpr seconds kRepeatDuringJob{1};
+constexpr seconds kRepeatWhenIdle{10};
+
+}  // namespace
+
+nanoseconds Handover::undo_limit() const {
+  return std::clamp<nanoseconds>(settings_.node_timeout / 2, seconds{1}, seconds{5});
+}
+
+bool Handover::is_acting_primary(MonoTime now) const {
+  const WriteLease& lease = uses_.write_lease;
+  return self().is_primary() && now < lease.write_lease_end() && lease.may_assign_slots(true, now);
+}
+
+NodeIndex Handover::find_unconfirmed_replica() const {
+  const insync::Record* const record = uses_.records.is_on() ? uses_.records.record() : nullptr;
+  NodeIndex found = kNoNode;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const bool may_be_promoted = record != nullptr && record->id.number > 0
+                                     ? index != kSelf && record->find(node.id) != nullptr
+                                     : node.primary == kSelf && !node.has_failed();
+    if (may_be_promoted && uses_.store.may_keep_marks(index) && !uses_.store.is_confirmed_by(index))
+      found = index;
+  });
+  return found;
+}
+
+// Without synchronous replication, a replica that lags for a node timeout counts as failed once the handover
+// can no longer be undone. The slots would otherwise be unavailable for as long as it lags.
+bool Handover::passes_barrier(MonoTime now) const {
+  const MarkStore& store = uses_.store;
+  if (!may_write_ || !is_acting_primary(now)) return false;
+  if (store.marks().shard.is_none()) return true;
+  if (!marks_offset_ || !outbox_.is_saved(marks_barrier_)) return false;
+  if (uses_.records.is_on())
+    return uses_.in_sync.has_committed(*marks_offset_) && find_unconfirmed_replica().is_none();
+  const bool must_continue = !may_undo_ && (store.is_handing_over() || !store.has_job());
+  return (must_continue && now - changed_at_ > settings_.node_timeout) ||
+         find_unconfirmed_replica().is_none();
+}
+
+std::string Handover::describe_wait() const {
+  if (!outbox_.is_saved(marks_barrier_)) return "nodes.conf has not been saved";
+  if (const NodeIndex replica = find_unconfirmed_replica(); !replica.is_none())
+    return fmt::format("replica {} has not caught up", name_node(topology_.node(replica)));
+  return "this primary cannot accept writes";
+}
+
+void Handover::update(const MigrationOwnerStatus& status, bool has_link, Now now) {
+  MarkStore& store = uses_.store;
+  if (std::exchange(was_primary_, self().is_primary()) != self().is_primary()) {
+    may_undo_ = false;
+    changed_at_ = now.mono;
+    marks_offset_.reset();
+    store.forget_confirmations();
+  }
+  if (!self().is_primary()) store.set_unclaimed(false);
+  if (!is_acting_primary(now.mono)) {
+    is_granted_ = false;
+    store.renew_nonce();
+  }
+  may_write_ = status.may_write && self().is_primary() && !uses_.guard.refuses_replicas() &&
+               !uses_.records.is_fenced();
+  is_durable_ = false;
+  if (!may_write_) return;
+  if (!marks_offset_ && replicated_revision_ == store.revision()) marks_offset_ = status.end;
+  if (!store.has_job() && !store.has_questions() && store.marks().shard.is_none()) return;
+  is_durable_ = (store.has_job() || store.has_questions()) && passes_barrier(now.mono);
+
+  switch (store.marks().phase) {
+    case MigrationPhase::kGranted:
+    case MigrationPhase::kReleased:
+      if (may_undo_ && !has_link) return end("the link was closed", now);
+      return continue_as_source(now);
+    case MigrationPhase::kTaken: return continue_as_target(now);
+    case MigrationPhase::kNone: break;
+    default:
+      if (!has_link) end("the primary that ran the job has restarted or was replaced", now);
+      return;
+  }
+  // `access_` is recomputed whenever the slot map changes, so this comparison finds the slots that returned.
+  update_access(now);
+  if (access_.to_delete == store.marks().leftovers) return;
+  MigrationMarks marks = store.marks();
+  marks.leftovers = access_.to_delete;
+  change(std::move(marks), now.mono);
+}
+
+void Handover::change(MigrationMarks marks, MonoTime now) {
+  uses_.store.set(std::move(marks));
+  marks_barrier_ = outbox_.last_barrier();
+  marks_offset_.reset();
+  is_durable_ = false;
+  changed_at_ = now;
+}
+
+void Handover::begin(const MigrationJob& job, MonoTime now) {
+  MigrationMarks marks = uses_.store.marks();
+  if (marks.shard.is_none()) marks.shard = NodeId::parse(random_.hex(NodeId::kSize)).value_or(NodeId{});
+  marks.job = job.id;
+  marks.phase = job.is_export ? MigrationPhase::kExporting : MigrationPhase::kImporting;
+  marks.slots = job.slots;
+  marks.other_shard = {};
+  marks.peers = {job.is_export ? job.target : job.source};
+  for (const NodeIndex replica : topology_.replicas_of(topology_.find(marks.peers.front())))
+    marks.peers.push_back(topology_.node(replica).id);
+  marks.leftovers = marks.leftovers - job.slots;
+  change(std::move(marks), now);
+}
+
+void Handover::set_phase(MigrationPhase phase, const ShardId& other_shard, MonoTime now) {
+  MigrationMarks marks = uses_.store.marks();
+  marks.phase = phase;
+  marks.other_shard = other_shard;
+  change(std::move(marks), now);
+  may_undo_ = uses_.store.is_handing_over();
+  is_granted_ = phase == MigrationPhase::kTaken && is_acting_primary(now);
+  uses_.store.set_unclaimed(phase == MigrationPhase::kTaken);
+  marks_barrier_ = outbox_.last_barrier();
+}
+
+void Handover::on_grant_sent(MonoTime now) {
+  may_undo_ = false;
+  asks_at_ = now + kOutcomeDelay;
+}
+
+SlotBitmap Handover::unowned_slots() const { return uses_.store.marks().slots - topology_.slots_of(kSelf); }
+
+void Handover::end(std::string failure, Now now) {
+  MigrationMarks marks = uses_.store.marks();
+  marks.phase = MigrationPhase::kNone;
+  marks.leftovers = marks.leftovers | unowned_slots();
+  change(std::move(marks), now.mono);
+  failure_ = std::move(failure);
+  may_undo_ = is_granted_ = false;
+}
+
+bool Handover::is_other_shard_gone() const {
+  const MarkStore& store = uses_.store;
+  return std::ranges::all_of(store.find_peers(), [&](NodeIndex peer) {
+    return store.reports().in_other_shards.contains(topology_.node(peer).id);
+  });
+}
+
+void Handover::continue_as_source(Now now) {
+  const MarkStore& store = uses_.store;
+  if (may_undo_) return;
+  const bool has_released = store.marks().phase == MigrationPhase::kReleased;
+  // Rule 6: the keys stay until the target has taken the slots.
+  if (!has_released && store.reports().phase == MigrationPhase::kTaken) return release(now);
+  if (has_released) uses_.owners.move_slots(store.marks().slots, kSelf, store.other_primary());
+  // Rule 5: no timeout ends a grant.
+  const bool is_over =
+      store.reports().phase == MigrationPhase::kNone || store.operators_choice() || is_other_shard_gone();
+  if (!is_over) return;
+  const NodeIndex owner = topology_.owner(first_slot(store.marks().slots));
+  end(has_released || owner != kSelf ? "" : "the target did not take the slots", now);
+  if (self().slot_count > 0 || is_draining_ || !settings_.allow_replica_migration || owner.is_none()) return;
+  log(EventLevel::kWarning,
+      fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
+                  topology_.node(owner).id.view()));
+  uses_.roles.become_replica_of(owner, Successor::kStranger, now.mono);
+}
+
+void Handover::release(Now now) {
+  MigrationMarks marks = uses_.store.marks();
+  const NodeId taker = uses_.store.reports().sender;
+  std::erase(marks.peers, taker);
+  marks.peers.insert(marks.peers.begin(), taker);
+  marks.phase = MigrationPhase::kReleased;
+  marks.leftovers = marks.leftovers | marks.slots;
+  change(std::move(marks), now.mono);
+  uses_.owners.move_slots(uses_.store.marks().slots, kSelf, uses_.store.other_primary());
+  marks_barrier_ = outbox_.last_barrier();
+}
+
+void Handover::continue_as_target(Now now) {
+  const MarkStore& store = uses_.store;
+  const MarkStore::Reports& reports = store.reports();
+  // A restart may have lost keys. No client has used this copy, and the source still has its own.
+  if (store.is_unclaimed() && !may_undo_) return end("this node restarted during the handover", now);
+  if (may_undo_ && (!is_granted_ || (!is_durable_ && now.mono - changed_at_ > undo_limit())))
+    return end(describe_wait(), now);
+  // Rule 3: the claim waits for the barrier.
+  if (!is_durable_) return;
+
+  // A successor may have aborted the job while this node was out of touch, so the source is asked first.
+  if (reports.fresh_phase)
+    is_granted_ =
+        reports.fresh_phase == MigrationPhase::kGranted || reports.fresh_phase == MigrationPhase::kReleased;
+  const auto& choice = store.operators_choice();
+  const bool is_gone = is_other_shard_gone();
+  SlotBitmap missing = unowned_slots();
+  const bool is_over = choice || is_gone || reports.fresh_phase == MigrationPhase::kNone ||
+                       (missing.empty() && reports.phase == MigrationPhase::kReleased);
+  if (!(choice ? choice == self().id : is_granted_)) {
+    unowned_slots().for_each([&](Slot slot) {
+      if (!is_over || !topology_.owner(slot).is_none()) missing.reset(slot);
+    });
+  }
+  // Rule 9: slots that a claim from the source's shard has taken back are claimed again.
+  if (!missing.empty()) claim(missing, now);
+  // Rule 8: the mark stays until the source has released the slots.
+  if (!is_over) return;
+  const bool has_slots = unowned_slots() != store.marks().slots;
+  // Rule 10: no delayed claim of the source may be newer than this node's.
+  if (has_slots && self().config_epoch <= reports.epoch) claim({}, now);
+  end(has_slots ? "" : "the source kept the slots", now);
+}
+
+void Handover::claim(const SlotBitmap& slots, Now now) {
+  may_undo_ = false;
+  uses_.store.set_unclaimed(false);
+  uses_.epochs.take_unvoted_epoch();
+  uses_.decisions.set_slot_verdict("kMigrated");
+  slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
+  uses_.decisions.set_slot_verdict({});
+  if (!slots.empty()) claim_barrier_ = outbox_.last_barrier();
+  uses_.heartbeats.broadcast_pong(now);
+}
+
+void Handover::replicate_marks(std::vector<MigrationStep>& steps, MonoTime now) {
+  MarkStore& store = uses_.store;
+  const bool is_new = replicated_revision_ != store.revision();
+  const bool is_active = store.has_job() || store.has_questions();
+  if (!is_new) {
+    if (now - replicated_at_ < (is_active ? kRepeatDuringJob : kRepeatWhenIdle)) return;
+    replicated_at_ = now;
+    const auto differs = [&](NodeIndex replica) {
+      return !topology_.node(replica).has_failed() && store.may_keep_marks(replica) &&
+             store.has_other_marks(replica);
+    };
+    if (std::ranges::none_of(topology_.replicas_of(kSelf), differs)) return;
+  }
+  // A replica with empty marks does not report them.
+  if (store.marks().shard.is_none()) store.forget_confirmations();
+  steps.push_back({.kind = MigrationStep::Kind::kReplicateMarks, .text = encode(store.marks())});
+  replicated_revision_ = store.revision();
+  replicated_at_ = now;
+}
+
+void Handover::send_to(NodeIndex index, MessageType type, Now now) {
+  if (!index.is_none() && links(index).can_send()) uses_.heartbeats.send_gossip(type, index, {}, now);
+}
+
+void Handover::publish(std::vector<MigrationStep>& steps, Now now) {
+  MarkStore& store = uses_.store;
+  update_access(now);
+  if (self().is_replica() && std::exchange(replicated_revision_, store.revision()) != store.revision())
+    send_to(self().primary, MessageType::kPong, now);
+  if (may_write_ && self().is_primary()) replicate_marks(steps, now.mono);
+  if (!store.has_job() && !store.has_questions()) return;
+
+  // Rules 2, 3, 4 and 7: the other shard learns a phase only after the barrier.
+  const MigrationPhase phase = store.marks().phase;
+  const bool is_unclaimed = phase == MigrationPhase::kTaken && !unowned_slots().empty();
+  const bool is_announced = is_durable_ && !may_undo_ && !is_unclaimed;
+  const bool waits_for_target =
+      phase == MigrationPhase::kGranted && now.mono < asks_at_ && unowned_slots().empty();
+  const bool asks = self().is_primary() && store.is_handing_over() && !may_undo_ && !waits_for_target;
+  const bool has_news = store.announce(is_announced ? std::optional(phase) : std::nullopt, asks);
+  const bool is_due = now.mono >= pings_at_;
+  if (is_due) pings_at_ = now.mono + kClusterTick;
+  // Repeated pings would pile up on the link to a node that does not answer.
+  const auto may_repeat = [&](NodeIndex to) {
+    return is_due && !to.is_none() && !health_.at(to).ping_pending();
+  };
+  for (const NodeIndex peer : asks ? store.find_peers() : std::vector<NodeIndex>{}) {
+    if (has_news || may_repeat(peer)) send_to(peer, MessageType::kPing, now);
+  }
+  for (const NodeIndex asker : store.take_unanswered(now.mono)) send_to(asker, MessageType::kPong, now);
+  if (!is_due || !self().is_primary() || is_durable_) return;
+  if (const NodeIndex replica = find_unconfirmed_replica(); may_repeat(replica))
+    send_to(replica, MessageType::kPing, now);
+}
+
+SlotBitmap Handover::without_returned_slots(SlotBitmap slots) const {
+  const NodeIndex primary = self().is_primary() ? kSelf : self().primary;
+  for (const OpenSlot& open : topology_.importing()) slots.reset(open.slot);
+  return primary.is_none() ? slots : slots - topology_.slots_of(primary);
+}
+
+void Handover::update_access(Now now) {
+  MarkStore& store = uses_.store;
+  const MigrationMarks& marks = store.marks();
+  if (marks.shard.is_none() && access_.revision == 0) return;
+  const bool is_overdue =
+      self().is_primary() && store.is_handing_over() && now.mono - changed_at_ > settings_.node_timeout;
+  const bool is_claim_saved = outbox_.is_saved(claim_barrier_);
+  const std::array<std::uint64_t, 3> inputs{store.revision(), topology_.revision(),
+                                            (is_overdue ? 1U : 0U) | (is_claim_saved ? 2U : 0U)};
+  if (std::exchange(access_inputs_, inputs) == inputs) return;
+
+  store.set_overdue(is_overdue);
+  SlotAccess next{.hidden = without_returned_slots(store.has_job() ? marks.leftovers | marks.slots
+                                                                   : marks.leftovers),
+                  .to_delete = self().is_primary() ? without_returned_slots(marks.leftovers) : SlotBitmap{},
+                  .blocked = {},
+                  .is_overdue = is_overdue,
+                  .revision = access_.revision + 1};
+  if (self().is_primary() && !is_claim_saved) {
+    next.blocked = marks.slots;
+  } else if (self().is_primary() && store.is_handing_over()) {
+    next.blocked = marks.phase == MigrationPhase::kTaken ? unowned_slots() : marks.slots - unowned_slots();
+  }
+  if (is_overdue && !access_.is_overdue) {
+    const Diagnosis found = findings(now.mono).front();
+    uses_.decisions.decide(EventLevel::kWarning, found.name,
+                           fmt::format("{}. Fix: {}", found.text, found.cure), now);
+  }
+  access_ = next;
+}
+
+std::vector<Diagnosis> Handover::findings(MonoTime now) const {
+  const MarkStore& store = uses_.store;
+  if (!self().is_primary() || !store.is_handing_over() || now - changed_at_ <= settings_.node_timeout)
+    return {};
+  const MigrationMarks& marks = store.marks();
+  const bool is_target = marks.phase == MigrationPhase::kTaken;
+  const bool is_blocked = is_target ? !unowned_slots().empty() : unowned_slots() != marks.slots;
+  const NodeIndex other = store.other_primary();
+  const std::string cause =
+      is_durable_
+          ? fmt::format("the {} {} has not answered", is_target ? "source" : "target",
+                        other.is_none() ? marks.peers.front().str() : name_node(topology_.node(other)))
+          : describe_wait();
+  const NodeIndex owner = topology_.owner(first_slot(marks.slots));
+  return {
+      {"kHandoverStalled", is_blocked ? Severity::kCritical : Severity::kWarning,
+       fmt::format("The migration of slots {} cannot finish, because {}. {}", describe_slots(marks.slots),
+                   cause,
+                   is_blocked ? "These slots are unavailable" : "No other migration can start at this node"),
+       fmt::format(
+           "restore the other shard or the network, and the migration finishes by itself. If that "
+           "shard is permanently gone, run CLUSTER SETSLOT {} NODE {} here, which settles all these slots",
+           first_slot(marks.slots).value,
+           topology_.node(is_target || owner.is_none() ? kSelf : owner).id.view())}};
+}
+
+}  // namespace skein::member

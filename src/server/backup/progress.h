@@ -1,0 +1,30 @@
+// Shows the progress of a backup or restore on standard error: on one line in a terminal, and otherwise on a
+// new line every few seconds.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include <skein/base/time.h>
+
+namespace skein {
+
+class ProgressLine {
+ public:
+  // `total_bytes` is 0 if it is unknown. `action` must outlive this object.
+  ProgressLine(std::string_view action, std::uint64_t total_bytes);
+  ~ProgressLine();
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+
+  void update(std::uint64_t bytes);
+
+ private:
+  std::string_view action_;
+  std::uint64_t total_bytes_;
+  bool is_terminal_;
+  MonoTime began_at_;
+  MonoTime shown_at_;
+};
+
+}  // namespace skein

@@ -1,0 +1,64 @@
+// A blocking connection to a server, for --check-takeover, --backup and --restore.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+#include <skein/base/server_address.h>
+#include <skein/net/resp_client.h>
+#include <skein/net/tls.h>
+
+namespace skein {
+
+struct Settings;
+
+// The server named on the command line, and how to log in there and at the other nodes of its cluster.
+struct Login {
+  ServerAddress address;
+  std::string user{};
+  std::string password{};
+  std::shared_ptr<const TlsContext> tls{};  // It is null for plain TCP.
+};
+
+// Parses [user@]host:port. The password comes from REDISCLI_AUTH or the settings. TLS is used if a replica
+// with these settings would use it.
+[[nodiscard]] Result<Login> parse_login(const std::string& named, const Settings& settings);
+
+class BlockingClient {
+ public:
+  using Words = std::vector<std::string_view>;
+
+  // `timeout` limits each wait for the server.
+  explicit BlockingClient(seconds timeout = seconds{10}) : timeout_(timeout) {}
+
+  Result<void> connect(const Login& login, const ServerAddress& address);
+  Result<std::vector<Reply>> ask(const std::vector<Words>& requests);
+  // Sends one command, and turns an error reply into an error.
+  Result<Reply> call(const Words& request);
+
+  Result<void> send(std::string_view bytes);
+  // Waits for at least `count` replies, and returns all that have arrived.
+  Result<std::vector<Reply>> receive(std::size_t count);
+  // Returns the next bytes of input. They stay valid until the next call.
+  Result<std::string_view> read();
+
+ private:
+  // The reply limits are high enough for a SCAN reply with very long keys.
+  static constexpr std::size_t kLargestReply = std::size_t{256} << 20;
+  static constexpr std::size_t kMostReplyParts = std::size_t{1} << 20;
+  static constexpr std::size_t kReadSize = std::size_t{256} << 10;
+
+  seconds timeout_;
+  asio::io_context loop_;
+  RespClient client_{loop_.get_executor()};
+  ReplyReader reader_{kLargestReply, kMostReplyParts};
+  std::vector<char> buffer_ = std::vector<char>(kReadSize);
+};
+
+void append_command(std::string& bytes, const BlockingClient::Words& words);
+
+}  // namespace skein

@@ -1,0 +1,195 @@
+#include "export_link.h"
+
+#include <fmt/format.h>
+
+#include <skein/base/checksums.h>
+#include <skein/base/clock.h>
+#include <skein/cluster/node/node.h>
+#include <skein/command/table/key_finder.h>
+#include <skein/replication/lag_verdict.h>
+#include <skein/server/replication/replication.h>
+
+namespace skein {
+
+namespace {
+
+// No more than this is handed to the socket at a time. The rest waits in the child's pipe or in the buffer.
+constexpr std::size_t kSendWindow = std::size_t{256} << 10;
+// A snapshot that the target has not read for this long gives way to a save or a full sync.
+constexpr seconds kStalledSnapshot{10};
+
+}  // namespace
+
+ExportLink::ExportLink(Parts parts, const MigrationJob& job)
+    : parts_(parts),
+      slots_(job.slots),
+      heard_at_(read_boot_clock()),
+      written_at_(heard_at_),
+      acked_at_(heard_at_) {
+  const Topology& topology = parts_.node.topology();
+  client_ = std::make_unique<NodeClient>(
+      parts_.loop, parts_.settings, parts_.node, topology.node(topology.find(job.target)),
+      NodeClient::Callbacks{.on_reply = [this](const Reply& reply) { on_reply(reply); },
+                            .on_failed =
+                                [this](const std::string& why) {
+                                  fail("the connection to the target failed: " + why);
+                                },
+                            .on_written = [this] { on_written(); }});
+  std::vector<std::string> establish{"CLUSTER",        "SYNCSLOTS", "ESTABLISH",  "SOURCE",
+                                     job.source.str(), "NAME",      job.id.str(), "SLOTSRANGE"};
+  const SlotRuns runs(slots_.wire());
+  for (const auto& [first, last] : runs.ranges())
+    establish.insert(establish.end(), {std::to_string(first.value), std::to_string(last.value)});
+  client_->send_command(establish);
+  encoder_.set_database(0);
+}
+
+void ExportLink::close() {
+  const Stage stage = std::exchange(stage_, Stage::kClosed);
+  if (stage == Stage::kSnapshot) parts_.snapshots.kill_child();
+  if (stage == Stage::kSnapshot || stage == Stage::kStreaming) parts_.replication.set_tap(nullptr);
+  client_.reset();
+  unsent_.advance(unsent_.behind());
+}
+
+void ExportLink::fail(std::string reason) {
+  if (stage_ == Stage::kClosed) return;
+  close();
+  parts_.listener.on_link_failed(std::move(reason));
+}
+
+void ExportLink::on_reply(const Reply& reply) {
+  heard_at_ = read_boot_clock();
+  if (reply.kind == Reply::Kind::kError) {
+    const bool is_busy = reply.text.starts_with("TRYAGAIN") || reply.text.starts_with("BUSY");
+    if (stage_ != Stage::kEstablishing || !is_busy)
+      return fail("the target replied: " + NodeClient::explain(reply));
+    return parts_.listener.on_link_message(LinkMessage::kBusy, NodeClient::explain(reply));
+  }
+  if (stage_ == Stage::kEstablishing && reply.kind == Reply::Kind::kStatus) {
+    stage_ = Stage::kAccepted;
+    return parts_.listener.on_link_message(LinkMessage::kAccept, {});
+  }
+  const std::string_view name = reply.parts.size() > 2 ? std::string_view(reply.parts[2].text) : "";
+  if (name == link_messages::kAck) return;
+  const auto message = link_messages::parse(name);
+  if (!message || stage_ != Stage::kStreaming) return fail("the target sent an unexpected message");
+  parts_.listener.on_link_message(*message, reply.parts.back().text);
+}
+
+void ExportLink::on_written() {
+  written_at_ = read_boot_clock();
+  if (stage_ == Stage::kSnapshot) parts_.snapshots.resume_stream();
+  if (stage_ != Stage::kStreaming || buffered() == 0) return;
+  flush();
+  if (is_caught_up()) parts_.listener.on_link_drained();
+}
+
+void ExportLink::start_snapshot() {
+  for (const std::string& code : parts_.keyspace.libraries().texts())
+    client_->send_command({"CLUSTER", "SYNCSLOTS", std::string(link_messages::kLibrary), code});
+  client_->send_command({"SELECT", "0"});
+  std::vector<Slot> slots;
+  slots_.for_each([&](Slot slot) {
+    if (parts_.keyspace.db(0).count_in_slot(slot) > 0) slots.push_back(slot);
+  });
+  if (!slots.empty()) {
+    const auto started = parts_.snapshots.slots_to_stream(
+        slots, {.on_bytes = [this](std::string_view bytes) { client_->send_bytes(bytes); },
+                .want_more = [this] { return client_->unsent() < kSendWindow; },
+                .on_end =
+                    [this, alive = std::weak_ptr(alive_)](const Result<void>& outcome) {
+                      if (!alive.expired()) on_snapshot_end(outcome);
+                    },
+                .drop_hung =
+                    [this] {
+                      if (client_->unsent() > 0 && read_boot_clock() - written_at_ > kStalledSnapshot)
+                        fail("the target stopped reading, and a save or full sync needed the child process");
+                    }});
+    if (!started) return fail("the snapshot could not be started: " + started.error().message());
+  }
+  stage_ = Stage::kSnapshot;
+  parts_.replication.set_tap(this);
+  if (slots.empty()) on_snapshot_end({});
+}
+
+void ExportLink::on_snapshot_end(const Result<void>& outcome) {
+  if (stage_ != Stage::kSnapshot) return;
+  stage_ = Stage::kStreaming;
+  if (!outcome) return fail("the snapshot failed: " + outcome.error().message());
+  const auto words = link_messages::command_for(LinkMessage::kSnapshotEnd, {});
+  client_->send_command({words.begin(), words.end()});
+  flush();
+}
+
+// A command's keys are all in one slot, but a script's commands need not be, so each effect is filtered.
+// MULTI and EXEC are not needed, because the target shows nothing before the handover.
+void ExportLink::on_effect(std::span<const std::string_view> arguments) {
+  const Command* const command = parts_.commands.resolve_original(arguments);
+  found_.clear();
+  if (command == nullptr || !find_keys(*command, arguments, found_) || found_.empty()) return;
+  if (!slots_.has(slot_of_key(arguments[found_.front().position]))) return;
+  const Command& named = command->container != nullptr ? *command->container : *command;
+  if (named.called == named.name) return encoder_.add_call(0, arguments);
+  std::vector<std::string_view> original(arguments.begin(), arguments.end());
+  original[0] = named.name;
+  encoder_.add_call(0, original);
+}
+
+void ExportLink::send(LinkMessage message, const ShardId& shard) {
+  if (stage_ != Stage::kStreaming) return;
+  encoder_.add_bare(link_messages::command_for(message, shard));
+  flush();
+}
+
+void ExportLink::flush() {
+  constexpr std::size_t kPiecesAtOnce = 16;
+  std::vector<std::string_view> pieces;
+  while (buffered() > 0 && client_->unsent() < kSendWindow) {
+    pieces.clear();
+    unsent_.pieces(kPiecesAtOnce, pieces);
+    std::size_t bytes = 0;
+    for (const std::string_view piece : pieces) {
+      client_->send_bytes(piece);
+      bytes += piece.size();
+    }
+    unsent_.advance(bytes);
+  }
+}
+
+bool ExportLink::is_caught_up() const {
+  const std::int64_t limit = parts_.settings.slot_migration_max_failover_repl_bytes;
+  return stage_ == Stage::kStreaming && (limit < 0 || buffered() <= static_cast<std::uint64_t>(limit));
+}
+
+void ExportLink::poll(MonoTime now, bool may_fork) {
+  if (stage_ == Stage::kWaitingForFork && may_fork)
+    parts_.snapshots.may_fork() ? start_snapshot() : parts_.snapshots.end_stalled_child();
+  if (stage_ == Stage::kClosed) return;
+  if (now - heard_at_ > parts_.settings.repl_timeout) return fail("the target was silent for repl-timeout");
+  // During the snapshot, its data shows the target that this node is alive.
+  if (now - acked_at_ >= link_messages::kAckInterval && stage_ != Stage::kEstablishing &&
+      stage_ != Stage::kSnapshot) {
+    acked_at_ = now;
+    const std::string_view ack[] = {"CLUSTER", "SYNCSLOTS", link_messages::kAck};
+    stage_ == Stage::kStreaming ? encoder_.add_bare(ack)
+                                : client_->send_command({std::begin(ack), std::end(ack)});
+  }
+  if (stage_ == Stage::kStreaming) flush();
+
+  const auto& limit = parts_.settings.client_output_buffer_limit[kReplicaClients];
+  const LagVerdict verdict =
+      judge_lag(buffered(), {limit.hard, limit.soft, limit.soft_for}, 0, above_soft_limit_since_, now);
+  if (is_over(verdict)) {
+    return fail(
+        "the writes that the target has not received exceed the replica class of client-output-buffer-limit. "
+        "Raise that limit, or move fewer slots at a time");
+  }
+  if (verdict == LagVerdict::kWithin) {
+    above_soft_limit_since_ = {};
+  } else if (above_soft_limit_since_ == MonoTime{}) {
+    above_soft_limit_since_ = now;
+  }
+}
+
+}  // namespace skein

@@ -1,0 +1,86 @@
+// The source's end of a migration link. It sends a snapshot of the slots from a child process, and then the
+// writes to those slots that have been buffered since the fork.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include <skein/replication/effect_encoder.h>
+#include <skein/replication/log.h>
+#include <skein/server/replication/effect_feed.h>
+
+#include "link_messages.h"
+#include "node_client.h"
+
+namespace skein {
+
+class Keyspace;
+class Replication;
+class Snapshots;
+
+class ExportLink final : private EffectTap {
+ public:
+  struct Parts {
+    asio::io_context& loop;
+    const Settings& settings;
+    const ClusterNode& node;
+    const Keyspace& keyspace;
+    const CommandTable& commands;
+    Snapshots& snapshots;
+    Replication& replication;
+    link_messages::Listener& listener;
+  };
+  // Connects to the job's target, which must be a known node, and sends ESTABLISH.
+  ExportLink(Parts parts, const MigrationJob& job);
+  ~ExportLink() override { close(); }
+  ExportLink(const ExportLink&) = delete;
+  ExportLink& operator=(const ExportLink&) = delete;
+
+  // Takes the snapshot in a later `poll`, as soon as no other child process is running.
+  void request_copy() { stage_ = Stage::kWaitingForFork; }
+  void send(LinkMessage message, const ShardId& shard);
+  // Sends what is buffered, and checks the timeout and the buffer limit. It forks only if `may_fork` is set.
+  void poll(MonoTime now, bool may_fork);
+  // Disconnects, and ends the child process. The listener is not called afterwards.
+  void close();
+
+  [[nodiscard]] bool has_snapshot_child() const { return stage_ == Stage::kSnapshot; }
+  [[nodiscard]] bool is_caught_up() const;
+  [[nodiscard]] std::size_t buffered() const { return unsent_.behind(); }
+  [[nodiscard]] MonoTime heard_at() const { return heard_at_; }
+
+ private:
+  enum class Stage : std::uint8_t {
+    kEstablishing,
+    kAccepted,
+    kWaitingForFork,
+    kSnapshot,
+    kStreaming,
+    kClosed
+  };
+
+  void on_effect(std::span<const std::string_view> arguments) override;
+  void on_reply(const Reply& reply);
+  void on_written();
+  void start_snapshot();
+  void on_snapshot_end(const Result<void>& outcome);
+  void flush();
+  void fail(std::string reason);
+
+  Parts parts_;
+  SlotBitmap slots_;
+  Stage stage_ = Stage::kEstablishing;
+  std::unique_ptr<NodeClient> client_;
+  ReplicationLog writes_{0};
+  ReplicationLog::Reader unsent_ = writes_.read_from(writes_.end());
+  EffectEncoder encoder_{writes_};
+  std::vector<FoundKey> found_;
+  MonoTime heard_at_;
+  MonoTime written_at_;
+  MonoTime acked_at_;
+  MonoTime above_soft_limit_since_{};
+  // The child's outcome can arrive after this object is gone.
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace skein

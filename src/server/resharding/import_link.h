@@ -1,0 +1,62 @@
+// The target's end of a migration link. It takes over the client that sent ESTABLISH, applies its commands
+// as a replica would, and passes them on to this node's replicas and AOF. They get no replies.
+#pragma once
+
+#include <vector>
+
+#include <skein/command/table/flags.h>
+#include <skein/session/session.h>
+
+#include "link_messages.h"
+
+namespace skein {
+
+class Dispatcher;
+class Keyspace;
+class MemoryLimit;
+struct Prepared;
+struct Settings;
+
+class ImportLink final : private Peer {
+ public:
+  struct Parts {
+    const Settings& settings;
+    Keyspace& keyspace;
+    Dispatcher& dispatcher;
+    const MemoryLimit& memory;
+    link_messages::Listener& listener;
+  };
+  ImportLink(Parts parts, Session& client, const SlotBitmap& slots, MonoTime now);
+
+  [[nodiscard]] Session& client() const { return client_; }
+  // Runs one request of the source. `request` must have been prepared by its original name.
+  void run(const Prepared& request);
+  void send(LinkMessage message, const ShardId& shard);
+  // Sends ACK, and checks the timeout.
+  void poll(MonoTime now);
+  // Sends the reason, if there is one. The source then closes the connection.
+  void end(std::string_view reason);
+
+ private:
+  void run_control(std::span<const std::string_view> arguments);
+  void import_library(std::string_view code);
+  [[nodiscard]] bool is_write_to_slots(const Prepared& request);
+  void apply(const Prepared& request);
+  void push(std::span<const std::string_view> words);
+
+  // `applier_` has no connection.
+  void close(bool /*after_replies*/) override {}
+  [[nodiscard]] InputFigures input_figures() const override { return {}; }
+  void wake() override {}
+
+  Parts parts_;
+  Session& client_;
+  Session applier_;
+  SlotBitmap slots_;
+  std::vector<FoundKey> found_;
+  bool is_accepted_ = false;
+  bool takes_data_ = false;
+  MonoTime acked_at_;
+};
+
+}  // namespace skein

@@ -1,0 +1,55 @@
+// The CLUSTER SYNCSLOTS subcommands that carry the control messages of a migration link.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <skein/base/text.h>
+#include <skein/cluster/node/migration/migrator.h>
+
+namespace skein::link_messages {
+
+// Both ends send this once a second, so that a dead link is noticed.
+inline constexpr std::string_view kAck = "ACK";
+inline constexpr seconds kAckInterval{1};
+// The source sends each of its function libraries with this, before the snapshot.
+inline constexpr std::string_view kLibrary = "LIBRARY";
+
+inline constexpr std::array<std::pair<LinkMessage, std::string_view>, 5> kNames{
+    {{LinkMessage::kSnapshotEnd, "SNAPSHOT-EOF"},
+     {LinkMessage::kRequestPause, "REQUEST-PAUSE"},
+     {LinkMessage::kPaused, "PAUSED"},
+     {LinkMessage::kRequestFailover, "REQUEST-FAILOVER"},
+     {LinkMessage::kGrant, "FAILOVER-GRANTED"}}};
+
+[[nodiscard]] inline std::optional<LinkMessage> parse(std::string_view name) {
+  const auto* const found =
+      std::ranges::find_if(kNames, [&](const auto& entry) { return equals_ignore_case(entry.second, name); });
+  return found == kNames.end() ? std::nullopt : std::optional(found->first);
+}
+
+// Returns the whole command. Requires a message that has a name.
+[[nodiscard]] inline std::vector<std::string_view> command_for(LinkMessage message, const ShardId& shard) {
+  std::vector<std::string_view> words{"CLUSTER", "SYNCSLOTS"};
+  for (const auto& [known, name] : kNames) {
+    if (known == message) words.push_back(name);
+  }
+  if (message == LinkMessage::kRequestPause || message == LinkMessage::kPaused) words.push_back(shard.view());
+  return words;
+}
+
+// Receives what happens on a link. A link may be destroyed from the event loop only, not inside these calls.
+class Listener {
+ public:
+  virtual ~Listener() = default;
+  virtual void on_link_message(LinkMessage message, std::string_view detail) = 0;
+  virtual void on_link_failed(std::string reason) = 0;
+  virtual void on_link_drained() = 0;
+};
+
+}  // namespace skein::link_messages

@@ -1,0 +1,317 @@
+#include "rebalancer.h"
+
+#include <array>
+#include <cmath>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/topology/slot_ranges.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/log/log.h>
+
+#include "node/role.h"
+
+namespace skein {
+
+namespace {
+
+// This limits the memory that both shards hold at once, and the work that a failed job wastes.
+constexpr std::size_t kSlotsPerJob = 512;
+constexpr seconds kCommandTimeout{10};
+constexpr seconds kPairingTimeout{30};
+constexpr milliseconds kWatchInterval{10};
+// The source is asked for the job's state this often, and at once when the slots have changed owner.
+constexpr milliseconds kStatusInterval{250};
+
+void split_into_jobs(const RebalancePlan::Move& move, std::deque<RebalancePlan::Move>& jobs) {
+  std::size_t count = 0;
+  move.slots.for_each([&](Slot slot) {
+    if (count++ % kSlotsPerJob == 0) jobs.push_back({move.source, move.target, {}});
+    jobs.back().slots.set(slot);
+  });
+}
+
+Reply failure_reply(std::string text) {
+  return {.kind = Reply::Kind::kError, .text = std::move(text), .parts = {}};
+}
+
+}  // namespace
+
+ClusterNode& Rebalancer::node() const { return parts_.role.cluster().node(); }
+
+std::string Rebalancer::name_of(const NodeId& id) const {
+  const NodeIndex index = node().topology().find(id);
+  return index.is_none() ? id.str() : name_node(node().topology().node(index));
+}
+
+NodeId Rebalancer::owner_of(Slot slot) const {
+  const Topology& topology = node().topology();
+  return topology.owner(slot).is_none() ? NodeId{} : topology.node(topology.owner(slot)).id;
+}
+
+bool Rebalancer::has_moved(const RebalancePlan::Move& move) const {
+  return owner_of(first_slot(move.slots)) == move.target;
+}
+
+Result<std::string> Rebalancer::start(const RebalanceRequest& request) {
+  if (is_active() && !request.is_dry_run)
+    return Error("ERR This node is already rebalancing or draining. See CLUSTER REBALANCE STATUS");
+  const Topology& topology = node().topology();
+  const auto plan = request.is_drain
+                        ? plan_drain(topology, request.is_forced)
+                        : plan_rebalance(topology, request.excluded,
+                                         static_cast<std::size_t>(parts_.settings.cluster_replicas));
+  if (!plan) return plan.error();
+  const std::string text = plan->describe(topology);
+  if (plan->moves.empty() && !request.is_drain)
+    return text + "The slots are balanced, so nothing was changed\n";
+  if (request.is_dry_run) return text + "This was a dry run, so nothing was changed\n";
+
+  is_drain_ = request.is_drain;
+  pairings_.assign(plan->pairings.begin(), plan->pairings.end());
+  jobs_.clear();
+  for (const RebalancePlan::Move& move : plan->moves) split_into_jobs(move, jobs_);
+  expected_owners_.clear();
+  for (std::uint16_t slot = 0; slot < kSlotCount; ++slot) expected_owners_.push_back(owner_of({slot}));
+  slots_moved_ = 0;
+  slots_total_ = plan->slot_count();
+  state_ = State::kRunning;
+  message_.clear();
+  node().migrator().set_draining(is_drain_);
+  parts_.log.notice(fmt::format("CLUSTER {} started, with {} slots to move",
+                                is_drain_ ? "DRAIN" : "REBALANCE", slots_total_));
+  after({}, [this] { next_step(); });
+  return text + "Started. Follow the progress with CLUSTER REBALANCE STATUS on this node\n";
+}
+
+Result<void> Rebalancer::stop() {
+  if (!is_active()) return Error("ERR This node is not rebalancing or draining");
+  state_ = State::kStopping;
+  return {};
+}
+
+RebalanceStatus Rebalancer::status() const {
+  static constexpr std::array<std::string_view, 6> kStates{"none", "running", "stopping",
+                                                           "done", "stopped", "failed"};
+  RebalanceStatus status;
+  if (state_ == State::kNone) return status;
+  status.operation = is_drain_ ? "drain" : "rebalance";
+  status.state = kStates.at(static_cast<std::size_t>(state_));
+  status.slots_moved = slots_moved_;
+  status.slots_total = slots_total_;
+  status.message = message_;
+  if (state_ == State::kDone) status.time_left = seconds{0};
+  if (slots_moved_ == 0) return status;
+  const std::chrono::duration<double> elapsed =
+      (is_active() ? read_boot_clock() : last_move_at_) - moves_began_at_;
+  status.slots_per_second = static_cast<double>(slots_moved_) / elapsed.count();
+  if (is_active())
+    status.time_left = seconds{
+        std::llround(std::ceil(static_cast<double>(slots_total_ - slots_moved_) / status.slots_per_second))};
+  return status;
+}
+
+void Rebalancer::next_step() {
+  if (state_ == State::kStopping) return finish(State::kStopped, "Stopped by CLUSTER REBALANCE STOP");
+  if (!pairings_.empty()) return pair_next();
+  if (!jobs_.empty()) return start_job();
+  is_drain_ ? remove_shard() : finish(State::kDone, "The slots are balanced");
+}
+
+void Rebalancer::pair_next() {
+  const auto [replica, primary] = pairings_.front();
+  message_ = fmt::format("Making {} a replica of {}", name_of(replica), name_of(primary));
+  const MonoTime deadline = read_boot_clock() + kPairingTimeout;
+  if (replica == node().id()) {
+    const auto done = node().replicate(primary.view(), read_clocks());
+    parts_.role.cluster().carry_out_command();
+    return done ? await_pairing(deadline)
+                : finish(State::kFailed, message_ + " failed: " + done.error().message());
+  }
+  ask(replica, {"CLUSTER", "REPLICATE", primary.str()}, [this, deadline](const Reply& reply) {
+    if (reply.kind != Reply::Kind::kError) return await_pairing(deadline);
+    // Two nodes that have just joined may not know each other yet.
+    if (reply.text.starts_with("ERR Unknown node") && pairing_retries_++ < kPairingTimeout / kStatusInterval)
+      return after(kStatusInterval, [this] { next_step(); });
+    finish(State::kFailed, message_ + " failed: " + NodeClient::explain(reply));
+  });
+}
+
+void Rebalancer::await_pairing(MonoTime deadline) {
+  const Topology& topology = node().topology();
+  const NodeIndex replica = topology.find(pairings_.front().replica);
+  if (!replica.is_none() && topology.node(replica).is_replica()) {
+    pairings_.pop_front();
+    return next_step();
+  }
+  if (read_boot_clock() > deadline) return finish(State::kFailed, message_ + " timed out");
+  after(kWatchInterval, [this, deadline] { await_pairing(deadline); });
+}
+
+void Rebalancer::start_job() {
+  for (std::uint16_t slot = 0; slot < kSlotCount; ++slot) {
+    if (owner_of({slot}) == expected_owners_[slot]) continue;
+    return finish(State::kFailed,
+                  fmt::format("Slot {} has changed its owner through a failover or another migration", slot));
+  }
+  const RebalancePlan::Move& job = jobs_.front();
+  message_ = fmt::format("Moving slots {} from {} to {}", describe_slots(job.slots), name_of(job.source),
+                         name_of(job.target));
+  if (slots_moved_ == 0) moves_began_at_ = read_boot_clock();
+  if (job.source == node().id()) {
+    const MigrationRequest request{job.slots, job.target};
+    const auto started = node().migrator().start_exports({&request, 1}, read_clocks());
+    parts_.role.cluster().carry_out_effects(false);
+    return started ? await_job({}) : on_job_state("failed", started.error().message());
+  }
+  std::vector<std::string> command{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"};
+  const SlotRuns runs(job.slots.wire());
+  for (const auto& [first, last] : runs.ranges())
+    command.insert(command.end(), {std::to_string(first.value), std::to_string(last.value)});
+  command.insert(command.end(), {"NODE", job.target.str()});
+  ask(job.source, command, [this](const Reply& reply) {
+    if (reply.kind == Reply::Kind::kError) return on_job_state("failed", NodeClient::explain(reply));
+    await_job(read_boot_clock() + kStatusInterval);
+  });
+}
+
+void Rebalancer::await_job(MonoTime ask_at) {
+  after(kWatchInterval, [this, ask_at] {
+    const RebalancePlan::Move& job = jobs_.front();
+    if (job.source == node().id()) {
+      for (const MigrationJob* const own : node().migrator().jobs()) {
+        if (own->is_export && own->slots == job.slots) return on_job_state(own->state_name(), own->message);
+      }
+      return on_job_state({}, {});
+    }
+    if (!has_moved(job) && read_boot_clock() < ask_at) return await_job(ask_at);
+    ask(job.source, {"CLUSTER", "GETSLOTMIGRATIONS"}, [this](const Reply& reply) {
+      if (reply.kind == Reply::Kind::kError) return on_job_state("failed", NodeClient::explain(reply));
+      const std::string ranges = format_slot_ranges(jobs_.front().slots, ' ');
+      for (const Reply& entry : reply.parts) {
+        if (entry.field("operation") == "EXPORT" && entry.field("slot_ranges") == ranges)
+          return on_job_state(entry.field("state"), entry.field("message"));
+      }
+      on_job_state({}, {});
+    });
+  });
+}
+
+// The state is empty if the source no longer lists the job.
+void Rebalancer::on_job_state(std::string_view state, std::string_view message) {
+  const RebalancePlan::Move& job = jobs_.front();
+  const MonoTime now = read_boot_clock();
+  if (state == "failed" || state == "cancelled")
+    return finish(State::kFailed, fmt::format("{} failed: {}", message_, message));
+  if (!state.empty() && state != "success") {
+    job_ended_at_ = {};
+    const bool is_stuck = node().topology().census().failed_owners > 0;
+    return is_stuck ? finish(State::kFailed, message_ + " was interrupted, because a primary has failed")
+                    : await_job(now + kStatusInterval);
+  }
+  if (!has_moved(job)) {
+    // The target's claim may not have reached this node yet.
+    if (job_ended_at_ == MonoTime{}) job_ended_at_ = now;
+    return now - job_ended_at_ < kCommandTimeout
+               ? await_job(now + kStatusInterval)
+               : finish(State::kFailed, message_ + " ended, but the slots do not belong to the target");
+  }
+  job.slots.for_each([&](Slot slot) { expected_owners_[slot.value] = job.target; });
+  slots_moved_ += job.slots.count();
+  last_move_at_ = now;
+  job_ended_at_ = {};
+  jobs_.pop_front();
+  next_step();
+}
+
+void Rebalancer::remove_shard() {
+  const Topology& topology = node().topology();
+  if (!topology.self().is_primary() || topology.self().slot_count > 0 ||
+      node().migrator().current_job() != nullptr)
+    return finish(State::kFailed,
+                  "This node has been replaced or given new slots, so its shard was not removed");
+  std::vector<NodeIndex> shard = topology.replicas_of(kSelf);
+  shard.push_back(kSelf);
+  removals_.clear();
+  failed_removals_.clear();
+  removed_names_.clear();
+  for (const NodeIndex index : shard)
+    removed_names_ += (removed_names_.empty() ? "" : ", ") + name_node(topology.node(index));
+  topology.for_each_node([&](NodeIndex index, const Node& member) {
+    if (member.in_handshake() || std::ranges::find(shard, index) != shard.end()) return;
+    for (const NodeIndex removed : shard) removals_.emplace_back(member.id, topology.node(removed).id);
+  });
+  message_ = "Removing this shard from the other nodes";
+  forget_next();
+}
+
+void Rebalancer::forget_next() {
+  if (removals_.empty() && failed_removals_.empty())
+    return finish(State::kDone, "These nodes have left the cluster and can be stopped: " + removed_names_);
+  if (removals_.empty())
+    return finish(State::kFailed,
+                  "All slots have moved, but some nodes still list this shard:" + failed_removals_);
+  const auto [member, removed] = removals_.front();
+  removals_.pop_front();
+  ask(member, {"CLUSTER", "FORGET", removed.str()}, [this, id = member](const Reply& reply) {
+    if (reply.kind == Reply::Kind::kError && !reply.text.starts_with("ERR Unknown node")) {
+      failed_removals_ += fmt::format(" {} ({})", name_of(id), NodeClient::explain(reply));
+      std::erase_if(removals_, [&](const auto& removal) { return removal.first == id; });
+    }
+    forget_next();
+  });
+}
+
+void Rebalancer::ask(const NodeId& id, const std::vector<std::string>& command, OnReply on_reply) {
+  on_reply_ = std::move(on_reply);
+  const Topology& topology = node().topology();
+  if (topology.find(id).is_none())
+    return after({}, [this] { answer(failure_reply("the node has left the cluster")); });
+  const auto on_failed = [this](const std::string& reason) {
+    client_.reset();
+    answer(failure_reply(reason));
+  };
+  if (client_ == nullptr || client_node_ != id) {
+    client_node_ = id;
+    client_ =
+        std::make_unique<NodeClient>(parts_.loop, parts_.settings, node(), topology.node(topology.find(id)),
+                                     NodeClient::Callbacks{.on_reply =
+                                                               [this](const Reply& reply) { answer(reply); },
+                                                           .on_failed = on_failed});
+  }
+  client_->send_command(command);
+  after(kCommandTimeout, [on_failed] { on_failed("the node did not answer in time"); });
+}
+
+void Rebalancer::answer(const Reply& reply) {
+  if (!on_reply_) return;
+  ++timer_generation_;
+  std::exchange(on_reply_, nullptr)(reply);
+}
+
+// Cancelling a timer does not stop a handler that is already queued, so the generation is checked too.
+void Rebalancer::after(nanoseconds delay, std::function<void()> action) {
+  timer_.expires_after(delay);
+  timer_.async_wait([this, generation = ++timer_generation_,
+                     action = std::move(action)](const asio::error_code& cancelled) {
+    if (!cancelled && generation == timer_generation_) action();
+  });
+}
+
+void Rebalancer::finish(State state, std::string message) {
+  state_ = state;
+  message_ = std::move(message);
+  client_.reset();
+  pairing_retries_ = 0;
+  job_ended_at_ = {};
+  node().migrator().set_draining(false);
+  const std::string_view command = is_drain_ ? "DRAIN" : "REBALANCE";
+  if (state != State::kFailed)
+    return parts_.log.notice(fmt::format("CLUSTER {} has ended. {}", command, message_));
+  message_ += fmt::format(". Fix the cause, and run CLUSTER {} again", command);
+  parts_.log.warning(fmt::format("CLUSTER {} has failed. {}", command, message_));
+}
+
+}  // namespace skein

@@ -1,0 +1,183 @@
+#!/usr/bin/python3
+"""skein-server --backup and --restore. SKEIN_BACKUP_KEYS_PER_SLOT (10) sets the size of the largest test."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.common_data import LIBRARY, fill_common, read_key  # noqa: E402
+from testbed.migration import MigrationTest, Router, digest, fill  # noqa: E402
+from testbed.slots import tag_of_slot  # noqa: E402
+from testbed.tls import TlsCluster, usual  # noqa: E402
+
+KEYS_PER_SLOT = int(os.environ.get("SKEIN_BACKUP_KEYS_PER_SLOT", "10"))
+
+
+class Backups(MigrationTest):
+    def setUp(self):
+        self.backup = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-test-"))) / "backup"
+
+    def launch_tool(self, task, *words, path=None, server=None):
+        return subprocess.Popen([server_binary(), task, (server or self.source).address, path or self.backup, *map(str, words)],
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def finish(self, tool, status=0):
+        """Returns the output, and keeps the tool's peak memory in bytes."""
+        with tool:
+            output = tool.stdout.read()
+            _, ending, usage = os.wait4(tool.pid, 0)
+        self.peak_memory = usage.ru_maxrss << 10
+        self.assertEqual(status, os.waitstatus_to_exitcode(ending), output)
+        return output
+
+    def run_tool(self, task, *words, **options):
+        return self.finish(self.launch_tool(task, *words, **options))
+
+    def assert_refused(self, text, task="--restore", **options):
+        before = [server.info()["rdb_changes_since_last_save"] for server in self.primaries]
+        self.assertIn(text, self.finish(self.launch_tool(task, **options), 1))
+        self.assertEqual(before, [server.info()["rdb_changes_since_last_save"] for server in self.primaries])
+
+    def fill_all(self, keys_per_slot=1):
+        for primary in self.primaries:
+            fill(primary, keys_per_slot)
+        return digest(self.primaries)
+
+    def flush_all(self):
+        for primary in self.primaries:
+            primary.ask("FLUSHALL")
+
+
+class RoundTrips(Backups):
+    def test_three_shards_into_five_with_constant_memory(self):
+        self.start(replicas=0, cluster_node_timeout=60_000)
+        old = self.source
+        before = self.fill_all(KEYS_PER_SLOT)
+        started = time.monotonic()
+        self.assertIn(f"Backed up {before[1]} keys from 3 shards", self.run_tool("--backup"))
+        figures = [(time.monotonic() - started, self.peak_memory)]
+        self.start(replicas=0, shards=5, cluster_node_timeout=60_000)
+        started = time.monotonic()
+        self.assertIn(f"Restored {before[1]} keys", self.run_tool("--restore"))
+        figures.append((time.monotonic() - started, self.peak_memory))
+        self.assertEqual(before, digest(self.primaries))
+        print(f"{before[1]} keys; (seconds, peak bytes) of backup and restore: {figures}")
+        if not old.is_sanitized():
+            self.assertLess(max(peak for _, peak in figures), 64 << 20)
+
+    def test_all_types_and_functions_over_tls_with_a_password(self):
+        self.start(kind=TlsCluster)
+        for primary in self.primaries:
+            primary.ask("FUNCTION", "LOAD", LIBRARY)
+        with Router(self.servers) as router:
+            before = {name: read_key(router.ask, name, True) for name in fill_common(router.ask, field_expiries=True)}
+        for server in self.servers:
+            server.ask("CONFIG", "SET", "masterauth", "secret", "requirepass", "secret")
+            server.password = "secret"
+        tls = [word for name, value in usual().directives.items() for word in (f"--{name}", value)] + ["--tls-replication", "yes"]
+        self.assertIn("NOAUTH", self.finish(self.launch_tool("--backup", *tls), 1))
+        self.run_tool("--backup", *tls, "--requirepass", "secret")
+        self.flush_all()
+        for primary in self.primaries:
+            primary.ask("FUNCTION", "FLUSH")
+        self.run_tool("--restore", *tls, "--requirepass", "secret")
+        with Router(self.servers) as router:
+            self.assertEqual(before, {name: read_key(router.ask, name, True) for name in before})
+        self.assertEqual([42] * 3, [primary.ask("FCALL", "answer", 0) for primary in self.primaries])
+        self.wait_settled()
+
+    def test_backups_of_a_redis_cluster(self):
+        self.start(replicas=0, binaries=[reference_binary()] * 3, cluster_failback=None)
+        before = self.fill_all(5)
+        self.run_tool("--backup", path=self.backup.with_name("ours"))
+        self.backup.mkdir()
+        self.cluster.cli("--cluster", "backup", self.source.address, self.backup)
+        self.start(replicas=0)
+        for path in (self.backup, self.backup.with_name("ours")):
+            self.flush_all()
+            self.run_tool("--restore", path=path)
+            self.assertEqual(before, digest(self.primaries))
+
+    def test_a_standalone_dump_unless_it_uses_another_database(self):
+        self.start(replicas=0)
+        with Server(reference_binary()) as standalone, Router(self.servers) as router:
+            before = {name: read_key(standalone.ask, name) for name in fill_common(standalone.ask)}
+            standalone.ask("SET", "elsewhere", 1)
+            standalone.ask("MOVE", "elsewhere", 1)
+            standalone.ask("SAVE")
+            self.assert_refused("outside database 0", path=standalone.folder / "dump.rdb")
+            with standalone.connect() as client:
+                client.ask("SELECT", 1)
+                client.ask("FLUSHDB")
+            standalone.ask("SAVE")
+            self.run_tool("--restore", path=standalone.folder / "dump.rdb")
+            self.assertEqual(before, {name: read_key(router.ask, name) for name in before})
+
+
+class Problems(Backups):
+    def test_a_bad_backup_or_target_is_refused_before_any_write(self):
+        self.start(replicas=0)
+        self.fill_all()
+        self.run_tool("--backup")
+        self.assert_refused("is not empty", "--backup")
+        self.assert_refused("Restore into an empty cluster")
+        self.flush_all()
+        self.assert_refused("missing", path=self.backup / "missing")
+        last = (self.backup / "shard-2.rdb").read_bytes()
+        manifest = json.loads((self.backup / "manifest.json").read_text())
+        for name, content, text in (("shard-2.rdb", last[:-20], "shard-2.rdb"),
+                                    ("shard-2.rdb", last.replace(b"}:1", b"}:2", 1), "shard-2.rdb"),
+                                    ("shard-2.rdb", (self.backup / "shard-1.rdb").read_bytes(), "has changed"),
+                                    ("shard-2.rdb", None, "shard-2.rdb"),
+                                    ("manifest.json", None, "incomplete"),
+                                    ("manifest.json", b"{", "invalid"),
+                                    ("manifest.json", json.dumps(manifest | {"format": 2}).encode(), "newer version"),
+                                    ("manifest.json", json.dumps(manifest | {"shards": manifest["shards"][1:]}).encode(), "slot 0")):
+            with self.subTest(name=name, text=text):
+                damaged = shutil.copytree(self.backup, self.backup.with_name("damaged"), dirs_exist_ok=True)
+                (damaged / name).unlink() if content is None else (damaged / name).write_bytes(content)
+                self.assert_refused(text, path=damaged)
+
+    def test_an_interrupted_restore_can_be_repeated(self):
+        self.start(replicas=0)
+        before = self.fill_all(5)
+        self.run_tool("--backup")
+        self.flush_all()
+        last = self.primaries[2]
+        last.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        with self.launch_tool("--restore") as tool:
+            wait_until(lambda: self.target.ask("DBSIZE") > 0 or last.info()["blocked_clients"] != "0", 30, "the restore to begin")
+            tool.kill()
+        last.ask("CLIENT", "UNPAUSE")
+        self.target.ask("CONFIG", "SET", "maxmemory", 1)
+        self.assertIn("run the same command again", self.finish(self.launch_tool("--restore"), 1))
+        self.target.ask("CONFIG", "SET", "maxmemory", 0)
+        self.assertIn("Repeating an interrupted restore", self.run_tool("--restore"))
+        self.assertEqual(before, digest(self.primaries))
+        self.assert_refused("Restore into an empty cluster")
+
+    def test_a_backup_fails_if_slots_move(self):
+        self.start(replicas=0)
+        self.source.ask("SET", f"{{{tag_of_slot(5)}}}", 1)
+        last = self.primaries[2]
+        last.ask("CONFIG", "SET", "repl-diskless-sync-delay", 600)
+        tool = self.launch_tool("--backup")
+        wait_until(lambda: last.info()["connected_slaves"] == "1", 30, "the download to be requested")
+        self.migrate(0, 99)
+        last.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        self.assertIn("moved during the backup", self.finish(tool, 1))
+        self.assertEqual([], list(self.backup.iterdir()))
+        self.run_tool("--backup")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,180 @@
+#!/usr/bin/python3
+"""CLUSTER REBALANCE and CLUSTER DRAIN, under the traffic of stock clients."""
+
+import logging
+import os
+import sys
+import threading
+import unittest
+
+import redis
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import wait_until  # noqa: E402
+from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.migration import MigrationTest, Router, digest, fill, jobs, own_slots, rebalance_status, wait_rebalanced  # noqa: E402
+from testbed.node_writer import NodeWriter  # noqa: E402
+from testbed.shards import find_shards  # noqa: E402
+from testbed.sync import pause, request, resume  # noqa: E402
+
+logging.disable()  # redis-py logs a traceback for each redirection that it follows.
+
+
+class PythonWriter:
+    """Writes pairs of keys with redis-py, using a multi-key command. It has the interface of NodeWriter."""
+
+    def __init__(self, server):
+        self.numbers = []
+        self.errors = {}
+        self._client = redis.RedisCluster(server.host, server.port)
+        self._stop = threading.Event()
+        self._thread = threading.Thread(target=self._run, daemon=True)
+        self._thread.start()
+
+    def key(self, number):
+        return f"py:{{{number}}}"
+
+    def acknowledged(self):
+        return len(self.numbers)
+
+    def _run(self):
+        while not self._stop.wait(0.001) and not self.errors:  # The delay only saves CPU time.
+            number = len(self.numbers)
+            try:
+                self._client.mset({self.key(number): number, self.key(number) + ":twin": number})
+                self._client.delete(self.key(number) + ":twin")
+                self.numbers.append(number)
+            except (redis.RedisError, redis.exceptions.RedisClusterException) as error:
+                self.errors[number] = repr(error)
+
+    def stop(self):
+        self._stop.set()
+        self._thread.join()
+        self._client.close()
+
+
+class Rebalancing(MigrationTest):
+    def add_nodes(self, count):
+        """Starts nodes that know only the seeds."""
+        self.cluster.options["cluster-seeds"] = [server.address for server in self.primaries]
+        added = [self.cluster.launch().wait_ready() for _ in range(count)]
+        wait_until(lambda: all(len(nodes(server)) == len(self.servers) for server in self.servers), 30, "the new nodes to join")
+        self.cluster.wait_agreed()
+        return added
+
+    def run_to_end(self, server, *command):
+        self.assertIn("Started", server.ask_text("CLUSTER", *command))
+        status = wait_rebalanced(server)
+        self.assertEqual(("done", 100, 0), (status["state"], status["percent"], status["seconds_left"]), status)
+        return status
+
+    def current_primaries(self):
+        return [server for server in self.cluster.alive() if own_slots(server)]
+
+
+class GrowAndShrink(Rebalancing):
+    def test_three_shards_to_five_and_back(self):
+        self.start()
+        for primary in self.primaries:
+            fill(primary, 5)
+        before = digest(self.primaries)
+        writers = [NodeWriter(self.source, "grow"), PythonWriter(self.source)]
+
+        def wait_for_writes():
+            counts = [writer.acknowledged() for writer in writers]
+            wait_until(lambda: all(writer.errors or writer.acknowledged() > count + 20 for writer, count in zip(writers, counts, strict=True)))
+
+        try:
+            wait_for_writes()
+            added = self.add_nodes(4)
+            plan = self.source.ask_text("CLUSTER", "REBALANCE", "DRYRUN")
+            self.assertEqual((2, "none"), (plan.count("a replica of"), rebalance_status(self.source)["state"]))
+            self.assertEqual(2 * 3276 + 1, self.run_to_end(added[0], "REBALANCE")["slots_moved"])
+            self.cluster.wait_agreed()
+            self.assertEqual([2] * 5, [len(shard.servers) for shard in find_shards(self.servers)])
+            self.assertEqual([3276] + [3277] * 4, sorted(len(own_slots(server)) for server in self.current_primaries()))
+            self.assertIn("balanced", self.source.ask_text("CLUSTER", "REBALANCE"))
+            wait_for_writes()
+            for shard in find_shards(self.servers):
+                if shard.servers[0] in added:
+                    primary = next(server for server in shard.servers if own_slots(server))
+                    self.assertIn("can be stopped", self.run_to_end(primary, "DRAIN")["message"])
+                    wait_for_writes()
+                    for server in shard.servers:
+                        server.terminate()
+                    self.cluster.wait_agreed()
+            wait_for_writes()
+        finally:
+            for writer in writers:
+                writer.stop()
+        self.wait_settled()
+        self.assertEqual([6] * 6, [len(nodes(server)) for server in self.cluster.alive()])
+        with Router(self.servers) as router:
+            for writer in writers:
+                self.assertEqual({}, writer.errors)
+                self.assertEqual([], [n for n in writer.numbers if router.ask("GETDEL", writer.key(n)) != b"%d" % n])
+        self.assertEqual(before, digest(self.primaries))
+
+
+class Operating(Rebalancing):
+    def test_stop_status_and_running_again(self):
+        self.start(cluster_node_timeout=600_000)
+        self.add_nodes(2)
+        pause(*self.replica_of.values())  # The first job waits for its source's replica.
+        self.source.ask("CLUSTER", "REBALANCE")
+        wait_until(lambda: "Moving slots" in rebalance_status(self.source)["message"], 30, "the first job")
+        self.assertIn(b"already rebalancing", request(self.source, "CLUSTER", "DRAIN", "FORCE"))
+        self.source.ask("CLUSTER", "REBALANCE", "STOP")
+        resume(*self.servers)
+        status = wait_rebalanced(self.source)
+        self.assertEqual(("stopped", 512, 4096, 12), tuple(status[name] for name in ("state", "slots_moved", "slots_total", "percent")))
+        self.assertEqual(4096 - 512, self.run_to_end(self.source, "REBALANCE")["slots_total"])
+
+    def test_a_failed_job_stops_the_run_and_is_explained(self):
+        self.start(replicas=0)
+        (added,) = self.add_nodes(1)
+        for primary in self.primaries:
+            fill(primary, 1)
+        added.ask("CONFIG", "SET", "maxmemory", 1)
+        self.source.ask("CLUSTER", "REBALANCE")
+        status = wait_rebalanced(self.source)
+        self.assertEqual("failed", status["state"])
+        self.assertIn("maxmemory", status["message"])
+        added.ask("CONFIG", "SET", "maxmemory", 0)
+        self.run_to_end(self.source, "REBALANCE")
+        self.wait_settled()
+        self.assertEqual([4096] * 4, [server.ask("DBSIZE") for server in self.servers])
+
+    def test_refusals_and_dry_runs_change_nothing(self):
+        self.start()
+        self.add_nodes(1)
+        for server, command, text in ((self.source, "DRAIN", "Use FORCE"),
+                                      (self.replica_of[self.source], "DRAIN FORCE", "to the primary"),
+                                      (self.source, "DRAIN FORCE DRYRUN", "dry run"),
+                                      (self.source, "DRAIN NOW", "syntax error"),
+                                      (self.source, "REBALANCE", "a new shard needs more nodes"),
+                                      (self.source, f"REBALANCE EXCEPT {own_id(self.target)} DRYRUN", "balanced"),
+                                      (self.source, "REBALANCE EXCEPT nobody", "Unknown node"),
+                                      (self.source, "REBALANCE STOP", "not rebalancing")):
+            self.assertIn(text, request(server, "CLUSTER", *command.split()).decode())
+        self.assertEqual([], [job for server in self.servers for job in jobs(server)])
+
+    def test_with_synchronous_replication(self):
+        self.start(sync_replication="yes")
+        fill(self.source, 1)
+        added = self.add_nodes(2)
+        self.run_to_end(self.source, "REBALANCE")
+        primary = next(server for server in added if own_slots(server))
+        wait_until(lambda: primary.info()["sync_replicas_in_sync"] == "1", 30, "the new replica to be in sync")
+        self.run_to_end(primary, "DRAIN")
+        for server in added:
+            server.terminate()
+        self.wait_settled()
+        self.assertEqual(5461, sum(server.ask("DBSIZE") for server in self.primaries))
+        for primary in self.primaries:
+            fill(primary, 1, own_slots(primary)[-1:])
+
+
+if __name__ == "__main__":
+    unittest.main()
