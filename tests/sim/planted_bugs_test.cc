@@ -10,7 +10,7 @@
 
 #include "planted_bugs.h"
 #include "runs/forming_stage.h"
-#include "runs/migration_run.h"
+#include "runs/handover_scenarios.h"
 #include "runs/seed_run.h"
 #include "runs/story.h"
 #include "runs/sync_scenarios.h"
@@ -187,23 +187,17 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
   }
 }
 
-class SkippedHandoverRule : public testing::TestWithParam<int> {};
-
-TEST_P(SkippedHandoverRule, IsCaught) {
-  for (std::uint64_t seed = first_seed(1); seed < first_seed(1) + seeds_wanted(kMostSeeds); ++seed) {
-    planted.skipped_handover_rule = GetParam();
-    const SeedRun run = run_migration_seed(Seed{seed}, false);
-    planted = {};
-    if (!run.broken) continue;
-    fmt::print("rule {}: found by seed {}: {}\n", GetParam(), seed, *run.broken);
-    EXPECT_FALSE(run_migration_seed(Seed{seed}, false).broken)
-        << "seed " << seed << " fails with the rule too";
-    return;
+// A closed connection may or may not deliver its last packets, so a scenario can need a few seeds.
+TEST(PlantedHandoverBug, EachOmittedRuleIsCaught) {
+  for (const SyncScenario& scenario : handover_scenarios()) {
+    ++planted.skipped_handover_rule;
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 4 && !violation; ++seed) violation = scenario.run(seed);
+    fmt::print("rule {}: {}\n", planted.skipped_handover_rule, violation.value_or("not caught"));
+    EXPECT_THAT(violation.value_or(""), testing::ContainsRegex("lost|does not serve")) << scenario.name;
   }
-  FAIL() << "no seed needs this rule";
+  planted = {};
 }
-
-INSTANTIATE_TEST_SUITE_P(Each, SkippedHandoverRule, testing::Range(1, 11));
 
 }  // namespace
 

@@ -32,12 +32,22 @@ PATIENT = {"cluster_node_timeout": 600_000}
 LARGE_MEGABYTES = int(os.environ.get("SKEIN_LARGE_VALUE_MB", "40"))
 
 
+def wait_phase(server, phase):
+    wait_until(lambda: f";{phase};" in (server.folder / "nodes.conf").read_text(), 30, f"the phase {phase}")
+
+
 class Steps(MigrationTest):
     def hold_after_snapshot(self):
         """Starts a job, and returns when the target has the snapshot and waits for its paused replica."""
         pause(self.replica_of[self.target])
         start_migration(self.source, self.target, 0, 99)
-        wait_until(lambda: ";imported;" in (self.target.folder / "nodes.conf").read_text(), 30, "the end of the snapshot")
+        wait_phase(self.target, "importing")
+        pause(self.source)
+        resume(self.replica_of[self.target])
+        wait_until(lambda: jobs(self.target)[0]["state"] == "receiving-snapshot", 30, "the target to accept")
+        pause(self.replica_of[self.target])
+        resume(self.source)
+        wait_phase(self.target, "imported")
 
     def release(self):
         resume(self.replica_of[self.target])
@@ -253,12 +263,11 @@ class Stalling(Steps):
         self.start(cluster_node_timeout=10_000, cluster_require_full_coverage="no")
         self.source.ask("SET", TAG, "precious")
         self.hold_after_snapshot()
-        conf = self.replica_of[self.source].folder / "nodes.conf"
-        wait_until(lambda: ";exporting;" in conf.read_text(), 30, "the marks at the source's replica")
+        wait_phase(self.replica_of[self.source], "exporting")
         self.source.ask("WAIT", 1, 0)
         pause(self.replica_of[self.source])
         resume(self.replica_of[self.target])
-        wait_until(lambda: ";granted;" in (self.source.folder / "nodes.conf").read_text(), 30, "the mark")
+        wait_phase(self.source, "granted")
         pause(self.target, self.replica_of[self.target])
         resume(self.replica_of[self.source])
         wait_until(lambda: jobs(self.source)[0]["state"] == "failover-granted", 30, "the grant")

@@ -134,7 +134,7 @@ class MigrationDriver {
 
 const Host* find_unsettled(const Sim& sim) {
   for (const auto& host : sim.hosts()) {
-    if (!host->is_up() || host->node().migrator().is_busy() ||
+    if (!host->is_up() || host->is_shutting_down() || host->node().migrator().is_busy() ||
         host->node().migrator().marks().phase != MigrationPhase::kNone)
       return host.get();
   }

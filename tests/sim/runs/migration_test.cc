@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "runs/handover_scenarios.h"
 #include "runs/migration_run.h"
 
 namespace skein::sim {
@@ -28,6 +29,13 @@ TEST(MigrationSeeds, EveryJobSettlesWithOneOwnerAndNoLoss) {
   EXPECT_GE(sum.count(EventKind::kMigrationDone), count);
   EXPECT_GE(sum.count(EventKind::kMigrationFailed), count / 2);
   EXPECT_GE(sum.count(EventKind::kMigrationInherited), count / 10);
+}
+
+TEST(Handover, NoScenarioLosesAWrite) {
+  for (const SyncScenario& scenario : handover_scenarios()) {
+    for (std::uint64_t seed = 1; seed <= seeds_up_to(4); ++seed)
+      EXPECT_EQ(scenario.run(seed), std::nullopt) << scenario.name << ", seed " << seed;
+  }
 }
 
 }  // namespace

@@ -147,7 +147,11 @@ Result<void> MigrationJobs::start_import(const NodeId& source, const JobId& job,
             : fmt::format("ERR The target has keys in slot {}. See redis-cli --cluster check", slot.value));
   });
   if (refusal) return *refusal;
-  if (yields) requeue("this node is importing slots", now);
+  if (yields) {
+    // The export's target may have seen its name already.
+    job_->id = NodeId::parse(random_.hex(NodeId::kSize)).value_or(NodeId{});
+    requeue("this node is importing slots", now);
+  }
   enter(job_.emplace(std::move(import)), State::kAccepted, now);
   return {};
 }
@@ -304,14 +308,19 @@ void MigrationJobs::continue_export(MigrationJob& job, const MigrationOwnerStatu
 void MigrationJobs::continue_import(MigrationJob& job, const MigrationOwnerStatus& status, Now now) {
   Handover& handover = uses_.handover;
   const bool is_fsynced = !status.fsynced || *status.fsynced >= must_be_fsynced_;
-  const nanoseconds limit = job.state == State::kGranting ? handover.undo_limit() : kMaxCatchUp;
-  if ((job.state == State::kCopied || job.state == State::kGranting) && now.mono - entered_at_ > limit)
+  const nanoseconds waited = now.mono - entered_at_;
+  // The first wait must end before the source takes the silence for a dead link.
+  if ((job.state == State::kAccepted && waited > kMaxCatchUp / 2) ||
+      (job.state == State::kCopied && waited > kMaxCatchUp) ||
+      (job.state == State::kGranting && waited > handover.undo_limit()))
     return finish_current(State::kFailed,
                           is_fsynced ? handover.describe_wait() : "the AOF has not been fsynced", now);
   if (!handover.may_write()) return;
 
-  if (job.state == State::kAccepted) {
+  if (job.state == State::kAccepted && std::exchange(is_state_new_, false)) {
     handover.begin(job, now.mono);
+  } else if (job.state == State::kAccepted && handover.is_durable()) {
+    // Without this barrier, a crash could leave imported keys that no mark accounts for.
     enter(job, State::kCopying, now);
     send(LinkMessage::kAccept);
   } else if (job.state == State::kCopied && std::exchange(is_state_new_, false)) {
