@@ -33,6 +33,8 @@ void split_into_jobs(const RebalancePlan::Move& move, std::deque<RebalancePlan::
   });
 }
 
+bool is_unknown_node(const Reply& reply) { return reply.text.starts_with("ERR Unknown node"); }
+
 Reply failure_reply(std::string text) {
   return {.kind = Reply::Kind::kError, .text = std::move(text), .parts = {}};
 }
@@ -133,7 +135,7 @@ void Rebalancer::pair_next() {
   ask(replica, {"CLUSTER", "REPLICATE", primary.str()}, [this, deadline](const Reply& reply) {
     if (reply.kind != Reply::Kind::kError) return await_pairing(deadline);
     // Two nodes that have just joined may not know each other yet.
-    if (reply.text.starts_with("ERR Unknown node") && pairing_retries_++ < kPairingTimeout / kStatusInterval)
+    if (is_unknown_node(reply) && pairing_retries_++ < kPairingTimeout / kStatusInterval)
       return after(kStatusInterval, [this] { next_step(); });
     finish(State::kFailed, message_ + " failed: " + NodeClient::explain(reply));
   });
@@ -256,7 +258,7 @@ void Rebalancer::forget_next() {
   const auto [member, removed] = removals_.front();
   removals_.pop_front();
   ask(member, {"CLUSTER", "FORGET", removed.str()}, [this, id = member](const Reply& reply) {
-    if (reply.kind == Reply::Kind::kError && !reply.text.starts_with("ERR Unknown node")) {
+    if (reply.kind == Reply::Kind::kError && !is_unknown_node(reply)) {
       failed_removals_ += fmt::format(" {} ({})", name_of(id), NodeClient::explain(reply));
       std::erase_if(removals_, [&](const auto& removal) { return removal.first == id; });
     }

@@ -78,7 +78,8 @@ TEST_F(SlotWords, TheStepsOfAMoveChangeNothing) {
 TEST_F(SlotWords, ClientsCannotSayThem) {
   EXPECT_THAT(run("TRIMSLOTS", "RANGES", "1", "0", "16383"), testing::StartsWith("-ERR unknown command"));
   EXPECT_THAT(run("CLUSTER", "FLUSHSLOT", "449"), testing::StartsWith("-ERR unknown subcommand"));
-  EXPECT_THAT(run("CLUSTER", "SYNCSLOTS", "FINISH"), testing::StartsWith("-ERR unknown subcommand"));
+  // Clients reach the SYNCSLOTS of Skein's own migrations instead, and this fixture has no cluster node.
+  EXPECT_THAT(run("CLUSTER", "SYNCSLOTS", "FINISH"), testing::HasSubstr("cluster support disabled"));
 }
 
 class SlotWordsOutsideACluster : public SlotWords {

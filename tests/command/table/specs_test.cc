@@ -40,7 +40,11 @@ TEST_F(Specs, EachHasItsDocumentation) {
 
 TEST_F(Specs, NamesAreThereOnce) {
   std::set<std::string> names;
-  for (const auto& command : commands.all()) EXPECT_TRUE(names.insert(command->name).second) << command->name;
+  for (const auto& command : commands.all()) {
+    // Such a command shares its name with the one that a replica runs for its primary.
+    const std::string suffix = command->traits.differs_in_stream ? " for clients" : "";
+    EXPECT_TRUE(names.insert(command->name + suffix).second) << command->name;
+  }
 }
 
 TEST_F(Specs, EachIsFoundByItsNameInAnyCase) {

@@ -113,7 +113,7 @@ Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const N
                                      std::size_t replicas) {
   if (auto obstacle = find_rebalance_obstacle(topology)) return *obstacle;
   for (const NodeId& id : excluded) {
-    if (topology.find(id).is_none()) return Error(fmt::format("ERR Unknown node {}", id.view()));
+    if (topology.find(id).is_none()) return Error(fmt::format("ERR Unknown node {} after EXCEPT", id.view()));
   }
   std::vector<SlotShare> shares;
   std::vector<forming::PlanNode> empty_nodes;

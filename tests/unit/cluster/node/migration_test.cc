@@ -15,22 +15,23 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-NodeId id_of(char digit) { return NodeId::parse(std::string(NodeId::kSize, digit)).value_or(NodeId{}); }
-SlotBitmap slots_of(std::string_view text) { return parse_slot_ranges(text).value_or(SlotBitmap{}); }
+NodeId id_from(char digit) { return NodeId::parse(std::string(NodeId::kSize, digit)).value_or(NodeId{}); }
+SlotBitmap slot_set(std::string_view text) { return parse_slot_ranges(text).value_or(SlotBitmap{}); }
 
 TEST(SlotRanges, TextRoundTripsAndInvalidTextIsRejected) {
-  EXPECT_EQ(format_slot_ranges(slots_of("7,0-3,4,16383")), "0-4,7-7,16383-16383");
-  EXPECT_EQ(format_slot_ranges((slots_of("0-9") - slots_of("3-4")) & slots_of("2-20")), "2-2,5-9");
+  EXPECT_EQ(format_slot_ranges(slot_set("7,0-3,4,16383")), "0-4,7-7,16383-16383");
+  EXPECT_EQ(format_slot_ranges((slot_set("0-9") - slot_set("3-4")) & slot_set("2-20")), "2-2,5-9");
   for (const char* const text : {"3-2", "16384", "-1", "a", "1,,2", "1-2-3"})
     EXPECT_FALSE(parse_slot_ranges(text)) << text;
 }
 
 TEST(MigrationMarks, TheSavedFormatIsStableAndEveryTruncationIsRejected) {
-  const MigrationMarks marks{id_of('a'),         id_of('b'), MigrationPhase::kGranted,
-                             slots_of("0-9,20"), id_of('c'), {id_of('d'), id_of('e')},
-                             slots_of("30-31")};
-  const std::string text = id_of('a').str() + ";" + id_of('b').str() + ";granted;0-9,20-20;" +
-                           id_of('c').str() + ";" + id_of('d').str() + "," + id_of('e').str() + ";30-31;";
+  const MigrationMarks marks{id_from('a'),       id_from('b'), MigrationPhase::kGranted,
+                             slot_set("0-9,20"), id_from('c'), {id_from('d'), id_from('e')},
+                             slot_set("30-31")};
+  const std::string text = id_from('a').str() + ";" + id_from('b').str() + ";granted;0-9,20-20;" +
+                           id_from('c').str() + ";" + id_from('d').str() + "," + id_from('e').str() +
+                           ";30-31;";
   EXPECT_EQ(encode(marks), text);
   EXPECT_EQ(parse_migration_marks(text), marks);
   EXPECT_EQ(parse_migration_marks(text + "later-field;"), marks);
@@ -42,10 +43,10 @@ TEST(MigrationMarks, TheSavedFormatIsStableAndEveryTruncationIsRejected) {
 TEST(MigrationMessage, EachPartRoundTrips) {
   MigrationMessage message{.digest = 7, .question = {}, .answer = {}};
   EXPECT_EQ(parse_migration_message(encode(message)), message);
-  message.answer = {id_of('a'), MigrationPhase::kOtherShard, 9};
+  message.answer = {id_from('a'), MigrationPhase::kOtherShard, 9};
   EXPECT_EQ(parse_migration_message(encode(message)), message);
   for (const auto phase : {std::optional<MigrationPhase>(), std::optional(MigrationPhase::kTaken)}) {
-    message.question = {id_of('a'), id_of('b'), id_of('c'), phase, 8};
+    message.question = {id_from('a'), id_from('b'), id_from('c'), phase, 8};
     EXPECT_EQ(parse_migration_message(encode(message)), message);
   }
   EXPECT_FALSE(parse_migration_message("7;x;"));
@@ -55,7 +56,7 @@ class RebalancePlans : public testing::Test {
  protected:
   static Node node(char digit, const char* ip) {
     Node made;
-    made.id = id_of(digit);
+    made.id = id_from(digit);
     made.flags = digit == '1' ? NodeFlag::kPrimary | NodeFlag::kMyself : NodeFlags(NodeFlag::kPrimary);
     made.address.ip = ip;
     made.address.port = static_cast<std::uint16_t>(7000 + digit);
@@ -63,7 +64,7 @@ class RebalancePlans : public testing::Test {
   }
 
   void give(NodeIndex owner, std::string_view slots) {
-    slots_of(slots).for_each([&](Slot slot) { topology_.set_owner(slot, owner); });
+    slot_set(slots).for_each([&](Slot slot) { topology_.set_owner(slot, owner); });
   }
   NodeIndex add(char digit, std::string_view slots = "", const char* ip = "10.0.0.1") {
     const NodeIndex index = topology_.add(node(digit, ip)).value_or(kNoNode);
@@ -91,7 +92,7 @@ TEST_F(RebalancePlans, ANewPrimaryGetsTheEndOfEachRange) {
   add('4');
   EXPECT_THAT(moves(plan_rebalance(topology_, {}, 1)),
               ElementsAre("2>4 9557-10922", "1>4 4096-5460", "3>4 15019-16383"));
-  const NodeId excluded[] = {id_of('2'), id_of('3')};
+  const NodeId excluded[] = {id_from('2'), id_from('3')};
   EXPECT_THAT(moves(plan_rebalance(topology_, excluded, 1)), ElementsAre("1>4 2731-5460"));
 }
 
