@@ -114,6 +114,7 @@ Result<std::int64_t> read_number(const Directive& row, std::span<const std::stri
       return static_cast<std::int64_t>(*index);
     }
     case ValueKind::kMemory: {
+      if (row.lowest == -1 && text == "-1") return std::int64_t{-1};
       const auto bytes = parse_forming_state(text);
       if (!bytes) return Error("argument must be a memory value");
       return in_range(row, *bytes);

@@ -152,7 +152,8 @@ class Rewriter {
     const bool in_bytes =
         row.kind == ValueKind::kMemory || (row.kind == ValueKind::kMemoryOrPercent && !value.ends_with('%'));
     // Redis reads the hidden loading-process-events-interval-bytes only without a unit.
-    if (in_bytes && !row.is(kHidden)) return {{format_memory(parse_forming_state(value).value_or(0)), add}};
+    if (in_bytes && !row.is(kHidden) && value != "-1")
+      return {{format_memory(parse_forming_state(value).value_or(0)), add}};
     return {{value, add}};
   }
 

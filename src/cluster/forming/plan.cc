@@ -57,9 +57,30 @@ class Colocation {
   std::map<std::string, std::map<std::size_t, std::size_t>> weights_;
 };
 
+// A short run of empty slots between two slots of one dump was almost certainly part of the same range.
+// Giving it to another shard would split the slot map into thousands of ranges.
+void close_small_gaps(Plan& plan) {
+  constexpr std::size_t kLongestGap = 64;
+  SlotBitmap used;
+  for (const SlotBitmap& slots : plan.slots) used = used | slots;
+  std::size_t unused = kSlotCount - used.count();
+  const auto reserved = static_cast<std::size_t>(std::ranges::count_if(plan.slots, &SlotBitmap::empty));
+  std::optional<Slot> previous;
+  used.for_each([&](Slot slot) {
+    const Slot before = std::exchange(previous, slot).value_or(slot);
+    const auto gap = static_cast<std::size_t>(std::max(slot.value - before.value - 1, 0));
+    SlotBitmap& own =
+        *std::ranges::find_if(plan.slots, [&](const SlotBitmap& slots) { return slots.has(slot); });
+    if (gap > kLongestGap || !own.has(before) || unused < reserved + gap) return;
+    for (Slot empty = before; empty < slot; ++empty.value) own.set(empty);
+    unused -= gap;
+  });
+}
+
 // Adds the unused slots to the shards' `slots`, so that the shards are as even and compact as possible. Dumps
 // from a cluster with equal ranges get those ranges back.
 void assign_unused_slots(Plan& plan) {
+  close_small_gaps(plan);
   SlotBitmap used;
   std::vector<std::size_t> extra(plan.shards);
   std::vector<std::ptrdiff_t> surplus;  // Relative to an equal range.

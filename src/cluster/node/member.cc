@@ -85,6 +85,7 @@ void Member::on_tick(Now now) {
   guard.update(now);
   examination.watch_ports(now);
   messages.on_tick(now);
+  owners.forget_emptied_slots();
   if (records.is_in_use()) {
     update_sync_replication(now);
     proposals.on_tick(now);

@@ -119,6 +119,8 @@ Result<std::vector<BackupFile>> download_all(const Login& login, const std::vect
 Result<void> write_backup(const Login& login, const std::vector<LiveShard>& shards,
                           const std::filesystem::path& directory) {
   const UnixMillis created = read_wall_clock();
+  fmt::print(stderr, "Waiting for {}, which can take repl-diskless-sync-delay to start\n",
+             counted(shards.size(), "snapshot", "snapshots"));
   const auto files = download_all(login, shards, directory);
   if (!files) return files.error();
   const auto now = read_layout(login);
@@ -132,7 +134,8 @@ Result<void> write_backup(const Login& login, const std::vector<LiveShard>& shar
                file.bytes.value_or(0), file.node);
     keys += file.keys;
   }
-  fmt::print("Backed up {} keys from {} shards to {}\n", keys, files->size(), directory.string());
+  fmt::print("Backed up {} from {} to {}\n", counted(keys, "key", "keys"),
+             counted(files->size(), "shard", "shards"), directory.string());
   return {};
 }
 
@@ -145,6 +148,9 @@ Result<void> back_up(const Login& login, const std::filesystem::path& directory)
   // The files hold all data, so other users must not read them.
   if (std::filesystem::create_directories(directory, error))
     std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
+  // These are left behind if the command is interrupted.
+  for (std::size_t i = 0; !error && i < shards->size(); ++i)
+    std::filesystem::remove(directory / (name_of_shard_file(i) + ".tmp"), error);
   if (!error && !std::filesystem::is_empty(directory, error) && !error)
     return Error(directory.string() + " is not empty. Name a new directory");
   if (error) return Error(fmt::format("cannot use {}: {}", directory.string(), error.message()));

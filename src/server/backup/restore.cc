@@ -78,11 +78,13 @@ class Restore {
     if (auto valid = verify_files(); !valid) return valid;
     if (auto empty = check_target(); !empty) return empty;
     if (auto written = write_all(); !written) {
-      return Error(written.error().message() +
+      const std::string& cause = written.error().message();
+      return Error(cause.substr(0, cause.find_last_not_of('.') + 1) +
                    ". The cluster holds a part of the backup. Fix the cause, and run the same command again");
     }
-    fmt::print("Restored {} keys and {} function libraries into {} shards\n", keys_, libraries_.size(),
-               writers_.size());
+    fmt::print("Restored {} and {} into {}\n", counted(keys_, "key", "keys"),
+               counted(libraries_.size(), "function library", "function libraries"),
+               counted(writers_.size(), "shard", "shards"));
     if (expired_keys_ > 0) fmt::print("Skipped {} keys that have expired\n", expired_keys_);
     if (foreign_keys_ > 0)
       fmt::print("Skipped {} keys in slots that their shard did not own\n", foreign_keys_);
@@ -164,7 +166,8 @@ class Restore {
       if (keys->number == 0 && !has_libraries) continue;
       return Error(fmt::format(
           "{} has {}{}, so nothing was written. Restore into an empty cluster", name_of(writer.shard()),
-          keys->number > 0 ? fmt::format("{} keys", keys->number) : "function libraries",
+          keys->number > 0 ? fmt::format("{} keys", keys->number)
+                           : "function libraries (see FUNCTION LIST and FUNCTION FLUSH)",
           marker->kind == Reply::Kind::kText ? " from an interrupted restore of another backup" : ""));
     }
     return {};

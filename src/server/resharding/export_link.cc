@@ -129,6 +129,10 @@ void ExportLink::on_effect(std::span<const std::string_view> arguments) {
   found_.clear();
   if (command == nullptr || !find_keys(*command, arguments, found_) || found_.empty()) return;
   if (!slots_.has(slot_of_key(arguments[found_.front().position]))) return;
+  // Keys expire and are evicted again while the source waits to grant. The target does that itself from then
+  // on. Any other late write is passed on, so that the target rejects it and the job fails.
+  if (has_sent_paused_ && (command->name == "del" || command->name == "unlink" || command->name == "hdel"))
+    return;
   const Command& named = command->container != nullptr ? *command->container : *command;
   if (named.called == named.name) return encoder_.add_call(0, arguments);
   std::vector<std::string_view> original(arguments.begin(), arguments.end());
@@ -138,6 +142,7 @@ void ExportLink::on_effect(std::span<const std::string_view> arguments) {
 
 void ExportLink::send(LinkMessage message, const ShardId& shard) {
   if (stage_ != Stage::kStreaming) return;
+  has_sent_paused_ = has_sent_paused_ || message == LinkMessage::kPaused;
   encoder_.add_bare(link_messages::command_for(message, shard));
   flush();
 }

@@ -70,6 +70,7 @@ class ExportLink final : private EffectTap {
   Parts parts_;
   SlotBitmap slots_;
   Stage stage_ = Stage::kEstablishing;
+  bool has_sent_paused_ = false;
   std::unique_ptr<NodeClient> client_;
   ReplicationLog writes_{0};
   ReplicationLog::Reader unsent_ = writes_.read_from(writes_.end());

@@ -10,6 +10,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Cluster, Server, free_ports, redis_cli, reference_binary, wait_until  # noqa: E402
 from testbed.clusters import have_agreed, info, nodes, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
+from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.tls import TlsCluster  # noqa: E402
 
 HOSTS = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
@@ -93,11 +94,13 @@ class ByItself(Forming):
 
     def test_seeds_with_disjoint_dumps_keep_their_keys(self):
         self.prepare()
-        first, *_ = self.start_from_dumps(["a", "b"], ["c"])
+        sparse = [f"{{{tag_of_slot(slot)}}}" for slot in range(4000, 14000, 10)]
+        first, *_ = self.start_from_dumps(["a", "b"], ["c", *sparse])
         self.wait_formed()
+        self.assertLess(len(first.ask("CLUSTER", "SLOTS")), 10)
         self.cluster.wait_replicated()
         self.assertEqual(["a\n", "b\n", "c\n"], [self.cluster.cli("-c", "-p", first.port, "get", key) for key in "abc"])
-        self.assertEqual(6, sum(server.ask("DBSIZE") for server in self.cluster.servers))
+        self.assertEqual(2 * 1003, sum(server.ask("DBSIZE") for server in self.cluster.servers))
 
     def test_seeds_with_overlapping_dumps_are_named_and_keep_their_keys(self):
         self.prepare(3)

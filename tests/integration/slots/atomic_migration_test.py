@@ -49,6 +49,14 @@ class Steps(MigrationTest):
         resume(self.source)
         wait_phase(self.target, "imported")
 
+    def hold_before_grant(self):
+        """Continues a held job until the source waits for its own replica, which it does for up to five seconds."""
+        wait_phase(self.replica_of[self.source], "exporting")
+        self.source.ask("WAIT", 1, 0)
+        pause(self.replica_of[self.source])
+        resume(self.replica_of[self.target])
+        wait_phase(self.source, "granted")
+
     def release(self):
         resume(self.replica_of[self.target])
         self.assertEqual("success", wait_finished(self.source)["state"])
@@ -126,6 +134,19 @@ class Moving(Steps):
         self.assertIn(TAG.encode() + b"cached", tracking.read_reply())
         self.assertIn(b"sunsubscribe", subscribed.read_reply())
         self.assertEqual(42, self.target.ask("FCALL", "answer", 1, TAG))
+
+    def test_keys_that_expire_during_the_handover_do_not_fail_the_job(self):
+        self.start(**PATIENT)
+        self.assertEqual(b"OK", self.source.ask("CONFIG", "SET", "slot-migration-max-failover-repl-bytes", -1))
+        self.hold_after_snapshot()
+        self.source.ask("HSET", TAG + "hash", "short", 1, "long", 2)
+        self.source.ask("HPEXPIRE", TAG + "hash", 1000, "FIELDS", 1, "short")
+        self.source.ask("SET", TAG + "short", 1, "PX", 1000)
+        self.hold_before_grant()
+        wait_until(lambda: self.source.info()["expired_keys"] == self.source.info()["expired_subkeys"] == "1", 30, "both to expire")
+        resume(self.replica_of[self.source])
+        self.assertEqual("success", wait_finished(self.source)["state"])
+        self.assertEqual((None, 1), (self.target.ask("GET", TAG + "short"), len(self.target.ask("HKEYS", TAG + "hash"))))
 
     def test_two_nodes_export_to_each_other(self):
         self.start(replicas=0)
@@ -263,11 +284,7 @@ class Stalling(Steps):
         self.start(cluster_node_timeout=10_000, cluster_require_full_coverage="no")
         self.source.ask("SET", TAG, "precious")
         self.hold_after_snapshot()
-        wait_phase(self.replica_of[self.source], "exporting")
-        self.source.ask("WAIT", 1, 0)
-        pause(self.replica_of[self.source])
-        resume(self.replica_of[self.target])
-        wait_phase(self.source, "granted")
+        self.hold_before_grant()
         pause(self.target, self.replica_of[self.target])
         resume(self.replica_of[self.source])
         wait_until(lambda: jobs(self.source)[0]["state"] == "failover-granted", 30, "the grant")

@@ -180,10 +180,7 @@ void Host::take_request(WriteRequest request) {
 
 void Host::give_data_facts() { node_->on_data(data_.facts(), now()); }
 
-bool Host::has_migration() const {
-  return node_->migrator().is_busy() || node_->migrator().slot_access().revision > 0 ||
-         !node_->migrator().marks().shard.is_none();
-}
+bool Host::has_migration() const { return world_.data_witness.migrations().is_in_use(); }
 
 void Host::settle_migration() {
   if (has_migration()) settle();

@@ -107,7 +107,7 @@ class Host final : public Peer {
   void data_has_come();
   // All of it, in a file that is on the disk before the old data goes.
   void full_copy_is_saved() { snapshot_ = synced_data_ = data_.data().to_file(); }
-  // Processes an input to the SlotMigrator, if the node has ever had one.
+  // Processes an input to the SlotMigrator, if the run has migrations.
   void settle_migration();
   [[nodiscard]] SlotMigrator& migrator() { return node_->migrator(); }
   [[nodiscard]] std::vector<MigrationStep> advance_migration(const MigrationOwnerStatus& status) {

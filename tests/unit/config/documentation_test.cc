@@ -49,7 +49,7 @@ std::string range_of(const Directive& row) {
   if (row.kind == ValueKind::kOctal) return "0 to 777";
   if (row.kind == ValueKind::kMemoryOrPercent) return "0 to " + bytes(row.highest) + ", or 0% to 100%";
   if (row.highest == 0) return "";
-  if (row.kind == ValueKind::kMemory) {
+  if (row.kind == ValueKind::kMemory && row.lowest >= 0) {
     return bytes(static_cast<std::uint64_t>(row.lowest)) + " to " + bytes(row.highest);
   }
   return std::to_string(row.lowest) + " to " +

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <skein/cluster/topology/slot_ranges.h>
+
 #include "failover/confirmations.h"
 #include "failover/elections.h"
 #include "failover/manual_failover_state.h"
@@ -79,7 +81,10 @@ void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_da
       if (keys_.keys_in(Slot{i}) > 0) drop_unless_ours(Slot{i});
     }
   } else {
-    streamed.spare().for_each([&](Slot slot) {
+    // Only a Skein primary would have told this node that it is importing one of the departed slots again.
+    const NodeIndex former = topology_.find(shared_.replaced->id);
+    const SlotBitmap departed = health(former).marks_packets ? uses_.owners.departed_slots() : SlotBitmap{};
+    (streamed.spare() | departed).for_each([&](Slot slot) {
       if (!is_given_up(slot)) drop_unless_ours(slot);
     });
   }

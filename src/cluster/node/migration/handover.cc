@@ -240,9 +240,7 @@ void Handover::claim(const SlotBitmap& slots, Now now) {
   may_undo_ = false;
   uses_.store.set_unclaimed(false);
   uses_.epochs.take_unvoted_epoch();
-  uses_.decisions.set_slot_verdict("kMigrated");
-  slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
-  uses_.decisions.set_slot_verdict({});
+  slots.for_each([&](Slot slot) { uses_.owners.move_migrated_slot(slot, kSelf); });
   if (!slots.empty()) claim_barrier_ = outbox_.last_barrier();
   uses_.heartbeats.broadcast_pong(now);
 }

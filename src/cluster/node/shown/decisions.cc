@@ -152,7 +152,8 @@ std::string Decisions::describe(const SlotChange& change, const SlotBitmap& slot
   if (change.verdict == "kNewerClaim") {
     text += fmt::format(" (config epoch {} over {})", change.to_epoch.value, change.from_epoch.value);
   }
-  if (change.keys > 0) text += fmt::format("; this node had {} keys in them", change.keys);
+  if (change.keys > 0 && change.verdict != "kMigrated")
+    text += fmt::format("; this node had {} keys in them", change.keys);
   return text;
 }
 

@@ -177,7 +177,7 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
     // During a handover the marks decide what becomes of the keys and of this node's role.
     if (uses_.marks.is_handing_over(slot) && !is_of_own_shard) {
       if (has_successor && !owner.is_none() && owner == own_primary) ++taken_from_us;
-      return uses_.owners.move_slot(slot, claim.claimant);
+      return uses_.owners.move_migrated_slot(slot, claim.claimant);
     }
     if (owner == kSelf && keys_.keys_in(slot) > 0) {
       const bool is_open =

@@ -14,9 +14,27 @@ void Owners::move_slot(Slot slot, NodeIndex to) {
     set_migrating(slot, kNoNode);
     std::erase_if(taken_, [&](const Taken& taken) { return taken.slot == slot; });
   }
+  if (const NodeIndex from = topology_.owner(slot);
+      from == kSelf || (!from.is_none() && from == self().primary))
+    departed_.set(slot);
   edited_topology_.set_owner(slot, to);
   if (!to.is_none()) uses_.unverified.mark_verified(to);
   save_first();
+}
+
+void Owners::move_migrated_slot(Slot slot, NodeIndex to) {
+  uses_.decisions.set_slot_verdict("kMigrated");
+  move_slot(slot, to);
+  uses_.decisions.set_slot_verdict({});
+}
+
+void Owners::forget_emptied_slots() {
+  if (departed_.empty()) return;
+  const NodeIndex primary = self().is_primary() ? kSelf : self().primary;
+  SlotBitmap(departed_).for_each([&](Slot slot) {
+    if (keys_.keys_in(slot) == 0 || (!primary.is_none() && topology_.owner(slot) == primary))
+      departed_.reset(slot);
+  });
 }
 
 void Owners::move_all_slots(NodeIndex from, NodeIndex to) {
@@ -25,7 +43,7 @@ void Owners::move_all_slots(NodeIndex from, NodeIndex to) {
 
 void Owners::move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to) {
   slots.for_each([&](Slot slot) {
-    if (topology_.owner(slot) == from) move_slot(slot, to);
+    if (topology_.owner(slot) == from) move_migrated_slot(slot, to);
   });
 }
 

@@ -19,11 +19,18 @@ class Owners final : public Editor {
 
   void move_slot(Slot slot, NodeIndex to);
   void move_all_slots(NodeIndex from, NodeIndex to);
-  // Moves those of the slots that `from` owns.
+  // Moves those of the migrated slots that `from` owns.
   void move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to);
+  // Logs the move as part of an atomic slot migration.
+  void move_migrated_slot(Slot slot, NodeIndex to);
   void set_migrating(Slot slot, NodeIndex to);    // kNoNode clears the migrating state.
   void set_importing(Slot slot, NodeIndex from);  // kNoNode clears the importing state.
   void close_all_slots();
+
+  // Returns the slots that have left this shard while this node still has their old keys, as a replica does
+  // if it was down during a migration. `forget_emptied_slots` must be called on every tick.
+  [[nodiscard]] const SlotBitmap& departed_slots() const { return departed_; }
+  void forget_emptied_slots();
 
   // Records that SETSLOT NODE gave this node a slot whose previous owner, `from`, may not know that yet.
   void note_taken(Slot slot, const NodeId& from) { taken_.push_back({slot, from}); }
@@ -41,6 +48,7 @@ class Owners final : public Editor {
 
   const Uses uses_;
   std::vector<Taken> taken_;
+  SlotBitmap departed_;
 };
 
 }  // namespace skein::member
