@@ -15,7 +15,9 @@ namespace {
 
 // Parses "SLOTSRANGE first last [first last ...]" at `at`, and moves `at` past it.
 Result<SlotBitmap> parse_slotsrange(const Call& call, std::size_t& at) {
-  if (at >= call.size() || !call.is_word(at++, "slotsrange")) return Error(std::string(errors::kSyntax));
+  // valkey-cli 9.1 sends the word with a trailing zero byte.
+  std::string_view word = at < call.size() ? call.arg(at++) : "";
+  if (!equals_ignore_case(take_until('\0', word), "slotsrange")) return Error(std::string(errors::kSyntax));
   SlotBitmap slots;
   for (; at < call.size() && parse_int64(call.arg(at)); at += 2) {
     if (at + 1 == call.size() || !parse_int64(call.arg(at + 1)))
