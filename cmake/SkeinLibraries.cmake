@@ -3,6 +3,8 @@ find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(nlohmann_json REQUIRED)
+# Only the header-only HTTP parser of Boost.Beast is used.
+find_package(Boost 1.74 CONFIG REQUIRED)
 
 # The sources include <liblzf/lzf.h>, which is Debian's path. Other systems install <lzf.h>.
 find_file(LZF_HEADER NAMES liblzf/lzf.h lzf.h REQUIRED)

@@ -50,7 +50,7 @@ skein_layer(commands/connection SEES base resp config stats keyspace command/tab
 skein_layer(commands/pubsub SEES base resp command/table command listening services)
 skein_layer(commands/introspection SELDOM SEES base resp command/table command services)
 skein_layer(commands/replication SELDOM SEES base resp command/table session command services cluster/topology cluster/node)
-skein_layer(commands/cluster SELDOM SEES base doctor resp keyspace command/table command services cluster/topology cluster/node
+skein_layer(commands/cluster SELDOM SEES base doctor resp stats keyspace command/table command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
 skein_layer(commands/server SELDOM SEES base resp config stats keyspace command/table acl session command listening scripting services)
 skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command/table command scripting services LIBS crypto)
@@ -83,7 +83,10 @@ skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bu
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command listening dispatch scripting services commands tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
-            FOLDERS node life owners reports resharding backup LIBS nlohmann_json::nlohmann_json)
+            FOLDERS node life owners reports resharding backup monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
+skein_embed_files(skein_server ${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
+# Boost has its own copy of asio, so the HTTP parser is compiled apart from everything that uses the standalone one.
+set_source_files_properties(src/server/monitoring/http_request.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/main.cc)
   set(build_info ${CMAKE_BINARY_DIR}/build_info.cc)

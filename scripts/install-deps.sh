@@ -19,6 +19,7 @@ build    libc6-dev           2.34   glibc
 build    cmake               3.25   version cmake
 build    ninja-build         1.10   version ninja
 build    libasio-dev         1.20   library asio asio/version.hpp
+build    libboost-dev        1.74   library boost boost/beast/version.hpp
 build    libcli11-dev        2.1    library CLI11 CLI/Version.hpp
 build    libfmt-dev          9.1    library fmt fmt/core.h
 build    libspdlog-dev       1.10   library spdlog spdlog/version.h

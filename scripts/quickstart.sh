@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # From a fresh checkout to a running cluster: three primaries and their replicas on
 # 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster uses synchronous replication.
+# Each node serves the dashboard and its metrics on its port + 20000.
 #
 #   scripts/quickstart.sh              builds, starts and shows it; running it again does no harm
 #   scripts/quickstart.sh --port 7300  the same on 127.0.0.1:7300-7305
@@ -77,6 +78,9 @@ start_one() {
   fi
   mkdir -p "$folder/$port"
   [ ! -e "$sync_marker" ] || options=(--sync-replication yes)
+  # The cluster starts without a dashboard if that port is out of range or in use.
+  local http_port=$((port + 20000))
+  if ((http_port <= 65535)) && ! (: <>"/dev/tcp/$host/$http_port") 2>/dev/null; then options+=(--metrics-port "$http_port"); fi
   "$server" --port "$port" --bind "$host" --cluster-enabled yes --cluster-node-timeout 5000 --daemonize yes \
     --cluster-seeds "${ports[@]/#/$host:}" "${options[@]}" \
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
@@ -120,6 +124,9 @@ show() {
       printf '  %-16s replica  %s  of %s\n' "$address" "${id:0:8}" "${primary:0:8}"
     fi
   done
+  local http_port
+  http_port=$(ask "${ports[0]}" config get metrics-port | tail -n 1)
+  [[ ! $http_port =~ ^[1-9][0-9]*$ ]] || printf '\nThe dashboard is at http://%s:%s/\n' "$host" "$http_port"
   cat <<EOT
 
 Six nodes are up. Connect with

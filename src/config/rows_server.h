@@ -56,6 +56,17 @@ inline constexpr std::array kNetworkRows{
     text<&S::bind_source_addr>("bind-source-addr", "").checked(check_host),
     /// The TCP port for clients without TLS; 0 disables it.
     integer<&S::port>("port", "6379", 0, kPortMax).acts(SettingAction::kListen),
+    /// The TCP port for [metrics, probes and the dashboard](../guide/monitoring.md); 0 disables it. Skein
+    /// only.
+    integer<&S::metrics_port>("metrics-port", "0", 0, kPortMax).acts(SettingAction::kListenForHttp),
+    /// The addresses on which `metrics-port` listens, in the syntax of `bind`. Skein only.
+    special("metrics-bind", kDefaultMetricsBind, kMetricsBindField)
+        .trait(kManyWords)
+        .acts(SettingAction::kListenForHttp),
+    /// Additional host names by which `metrics-port` may be reached without a password. Skein only.
+    special("metrics-hosts", "", kMetricsHostsField).trait(kManyWords),
+    /// Serves HTTPS on `metrics-port` with `tls-cert-file`. Clients need no certificate. Skein only.
+    boolean<&S::metrics_tls>("metrics-tls", "no"),
     /// The length of the kernel's queue of connections that have not been accepted yet.
     integer<&S::tcp_backlog>("tcp-backlog", "511", 0, kIntMax).at_start(),
     /// The path of a Unix socket on which the server also accepts clients.

@@ -70,24 +70,60 @@ std::string file_word(const std::string& word) {
 // An empty list has to be written, or the default would come back.
 std::string or_quotes(const std::string& text) { return text.empty() ? "\"\"" : text; }
 
+Result<void> read_addresses(std::vector<std::string>& addresses, std::span<const std::string> words) {
+  if (words.size() > kMostBindAddresses) return Error("Too many bind addresses specified.");
+  for (const auto& word : words) {
+    if (!word.empty() && !is_host_text(word)) return Error("Invalid bind address");
+  }
+  addresses.assign(words.begin(), words.end());
+  return {};
+}
+
+std::vector<FileLine> address_line(const std::vector<std::string>& addresses) {
+  std::vector<std::string> words;
+  for (const auto& address : addresses) words.push_back(file_word(address));
+  return {{or_quotes(join_words(words))}};
+}
+
 }  // namespace
 
 std::string print_bind(const Settings& settings) { return join_words(settings.bind); }
 
 Result<void> read_bind(Settings& settings, std::span<const std::string> words, bool /*adding*/) {
-  if (words.size() > kMostBindAddresses) return Error("Too many bind addresses specified.");
-  for (const auto& word : words) {
-    if (!word.empty() && !is_host_text(word)) return Error("Invalid bind address");
-  }
-  settings.bind.assign(words.begin(), words.end());
-  return {};
+  return read_addresses(settings.bind, words);
 }
 
 std::vector<FileLine> bind_lines(const Settings& settings) {
-  if (settings.bind == default_bind()) return {};
-  std::vector<std::string> words;
-  for (const auto& address : settings.bind) words.push_back(file_word(address));
-  return {{or_quotes(join_words(words))}};
+  return settings.bind == default_bind() ? std::vector<FileLine>{} : address_line(settings.bind);
+}
+
+std::string print_metrics_bind(const Settings& settings) { return join_words(settings.metrics_bind); }
+
+Result<void> read_metrics_bind(Settings& settings, std::span<const std::string> words, bool /*adding*/) {
+  return read_addresses(settings.metrics_bind, words);
+}
+
+std::vector<FileLine> metrics_bind_lines(const Settings& settings) {
+  return print_metrics_bind(settings) == kDefaultMetricsBind ? std::vector<FileLine>{}
+                                                             : address_line(settings.metrics_bind);
+}
+
+std::string print_metrics_hosts(const Settings& settings) { return join_words(settings.metrics_hosts); }
+
+Result<void> read_metrics_hosts(Settings& settings, std::span<const std::string> words, bool /*adding*/) {
+  std::vector<std::string> names;
+  for (const std::string& word : words) {
+    if (word.empty()) continue;
+    if (!is_host_text(word) || word.find_first_of(":/*") != std::string::npos)
+      return Error("argument must be a list of host names, without ports or wildcards");
+    names.push_back(word);
+  }
+  settings.metrics_hosts = std::move(names);
+  return {};
+}
+
+std::vector<FileLine> metrics_hosts_lines(const Settings& settings) {
+  return settings.metrics_hosts.empty() ? std::vector<FileLine>{} : address_line(settings.metrics_hosts);
 }
 
 std::string print_save(const Settings& settings) {

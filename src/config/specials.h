@@ -14,6 +14,19 @@ Result<void> read_bind(Settings& settings, std::span<const std::string> words, b
 std::vector<FileLine> bind_lines(const Settings& settings);
 inline constexpr SpecialField kBindField{print_bind, read_bind, bind_lines, "* -::*"};
 
+inline constexpr std::string_view kDefaultMetricsBind = "127.0.0.1 -::1";
+std::string print_metrics_bind(const Settings& settings);
+Result<void> read_metrics_bind(Settings& settings, std::span<const std::string> words, bool adding);
+std::vector<FileLine> metrics_bind_lines(const Settings& settings);
+inline constexpr SpecialField kMetricsBindField{print_metrics_bind, read_metrics_bind, metrics_bind_lines,
+                                                kDefaultMetricsBind};
+
+std::string print_metrics_hosts(const Settings& settings);
+Result<void> read_metrics_hosts(Settings& settings, std::span<const std::string> words, bool adding);
+std::vector<FileLine> metrics_hosts_lines(const Settings& settings);
+inline constexpr SpecialField kMetricsHostsField{print_metrics_hosts, read_metrics_hosts, metrics_hosts_lines,
+                                                 "\"\""};
+
 std::string print_save(const Settings& settings);
 Result<void> read_save(Settings& settings, std::span<const std::string> words, bool adding);
 std::vector<FileLine> save_lines(const Settings& settings);

@@ -36,7 +36,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
       append_only({loop, config, keyspace, dispatcher, facts, turns, stats, snapshots, loading, replication,
                    jobs, log},
                   [this] { gatekeeper.refresh(); }),
-      settings_effects({config, log, process, role, acceptor, commands, stats, sessions, facts, access,
+      settings_effects({config, log, process, role, acceptor, http, commands, stats, sessions, facts, access,
                         replication, append_only, memory_limit, tuning, certificates},
                        {std::move(loaded.as_read), loaded.renamed_commands, loaded.files},
                        [this](const SettingsChange& change) { on_settings_applied(change); }) {

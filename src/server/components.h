@@ -43,6 +43,10 @@
 #include "life/shutdown.h"
 #include "life/shutdown_state.h"
 #include "life/startup_loader.h"
+#include "monitoring/dashboard.h"
+#include "monitoring/http_endpoints.h"
+#include "monitoring/http_server.h"
+#include "monitoring/node_history.h"
 #include "node/active_defrag.h"
 #include "node/active_expiry.h"
 #include "node/certificates.h"
@@ -138,6 +142,10 @@ struct Components final : private ClosingListener {
   SyncCommit sync_commit{
       {config, log, keyspace, role, facts, gates, call_listeners, turns, replication, lease}};
   ClientAcceptor acceptor{{loop, config, log, role, access, turns, tls}};
+  HttpServer http{{loop, config.settings(), log, tls},
+                  [this](const HttpRequest& request, const HttpPeer& peer) {
+                    return endpoints.answer(request, peer);
+                  }};
   ProcessTuning tuning{{config, log, jobs, role}};
   Certificates certificates{{loop, config, log, jobs}};
   FunctionCopy function_copy{{loop, config, log, keyspace, role, facts, dispatcher}};
@@ -173,6 +181,9 @@ struct Components final : private ClosingListener {
   ConditionSource condition{{config, role, acceptor, facts, gates, access, loading, snapshots, replication,
                              append_only, memory_limit, sentinels, stopping, long_call, certificates, defrag,
                              process}};
+  NodeHistory history{stats};
+  Dashboard dashboard{{loop, services, keyspace, history, status}};
+  HttpEndpoints endpoints{{services, keyspace, access, status, dashboard}};
 
  private:
   void add_periodic_tasks();

@@ -56,6 +56,7 @@ Result<void> Daemon::start() {
     if (!started) return started.error().within("Failed to configure TLS");
   }
   if (started) started = node_.acceptor.listen();
+  if (started) started = node_.http.listen();
   if (started && settings.cluster_enabled) started = node_.add_cluster_member();
   if (started && is_sentinel) started = node_.add_sentinel();
   if (!started) return started;

@@ -16,6 +16,10 @@ Result<void> check_distinct_ports(const Settings& settings) {
 Result<void> check_listen_settings(const Settings& settings) {
   const bool listens = settings.main_port() != 0 && !settings.bind.empty();
   if (!listens && settings.unixsocket.empty()) return Error("Configured to not listen anywhere, exiting.");
+  if (settings.metrics_port != 0 &&
+      (settings.metrics_port == settings.port || settings.metrics_port == settings.tls_port))
+    return Error(
+        fmt::format("metrics-port {} is also a port for clients. Choose another one", settings.metrics_port));
   return check_distinct_ports(settings);
 }
 

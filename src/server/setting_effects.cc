@@ -25,6 +25,7 @@
 
 #include "client_acceptor.h"
 #include "config_files.h"
+#include "monitoring/http_server.h"
 #include "node/certificates.h"
 #include "node/memory_limit.h"
 #include "node/process_tuning.h"
@@ -105,6 +106,7 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
     case SettingAction::kCertificates:       // `apply_config` applies all TLS directives together.
     case SettingAction::kLookAtDump: break;  // The RDB path is checked once, after all directives.
     case SettingAction::kListen: return reopen_ports(directive, change);
+    case SettingAction::kListenForHttp: return parts_.http.listen();
     case SettingAction::kEnterDirectory: {
       auto done = apply_directory();
       return done ? parts_.append_only.apply_settings() : done;

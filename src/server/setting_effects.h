@@ -17,6 +17,7 @@ class ClientAcceptor;
 class Log;
 class MemoryLimit;
 class ProcessTuning;
+class HttpServer;
 class Replication;
 class Role;
 class SessionRegistry;
@@ -36,6 +37,7 @@ class SettingEffects final : public ConfigActions {
     const ProcessInfo& process;
     const Role& role;
     ClientAcceptor& acceptor;
+    HttpServer& http;
     CommandTable& commands;
     CommandStats& stats;
     SessionRegistry& sessions;

@@ -45,6 +45,7 @@ enum class Standing {
 enum class SettingAction : std::uint8_t {
   kNone,  // the value is read where it is needed, or taken with all others after each change
   kListen,
+  kListenForHttp,
   kEnterDirectory,
   kLookAtDump,
   kAppendOnly,

@@ -109,6 +109,9 @@ struct NetworkSettings {
   std::string bind_source_addr;
   std::uint16_t port{};
   int tcp_backlog{};
+  std::uint16_t metrics_port{};
+  std::vector<std::string> metrics_bind;
+  std::vector<std::string> metrics_hosts;
   std::string unixsocket;
   std::uint32_t unixsocketperm{};
   bool protected_mode{};
@@ -328,6 +331,7 @@ struct TlsSettings {
   seconds tls_session_cache_timeout{};
   bool tls_cluster{};
   bool tls_replication{};
+  bool metrics_tls{};
   TlsAuthClients tls_auth_clients{};
   bool tls_prefer_server_ciphers{};
   bool tls_session_caching{};
@@ -349,7 +353,9 @@ struct TlsSettings {
   bool tls_verify_host{};              // our own
 
   // Certificates are loaded only then.
-  [[nodiscard]] bool uses_tls() const { return tls_port != 0 || tls_cluster || tls_replication; }
+  [[nodiscard]] bool uses_tls() const {
+    return tls_port != 0 || tls_cluster || tls_replication || metrics_tls;
+  }
 };
 
 // A class that needs one subject takes a reference to that struct alone.

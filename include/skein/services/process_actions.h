@@ -50,6 +50,8 @@ class ProcessActions {
   virtual void reset_statistics() = 0;
   // What CLUSTER DOCTOR examines of the node itself.
   [[nodiscard]] virtual NodeCondition condition() { return {}; }
+  // Returns the reply to CLUSTER SUMMARY.
+  [[nodiscard]] virtual std::string node_summary() { return "{}"; }
   // The wall clock to the microsecond, read now and not once a turn: TIME.
   [[nodiscard]] virtual std::int64_t wall_micros() = 0;
 

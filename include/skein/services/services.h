@@ -72,9 +72,12 @@ class Services final : public NodeView, public ServiceParts {
 [[nodiscard]] inline Services& services_of(const Call& call) { return static_cast<Services&>(call.node); }
 
 // The kind of process that answers, as clients are told.
+[[nodiscard]] inline std::string_view mode_of(const Services& services, const Keyspace& keyspace) {
+  if (services.sentinel != nullptr) return "sentinel";
+  return keyspace.context().rules.cluster_mode ? "cluster" : "standalone";
+}
 [[nodiscard]] inline std::string_view mode_of(const Call& call) {
-  if (services_of(call).sentinel != nullptr) return "sentinel";
-  return call.keyspace.context().rules.cluster_mode ? "cluster" : "standalone";
+  return mode_of(services_of(call), call.keyspace);
 }
 
 }  // namespace skein

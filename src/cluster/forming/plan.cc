@@ -15,13 +15,18 @@ namespace {
 // With fewer than three primaries, losing one leaves no majority for a failover.
 constexpr std::size_t kMinShards = 3;
 
+const std::string& host_of(const PlanNode& node, const HostsById& hosts) {
+  const auto found = hosts.find(node.id);
+  return found != hosts.end() ? found->second : node.address.host;
+}
+
 // Orders the nodes round-robin by host: the first node of each host, then the second of each, and so on.
-std::vector<PlanNode> interleave_hosts(std::vector<PlanNode> nodes) {
+std::vector<PlanNode> interleave_hosts(std::vector<PlanNode> nodes, const HostsById& hosts) {
   std::ranges::sort(nodes, [](const PlanNode& a, const PlanNode& b) { return a.address < b.address; });
   std::map<std::string, std::size_t> dealt;
   std::multimap<std::size_t, PlanNode> by_turn;
   for (PlanNode& node : nodes) {
-    const std::size_t turn = dealt[node.address.host]++;
+    const std::size_t turn = dealt[host_of(node, hosts)]++;
     by_turn.emplace(turn, std::move(node));
   }
   nodes.clear();
@@ -33,13 +38,13 @@ std::vector<PlanNode> interleave_hosts(std::vector<PlanNode> nodes) {
 // it with any number of replicas.
 class Colocation {
  public:
-  explicit Colocation(const Plan& plan) {
+  Colocation(const Plan& plan, const HostsById& hosts) : hosts_(hosts) {
     for (std::size_t i = 0; i < plan.nodes.size(); ++i) add(plan.nodes[i], i < plan.shards ? kMostSeeds : 1);
   }
 
   // Swaps the shards of two replicas if that puts fewer nodes of the same shard on the same host.
   bool swap_if_better(PlanNode& a, PlanNode& b) {
-    if (a.shard == b.shard || a.address.host == b.address.host) return false;
+    if (a.shard == b.shard || host_of(a, hosts_) == host_of(b, hosts_)) return false;
     const std::size_t now = weight(a, a.shard) - 1 + weight(b, b.shard) - 1;
     if (weight(a, b.shard) + weight(b, a.shard) >= now) return false;
     --weight(a, a.shard);
@@ -51,9 +56,12 @@ class Colocation {
   }
 
  private:
-  std::size_t& weight(const PlanNode& node, std::size_t shard) { return weights_[node.address.host][shard]; }
+  std::size_t& weight(const PlanNode& node, std::size_t shard) {
+    return weights_[host_of(node, hosts_)][shard];
+  }
   void add(const PlanNode& node, std::size_t more) { weight(node, node.shard) += more; }
 
+  const HostsById& hosts_;
   std::map<std::string, std::map<std::size_t, std::size_t>> weights_;
 };
 
@@ -153,9 +161,9 @@ std::string Plan::describe() const {
 }
 
 Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch,
-                 const std::map<NodeId, SlotBitmap>& key_slots) {
+                 const std::map<NodeId, SlotBitmap>& key_slots, const HostsById& hosts) {
   SKEIN_ASSERT(shards > 0 && shards <= nodes.size() && key_slots.size() <= shards);
-  Plan plan{interleave_hosts(std::move(nodes)), shards, first_epoch};
+  Plan plan{interleave_hosts(std::move(nodes), hosts), shards, first_epoch};
   if (!key_slots.empty()) {
     std::ranges::stable_sort(plan.nodes, {}, [&](const PlanNode& node) {
       return key_slots.contains(node.id) ? first_slot(key_slots.at(node.id)).value : kSlotCount;
@@ -166,7 +174,7 @@ Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_ep
   }
   for (std::size_t i = 0; i < plan.nodes.size(); ++i) plan.nodes[i].shard = i % shards;
   // The loop terminates because every swap lowers the penalty for nodes of a shard that share a host.
-  Colocation crowding(plan);
+  Colocation crowding(plan, hosts);
   for (bool has_swapped = true; std::exchange(has_swapped, false);) {
     for (std::size_t a = shards; a < plan.nodes.size(); ++a) {
       for (std::size_t b = a + 1; b < plan.nodes.size(); ++b)

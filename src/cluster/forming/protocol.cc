@@ -128,6 +128,7 @@ constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   field("spare", answer.is_spare);
   field("ips", answer.machine_ips);
   field("keySlots", answer.key_slots);
+  field("zone", answer.zone);
 };
 
 template <typename Whole, typename Fields>

@@ -248,6 +248,19 @@ std::map<NodeId, SlotBitmap> find_key_slots(std::span<const SeedView> survey) {
   return found;
 }
 
+// As for failback, zones replace addresses only if every node has one and they are not all the same.
+HostsById find_zones(std::span<const SeedView> survey) {
+  HostsById zones;
+  bool differ = false;
+  for (const SeedView& view : survey) {
+    if (!view.reply) continue;
+    if (view.reply->answer->zone == 0) return {};
+    const std::string& zone = zones[view.reply->id] = std::to_string(view.reply->answer->zone);
+    differ = differ || std::ranges::any_of(zones, [&](const auto& other) { return other.second != zone; });
+  }
+  return differ ? zones : HostsById{};
+}
+
 // Nodes that have loaded dumps keep their slots, so the dumps must not overlap or leave a shard without
 // slots.
 std::optional<SurveyFinding> check_dumps(std::span<const SeedView> survey, const ClusterSpec& wish) {
@@ -303,7 +316,7 @@ Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish) {
   if (latest != nullptr) return latest->plan;
   const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
   const std::size_t shards = std::min(std::max(wish.shards_for(survey.size()), dumps.size()), nodes.size());
-  return choose_plan(std::move(nodes), shards, newest.next(), dumps);
+  return choose_plan(std::move(nodes), shards, newest.next(), dumps, find_zones(survey));
 }
 
 }  // namespace skein::forming

@@ -1,6 +1,8 @@
 // ClusterNode's face: every input and command goes to the member and ends settled.
 #include <skein/cluster/node/node.h>
 
+#include <skein/cluster/gossip/hosts.h>
+
 #include "member.h"
 
 namespace skein {
@@ -197,6 +199,13 @@ ClusterState ClusterNode::state() const { return member_->knowledge().state; }
 Epoch ClusterNode::current_epoch() const { return member_->knowledge().voter().current_epoch; }
 Epoch ClusterNode::last_vote_epoch() const { return member_->knowledge().voter().last_vote_epoch; }
 bool ClusterNode::is_saving() const { return member_->knowledge().outbox.is_waiting(); }
+std::vector<std::string> ClusterNode::host_names() const {
+  const HostNames hosts(topology(), member_->knowledge().health);
+  std::vector<std::string> names(topology().index_limit());
+  topology().for_each_node(
+      [&](NodeIndex index, const Node& /*node*/) { names[index.value] = hosts.of(index); });
+  return names;
+}
 bool ClusterNode::is_hearsay(NodeIndex index) const { return member_->knowledge().health.at(index).hearsay; }
 std::vector<NodeIndex> ClusterNode::primaries_with_functions() const {
   return find_primaries_with_functions(topology(), member_->knowledge().health);

@@ -66,6 +66,7 @@ constexpr const CommandSpec* kSubcommands[] = {
     &kClusterShards,
     &kClusterSlaves,
     &kClusterSlots,
+    &kClusterSummary,
     &kClusterSyncslots,
     &kClusterSyncslotsInStream,
 };

@@ -36,6 +36,8 @@ void doctor(Call& call) {
   answer(call, report);
 }
 
+void summary(Call& call) { call.reply.bulk(services_of(call).process.node_summary()); }
+
 constexpr ArgSpec kDoctorArgs[] = {
     {.name = "json", .type = ArgType::kPureToken, .token = "JSON", .flags = arg_flag::kOptional}};
 
@@ -54,6 +56,19 @@ constexpr CommandSpec kClusterDoctor{
     .args = kDoctorArgs,
     .tips = {"nondeterministic_output"},
     .handler = doctor,
+};
+
+constexpr CommandSpec kClusterSummary{
+    .name = "SUMMARY",
+    .summary =
+        "An internal command that returns this node's figures and findings for the dashboard, as JSON.",
+    .complexity = "O(N) where N is the number of slots and nodes",
+    .since = "7.0.0",
+    .group = Group::kCluster,
+    .arity = exactly(2),
+    .flags = flag::kAdmin | flag::kLoading | flag::kStale | flag::kAllowBusy,
+    .tips = {"nondeterministic_output"},
+    .handler = summary,
 };
 
 }  // namespace skein

@@ -99,6 +99,7 @@ extern const CommandSpec kClusterSyncslotsInStream;
 extern const CommandSpec kTrimslots;
 // cluster_doctor.cc
 extern const CommandSpec kClusterDoctor;
+extern const CommandSpec kClusterSummary;
 // cluster_views.cc
 extern const CommandSpec kClusterInfo;
 extern const CommandSpec kClusterLinks;

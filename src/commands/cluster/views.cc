@@ -1,4 +1,7 @@
 // CLUSTER subcommands that show: INFO, LINKS, MYID, NODES, REPLICAS, SHARDS, SLOTS.
+#include <skein/commands/cluster/cluster_info.h>
+#include <skein/stats/info_text.h>
+
 #include "family.h"
 
 #include <skein/base/wire_words.h>
@@ -10,49 +13,10 @@ namespace skein {
 namespace {
 
 // "cluster_stats_messages_ping_sent:3" for every kind there was, then their sum.
-void print_messages(std::string& out, const std::array<std::uint64_t, kMessageTypes>& counts,
-                    std::string_view way) {
-  std::uint64_t sum = 0;
-  for (std::size_t type = 0; type < counts.size(); ++type) {
-    sum += counts[type];
-    if (counts[type] == 0) continue;
-    fmt::format_to(std::back_inserter(out), "cluster_stats_messages_{}_{}:{}\r\n",
-                   message_type_name(static_cast<MessageType>(type)), way, counts[type]);
-  }
-  fmt::format_to(std::back_inserter(out), "cluster_stats_messages_{}:{}\r\n", way, sum);
-}
-
-void info(Call& call, ClusterNode& member) {
-  const ClusterInfo facts = member.info();
-  std::string out = fmt::format(
-      "cluster_state:{}\r\n"
-      "cluster_slots_assigned:{}\r\n"
-      "cluster_slots_ok:{}\r\n"
-      "cluster_slots_pfail:{}\r\n"
-      "cluster_slots_fail:{}\r\n"
-      "cluster_known_nodes:{}\r\n"
-      "cluster_size:{}\r\n"
-      "cluster_current_epoch:{}\r\n"
-      "cluster_my_epoch:{}\r\n",
-      facts.state == ClusterState::kOk ? "ok" : "fail", facts.slots_assigned, facts.slots_ok,
-      facts.slots_pfail, facts.slots_fail, facts.known_nodes, facts.size, facts.current_epoch.value,
-      facts.my_epoch.value);
-  print_messages(out, facts.messages.sent, "sent");
-  print_messages(out, facts.messages.received, "received");
-  fmt::format_to(std::back_inserter(out), "total_cluster_links_buffer_limit_exceeded:{}\r\n",
-                 services_of(call).cluster_actions->links_over_limit());
-  if (const std::uint64_t dropped = services_of(call).cluster_actions->messages_dropped(); dropped != 0)
-    fmt::format_to(std::back_inserter(out), "cluster_stats_messages_dropped:{}\r\n", dropped);
-  // These lines appear once the shard has taken part in an atomic slot migration.
-  if (const SlotMigrator& migrator = member.migrator(); !migrator.marks().shard.is_none()) {
-    const MigrationJob* const job = migrator.current_job();
-    const Database& db = call.keyspace.db(0);
-    fmt::format_to(std::back_inserter(out),
-                   "cluster_slot_migration:{}\r\ncluster_slots_blocked:{}\r\ncluster_hidden_keys:{}\r\n",
-                   job != nullptr ? job->state_name() : "none", migrator.slot_access().blocked.count(),
-                   db.size() - db.count_visible().keys);
-  }
-  call.reply.verbatim("txt", out);
+void info(Call& call, ClusterNode& /*member*/) {
+  InfoText text;
+  write_cluster_info(services_of(call), call.keyspace, text);
+  call.reply.verbatim("txt", text.text());
 }
 
 void links(Call& call, ClusterNode& member) {

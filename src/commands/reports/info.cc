@@ -5,9 +5,12 @@
 
 #include <skein/base/text.h>
 #include <skein/cluster/node/node.h>
+#include <skein/commands/reports/metrics.h>
 #include <skein/commands/reports/specs.h>
+#include <skein/config/config.h>
 #include <skein/doctor/condition.h>
 #include <skein/services/process_actions.h>
+#include <skein/stats/slowlog.h>
 
 #include "family.h"
 
@@ -20,58 +23,75 @@ void write_modules_section(const InfoSource&, InfoText&) {}
 void write_lease(const InfoSource& from, InfoText& to) {
   const LeaseFigures lease = from.services.cluster->lease_figures();
   const bool held = lease.verdict == LeaseVerdict::kHeld;
-  const auto left = held ? std::max(lease.end - from.call.now.mono, nanoseconds{0}) : nanoseconds{0};
-  to.field("cluster_write_lease", lease_verdict_name(lease.verdict));
+  const auto left = held ? std::max(lease.end - from.now.mono, nanoseconds{0}) : nanoseconds{0};
+  to.state("cluster_write_lease", lease_verdict_name(lease.verdict), gauge("skein_write_lease_state"));
   // As a number: whether writes are executed now.
   const bool may_write =
       held || lease.verdict == LeaseVerdict::kAlone || lease.verdict == LeaseVerdict::kNotNeeded;
-  to.field("cluster_write_lease_held", may_write ? 1 : 0);
-  to.field("cluster_write_lease_left_ms", std::chrono::duration_cast<milliseconds>(left).count());
-  to.field("cluster_write_lease_lapses", lease.lapses);
+  to.field("cluster_write_lease_held", may_write ? 1 : 0, gauge("redis_cluster_write_lease_held"));
+  to.field("cluster_write_lease_left_ms", std::chrono::duration_cast<milliseconds>(left).count(),
+           gauge("skein_write_lease_left_seconds", Metric::Unit::kMilliseconds));
+  to.field("cluster_write_lease_lapses", lease.lapses, counter("redis_cluster_write_lease_lapses"));
 }
 
 void write_sync_replication(const InfoSource& from, InfoText& to) {
   const SyncInfo sync = from.services.cluster->sync_info();
-  to.field("sync_replication_state", name_of(sync.state));
+  to.state("sync_replication_state", name_of(sync.state), gauge("skein_sync_replication_state"));
   if (sync.state == SyncInfo::State::kOff) return;
-  to.field("sync_replicas_in_sync", sync.replicas_in_sync);
-  to.field("sync_unready_nodes", sync.unready_nodes);
+  to.field("sync_replicas_in_sync", sync.replicas_in_sync, gauge("skein_sync_replicas_in_sync"));
+  to.field("sync_unready_nodes", sync.unready_nodes, gauge("skein_sync_unready_nodes"));
   to.field("sync_record", sync.record_number);
   for (std::size_t i = 0; i < sync.nodes.size(); ++i) {
     const SyncInfo::Node& node = sync.nodes[i];
     to.field(fmt::format("sync_node{}", i),
              fmt::format("id={},addr={},state={}", node.id.view(), node.address, node.state));
+    if (to.metrics() == nullptr) continue;
+    to.metrics()->add(gauge("skein_sync_node_in_sync"), "Whether a node of this shard is in the in-sync set",
+                      node.state == "primary" || node.state == "in-sync" ? 1 : 0,
+                      format_labels(
+                          {{"id", node.id.view()}, {"address", node.address}, {"state", node.state}}));
   }
   const std::optional<CommitFigures>& commit = from.facts.sync;
   if (!commit) return;
   to.field("sync_commit_offset", commit->offset);
-  to.field("sync_commit_lag_bytes", commit->lag_bytes);
-  to.field("sync_commit_lag_ms", commit->lag.count());
-  to.field("sync_held_clients", commit->held_clients);
-  to.field("sync_held_bytes", commit->held_bytes);
-  to.field("sync_dropped_clients", commit->dropped_clients);
+  to.field("sync_commit_lag_bytes", commit->lag_bytes, gauge("skein_sync_commit_lag_bytes"));
+  to.field("sync_commit_lag_ms", commit->lag.count(),
+           gauge("skein_sync_commit_lag_seconds", Metric::Unit::kMilliseconds));
+  to.field("sync_held_clients", commit->held_clients, gauge("skein_sync_held_clients"));
+  to.field("sync_held_bytes", commit->held_bytes, gauge("skein_sync_held_bytes"));
+  to.field("sync_dropped_clients", commit->dropped_clients, counter("skein_sync_dropped_clients_total"));
 }
 
 void write_cluster_section(const InfoSource& from, InfoText& to) {
-  to.field("cluster_enabled", from.call.keyspace.context().rules.cluster_mode);
+  to.field("cluster_enabled", from.keyspace.context().rules.cluster_mode, gauge("redis_cluster_enabled"));
   FindingCounts findings = count_findings(examine(from.services.process.condition()));
   if (from.services.cluster != nullptr) {
     write_lease(from, to);
-    to.field("cluster_inbound_only_peers", from.services.cluster->count_inbound_only_peers());
-    to.field("cluster_failback_state", from.services.cluster->failback_state());
+    to.field("cluster_inbound_only_peers", from.services.cluster->count_inbound_only_peers(),
+             gauge("redis_cluster_inbound_only_peers"));
+    to.state("cluster_failback_state", from.services.cluster->failback_state(),
+             gauge("skein_failback_state"));
     write_sync_replication(from, to);
-    findings.add(from.services.cluster->count_findings(from.call.now));
+    findings.add(from.services.cluster->count_findings(from.now));
   }
-  to.field("cluster_doctor_findings", findings.all);
-  to.field("cluster_doctor_critical", findings.critical);
-  to.field("cluster_doctor_warnings", findings.warning);
+  to.field("cluster_doctor_findings", findings.all, gauge("redis_cluster_doctor_findings"));
+  to.field("cluster_doctor_critical", findings.critical, gauge("redis_cluster_doctor_critical"));
+  to.field("cluster_doctor_warnings", findings.warning, gauge("redis_cluster_doctor_warnings"));
 }
 
 void write_keyspace_section(const InfoSource& from, InfoText& to) {
-  const Keyspace& keyspace = from.call.keyspace;
+  const Keyspace& keyspace = from.keyspace;
   for (int i = 0; i < keyspace.count(); ++i) {
     const Database& db = keyspace.db(i);
     const auto [keys, expiring] = db.count_visible();
+    if (MetricsText* const metrics = to.metrics(); metrics != nullptr && (keys > 0 || i == 0)) {
+      const std::string labels = format_labels({{"db", fmt::format("db{}", i)}});
+      metrics->add(gauge("redis_db_keys"), "The keys of a database", static_cast<double>(keys), labels);
+      metrics->add(gauge("redis_db_keys_expiring"), "The keys of a database that have a TTL",
+                   static_cast<double>(expiring), labels);
+      metrics->add(gauge("redis_db_avg_ttl_seconds", Metric::Unit::kMilliseconds),
+                   "The estimated mean TTL in a database", static_cast<double>(db.average_ttl()), labels);
+    }
     if (keys == 0) continue;
     auto line = fmt::format("keys={},expires={},avg_ttl={}", keys, expiring, db.average_ttl());
     // Tools that are made for 7.0 see its line for as long as no field expires.
@@ -116,40 +136,41 @@ bool is_wanted(const Call& call, const Section& section) {
   return false;
 }
 
-void info(Call& call) {
-  const InfoFacts facts = services_of(call).process.info_facts();
-  const auto elsewhere =
-      services_of(call).sentinel == nullptr ? Section::Where::kSentinel : Section::Where::kServer;
-  const InfoSource source{.call = call, .services = services_of(call), .facts = facts};
-  InfoText text;
+template <typename Filter>
+void write_sections(const Services& services, const Keyspace& keyspace, Now now, InfoText& to,
+                    Filter&& is_selected) {
+  const InfoFacts facts = services.process.info_facts();
+  const auto elsewhere = services.sentinel == nullptr ? Section::Where::kSentinel : Section::Where::kServer;
+  const InfoSource source{.keyspace = keyspace, .now = now, .services = services, .facts = facts};
   for (const Section& section : kSections) {
-    if (section.where == elsewhere || !is_wanted(call, section)) continue;
-    text.section(section.title);
-    section.write(source, text);
+    if (section.where == elsewhere || !is_selected(section)) continue;
+    to.section(section.title);
+    section.write(source, to);
   }
+}
+
+void info(Call& call) {
+  InfoText text;
+  write_sections(services_of(call), call.keyspace, call.now, text,
+                 [&](const Section& section) { return is_wanted(call, section); });
   call.reply.verbatim("txt", text.text());
 }
 
 }  // namespace
 
-void InfoText::human(std::string_view name, std::uint64_t value) {
-  constexpr std::string_view kUnits = "BKMGTPE";
-  if (value < 1024) {
-    field(name, fmt::format("{}B", value));
-    return;
-  }
-  auto shown = static_cast<double>(value);
-  std::size_t unit = 0;
-  for (std::uint64_t rest = value; rest >= 1024 && unit + 1 < kUnits.size(); rest /= 1024) {
-    shown /= 1024;
-    ++unit;
-  }
-  field(name, fmt::format("{:.2f}{}", shown, kUnits[unit]));
-}
-
-void InfoText::bytes(std::string_view name, std::uint64_t value) {
-  field(name, value);
-  human(fmt::format("{}_human", name), value);
+void write_info_metrics(const Services& services, const Keyspace& keyspace, Now now, MetricsText& to) {
+  to.add(gauge("redis_up"), "Always 1. Use Prometheus's own metric `up` to detect a server that is down", 1);
+  InfoText text(to);
+  write_sections(services, keyspace, now, text, [](const Section& /*section*/) { return true; });
+  if (services.sentinel != nullptr) return;
+  const auto& slow = services.slowlog.calls();
+  to.add(gauge("redis_slowlog_length"), "The number of entries in the slow log",
+         static_cast<double>(slow.size()));
+  to.add(gauge("redis_slowlog_last_id"), "The ID of the newest entry in the slow log",
+         slow.empty() ? 0 : static_cast<double>(std::max(slow.front().id, slow.back().id)));
+  to.add(gauge("redis_config_maxmemory"), "The setting maxmemory",
+         static_cast<double>(services.config->maxmemory));
+  to.add(gauge("redis_config_io_threads"), "The setting io-threads", services.config->io_threads);
 }
 
 constexpr ArgSpec kInfoArgs[] = {{.name = "section", .flags = arg_flag::kOptional | arg_flag::kMultiple}};

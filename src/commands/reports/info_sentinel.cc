@@ -9,17 +9,19 @@ namespace skein {
 
 void write_sentinel_section(const InfoSource& from, InfoText& to) {
   const sentinel::Sentinel& sentinel = from.services.sentinel->sentinel();
-  const MonoTime now = from.call.now.mono;
+  const MonoTime now = from.now.mono;
   const auto since = sentinel.tilt_since();
   const auto scripts = sentinel.scripts(now);
-  to.field("sentinel_masters", sentinel.shards().size());
-  to.field("sentinel_tilt", since.has_value());
+  to.field("sentinel_masters", sentinel.shards().size(), gauge("redis_sentinel_masters"));
+  to.field("sentinel_tilt", since.has_value(), gauge("redis_sentinel_tilt"));
   to.field("sentinel_tilt_since_seconds",
            since ? std::chrono::duration_cast<std::chrono::seconds>(now - *since).count() : -1);
   to.field("sentinel_running_scripts",
-           std::count_if(scripts.begin(), scripts.end(), [](const auto& script) { return script.runs; }));
-  to.field("sentinel_scripts_queue_length", scripts.size());
-  to.field("sentinel_simulate_failure_flags", sentinel.simulated_crashes());
+           std::count_if(scripts.begin(), scripts.end(), [](const auto& script) { return script.runs; }),
+           gauge("redis_sentinel_running_scripts"));
+  to.field("sentinel_scripts_queue_length", scripts.size(), gauge("redis_sentinel_scripts_queue_length"));
+  to.field("sentinel_simulate_failure_flags", sentinel.simulated_crashes(),
+           gauge("redis_sentinel_simulate_failure_flags"));
   std::ptrdiff_t unrelated = 0;
   for (const auto& shard : sentinel.shards()) {
     unrelated += std::ranges::count_if(shard->replicas, [](const auto& replica) {
@@ -35,6 +37,16 @@ void write_sentinel_section(const InfoSource& from, InfoText& to) {
              fmt::format("name={},status={},address={}:{},slaves={},sentinels={}", shard->name, status,
                          sentinel.shown(primary.address), primary.address.port, shard->replicas.size(),
                          shard->voters()));
+    if (to.metrics() == nullptr) continue;
+    const std::string labels = format_labels(
+        {{"master_name", shard->name},
+         {"master_address", fmt::format("{}:{}", sentinel.shown(primary.address), primary.address.port)}});
+    to.metrics()->add(gauge("redis_sentinel_master_status"), "Whether a monitored primary is up",
+                      status == "ok" ? 1 : 0, labels + "," + format_labels({{"master_status", status}}));
+    to.metrics()->add(gauge("redis_sentinel_master_slaves"), "The known replicas of a monitored primary",
+                      static_cast<double>(shard->replicas.size()), labels);
+    to.metrics()->add(gauge("redis_sentinel_master_sentinels"), "The known Sentinels of a monitored primary",
+                      static_cast<double>(shard->voters()), labels);
   }
 }
 

@@ -1,10 +1,8 @@
-// INFO's sections about work done: statistics, commands, errors, and where data goes.
+// INFO's sections about work done: statistics and persistence.
 #include <algorithm>
 
 #include "info.h"
 
-#include <skein/command/node_facts.h>
-#include <skein/command/table/command.h>
 #include <skein/config/config.h>
 #include <skein/listening/channels.h>
 #include <skein/listening/tracking.h>
@@ -39,34 +37,40 @@ void write_loading(const PersistenceFacts& facts, std::int64_t now, InfoText& to
 }
 
 void write_append_only(const PersistenceFacts& children, const AppendOnlyFacts& facts, InfoText& to) {
-  to.field("aof_enabled", facts.on);
-  to.field("aof_rewrite_in_progress", children.rewriting || facts.is_rewriting_without_child);
-  to.field("aof_rewrite_scheduled", facts.rewrite_scheduled);
-  to.field("aof_last_rewrite_time_sec", children.last_rewrite_seconds);
-  to.field("aof_current_rewrite_time_sec", children.rewriting_seconds);
-  to.field("aof_last_bgrewrite_status",
-           children.last_rewrite_ok && facts.rewrites_failed_in_a_row == 0 ? "ok" : "err");
+  to.field("aof_enabled", facts.on, gauge("redis_aof_enabled"));
+  to.field("aof_rewrite_in_progress", children.rewriting || facts.is_rewriting_without_child,
+           gauge("redis_aof_rewrite_in_progress"));
+  to.field("aof_rewrite_scheduled", facts.rewrite_scheduled, gauge("redis_aof_rewrite_scheduled"));
+  to.field("aof_last_rewrite_time_sec", children.last_rewrite_seconds,
+           gauge("redis_aof_last_rewrite_duration_seconds"));
+  to.field("aof_current_rewrite_time_sec", children.rewriting_seconds,
+           gauge("redis_aof_current_rewrite_duration_seconds"));
+  to.status("aof_last_bgrewrite_status",
+            children.last_rewrite_ok && facts.rewrites_failed_in_a_row == 0 ? "ok" : "err",
+            gauge("redis_aof_last_bgrewrite_status"));
   to.field("aof_rewrites", children.rewrites);
   to.field("aof_rewrites_consecutive_failures", facts.rewrites_failed_in_a_row);
-  to.field("aof_last_write_status", facts.trouble.empty() ? "ok" : "err");
-  to.field("aof_last_cow_size", children.last_rewrite_cow);
+  to.status("aof_last_write_status", facts.trouble.empty() ? "ok" : "err",
+            gauge("redis_aof_last_write_status"));
+  to.field("aof_last_cow_size", children.last_rewrite_cow, gauge("redis_aof_last_cow_size_bytes"));
   to.zeros({"module_fork_in_progress", "module_fork_last_cow_size"});
   if (!facts.on) return;
-  to.field("aof_current_size", facts.size);
-  to.field("aof_base_size", facts.base_size);
-  to.field("aof_pending_rewrite", facts.rewrite_scheduled);
-  to.field("aof_buffer_length", facts.waiting);
-  to.field("aof_unwritten_acknowledged_bytes", facts.unwritten_told);
-  to.field("aof_pending_bio_fsync", facts.syncing);
-  to.field("aof_delayed_fsync", facts.delayed);
-  to.field("aof_slow_syncs", facts.slow_syncs);
+  to.field("aof_current_size", facts.size, gauge("redis_aof_current_size_bytes"));
+  to.field("aof_base_size", facts.base_size, gauge("redis_aof_base_size_bytes"));
+  to.field("aof_pending_rewrite", facts.rewrite_scheduled, gauge("redis_aof_pending_rewrite"));
+  to.field("aof_buffer_length", facts.waiting, gauge("redis_aof_buffer_length"));
+  to.field("aof_unwritten_acknowledged_bytes", facts.unwritten_told,
+           gauge("skein_aof_unwritten_acknowledged_bytes"));
+  to.field("aof_pending_bio_fsync", facts.syncing, gauge("redis_aof_pending_bio_fsync"));
+  to.field("aof_delayed_fsync", facts.delayed, counter("redis_aof_delayed_fsync"));
+  to.field("aof_slow_syncs", facts.slow_syncs, counter("skein_aof_slow_syncs_total"));
 }
 
 }  // namespace
 
 void write_persistence_section(const InfoSource& from, InfoText& to) {
   const PersistenceFacts facts = from.services.snapshots.persistence_facts();
-  to.field("loading", facts.loading);
+  to.field("loading", facts.loading, gauge("redis_loading_dump_file"));
   to.field("async_loading", facts.loading_beside);
   to.field("current_cow_peak", facts.cow_peak);
   to.field("current_cow_size", facts.cow_now);
@@ -74,136 +78,118 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   to.decimals("current_fork_perc", facts.fork_percent);
   to.field("current_save_keys_processed", facts.keys_processed);
   to.field("current_save_keys_total", facts.keys_total);
-  to.field("rdb_changes_since_last_save", from.call.keyspace.context().unsaved.count());
-  to.field("rdb_bgsave_in_progress", facts.saving);
-  to.field("rdb_last_save_time", facts.last_save_unix);
-  to.field("rdb_last_bgsave_status", facts.last_background_ok ? "ok" : "err");
-  to.field("rdb_last_bgsave_time_sec", facts.last_background_seconds);
-  to.field("rdb_current_bgsave_time_sec", facts.saving_seconds);
+  to.field("rdb_changes_since_last_save", from.keyspace.context().unsaved.count(),
+           gauge("redis_rdb_changes_since_last_save"));
+  to.field("rdb_bgsave_in_progress", facts.saving, gauge("redis_rdb_bgsave_in_progress"));
+  to.field("rdb_last_save_time", facts.last_save_unix, gauge("redis_rdb_last_save_timestamp_seconds"));
+  to.status("rdb_last_bgsave_status", facts.last_background_ok ? "ok" : "err",
+            gauge("redis_rdb_last_bgsave_status"));
+  to.field("rdb_last_bgsave_time_sec", facts.last_background_seconds,
+           gauge("redis_rdb_last_bgsave_duration_seconds"));
+  to.field("rdb_current_bgsave_time_sec", facts.saving_seconds,
+           gauge("redis_rdb_current_bgsave_duration_seconds"));
   to.field("rdb_saves", facts.saves);
-  to.field("rdb_last_cow_size", facts.last_cow);
+  to.field("rdb_last_cow_size", facts.last_cow, gauge("redis_rdb_last_cow_size_bytes"));
   to.field("rdb_last_load_keys_expired", facts.last_load_expired);
   to.field("rdb_last_load_keys_loaded", facts.last_load_loaded);
   const AppendOnlyFacts append_only = from.services.append_only.append_only_facts();
   const auto& kept = append_only.kept.empty() ? facts.kept : append_only.kept;
-  to.field("kept_copies", facts.kept.size() + append_only.kept.size());
+  to.field("kept_copies", facts.kept.size() + append_only.kept.size(), gauge("skein_kept_copies"));
   if (!kept.empty()) to.field("kept_copy", kept.back());
   write_append_only(facts, append_only, to);
   if (facts.fork_seconds_left) to.field("current_fork_eta_seconds", *facts.fork_seconds_left);
-  if (facts.loading || facts.loading_beside) write_loading(facts, from.call.now.wall.value / 1000, to);
+  if (facts.loading || facts.loading_beside) write_loading(facts, from.now.wall.value / 1000, to);
 }
 
 void write_stats_section(const InfoSource& from, InfoText& to) {
   const InfoFacts& facts = from.facts;
-  const KeyspaceContext& keyspace = from.call.keyspace.context();
-  to.field("total_connections_received", facts.connections_received);
-  to.field("total_commands_processed", from.services.stats.total_calls());
+  const KeyspaceContext& keyspace = from.keyspace.context();
+  to.field("total_connections_received", facts.connections_received,
+           counter("redis_connections_received_total"));
+  to.field("total_commands_processed", from.services.stats.total_calls(),
+           counter("redis_commands_processed_total"));
   to.field("instantaneous_ops_per_sec", static_cast<std::int64_t>(facts.ops_per_second));
-  to.field("total_net_input_bytes", facts.net_input_bytes);
-  to.field("total_net_output_bytes", facts.net_output_bytes);
+  to.field("total_net_input_bytes", facts.net_input_bytes, counter("redis_net_input_bytes_total"));
+  to.field("total_net_output_bytes", facts.net_output_bytes, counter("redis_net_output_bytes_total"));
   const ReplicationFacts replication = from.services.replication.replication_facts();
-  to.field("total_net_repl_input_bytes", replication.net_input_bytes);
-  to.field("total_net_repl_output_bytes", replication.net_output_bytes);
+  to.field("total_net_repl_input_bytes", replication.net_input_bytes,
+           counter("redis_net_repl_input_bytes_total"));
+  to.field("total_net_repl_output_bytes", replication.net_output_bytes,
+           counter("redis_net_repl_output_bytes_total"));
   to.decimals("instantaneous_input_kbps", facts.input_kbps);
   to.decimals("instantaneous_output_kbps", facts.output_kbps);
   to.decimals("instantaneous_input_repl_kbps", replication.input_kbps);
   to.decimals("instantaneous_output_repl_kbps", replication.output_kbps);
-  to.field("rejected_connections", facts.connections_rejected);
+  to.field("rejected_connections", facts.connections_rejected, counter("redis_rejected_connections_total"));
   if (!facts.certificates.empty()) {
-    to.field("tls_handshakes_waiting", facts.handshakes_waiting);
-    to.field("tls_handshakes_made", facts.handshakes_made);
-    to.field("tls_handshakes_failed", facts.handshakes_failed);
+    to.field("tls_handshakes_waiting", facts.handshakes_waiting, gauge("skein_tls_handshakes_waiting"));
+    to.field("tls_handshakes_made", facts.handshakes_made, counter("skein_tls_handshakes_total"));
+    to.field("tls_handshakes_failed", facts.handshakes_failed, counter("skein_tls_handshakes_failed_total"));
   }
   if (facts.bus_secret) {
     to.field("cluster_secret_signers", facts.bus_secret->signers);
-    to.field("cluster_secret_packets_refused", facts.bus_secret->packets_refused);
+    to.field("cluster_secret_packets_refused", facts.bus_secret->packets_refused,
+             counter("skein_cluster_packets_refused_total"));
   }
-  to.field("sync_full", replication.full_syncs);
-  to.field("sync_partial_ok", replication.partial_syncs);
-  to.field("sync_partial_err", replication.partial_refusals);
-  to.field("expired_keys", keyspace.counters.expired_keys);
-  to.field("expired_subkeys", keyspace.counters.expired_fields);
-  to.decimals("expired_stale_perc", facts.expired_stale_percent);
-  to.field("expired_time_cap_reached_count", facts.expire_time_cap_reached);
+  to.field("sync_full", replication.full_syncs, counter("redis_replica_resyncs_full"));
+  to.field("sync_partial_ok", replication.partial_syncs, counter("redis_replica_partial_resync_accepted"));
+  to.field("sync_partial_err", replication.partial_refusals, counter("redis_replica_partial_resync_denied"));
+  to.field("expired_keys", keyspace.counters.expired_keys, counter("redis_expired_keys_total"));
+  to.field("expired_subkeys", keyspace.counters.expired_fields, counter("redis_expired_subkeys_total"));
+  to.decimals("expired_stale_perc", facts.expired_stale_percent, 2, gauge("redis_expired_stale_percentage"));
+  to.field("expired_time_cap_reached_count", facts.expire_time_cap_reached,
+           counter("redis_expired_time_cap_reached_total"));
   to.field("expire_cycle_cpu_milliseconds", facts.expire_cycle_cpu_ms);
-  to.field("evicted_keys", keyspace.counters.evicted_keys);
-  to.field("evicted_clients", from.facts.evicted_clients);
+  to.field("evicted_keys", keyspace.counters.evicted_keys, counter("redis_evicted_keys_total"));
+  to.field("evicted_clients", from.facts.evicted_clients, counter("skein_evicted_clients_total"));
   to.field("evicted_scripts", from.services.scripts.cache.evicted());
   to.field("total_eviction_exceeded_time", facts.eviction_exceeded_ms);
   to.field("current_eviction_exceeded_time", facts.eviction_exceeded_now_ms);
-  to.field("keyspace_hits", keyspace.counters.hits);
-  to.field("keyspace_misses", keyspace.counters.misses);
+  to.field("keyspace_hits", keyspace.counters.hits, counter("redis_keyspace_hits_total"));
+  to.field("keyspace_misses", keyspace.counters.misses, counter("redis_keyspace_misses_total"));
   const Channels& channels = from.services.channels;
-  to.field("pubsub_channels", channels.count(ChannelKind::kPlain));
-  to.field("pubsub_patterns", channels.count(ChannelKind::kPattern));
-  to.field("pubsubshard_channels", channels.count(ChannelKind::kShard));
+  to.field("pubsub_channels", channels.count(ChannelKind::kPlain), gauge("redis_pubsub_channels"));
+  to.field("pubsub_patterns", channels.count(ChannelKind::kPattern), gauge("redis_pubsub_patterns"));
+  to.field("pubsubshard_channels", channels.count(ChannelKind::kShard), gauge("redis_pubsubshard_channels"));
   const PersistenceFacts persistence = from.services.snapshots.persistence_facts();
-  to.field("latest_fork_usec", persistence.last_fork_micros);
+  to.field("latest_fork_usec", persistence.last_fork_micros,
+           gauge("redis_latest_fork_seconds", Metric::Unit::kMicroseconds));
   to.field("total_forks", persistence.forks);
-  to.field("migrate_cached_sockets", facts.migrate_cached_sockets);
+  to.field("migrate_cached_sockets", facts.migrate_cached_sockets,
+           gauge("redis_migrate_cached_sockets_total"));
   to.zeros({"slave_expires_tracked_keys"});
-  to.field("active_defrag_hits", facts.defrag.hits);
-  to.field("active_defrag_misses", facts.defrag.misses);
-  to.field("active_defrag_key_hits", facts.defrag.key_hits);
-  to.field("active_defrag_key_misses", facts.defrag.key_misses);
+  to.field("active_defrag_hits", facts.defrag.hits, counter("redis_defrag_hits"));
+  to.field("active_defrag_misses", facts.defrag.misses, counter("redis_defrag_misses"));
+  to.field("active_defrag_key_hits", facts.defrag.key_hits, counter("redis_defrag_key_hits"));
+  to.field("active_defrag_key_misses", facts.defrag.key_misses, counter("redis_defrag_key_misses"));
   to.field("total_active_defrag_time", facts.defrag.total_time.count());
   to.field("current_active_defrag_time", facts.defrag.current_time.count());
   const Tracking::Figures tracking = from.services.tracking.figures();
-  to.field("tracking_total_keys", tracking.keys);
-  to.field("tracking_total_items", tracking.items);
-  to.field("tracking_total_prefixes", tracking.prefixes);
-  to.field("unexpected_error_replies", facts.unexpected_errors);
-  to.field("total_error_replies", from.services.stats.total_errors());
+  to.field("tracking_total_keys", tracking.keys, gauge("redis_tracking_total_keys"));
+  to.field("tracking_total_items", tracking.items, gauge("redis_tracking_total_items"));
+  to.field("tracking_total_prefixes", tracking.prefixes, gauge("redis_tracking_total_prefixes"));
+  to.field("unexpected_error_replies", facts.unexpected_errors, counter("redis_unexpected_error_replies"));
+  to.field("total_error_replies", from.services.stats.total_errors(), counter("redis_total_error_replies"));
   to.field("dump_payload_sanitizations", 0);
-  to.field("total_reads_processed", facts.reads);
-  to.field("total_writes_processed", facts.writes);
+  to.field("total_reads_processed", facts.reads, counter("redis_total_reads_processed"));
+  to.field("total_writes_processed", facts.writes, counter("redis_total_writes_processed"));
   IoThreadFigures threaded;
   for (const IoThreadFigures& thread : facts.io_threads) {
     threaded.reads += thread.reads;
     threaded.writes += thread.writes;
   }
-  to.field("io_threaded_reads_processed", threaded.reads);
-  to.field("io_threaded_writes_processed", threaded.writes);
+  to.field("io_threaded_reads_processed", threaded.reads, counter("redis_io_threaded_reads_processed"));
+  to.field("io_threaded_writes_processed", threaded.writes, counter("redis_io_threaded_writes_processed"));
   to.zeros({"reply_buffer_shrinks", "reply_buffer_expands"});
   const RefusalLog& refusals = from.services.access.refusals();
-  to.field("acl_access_denied_auth", refusals.total(RefusalLog::Reason::kAuth));
-  to.field("acl_access_denied_cmd", refusals.total(RefusalLog::Reason::kCommand));
-  to.field("acl_access_denied_key", refusals.total(RefusalLog::Reason::kKey));
-  to.field("acl_access_denied_channel", refusals.total(RefusalLog::Reason::kChannel));
-}
-
-void write_commandstats_section(const InfoSource& from, InfoText& to) {
-  const auto figures = from.services.stats.figures();
-  for (const auto& command : from.services.commands.all()) {
-    const CommandFigures& f = figures[command->index];
-    if (!command->is_listed() || (f.calls == 0 && f.rejected == 0 && f.failed == 0)) continue;
-    const double micros = static_cast<double>(f.ticks) / from.services.facts.ticks_per_micro;
-    to.field(fmt::format("cmdstat_{}", command->name),
-             fmt::format("calls={},usec={},usec_per_call={:.2f},rejected_calls={},failed_calls={}", f.calls,
-                         static_cast<std::uint64_t>(micros),
-                         f.calls == 0 ? 0.0 : micros / static_cast<double>(f.calls), f.rejected, f.failed));
-  }
-}
-
-void write_errorstats_section(const InfoSource& from, InfoText& to) {
-  for (const auto& [code, count] : from.services.stats.errors()) {
-    to.field(fmt::format("errorstat_{}", code), fmt::format("count={}", count));
-  }
-}
-
-void write_latencystats_section(const InfoSource& from, InfoText& to) {
-  const auto figures = from.services.stats.figures();
-  for (const auto& command : from.services.commands.all()) {
-    const auto& latency = figures[command->index].latency;
-    if (!command->is_listed() || latency == nullptr) continue;
-    std::string values;
-    for (const double percentile : from.services.config->latency_tracking_info_percentiles) {
-      const double micros =
-          static_cast<double>(latency->value_at(percentile)) / from.services.facts.ticks_per_micro;
-      values += fmt::format("{}p{:g}={:.3f}", values.empty() ? "" : ",", percentile, micros);
-    }
-    to.field(fmt::format("latency_percentiles_usec_{}", command->name), values);
-  }
+  to.field("acl_access_denied_auth", refusals.total(RefusalLog::Reason::kAuth),
+           counter("redis_acl_access_denied_auth_total"));
+  to.field("acl_access_denied_cmd", refusals.total(RefusalLog::Reason::kCommand),
+           counter("redis_acl_access_denied_cmd_total"));
+  to.field("acl_access_denied_key", refusals.total(RefusalLog::Reason::kKey),
+           counter("redis_acl_access_denied_key_total"));
+  to.field("acl_access_denied_channel", refusals.total(RefusalLog::Reason::kChannel),
+           counter("redis_acl_access_denied_channel_total"));
 }
 
 }  // namespace skein

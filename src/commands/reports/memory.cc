@@ -123,7 +123,10 @@ void reply_databases(Call& call) {
 
 void memory_stats(Call& call) {
   const InfoFacts facts = services_of(call).process.info_facts();
-  const InfoSource from{.call = call, .services = services_of(call), .facts = facts};
+  const InfoSource from{.keyspace = call.keyspace,
+                        .now = call.now,
+                        .services = services_of(call),
+                        .facts = facts};
   const ReplicationFacts replication = from.services.replication.replication_facts();
   const std::uint64_t used = facts.used_memory;
   const std::uint64_t beside_data = memory_beside_data(from);

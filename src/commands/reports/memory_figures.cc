@@ -31,7 +31,7 @@ std::uint64_t memory_beside_data(const InfoSource& from) {
   sum += replication.log_memory + replication.replicas_memory;
   const ScriptFigures scripts = from.services.scripts.figures();
   sum += scripts.eval_engine + scripts.eval_tables + scripts.function_engine + scripts.function_tables;
-  const Keyspace& keyspace = from.call.keyspace;
+  const Keyspace& keyspace = from.keyspace;
   for (int i = 0; i < keyspace.count(); ++i) sum += table_memory(keyspace.db(i));
   return std::min(sum, from.facts.used_memory);
 }

@@ -27,6 +27,7 @@ class NodeActions final : public Adapter<ProcessActions> {
   InfoFacts info_facts() override { return node_->info.facts(); }
   void reset_statistics() override { node_->info.reset_statistics(); }
   NodeCondition condition() override { return node_->condition.condition(); }
+  std::string node_summary() override { return node_->dashboard.own_summary(); }
 
   // DEBUG SLEEP also blocks the cluster bus, because other nodes are meant to see this node as failed.
   void sleep(microseconds time) override {

@@ -38,12 +38,7 @@ std::string NodeClient::explain(const Reply& error) {
   return text;
 }
 
-void NodeClient::on_socket_up() {
-  // The limits leave room for a full CLUSTER GETSLOTMIGRATIONS.
-  constexpr std::size_t kMaxReplyBytes = std::size_t{16} << 20;
-  constexpr std::size_t kMaxReplyElements = std::size_t{1} << 20;
-  socket_->read_replies(kMaxReplyBytes, kMaxReplyElements);
-}
+void NodeClient::on_socket_up() { socket_->read_replies(max_reply_bytes_, max_reply_bytes_ / 16); }
 
 // Each callback is copied first, because it may destroy this object.
 void NodeClient::on_socket_written() { std::function(callbacks_.on_written)(); }

@@ -32,6 +32,8 @@ class NodeClient final : private RespClient::Owner {
   NodeClient(const NodeClient&) = delete;
   NodeClient& operator=(const NodeClient&) = delete;
 
+  // Must be called before the connection is established.
+  void limit_replies(std::size_t bytes) { max_reply_bytes_ = bytes; }
   void send_command(const std::vector<std::string>& arguments);
   void send_bytes(std::string_view bytes) { socket_->send(bytes); }
   [[nodiscard]] std::size_t unsent() const { return socket_->unsent(); }
@@ -48,6 +50,8 @@ class NodeClient final : private RespClient::Owner {
   std::shared_ptr<RespClient> socket_;
   Callbacks callbacks_;
   bool awaits_login_ = false;
+  // The default leaves room for a full CLUSTER GETSLOTMIGRATIONS.
+  std::size_t max_reply_bytes_ = std::size_t{16} << 20;
 };
 
 }  // namespace skein

@@ -61,10 +61,11 @@ Result<std::string> Rebalancer::start(const RebalanceRequest& request) {
   if (is_active() && !request.is_dry_run)
     return Error("ERR This node is already rebalancing or draining. See CLUSTER REBALANCE STATUS");
   const Topology& topology = node().topology();
-  const auto plan = request.is_drain
-                        ? plan_drain(topology, request.is_forced)
-                        : plan_rebalance(topology, request.excluded,
-                                         static_cast<std::size_t>(parts_.settings.cluster_replicas));
+  const auto plan =
+      request.is_drain
+          ? plan_drain(topology, request.is_forced)
+          : plan_rebalance(topology, request.excluded,
+                           static_cast<std::size_t>(parts_.settings.cluster_replicas), node().host_names());
   if (!plan) return plan.error();
   const std::string text = plan->describe(topology);
   if (plan->moves.empty() && !request.is_drain)

@@ -67,6 +67,7 @@ class Guide(unittest.TestCase):
         counts = re.search(r"^acknowledged: (\d+), stored: (\d+)$", output, flags=re.MULTILINE)
         self.assertTrue(counts, output[-4000:])
         self.assertIn(int(counts[2]) - int(counts[1]), (0, 1))
+        self.assertIn("The dashboard is at http://127.0.0.1:27000/", output)
         self.assertRegex(output, r"redis-cli -p 7002 role\nslave\n")
 
     def test_quickstart_waits_for_synchronous_replicas(self):

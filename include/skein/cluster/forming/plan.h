@@ -33,6 +33,9 @@ struct PlanNode {
   friend bool operator==(const PlanNode&, const PlanNode&) = default;
 };
 
+// Names the host or availability zone of the nodes for which the address does not identify it.
+using HostsById = std::map<NodeId, std::string>;
+
 struct Plan {
   std::vector<PlanNode> nodes;  // Primaries come first, in shard order. Empty means no plan.
   std::size_t shards = 0;
@@ -53,7 +56,8 @@ struct Plan {
 // Requires at least `shards` nodes, in any order. Each node in `key_slots` becomes a primary and keeps those
 // slots, which must be disjoint and leave at least one slot for each other shard.
 [[nodiscard]] Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch,
-                               const std::map<NodeId, SlotBitmap>& key_slots = {});
+                               const std::map<NodeId, SlotBitmap>& key_slots = {},
+                               const HostsById& hosts = {});
 
 // Chooses the primary that this node should replicate after joining an existing cluster. Returns kNoNode if
 // every primary has `replicas` live replicas. A replica moves only if its current primary has more than that.

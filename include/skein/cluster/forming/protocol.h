@@ -69,6 +69,7 @@ struct Answer {
   std::vector<std::string> machine_ips{};
   // The slots of the keys that a new node has loaded at startup. A plan must leave them with that node.
   SlotBitmap key_slots{};
+  std::uint64_t zone = 0;  // A nonzero hash of the sender's availability-zone, if it has one.
   friend bool operator==(const Answer&, const Answer&) = default;
 
   // Returns whether the node is in no cluster and may take part in forming one.

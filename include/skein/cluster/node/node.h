@@ -200,6 +200,8 @@ class ClusterNode {
   [[nodiscard]] Epoch last_vote_epoch() const;
   // True while something that promises durability waits for a save.
   [[nodiscard]] bool is_saving() const;
+  // Returns each node's availability zone or address, whichever failback uses, by NodeIndex.
+  [[nodiscard]] std::vector<std::string> host_names() const;
   // Others have named it, and it has not answered yet.
   [[nodiscard]] bool is_hearsay(NodeIndex index) const;
   // Returns the other primaries that own slots and report having function libraries.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/checksums.h>
 #include <skein/cluster/node/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
@@ -86,6 +87,8 @@ forming::Answer Forming::own_status() const {
                          .has_keys = keys_.total_keys() > 0,
                          .is_loading = !data_.is_whole,
                          .would_plan = is_automatic()};
+  if (!settings_.availability_zone.empty())
+    answer.zone = std::uint64_t{crc32c(0, settings_.availability_zone)} + 1;
   if (has_only_dump()) answer.key_slots = topology_.slots_of(kSelf);
   for (std::uint16_t slot = 0; topology_.assigned_slots() > 0 && answer.cluster.is_none(); ++slot) {
     if (const NodeIndex owner = topology_.owner({slot}); !owner.is_none())

@@ -67,12 +67,17 @@ std::vector<RebalancePlan::Move> match_shares(const Topology& topology, std::vec
 
 // Adds the primaries of the new shards to `shares`.
 void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> nodes, std::size_t replicas,
-                      RebalancePlan& plan, std::vector<SlotShare>& shares) {
+                      std::span<const std::string> hosts, RebalancePlan& plan,
+                      std::vector<SlotShare>& shares) {
   const std::size_t shards = nodes.size() / (1 + replicas);
   std::ranges::sort(nodes, [](const auto& a, const auto& b) { return a.address < b.address; });
   for (; nodes.size() > shards * (1 + replicas); nodes.pop_back()) plan.spares.push_back(nodes.back().id);
   if (shards == 0) return;
-  const forming::Plan layout = forming::choose_plan(std::move(nodes), shards, Epoch{1});
+  forming::HostsById hosts_by_id;
+  for (const forming::PlanNode& node : nodes) {
+    if (!hosts.empty()) hosts_by_id[node.id] = hosts[topology.find(node.id).value];
+  }
+  const forming::Plan layout = forming::choose_plan(std::move(nodes), shards, Epoch{1}, {}, hosts_by_id);
   for (std::size_t i = 0; i < layout.nodes.size(); ++i) {
     const forming::PlanNode& node = layout.nodes[i];
     if (i < shards) {
@@ -110,7 +115,7 @@ std::string RebalancePlan::describe(const Topology& topology) const {
 }
 
 Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const NodeId> excluded,
-                                     std::size_t replicas) {
+                                     std::size_t replicas, std::span<const std::string> hosts) {
   if (auto obstacle = find_rebalance_obstacle(topology)) return *obstacle;
   for (const NodeId& id : excluded) {
     if (topology.find(id).is_none()) return Error(fmt::format("ERR Unknown node {} after EXCEPT", id.view()));
@@ -131,7 +136,7 @@ Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const N
   });
   RebalancePlan plan;
   // A new shard needs no more replicas than the existing ones have.
-  pair_empty_nodes(topology, std::move(empty_nodes), std::min(replicas, most_replicas), plan, shares);
+  pair_empty_nodes(topology, std::move(empty_nodes), std::min(replicas, most_replicas), hosts, plan, shares);
   std::size_t total = 0;
   for (const SlotShare& share : shares) total += share.count;
   std::ranges::stable_sort(shares, std::greater(), &SlotShare::count);

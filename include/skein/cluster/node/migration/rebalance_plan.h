@@ -33,9 +33,10 @@ struct RebalancePlan {
 };
 
 // Groups empty nodes into shards with up to `replicas` replicas, and evens out the slots of all primaries but
-// the excluded ones. The messages of errors are complete error replies.
+// the excluded ones. `hosts` is ClusterNode::host_names(). The messages of errors are complete error replies.
 [[nodiscard]] Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const NodeId> excluded,
-                                                   std::size_t replicas);
+                                                   std::size_t replicas,
+                                                   std::span<const std::string> hosts = {});
 // Gives this node's slots to the primaries that have the fewest.
 [[nodiscard]] Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced);
 

@@ -1,0 +1,71 @@
+# Prometheus alert rules for Skein. They expect a scrape job named "skein"; see docs/guide/monitoring.md.
+# Act on a critical alert immediately, and on a warning the same day.
+groups:
+  - name: skein
+    rules:
+      - alert: SkeinDown
+        expr: up{job="skein"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer. Its process or machine is down or unreachable."
+      # One minute is longer than a failover takes.
+      - alert: SkeinCriticalFinding
+        expr: sum by (instance, name) (skein_doctor_finding{severity="critical"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is rejecting requests or risks losing data ({{ $labels.name }}). CLUSTER DOCTOR gives the fix."
+      - alert: SkeinMonitoredPrimaryDown
+        expr: max by (instance, master_name) (redis_sentinel_master_status) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Sentinel {{ $labels.instance }} has no working primary for {{ $labels.master_name }}. SENTINEL DOCTOR gives the fix."
+      - alert: SkeinWarningFinding
+        expr: sum by (instance, name) (skein_doctor_finding{severity="warning"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "One more failure could cause downtime or data loss at {{ $labels.instance }} ({{ $labels.name }}). CLUSTER DOCTOR gives the fix."
+      - alert: SkeinMemoryAlmostFull
+        expr: >-
+          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.8
+          and on (instance) redis_instance_info{maxmemory_policy="noeviction"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 80% of maxmemory, and will reject writes at the limit."
+      - alert: SkeinTooManyClients
+        expr: redis_connected_clients / redis_config_maxclients > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has over 80% of maxclients, and will reject connections at the limit."
+      - alert: SkeinRepeatedFullSyncs
+        expr: increase(redis_replica_resyncs_full[1h]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "The replicas of {{ $labels.instance }} keep needing full syncs. Check repl-backlog-size and the replica output buffer limit."
+      - alert: SkeinWritesBlocked
+        expr: increase(redis_cluster_write_lease_lapses[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lost contact with most primaries and blocked writes. Check for network faults and machine stalls."
+      - alert: SkeinSlowDisk
+        expr: rate(skein_aof_slow_syncs_total[5m]) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "AOF fsyncs at {{ $labels.instance }} often take over 10 ms. Check the disk."
+      - alert: SkeinCertificateExpires
+        expr: min by (instance) (skein_certificate_expires_in_seconds) < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A TLS certificate of {{ $labels.instance }} expires within 14 days."
+      - alert: SkeinKeptCopies
+        expr: skein_kept_copies > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} kept an old data file instead of overwriting it. Inspect it, and delete it if you do not need it."

@@ -1,0 +1,13 @@
+// The fields of CLUSTER INFO, which are also exported as Prometheus metrics.
+#pragma once
+
+namespace skein {
+
+class InfoText;
+class Keyspace;
+class Services;
+
+// Requires cluster mode.
+void write_cluster_info(const Services& services, const Keyspace& keyspace, InfoText& to);
+
+}  // namespace skein

@@ -1,0 +1,71 @@
+#include <skein/commands/cluster/cluster_info.h>
+
+#include <skein/cluster/node/node.h>
+#include <skein/services/cluster_actions.h>
+#include <skein/services/services.h>
+#include <skein/services/slot_migration_actions.h>
+#include <skein/stats/info_text.h>
+
+namespace skein {
+
+namespace {
+
+void write_message_counts(InfoText& to, const std::array<std::uint64_t, kMessageTypes>& counts,
+                          std::string_view way, const Metric& total) {
+  std::uint64_t sum = 0;
+  for (std::size_t type = 0; type < counts.size(); ++type) {
+    sum += counts[type];
+    if (counts[type] == 0) continue;
+    const std::string_view name = message_type_name(static_cast<MessageType>(type));
+    to.field(fmt::format("cluster_stats_messages_{}_{}", name, way), counts[type]);
+    if (to.metrics() == nullptr) continue;
+    to.metrics()->add(counter("skein_cluster_messages_total"), "Cluster bus messages by type and direction",
+                      static_cast<double>(counts[type]), format_labels({{"type", name}, {"direction", way}}));
+  }
+  to.field(fmt::format("cluster_stats_messages_{}", way), sum, total);
+}
+
+void write_migrations(const Services& services, const Keyspace& keyspace, InfoText& to) {
+  const SlotMigrator& migrator = services.cluster->migrator();
+  // Until the shard's first atomic slot migration, the reply has only the lines that Redis has.
+  if (to.metrics() == nullptr && migrator.marks().shard.is_none()) return;
+  const MigrationJob* const job = migrator.current_job();
+  to.state("cluster_slot_migration", job != nullptr ? job->state_name() : "none",
+           gauge("skein_slot_migration_state"));
+  to.field("cluster_slots_blocked", migrator.slot_access().blocked.count(), gauge("skein_slots_blocked"));
+  const Database& db = keyspace.db(0);
+  to.field("cluster_hidden_keys", db.size() - db.count_visible().keys, gauge("skein_hidden_keys"));
+  if (to.metrics() == nullptr || services.slot_migrations == nullptr) return;
+  const RebalanceStatus run = services.slot_migrations->rebalance_status();
+  const std::string labels = format_labels({{"operation", run.operation}, {"state", run.state}});
+  to.metrics()->add(gauge("skein_rebalance_slots_moved"), "The field slots_moved of CLUSTER REBALANCE STATUS",
+                    static_cast<double>(run.slots_moved), labels);
+  to.metrics()->add(gauge("skein_rebalance_slots_planned"),
+                    "The field slots_total of CLUSTER REBALANCE STATUS", static_cast<double>(run.slots_total),
+                    labels);
+}
+
+}  // namespace
+
+void write_cluster_info(const Services& services, const Keyspace& keyspace, InfoText& to) {
+  const ClusterInfo facts = services.cluster->info();
+  to.status("cluster_state", facts.state == ClusterState::kOk ? "ok" : "fail", gauge("redis_cluster_state"));
+  to.field("cluster_slots_assigned", facts.slots_assigned, gauge("redis_cluster_slots_assigned"));
+  to.field("cluster_slots_ok", facts.slots_ok, gauge("redis_cluster_slots_ok"));
+  to.field("cluster_slots_pfail", facts.slots_pfail, gauge("redis_cluster_slots_pfail"));
+  to.field("cluster_slots_fail", facts.slots_fail, gauge("redis_cluster_slots_fail"));
+  to.field("cluster_known_nodes", facts.known_nodes, gauge("redis_cluster_known_nodes"));
+  to.field("cluster_size", facts.size, gauge("redis_cluster_size"));
+  to.field("cluster_current_epoch", facts.current_epoch.value, gauge("redis_cluster_current_epoch"));
+  to.field("cluster_my_epoch", facts.my_epoch.value, gauge("redis_cluster_my_epoch"));
+  write_message_counts(to, facts.messages.sent, "sent", counter("redis_cluster_messages_sent_total"));
+  write_message_counts(to, facts.messages.received, "received",
+                       counter("redis_cluster_messages_received_total"));
+  to.field("total_cluster_links_buffer_limit_exceeded", services.cluster_actions->links_over_limit(),
+           counter("skein_cluster_links_over_limit_total"));
+  if (const std::uint64_t dropped = services.cluster_actions->messages_dropped(); dropped != 0)
+    to.field("cluster_stats_messages_dropped", dropped, counter("skein_cluster_messages_dropped_total"));
+  write_migrations(services, keyspace, to);
+}
+
+}  // namespace skein

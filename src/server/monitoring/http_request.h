@@ -1,0 +1,33 @@
+// Parses the head of an HTTP request, with Boost.Beast.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace skein {
+
+struct HttpRequest {
+  enum class Status : std::uint8_t { kIncomplete, kComplete, kTooLarge, kMalformed };
+  struct Credentials {
+    std::string user;
+    std::string password;
+  };
+  static constexpr std::size_t kMaxBytes = 16384;
+
+  // The other fields are set only if the request is complete.
+  Status status = Status::kIncomplete;
+  std::string method;
+  std::string path;  // Without the query.
+  std::string
+      host;  // Without the port and the brackets of an IPv6 address. It is empty if the header is missing.
+  bool has_body = false;
+  std::optional<Credentials> credentials;  // From Basic authentication.
+};
+
+// `bytes` is everything that has arrived on the connection so far.
+[[nodiscard]] HttpRequest parse_http_request(std::string_view bytes);
+
+}  // namespace skein

@@ -1,0 +1,54 @@
+// Keeps what the dashboard shows of the recent past: this node's load, and the failovers that it has seen.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
+
+namespace skein {
+
+class CommandStats;
+class Topology;
+
+class NodeHistory {
+ public:
+  static constexpr seconds kSampleInterval{5};
+  static constexpr std::size_t kMaxSamples = 60;
+  static constexpr std::size_t kMaxFailovers = 10;
+
+  struct Sample {
+    std::uint64_t requests_per_second = 0;
+    std::uint64_t memory = 0;
+  };
+  struct Failover {
+    UnixMillis at;
+    std::string primary;  // The addresses of the promoted replica and of its former primary.
+    std::string former;
+  };
+
+  explicit NodeHistory(const CommandStats& stats) : stats_(stats) {}
+
+  // These may be called at any rate.
+  void sample(MonoTime now);
+  void watch_roles(const Topology& topology);
+
+  // The oldest entry comes first.
+  [[nodiscard]] const std::deque<Sample>& samples() const { return samples_; }
+  [[nodiscard]] const std::deque<Failover>& failovers() const { return failovers_; }
+
+ private:
+  const CommandStats& stats_;
+  std::optional<MonoTime> sampled_at_;
+  std::uint64_t calls_ = 0;
+  std::deque<Sample> samples_;
+  std::uint64_t revision_ = 0;
+  std::map<NodeId, std::string> primary_of_;  // By replica.
+  std::deque<Failover> failovers_;
+};
+
+}  // namespace skein

@@ -1,0 +1,67 @@
+#include <skein/stats/metrics_text.h>
+
+#include <array>
+#include <cmath>
+#include <iterator>
+
+#include <fmt/compile.h>
+#include <fmt/format.h>
+
+namespace skein {
+
+namespace {
+
+// Some of redis_exporter's names contradict their type, which Prometheus's linter rejects.
+std::string_view type_name(const Metric& metric) {
+  constexpr std::array<std::string_view, 4> kNames{"gauge", "counter", "summary", "histogram"};
+  if ((metric.type == Metric::Type::kCounter) != metric.name.ends_with("_total")) return "untyped";
+  return kNames.at(static_cast<std::size_t>(metric.type));
+}
+
+}  // namespace
+
+std::string format_labels(std::initializer_list<std::pair<std::string_view, std::string_view>> labels) {
+  std::string text;
+  for (const auto& [name, value] : labels) {
+    text.append(text.empty() ? "" : ",").append(name).append("=\"");
+    for (const char c : value) {
+      if (c == '"' || c == '\\') text += '\\';
+      // Prometheus rejects a whole page that has invalid UTF-8.
+      text += c >= ' ' && c <= '~' ? c : '_';
+    }
+    text += '"';
+  }
+  return text;
+}
+
+void MetricsText::add(const Metric& metric, std::string_view help, double value, std::string_view labels,
+                      std::string_view suffix) {
+  const auto [found, is_new] = family_of_.try_emplace(metric.name, families_.size());
+  if (is_new)
+    families_.push_back(
+        fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", metric.name, help, type_name(metric)));
+  std::string& text = families_[found->second];
+  text.append(metric.name).append(suffix);
+  if (!labels.empty()) text.append("{").append(labels).append("}");
+  // Negative times mean "unknown", and keep their value.
+  if (metric.unit != Metric::Unit::kAsNamed && value > 0)
+    value /= metric.unit == Metric::Unit::kMilliseconds ? 1e3 : 1e6;
+  constexpr double kExactIntegers = 0x1p53;
+  if (std::abs(value) < kExactIntegers && value == std::trunc(value)) {
+    const fmt::format_int digits(static_cast<std::int64_t>(value));
+    text.append(" ").append(digits.data(), digits.size()).append("\n");
+  } else {
+    fmt::format_to(std::back_inserter(text), FMT_COMPILE(" {}\n"), value);
+  }
+}
+
+std::string MetricsText::text() const {
+  std::size_t size = 0;
+  for (const std::string& family : families_) size += family.size();
+  std::string all;
+  all.reserve(size);
+  for (const std::string& family : families_) all += family;
+  return all;
+}
+
+}  // namespace skein

@@ -1,0 +1,151 @@
+#!/usr/bin/python3
+"""/metrics and the alert rules, checked with Debian's Prometheus, promtool and redis_exporter."""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.parse
+
+import yaml
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, free_port, wait_until  # noqa: E402
+from testbed.metrics_port import get, open_metrics_port, samples  # noqa: E402
+from testbed.packages import debian_packages  # noqa: E402
+from testbed.servers import REPOSITORY  # noqa: E402
+from testbed.sync import request  # noqa: E402
+
+RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
+# docs/guide/monitoring.md lists these metrics of redis_exporter as missing or renamed.
+NOT_EXPORTED = re.compile(
+    r"redis_(exporter_|target_scrape_|last_key_groups_|last_slow_execution_|module_fork_|cluster_stats_messages_|clients_in_timeout_table"
+    r"|slave_expires_tracked_keys|dump_payload_sanitizations|cluster_failback_state|cluster_write_lease(_left_ms)?$|\w+_duration_sec$"
+    r'|db_keys(_expiring)?\{db="db(?!0")|\w+\{cmd="(client\|setname|config\|get|latency\|latest|slowlog\|(get|len))")')
+# A scrape by the exporter changes these, or they change all the time. For the counters among them, only the order is checked.
+VOLATILE = re.compile(r"redis_(mem|allocator_|client_recent_|connected_clients|latency_percentiles_|db_avg_ttl|start_time|uptime"
+                      r"|master_last_io|connected_slave_lag|expired_stale|repl_backlog_history|master_repl_offset|slave_repl_offset"
+                      r"|connected_slave_offset)")
+# For each alert, the series that trigger it with their values, and a change that must not trigger it.
+ALERTS = {
+    "SkeinDown": ({'up{job="skein"}': "0x90"}, "1x90"),
+    "SkeinCriticalFinding": ({'skein_doctor_finding{name="kStateFail",severity="critical"}': "1x90"}, "1 stale"),
+    "SkeinMonitoredPrimaryDown": ({'redis_sentinel_master_status{master_name="main"}': "0x90"}, "1x90"),
+    "SkeinWarningFinding": ({'skein_doctor_finding{name="kNoReplica",severity="warning"}': "1x90"}, "stale _x64 1x10"),
+    "SkeinMemoryAlmostFull": ({"redis_memory_max_bytes{}": "100x90", "redis_memory_used_bytes{}": "90x90",
+                               'redis_instance_info{maxmemory_policy="noeviction"}': "1x90"}, "0x90"),
+    "SkeinTooManyClients": ({"redis_connected_clients{}": "90x90", "redis_config_maxclients{}": "100x90"}, "70x90"),
+    "SkeinRepeatedFullSyncs": ({"redis_replica_resyncs_full{}": "0+1x90"}, "9x90"),
+    "SkeinWritesBlocked": ({"redis_cluster_write_lease_lapses{}": "0x65 1x25"}, "1x90"),
+    "SkeinSlowDisk": ({"skein_aof_slow_syncs_total{}": "0+30x90"}, "0+1x90"),
+    "SkeinCertificateExpires": ({'skein_certificate_expires_in_seconds{use="ca"}': "86400x90"}, "8640000x90"),
+    "SkeinKeptCopies": ({"skein_kept_copies{}": "1x90"}, "0x90"),
+}
+
+
+def promtool(*words, given=""):
+    done = subprocess.run(["promtool", *map(str, words)], input=given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    assert done.returncode == 0, done.stdout
+
+
+class Prometheus(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        debian_packages("prometheus", "prometheus-redis-exporter")
+        cls.cluster = cls.enterClassContext(Cluster(password="secret", appendonly="yes", sync_replication="yes", repl_diskless_sync_delay=0))
+        cls.cluster.create()
+        cls.cluster.wait_replicated()
+        cls.ports = {server: open_metrics_port(server) for server in cls.cluster.servers}
+        cls.primary = cls.cluster.servers[0]
+        for words in (("SET", "b", 1, "EX", 10_000), ("GET", "b"), ("GET", "f"), ("LPUSH", "b", 1), ("GET", "a")):
+            request(cls.primary, *words)
+        wait_until(lambda: cls.primary.info()["sync_replicas_in_sync"] == "1", 30, "the replica to be in sync")
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-test-")))
+
+    def run_daemon(self, *words):
+        process = self.enterContext(subprocess.Popen(list(map(str, words)), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        self.addCleanup(process.kill)
+
+    def scrape(self, server):
+        return get(self.ports[server], "/metrics", ":secret").text
+
+    def test_promtool_accepts_the_metrics_even_with_hostile_labels(self):
+        other = self.cluster.servers[1]
+        for code in (b'A"B\\C', b"<b>\xff\x01", b"<b>\xfe\x01"):
+            self.assertTrue(request(other, "EVAL", "return redis.error_reply(ARGV[1] .. ' text')", 0, code).startswith(b"-"))
+        self.assertEqual(3, sum("redis_errors_total" in series and re.search("<b>|A.*B.*C", series) is not None
+                                for series in samples(self.scrape(other))))
+        for server in self.cluster.servers:
+            promtool("check", "metrics", given=self.scrape(server))
+
+    def test_skeins_own_metrics(self):
+        page = samples(self.scrape(self.primary))
+        self.assertEqual([1, 1, 1, 0], [page[name] for name in ("skein_ready", "skein_sync_replicas_in_sync",
+                                                                'skein_slot_migration_state{state="none"}', "skein_hidden_keys")])
+        buckets = [value for series, value in page.items() if series.startswith('skein_command_duration_seconds_bucket{cmd="get"')]
+        self.assertEqual((sorted(buckets), 2), (buckets, buckets[-1]))
+        self.assertEqual(1, sum(series.startswith("skein_replica_lag_bytes") for series in page))
+        self.primary.ask("CONFIG", "SET", "min-replicas-to-write", 5)
+        self.addCleanup(self.primary.ask, "CONFIG", "SET", "min-replicas-to-write", 0)
+        self.assertEqual(1, samples(self.scrape(self.primary))['skein_doctor_finding{name="kTooFewReplicas",severity="critical"}'])
+
+    def test_names_and_values_agree_with_redis_exporter(self):
+        port = free_port(("127.0.0.1",))
+        self.run_daemon("prometheus-redis-exporter", "-web.listen-address", f"127.0.0.1:{port}", "-redis.addr", "", "-redis.password", "secret")
+        wait_until(lambda: get(port, "/health"))
+        for server in self.primary, self.cluster.servers[3]:
+            before = samples(self.scrape(server))
+            theirs = samples(get(port, f"/scrape?target={server.address}").text)
+            after = samples(self.scrape(server))
+            theirs = {series: value for series, value in theirs.items() if series.startswith("redis_") and not NOT_EXPORTED.match(series)}
+            self.assertEqual([], [series for series in theirs if series not in after])
+            compared = {series: (before[series], value, after[series]) for series, value in theirs.items()
+                        if series in before and not VOLATILE.match(series)}
+            self.assertGreater(len(compared), 100)
+            # INFO rounds times to microseconds.
+            self.assertEqual({}, {series: values for series, values in compared.items()
+                                  if not min(values[::2]) * 0.99 - 2e-6 <= values[1] <= max(values[::2]) * 1.01 + 2e-6 and len(set(values)) > 1})
+            self.assertAlmostEqual(1, after["redis_memory_used_bytes"] / theirs["redis_memory_used_bytes"], delta=0.25)
+
+    def test_prometheus_scrapes_six_nodes(self):
+        config = {"global": {"scrape_interval": "1s"}, "rule_files": [str(RULES)],
+                  "scrape_configs": [{"job_name": "skein", "basic_auth": {"username": "default", "password": "secret"},
+                                      "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in self.ports.values()]}]}]}
+        (self.folder / "prometheus.yml").write_text(yaml.safe_dump(config))
+        port = free_port(("127.0.0.1",))
+        self.run_daemon("prometheus", "--config.file", self.folder / "prometheus.yml", "--storage.tsdb.path", self.folder / "data",
+                        "--web.listen-address", f"127.0.0.1:{port}")
+
+        def query(expression):
+            response = get(port, "/api/v1/query?query=" + urllib.parse.quote(expression))
+            return response.status == 200 and [row["value"][1] for row in json.loads(response.text)["data"]["result"]]
+
+        wait_until(lambda: query("sum(up * redis_cluster_state)") == ["6"], 60, "all six nodes to be scraped")
+        self.assertEqual(["3"], query('count(redis_instance_info{role="master"})'))
+
+    def test_each_alert_fires_only_when_it_should(self):
+        self.assertEqual(list(ALERTS), [rule["alert"] for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]])
+        tests = []
+        for alert, (series, harmless) in ALERTS.items():
+            for values, expected in ((series, [{"labels": "{}", "value": 1}]), (series | {next(iter(series)): harmless}, [])):
+                tests.append({"interval": "1m",
+                              "input_series": [{"series": name.replace("{", '{instance="a",'), "values": text} for name, text in values.items()],
+                              "promql_expr_test": [{"expr": f'count(ALERTS{{alertname="{alert}",alertstate="firing"}})', "eval_time": "70m",
+                                                    "exp_samples": expected}]})
+        (self.folder / "tests.yml").write_text(yaml.safe_dump({"rule_files": [str(RULES)], "tests": tests}))
+        promtool("test", "rules", self.folder / "tests.yml")
+        exported = {series.partition("{")[0] for series in samples(self.scrape(self.primary))}
+        used = set(re.findall(r"\b(?:redis|skein)_\w+", RULES.read_text()))
+        # Other tests cover the metrics that appear only with findings, TLS or Sentinel.
+        self.assertLessEqual(used - exported, {"skein_doctor_finding", "skein_certificate_expires_in_seconds", "redis_sentinel_master_status"})
+
+
+if __name__ == "__main__":
+    unittest.main()
