@@ -15,7 +15,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is rejecting requests or risks losing data ({{ $labels.name }}). CLUSTER DOCTOR gives the fix."
+          summary: "{{ $labels.instance }} is rejecting requests, risks losing data or cannot fail over ({{ $labels.name }}). DOCTOR gives the fix."
       - alert: SkeinMonitoredPrimaryDown
         expr: max by (instance, master_name) (redis_sentinel_master_status) == 0
         for: 1m
@@ -27,7 +27,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "One more failure could cause downtime or data loss at {{ $labels.instance }} ({{ $labels.name }}). CLUSTER DOCTOR gives the fix."
+          summary: "One more failure could cause downtime or data loss at {{ $labels.instance }} ({{ $labels.name }}). DOCTOR gives the fix."
       - alert: SkeinMemoryAlmostFull
         expr: >-
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.8

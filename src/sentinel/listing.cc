@@ -50,19 +50,23 @@ std::string flags_of(const Instance& instance) {
 }  // namespace
 
 const std::string& Sentinel::shown(const Address& address) const { return state_->shown(address); }
+std::vector<Finding> Sentinel::findings(MonoTime now) const {
+  std::vector<Finding> all = examine(state_->own, state_->in_tilt());
+  for (const auto& shard : state_->shards) {
+    const auto more = examine(*shard, state_->periods, now);
+    all.insert(all.end(), more.begin(), more.end());
+  }
+  return all;
+}
+
 std::string Sentinel::doctor_text(MonoTime now) const {
   std::string text =
       fmt::format("Sentinel {} monitors {}, epoch {}\n", state_->run_id,
                   state_->shards.size() == 1 ? "one primary"
                                              : fmt::format("{} primaries", state_->shards.size()),
                   state_->current_epoch.value);
-  std::vector<Finding> findings = examine(state_->own, state_->in_tilt());
-  for (const auto& shard : state_->shards) {
-    const auto more = examine(*shard, state_->periods, now);
-    findings.insert(findings.end(), more.begin(), more.end());
-  }
   std::size_t number = 0;
-  for (const Finding& finding : findings) {
+  for (const Finding& finding : findings(now)) {
     text +=
         fmt::format("\n{}. {}: {} [{}]\n   cure: {}\n", ++number,
                     finding.is_critical ? "critical" : "warning", finding.text, finding.name, finding.fix);

@@ -17,6 +17,7 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/resp/reply.h>
+#include <skein/sentinel/doctor.h>
 #include <skein/sentinel/effects.h>
 #include <skein/sentinel/settings.h>
 #include <skein/sentinel/shard.h>
@@ -104,6 +105,7 @@ class Sentinel {
     milliseconds time{};  // How long the script has been running, or the time until its next retry.
   };
   [[nodiscard]] std::vector<Script> scripts(MonoTime now) const;
+  [[nodiscard]] std::vector<Finding> findings(MonoTime now) const;
   // Returns the SENTINEL DOCTOR report: problems, their fixes, and recent decisions.
   [[nodiscard]] std::string doctor_text(MonoTime now) const;
   // Records the error from the last write of the configuration file, and the fallback file that holds the

@@ -84,13 +84,23 @@ void add_cluster_activity(const Services& services, DashboardJson& to) {
 
 }  // namespace
 
-std::string shown_address(const Node& node) { return join_address(node.address.ip, node.address.port); }
+std::string shown_address(const Node& node) {
+  return node.address.is_known() ? join_address(node.address.ip, node.address.port)
+                                 : fmt::format("node {:.8}", node.id.view());
+}
 
 Dashboard::Dashboard(Parts parts) : parts_(parts), peers_(parts.loop, parts.services.config.settings()) {}
 
 std::vector<Diagnosis> Dashboard::own_findings(Now now) const {
   const Services& services = parts_.services;
-  if (services.sentinel != nullptr) return {};
+  if (services.sentinel != nullptr) {
+    std::vector<Diagnosis> converted;
+    for (const sentinel::Finding& found : services.sentinel->sentinel().findings(now.mono))
+      converted.push_back({std::string(found.name),
+                           found.is_critical ? Severity::kCritical : Severity::kWarning, found.text,
+                           found.fix});
+    return join_findings(std::move(converted), {});
+  }
   std::vector<Diagnosis> findings = examine(services.process.condition());
   if (services.cluster == nullptr) return findings;
   return join_findings(std::move(findings), services.cluster->doctor_report(now).findings);
@@ -125,7 +135,6 @@ std::string Dashboard::own_summary() const {
     summary["loading"] = {{"loaded", files.loading_loaded_bytes}, {"total", files.loading_total_bytes}};
   add_replication(services, summary);
   if (services.cluster != nullptr) add_cluster_activity(services, summary);
-  if (services.sentinel != nullptr) summary["report"] = services.sentinel->sentinel().doctor_text(now.mono);
   return dump(summary);
 }
 

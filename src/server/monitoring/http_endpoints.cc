@@ -90,6 +90,7 @@ std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request,
     return ask_for_password();
   if (!session.has_logged_in) return ask_for_password();
   if (session.user->takes_any_password && !is_own_host(request.host)) return refuse_host();
+  if (command.empty()) return std::nullopt;
   const Command* const needed = parts_.services.commands.resolve_original(command);
   if (needed != nullptr && judge_call(*session.user, *needed, command).allows()) return std::nullopt;
   if (!request.credentials) return ask_for_password();
@@ -99,7 +100,8 @@ std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request,
 
 HttpResponse HttpEndpoints::answer(const HttpRequest& request, const HttpPeer& peer) {
   if (request.path == "/healthz" || request.path == "/readyz") {
-    if (!is_own_host(request.host)) return refuse_host();
+    if (!is_own_host(request.host) && (!request.credentials || authorize(request, peer, {})))
+      return refuse_host();
     if (request.path == "/healthz") return {.body = "ok\n"};
     const Readiness readiness = parts_.status.readiness();
     return {readiness == Readiness::kReady ? "200 OK" : "503 Service Unavailable",

@@ -29,7 +29,7 @@ class HttpEndpoints {
 
  private:
   [[nodiscard]] bool is_own_host(std::string_view host) const;
-  // Returns the refusal, unless the request's user may run `command`.
+  // Returns the refusal, unless the request's user has logged in and may run `command`, if one is given.
   [[nodiscard]] std::optional<HttpResponse> authorize(const HttpRequest& request, const HttpPeer& peer,
                                                       std::span<const std::string_view> command);
   [[nodiscard]] std::string metrics() const;

@@ -139,7 +139,7 @@ Result<void> HttpServer::listen() {
   if (auto opened =
           listeners_.listen_tcp(settings.metrics_bind, {settings.metrics_port}, settings.tcp_backlog);
       !opened)
-    return opened.error().within("metrics-port");
+    return Error("Cannot listen on metrics-port. " + opened.error().message());
   if (settings.metrics_port != 0)
     parts_.log.notice(
         fmt::format("Serving metrics, probes and the dashboard on port {}", settings.metrics_port));

@@ -63,7 +63,8 @@ class Probes(WithPort):
         self.assertEqual([(200, "ok\n"), (200, "ready\n")], self.probes())
         series = f'redis_sentinel_master_status{{master_address="{primary.address}",master_name="main",master_status="ok"}}'
         self.assertEqual(1, samples(get(self.port, "/metrics").text)[series])
-        self.assertIn("monitors one primary", json.loads(get(self.port, "/status.json").text)["nodes"][0]["summary"]["report"])
+        wait_until(lambda: 'skein_doctor_finding{name="kNoReplica"' in get(self.port, "/metrics").text, 30, "the Sentinel's finding")
+        self.assertIn("kNoReplica", get(self.port, "/status.json").text)
 
 
 class Access(WithPort):
@@ -104,7 +105,7 @@ class Access(WithPort):
         self.server.ask("CONFIG", "SET", "metrics-hosts", "other ATTACKER.example")
         self.assertEqual({200}, self.statuses(headers=rebound))
         self.server.ask("CONFIG", "SET", "metrics-hosts", "", "requirepass", "secret")
-        self.assertEqual({200}, self.statuses(headers=rebound, login=":secret"))
+        self.assertEqual({200}, self.statuses((*PRIVATE, "/readyz"), headers=rebound, login=":secret"))
 
     def test_https_needs_no_client_certificate(self):
         self.start(metrics_tls="yes", **usual().directives)

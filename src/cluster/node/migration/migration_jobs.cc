@@ -211,6 +211,7 @@ bool MigrationJobs::is_busy() const {
 
 std::vector<const MigrationJob*> MigrationJobs::jobs() const {
   std::vector<const MigrationJob*> all;
+  all.reserve(finished_.size() + 1 + queue_.size());
   for (const MigrationJob& job : finished_) all.push_back(&job);
   if (job_) all.push_back(&*job_);
   for (const MigrationJob& job : queue_) all.push_back(&job);

@@ -1,6 +1,6 @@
 // Polls /status.json and draws the page.
-import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, judgeHealth, judgeHostLoss, listNames, mergeFindings, plural,
-  slotCount, sum} from './model.js';
+import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, judgeHealth, judgeHostLoss, knownHosts, listNames,
+  mergeFindings, plural, slotCount, sum} from './model.js';
 import {element, formatBytes, formatCount, formatDuration, patch, progress, sparkline, svg, swatch} from './widgets.js';
 
 /** @typedef {import('./model.js').Status} Status */
@@ -55,7 +55,7 @@ function drawTotals(status) {
   const tile = (name, value, below) => element('div.card.tile', element('p.label', name), element('p.figure', value), below);
   return [
     status.mode === 'cluster' && tile('Nodes up', `${up} of ${status.nodes.length}`,
-      element('p.note', `${plural(shards, 'shard')} on ${plural(new Set(status.nodes.map(({host}) => host)).size, 'host')}`)),
+      element('p.note', `${plural(shards, 'shard')} on ${plural(knownHosts(status).length, 'host')}`)),
     tile('Requests per second' + partial, formatCount(sum(fresh.map(({requests}) => requests))),
       sparkline(addHistories(fresh.map(summary => summary.request_history)), 'Requests per second', formatCount)),
     tile('Memory' + partial, formatBytes(sum(fresh.map(({memory}) => memory))),
@@ -109,8 +109,6 @@ function drawActivity(status) {
 
 /** @param {Status} status */
 function drawFindings(status) {
-  const report = status.nodes[0].summary?.report;
-  if (status.mode === 'sentinel') return [element('h2', 'SENTINEL DOCTOR'), element('pre.card', report)];
   const rows = mergeFindings(status).map(({severity, name, text, cure, reporters}) => element('li',
     element('p', element(`span.badge.${['critical', 'warning'].includes(severity) ? severity : 'unknown'}`, severity), element('strong', name),
       status.mode === 'cluster' && element('span.note', `reported by ${listNames(reporters)}`)),

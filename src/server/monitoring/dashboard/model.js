@@ -21,7 +21,6 @@
  * @property {{slots: string, target: string, state: string}} [migration]
  * @property {number} [open_slots]
  * @property {Run} [rebalance]
- * @property {string} [report] The output of SENTINEL DOCTOR.
  *
  * @typedef {object} ClusterNode
  * @property {string} id
@@ -74,6 +73,9 @@ export function groupBy(items, keyOf) {
   return groups;
 }
 
+/** @param {Status} status */
+export const knownHosts = status => [...new Set(status.nodes.map(({host}) => host).filter(Boolean))];
+
 /** Drops the summaries that this page cannot read, so that one odd node does not break it. @param {Status} status */
 export function dropInvalidSummaries(status) {
   for (const node of status.nodes) {
@@ -102,7 +104,6 @@ export function mergeFindings(status) {
 
 /** @param {Status} status @returns {Answer} */
 export function judgeHealth(status) {
-  if (status.mode === 'sentinel') return {level: 'unknown', headline: 'Sentinel is running', detail: 'Its report is below.'};
   const findings = mergeFindings(status);
   const critical = findings.filter(({severity}) => severity === 'critical').length;
   const warnings = findings.filter(({severity}) => severity === 'warning').length;
@@ -152,9 +153,9 @@ export function judgeHostLoss(status) {
     return state ? {level: 'unknown', headline: 'Only with Sentinel', detail: `${state}. Without a cluster, a failover needs Sentinel or an operator.`}
       : {level: 'warning', headline: 'No', detail: 'This server has no replica.'};
   }
-  const hosts = [...new Set(status.nodes.map(({host}) => host))];
+  const hosts = knownHosts(status);
   if (status.nodes.every(({slots}) => slots.length === 0)) return {level: 'unknown', headline: 'Not yet', detail: 'The cluster has not formed.'};
-  if (hosts.length === 1) return {level: 'warning', headline: 'No', detail: 'All nodes run on one host.'};
+  if (hosts.length <= 1) return {level: 'warning', headline: 'No', detail: 'All nodes run on one host.'};
   const fatal = hosts.filter(host => findOutage(status, host));
   if (fatal.length === 0)
     return {level: 'good', headline: 'Yes', detail: `If any one of the ${hosts.length} hosts fails, replicas on the others take over.`};
