@@ -143,6 +143,8 @@ def scan_reply(ours, theirs):
 # What redis-server does not have.
 OWN_COMMANDS = {
     b"cluster|bootstrap", b"cluster|doctor", b"config|reload", b"waitaof",
+    b"cluster|migrateslots", b"cluster|getslotmigrations", b"cluster|cancelslotmigrations", b"cluster|syncslots",
+    b"cluster|rebalance", b"cluster|drain", b"cluster|summary",
     b"client|no-touch", b"client|setinfo", b"delex", b"delifeq", b"digest", b"msetex",
     b"hexpire", b"hpexpire", b"hexpireat", b"hpexpireat", b"hpersist", b"httl", b"hpttl", b"hexpiretime", b"hpexpiretime",
     b"hgetex", b"hgetdel", b"hsetex",

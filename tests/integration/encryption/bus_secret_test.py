@@ -142,7 +142,8 @@ class Strangers(SecretCase):
 
         wait_until(lambda: target.info("stats")["cluster_secret_signers"] == "1", 20, "the other Skein to sign")
         wait_until(lambda: answer_to(own_id(signer)).startswith(b"SkA1"), 20, "its name to be protected")
-        self.assertEqual(bytes(22), answer_to("a" * 40)[SEAL - 1:SEAL + 21])
+        # The answer has no signature, and its only flag says that the sender supports atomic slot migration.
+        self.assertEqual(bytes([64]) + bytes(21), answer_to("a" * 40)[SEAL - 1:SEAL + 21])
         found = findings(target)
         self.assertIn(redis.address, found["kSecretNotShared"]["text"])
         self.assertNotIn(signer.address, found["kSecretNotShared"]["text"])

@@ -58,9 +58,10 @@ class Installed(unittest.TestCase):
         version = subprocess.run([self.prefix / "bin/skein-check-rdb", "--version"], capture_output=True, check=True)
         self.assertTrue(version.stdout.startswith(b"skein-check-rdb "))
         share = self.prefix / "share"
-        self.assertEqual({"skein.conf", "cluster-node.conf", "instances.conf", "sentinel.conf"}, {path.name for path in (share / "skein").iterdir()})
+        self.assertEqual({"skein.conf", "cluster-node.conf", "instances.conf", "sentinel.conf", "prometheus-alerts.yml"},
+                         {path.name for path in (share / "skein").iterdir()})
         source = pathlib.Path(__file__).resolve().parents[3]
-        self.assertEqual({path.relative_to(source) for path in (source / "docs").rglob("*") if path.suffix in (".md", ".svg")},
+        self.assertEqual({path.relative_to(source) for path in (source / "docs").rglob("*") if path.suffix in (".md", ".svg", ".png")},
                          {path.relative_to(share / "doc/skein") for path in (share / "doc/skein/docs").rglob("*") if path.is_file()})
         for name in ("LICENSE", "README.md", "CHANGELOG.md"):
             self.assertEqual((source / name).read_bytes(), (share / "doc/skein" / name).read_bytes())

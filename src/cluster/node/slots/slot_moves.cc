@@ -242,6 +242,11 @@ bool SlotMoves::has_only_arriving_slots() const {
          (uses_.marks.has_job() || !topology_.importing().empty());
 }
 
+bool SlotMoves::has_only_arrived_keys() const {
+  const bool has_taken = uses_.marks.marks().phase == MigrationPhase::kTaken && !uses_.marks.is_unclaimed();
+  return has_only_arriving_slots() && (has_taken || !topology_.importing().empty());
+}
+
 void SlotMoves::redirect_open_slots(NodeIndex from, NodeIndex to) {
   if (to == kSelf) return;
   const NodeId& id = topology_.node(to).id;

@@ -54,6 +54,8 @@ class SlotMoves final : public Part {
   [[nodiscard]] bool is_about_predecessor(NodeIndex about, Epoch epoch) const;
   [[nodiscard]] std::vector<Slot> lost_to_predecessor(const Arrival& arrival, const UpdateBody& body) const;
   [[nodiscard]] bool has_only_arriving_slots() const;
+  // Returns the same, except while an atomic migration can still be aborted without losing keys.
+  [[nodiscard]] bool has_only_arrived_keys() const;
   void redirect_open_slots(NodeIndex from, NodeIndex to);
 
  private:

@@ -36,7 +36,7 @@ void RestartGuard::follow_record(Now now) {
 void RestartGuard::on_empty_start(Now now) {
   is_deferred_ = uses_.records.is_on();
   if (is_deferred_) return;
-  const bool has_something_to_lose = self().is_voter() || uses_.moves.has_only_arriving_slots();
+  const bool has_something_to_lose = self().is_voter() || uses_.moves.has_only_arrived_keys();
   if (!has_something_to_lose || uses_.guard_state.is_active()) return;
   std::vector<NodeId> candidates;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -123,7 +123,7 @@ CautiousStart::Situation RestartGuard::situation(std::span<const FormerReplica> 
   const std::size_t own = self().is_voter() ? 1 : 0;
   const bool may_stand =
       std::any_of(known.begin(), known.end(), [](const FormerReplica& replica) { return replica.may_stand; });
-  return {.has_place = self().is_voter() || uses_.moves.has_only_arriving_slots(),
+  return {.has_place = self().is_voter() || uses_.moves.has_only_arrived_keys(),
           .has_majority = all.reachable_voters >= needed,
           .has_electors = may_stand && all.reachable_voters >= needed + own,
           .has_copied = has_copied(),
