@@ -5,10 +5,11 @@ tests passed as files.txt requires.
 """
 
 import argparse
+import os
 import re
 import sys
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 LISTS = Path(__file__).parent
@@ -149,7 +150,12 @@ def check(entries: Mapping[str, Entry], argv: Sequence[str]) -> int:
 
     log = parse_log(args.log.read_text(errors="replace"))
     allowed = parse_allowed_failures((LISTS / "failing.txt").read_text(), args.file)
-    problems = find_problems(log, args.status, entries.get(args.file, Entry()), allowed)
+    entry = entries.get(args.file, Entry())
+    if os.environ.get("SKEIN_TEST_IO_THREADS"):
+        racing = parse_allowed_failures((LISTS / "failing-with-threads.txt").read_text(), args.file)
+        allowed |= racing
+        entry = replace(entry, minimum=entry.minimum - len(racing.intersection(log.failed)))
+    problems = find_problems(log, args.status, entry, allowed)
     with args.record.open("a") as record:
         record.write(f"{args.file} {log.passed} {'failed' if problems else 'passed'}\n")
     notes = [f"allowed failure: {name}" for name in log.failed if name in allowed]
