@@ -20,7 +20,7 @@ from testbed.metrics_port import get, open_metrics_port  # noqa: E402
 from testbed.migration import MigrationTest, fill, own_slots, wait_rebalanced  # noqa: E402
 from testbed.packages import debian_packages, node_packages  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
-from testbed.sync import pause, resume  # noqa: E402
+from testbed.sync import configure, pause, resume  # noqa: E402
 
 SOURCES = REPOSITORY / "src" / "server" / "monitoring" / "dashboard"
 HOSTILE = "\"'><img src=x onerror=alert(1)>\n<script>alert(1)</script>"
@@ -89,7 +89,7 @@ class InBrowser(MigrationTest):
                 self.call("screenshot", f"{directory}/{name}-{scheme}-{width}.png")
 
     def test_a_live_cluster_through_a_rebalance_and_a_failover(self):
-        self.start(hosts=("127.0.0.1", "127.0.0.2", "127.0.0.3"), password="secret", cluster_node_timeout=8000)
+        self.start(hosts=("127.0.0.1", "127.0.0.2", "127.0.0.3"), password="secret", cluster_node_timeout=600_000)
         fill(self.source, 2)
         self.open(self.source, httpCredentials={"username": "default", "password": "secret"})
         self.wait_text("#verdict", "Healthy.*Yes")
@@ -110,6 +110,7 @@ class InBrowser(MigrationTest):
         owners = {server.address: own_slots(server) for server in self.primaries + added if own_slots(server)}
         wait_until(lambda: len(owners) == 4 and self.drawn_slots() == owners, 30, "the new slot map")
 
+        configure(self.servers, "cluster-node-timeout", 8000)
         self.target.kill()
         self.wait_text(f'[data-node="{self.target.address}"]', "down.*figures are .* old")
         self.wait_text("#failovers", f"{self.replica_of[self.target].address} replaced {self.target.address}")

@@ -132,7 +132,7 @@ class Operating(Rebalancing):
         self.assertEqual(4096 - 512, self.run_to_end(self.source, "REBALANCE")["slots_total"])
 
     def test_a_failed_job_stops_the_run_and_is_explained(self):
-        self.start(replicas=0)
+        self.start(replicas=0, cluster_replicas=0)
         (added,) = self.add_nodes(1)
         for primary in self.primaries:
             fill(primary, 1)
