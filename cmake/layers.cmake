@@ -81,7 +81,7 @@ skein_layer(server/checking SELDOM SEES base resp config keyspace persist append
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
-skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command listening dispatch scripting services commands tls net disk server/log server/process server/clients
+skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command listening dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
             FOLDERS node life owners reports resharding backup monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
 skein_embed_files(skein_server ${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)

@@ -32,7 +32,7 @@ struct EmbeddedFile {
   std::string_view content;
 };
 constexpr EmbeddedFile kDashboardFiles[] = {
-#include "embedded_files.inc"
+#include <embedded_files.inc>
 };
 
 HttpResponse find_dashboard_file(std::string_view path) {
