@@ -1,4 +1,4 @@
-// What the commands of atomic slot migration, CLUSTER REBALANCE and CLUSTER DRAIN need from the server.
+// The server interface that the slot migration commands, CLUSTER REBALANCE and CLUSTER DRAIN call.
 #pragma once
 
 #include <cstdint>

@@ -263,7 +263,7 @@ HostsById find_zones(std::span<const SeedView> survey) {
 
 // Nodes that have loaded dumps keep their slots, so the dumps must not overlap or leave a shard without
 // slots.
-std::optional<SurveyFinding> check_dumps(std::span<const SeedView> survey, const ClusterSpec& wish) {
+std::optional<SurveyFinding> check_dumps(std::span<const SeedView> survey, const ClusterSpec& spec) {
   const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
   SlotBitmap used;
   std::string problem;
@@ -272,7 +272,7 @@ std::optional<SurveyFinding> check_dumps(std::span<const SeedView> survey, const
       problem = fmt::format("overlap, for example in slot {}", first_slot(shared).value);
     used = used | slots;
   }
-  if (problem.empty() && dumps.size() + (kSlotCount - used.count()) < wish.shards_for(survey.size()))
+  if (problem.empty() && dumps.size() + (kSlotCount - used.count()) < spec.shards_for(survey.size()))
     problem = "leave no slots for the other shards";
   if (problem.empty()) return std::nullopt;
   const SeedList seeds = whose_answer(survey, [](const Answer& its) { return !its.key_slots.empty(); });

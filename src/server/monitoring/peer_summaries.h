@@ -1,5 +1,5 @@
-// Asks the other nodes for CLUSTER SUMMARY while somebody is looking at the dashboard, so that a browser
-// needs to reach only one node.
+// Fetches CLUSTER SUMMARY from the other nodes while a browser polls the dashboard, so that the browser needs
+// to reach only one node.
 #pragma once
 
 #include <map>

@@ -14,7 +14,7 @@ namespace skein::member {
 
 class MarkStore final : public Part {
  public:
-  // What the other shard has reported about the current job.
+  // Holds the other shard's reports on the current job.
   struct Reports {
     std::optional<MigrationPhase> phase;
     NodeId sender;  // The node that reported `phase`.
