@@ -140,11 +140,15 @@ def scan_reply(ours, theirs):
     return ours[1][0] == theirs[1][0] and same_set(ours[1][1], theirs[1][1])
 
 
-# What redis-server does not have.
-OWN_COMMANDS = {
-    b"cluster|bootstrap", b"cluster|doctor", b"config|reload", b"waitaof",
+# The administrative commands that redis-server 7.0 lacks. All of them must be in the ACL category @dangerous.
+OWN_ADMIN_COMMANDS = {
+    b"cluster|bootstrap", b"cluster|doctor", b"config|reload",
     b"cluster|migrateslots", b"cluster|getslotmigrations", b"cluster|cancelslotmigrations", b"cluster|syncslots",
     b"cluster|rebalance", b"cluster|drain", b"cluster|summary",
+}
+# All commands that redis-server 7.0 lacks.
+OWN_COMMANDS = OWN_ADMIN_COMMANDS | {
+    b"waitaof",
     b"client|no-touch", b"client|setinfo", b"delex", b"delifeq", b"digest", b"msetex",
     b"hexpire", b"hpexpire", b"hexpireat", b"hpexpireat", b"hpersist", b"httl", b"hpttl", b"hexpiretime", b"hpexpiretime",
     b"hgetex", b"hgetdel", b"hsetex",
