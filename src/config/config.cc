@@ -76,7 +76,7 @@ Result<std::int64_t> read_memory_or_percent(const Directive& row, std::string_vi
     if (*percent > -row.lowest) return too_much;
     return -*percent;
   }
-  const auto bytes = parse_forming_state(text);
+  const auto bytes = parse_memory_size(text);
   if (!bytes) return Error("argument must be a memory or percent value");
   if (*bytes > row.highest) return too_much;
   return static_cast<std::int64_t>(*bytes);
@@ -115,7 +115,7 @@ Result<std::int64_t> read_number(const Directive& row, std::span<const std::stri
     }
     case ValueKind::kMemory: {
       if (row.lowest == -1 && text == "-1") return std::int64_t{-1};
-      const auto bytes = parse_forming_state(text);
+      const auto bytes = parse_memory_size(text);
       if (!bytes) return Error("argument must be a memory value");
       return in_range(row, *bytes);
     }

@@ -153,7 +153,7 @@ class Rewriter {
         row.kind == ValueKind::kMemory || (row.kind == ValueKind::kMemoryOrPercent && !value.ends_with('%'));
     // Redis reads the hidden loading-process-events-interval-bytes only without a unit.
     if (in_bytes && !row.is(kHidden) && value != "-1")
-      return {{format_memory(parse_forming_state(value).value_or(0)), add}};
+      return {{format_memory(parse_memory_size(value).value_or(0)), add}};
     return {{value, add}};
   }
 

@@ -178,8 +178,8 @@ Result<void> read_output_limits(Settings& settings, std::span<const std::string>
   for (std::size_t i = 0; i < words.size(); i += 4) {
     const auto which = output_class(words[i]);
     if (!which) return Error("Invalid client class specified in buffer limit configuration.");
-    const auto hard = parse_forming_state(words[i + 1]);
-    const auto soft = parse_forming_state(words[i + 2]);
+    const auto hard = parse_memory_size(words[i + 1]);
+    const auto soft = parse_memory_size(words[i + 2]);
     const auto soft_for = parse_lenient(words[i + 3]);
     if (!hard || !soft || !soft_for || *soft_for < 0 || *soft_for > INT_MAX) {
       return Error("Error in hard, soft or soft_seconds setting in buffer limit configuration.");

@@ -32,7 +32,7 @@ std::optional<std::uint64_t> unit_size(std::string_view unit) {
 
 }  // namespace
 
-std::optional<std::uint64_t> parse_forming_state(std::string_view text) {
+std::optional<std::uint64_t> parse_memory_size(std::string_view text) {
   std::size_t digits = 0;
   while (digits < text.size() && text[digits] >= '0' && text[digits] <= '9') ++digits;
   // 128 is redis's own buffer for the digits.
