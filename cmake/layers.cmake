@@ -1,5 +1,5 @@
 # The layers and the edges between them: the only place that says who may see whom.
-skein_layer(base LIBS crypto)
+skein_layer(base LIBS crypto nlohmann_json::nlohmann_json)
 skein_layer(resp SEES base)
 skein_layer(config SELDOM SEES base)
 skein_layer(stats SEES base)

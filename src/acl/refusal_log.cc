@@ -4,31 +4,36 @@
 
 namespace skein {
 
-void RefusalLog::add(const Refusal& refusal, MonoTime now, std::size_t most) {
+void RefusalLog::add(const Refusal& refusal, Now now, std::size_t most) {
   // Both as in redis.
   constexpr std::size_t kEntriesCompared = 10;
   constexpr seconds kRecent{60};
 
   ++totals_[static_cast<std::size_t>(refusal.reason)];
   const auto cut = [](std::string_view text) { return std::string(text.substr(0, kLongestText)); };
-  Entry entry{refusal.reason,    refusal.context,     cut(refusal.object),
-              cut(refusal.user), cut(refusal.client), now};
+  Entry entry{
+      refusal.reason, refusal.context, cut(refusal.object), cut(refusal.user), cut(refusal.client), now.mono,
+      now.wall,       now.wall};
   const auto end =
       entries_.begin() + static_cast<std::ptrdiff_t>(std::min(kEntriesCompared, entries_.size()));
   const auto same = std::find_if(entries_.begin(), end, [&](const Entry& old) {
-    return old.reason == entry.reason && old.context == entry.context && now - old.last <= kRecent &&
+    return old.reason == entry.reason && old.context == entry.context && now.mono - old.last <= kRecent &&
            old.object == entry.object && old.user == entry.user;
   });
   if (same != end) {
     entry.count += same->count;
+    entry.id = same->id;
+    entry.created = same->created;
     entries_.erase(same);
+  } else {
+    entry.id = next_id_++;
   }
   entries_.push_front(std::move(entry));
   while (entries_.size() > most) entries_.pop_back();
 }
 
 std::string_view name_of(RefusalLog::Reason reason) {
-  constexpr std::string_view kNames[] = {"auth", "command", "key", "channel"};
+  constexpr std::string_view kNames[] = {"auth", "command", "key", "channel", "tls-cert"};
   return kNames[static_cast<std::size_t>(reason)];
 }
 

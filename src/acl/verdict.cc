@@ -138,11 +138,13 @@ std::string_view object_of(Verdict refusal, const Command& command, CallWords ar
   return refusal.lack == Lack::kCommand ? std::string_view(command.name) : arguments[refusal.position];
 }
 
-std::string refusal_for_client(Verdict refusal, const Command& command) {
-  if (refusal.lack == Lack::kCommand)
-    return fmt::format("NOPERM this user has no permissions to run the '{}' command", command.name);
-  return fmt::format("NOPERM this user has no permissions to access one of the {} used as arguments",
-                     refusal.lack == Lack::kKey ? "keys" : "channels");
+std::string describe_denial(const DenialTexts& texts, Verdict refusal, const User& user,
+                            const Command& command, CallWords arguments) {
+  const std::string_view text = refusal.lack == Lack::kCommand ? texts.command
+                                : refusal.lack == Lack::kKey   ? texts.key
+                                                               : texts.channel;
+  const std::string_view object = object_of(refusal, command, arguments);
+  return fmt::format(fmt::runtime(text), user.name, object.substr(0, object.find('\0')));
 }
 
 std::string refusal_in_transaction(Verdict refusal) {
@@ -152,14 +154,6 @@ std::string refusal_in_transaction(Verdict refusal) {
       refusal.lack == Lack::kCommand ? "execute the command or subcommand"
       : refusal.lack == Lack::kKey   ? "touch the specified keys"
                                      : "access one of the channels used as arguments");
-}
-
-std::string_view refusal_for_script(Verdict refusal) {
-  if (refusal.lack == Lack::kCommand)
-    return "ERR The user executing the script can't run this command or subcommand";
-  if (refusal.lack == Lack::kKey)
-    return "ERR The user executing the script can't access at least one of the keys mentioned in the command arguments";
-  return "ERR The user executing the script can't publish to the channel mentioned in the command";
 }
 
 }  // namespace skein

@@ -199,8 +199,9 @@ void write_entries(Commands& out, std::string_view key, const Stream& stream) {
 void write_group(Commands& out, std::string_view key, std::string_view name, const StreamGroup& group) {
   const std::int64_t read = group.entries_read ? static_cast<std::int64_t>(*group.entries_read) : -1;
   out.whole({"XGROUP", "CREATE", key, name, StreamIdText(group.last_id), "ENTRIESREAD", Digits(read)});
-  for (const auto& consumer : group.consumers())
-    out.whole({"XGROUP", "CREATECONSUMER", key, name, consumer.first});
+  for (const auto& consumer : group.consumers()) {
+    if (!consumer.second.is_placeholder()) out.whole({"XGROUP", "CREATECONSUMER", key, name, consumer.first});
+  }
   group.pending().walk({}, [&](const PendingEntry& entry) {
     out.whole({"XCLAIM", key, name, entry.consumer->name, "0", StreamIdText(entry.id), "TIME",
                Digits(entry.delivered.value), "RETRYCOUNT",

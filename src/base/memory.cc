@@ -187,7 +187,9 @@ AllocatorFigures read_allocator_figures() {
     mallctl(name, &value, &n, nullptr, 0);
     return static_cast<std::uint64_t>(value);
   };
-  return {read("stats.allocated"), read("stats.active"), read("stats.resident")};
+  // Arena 4096 is MALLCTL_ARENAS_ALL, the sum over all arenas.
+  return {read("stats.allocated"), read("stats.active"), read("stats.resident"),
+          read("stats.arenas.4096.pmuzzy") * read("arenas.page")};
 }
 
 void give_back_in_background(bool on) { mallctl("background_thread", nullptr, nullptr, &on, sizeof on); }

@@ -12,6 +12,13 @@ namespace {
 // Beyond it the clock would wrap round.
 constexpr milliseconds kLongest = std::chrono::hours{24 * 365 * 100};
 
+// Replies with an error if the deadline would not fit in 64 bits of Unix time.
+bool refuses_as_overflow(Call& call, long double millis) {
+  if (!call.compat().refuses_overflowing_timeouts || millis + call.now.wall.value < 0x1p63L) return false;
+  call.reply.error("ERR timeout is out of range");
+  return true;
+}
+
 }  // namespace
 
 std::optional<MonoTime> read_timeout(Call& call, std::size_t position) {
@@ -21,6 +28,7 @@ std::optional<MonoTime> read_timeout(Call& call, std::size_t position) {
     return std::nullopt;
   }
   const long double wanted = std::ceil(*given * 1000);
+  if (refuses_as_overflow(call, wanted)) return std::nullopt;
   // A timeout that 64 bits cannot hold is refused by redis as if it were below zero.
   if (!(wanted >= 0 && wanted < 0x1p63L)) {
     call.reply.error(errors::kNegativeTimeout);
@@ -38,6 +46,7 @@ std::optional<MonoTime> read_timeout_millis(Call& call, std::size_t position) {
     call.reply.error(errors::kNegativeTimeout);
     return std::nullopt;
   }
+  if (refuses_as_overflow(call, static_cast<long double>(*given))) return std::nullopt;
   return *given == 0 ? MonoTime{} : call.now.mono + std::min(milliseconds{*given}, kLongest);
 }
 

@@ -6,6 +6,7 @@
 #include <skein/config/title.h>
 
 #include <algorithm>
+#include <clocale>
 #include <string>
 
 namespace skein {
@@ -33,6 +34,24 @@ Result<void> check_title(std::string_view text) {
 Result<void> check_shutdown_words(std::string_view text) {
   if (!has_word(text, "save") || !has_word(text, "nosave")) return {};
   return Error("shutdown options SAVE and NOSAVE can't be used simultaneously");
+}
+
+Result<void> check_locale(std::string_view text) {
+  if (text.empty()) return {};
+  const locale_t found = ::newlocale(LC_COLLATE_MASK, std::string(text).c_str(), nullptr);
+  if (found == nullptr) return Error("Invalid locale name");
+  ::freelocale(found);
+  return {};
+}
+
+Result<void> check_ipv4(std::string_view text) {
+  if (text.empty() || (is_ip_address(text) && text.find(':') == std::string_view::npos)) return {};
+  return Error("Invalid IPv4 address");
+}
+
+Result<void> check_ipv6(std::string_view text) {
+  if (text.empty() || (is_ip_address(text) && text.find(':') != std::string_view::npos)) return {};
+  return Error("Invalid IPv6 address");
 }
 
 Result<void> check_activedefrag(std::string_view text) {

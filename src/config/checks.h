@@ -13,6 +13,9 @@ Result<void> check_activedefrag(std::string_view text);
 Result<void> check_dbfilename(std::string_view text);
 Result<void> check_appendfilename(std::string_view text);
 Result<void> check_appenddirname(std::string_view text);
+Result<void> check_locale(std::string_view text);
+Result<void> check_ipv4(std::string_view text);
+Result<void> check_ipv6(std::string_view text);
 Result<void> check_hostname(std::string_view text);
 // An address or a name that others are told; empty: none.
 Result<void> check_host(std::string_view text);

@@ -12,6 +12,7 @@ inline constexpr std::string_view kPropagationWords[] = {"ignore", "panic", "pan
 inline constexpr std::string_view kEndpointWords[] = {"ip", "hostname", "unknown-endpoint"};
 inline constexpr std::string_view kFailbackWords[] = {"no", "restart", "yes"};
 inline constexpr std::string_view kTlsAuthWords[] = {"no", "yes", "optional"};
+inline constexpr std::string_view kTlsUserWords[] = {"off", "CN", "URI"};
 inline constexpr std::string_view kSecretModeWords[] = {"accept", "require"};
 
 // A smaller backlog than 16 KiB would not hold what is written while a replica reconnects.
@@ -109,6 +110,17 @@ inline constexpr std::array kClusterRows{
     integer<&S::cluster_announce_tls_port>("cluster-announce-tls-port", "0", 0, kPortMax),
     /// The cluster bus port that this node advertises; 0 means the port that it listens on.
     integer<&S::cluster_announce_bus_port>("cluster-announce-bus-port", "0", 0, kPortMax),
+    /// The IPv4 address that clients are given for this node, if it differs from the one that nodes use. From
+    /// Valkey.
+    text<&S::cluster_announce_client_ipv4>("cluster-announce-client-ipv4", "").checked(check_ipv4),
+    /// The address of this node for clients that connect over IPv6. From Valkey.
+    text<&S::cluster_announce_client_ipv6>("cluster-announce-client-ipv6", "").checked(check_ipv6),
+    /// The port that clients are given for this node; 0 means the one that nodes are given. From Valkey.
+    integer<&S::cluster_announce_client_port>("cluster-announce-client-port", "0", 0, kPortMax),
+    /// The TLS port that clients are given for this node; 0 means the one that nodes are given. From Valkey.
+    integer<&S::cluster_announce_client_tls_port>("cluster-announce-client-tls-port", "0", 0, kPortMax),
+    /// A name that other nodes log beside this node's ID when it fails or recovers.
+    text<&S::cluster_announce_human_nodename>("cluster-announce-human-nodename", ""),
     /// Selects whether redirects and `CLUSTER SLOTS` give a node's IP address, its hostname or only its port.
     choice<&S::cluster_preferred_endpoint_type>("cluster-preferred-endpoint-type", "ip", kEndpointWords),
     /// Marks the whole cluster as down while any slot has no working primary.
@@ -159,8 +171,9 @@ inline constexpr std::array kClusterRows{
     /// With `sync-replication yes`, refuses writes while fewer than this many replicas are in sync. Skein
     /// only.
     integer<&S::min_sync_replicas>("min-sync-replicas", "0", 0, 63),
-    /// The zone of this node; `cluster-failback` and `CLUSTER DOCTOR` treat the nodes of one zone as one
-    /// host. From Valkey.
+    /// The zone of this node; clients read it from `HELLO`, `INFO` and `CLUSTER SLOTS`, and
+    /// `cluster-failback` and
+    /// `CLUSTER DOCTOR` treat the nodes of one zone as one host. From Valkey.
     text<&S::availability_zone>("availability-zone", ""),
     /// Delivers keyspace notifications to subscribers on every node of the cluster. Skein only.
     boolean<&S::notify_cluster_wide>("notify-cluster-wide", "no"),
@@ -253,6 +266,10 @@ inline constexpr std::array kTlsRows{
     of_certificates(boolean<&S::tls_replication>("tls-replication", "no")),
     /// Requires TLS clients to present a valid certificate; `optional` verifies one only if it is presented.
     of_certificates(choice<&S::tls_auth_clients>("tls-auth-clients", "yes", kTlsAuthWords)),
+    /// Logs a TLS client in as the ACL user that its certificate names, in the common name or in a URI among
+    /// the
+    /// subject alternative names.
+    choice<&S::tls_auth_clients_user>("tls-auth-clients-user", "off", kTlsUserWords),
     /// Requires, on outgoing connections, that the server's certificate matches its hostname or address.
     /// Skein only.
     of_certificates(boolean<&S::tls_verify_host>("tls-verify-host", "no")),

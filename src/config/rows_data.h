@@ -17,6 +17,10 @@ inline constexpr std::string_view kFsyncWords[] = {"everysec", "always", "no"};
 inline constexpr std::string_view kAlwaysLazy = "Skein always frees large values in the background";
 
 inline constexpr std::array kKeyspaceRows{
+    /// The Redis version that the server reports, and whose [replies](redis-versions.md) it gives where 7.0
+    /// and
+    /// 7.4 differ. Skein only.
+    choice<&S::redis_compat_version>("redis-compat-version", "7.0", kCompatVersionWords).at_start(),
     /// The number of databases that `SELECT` can choose from outside cluster mode.
     integer<&S::databases>("databases", "16", 1, kIntMax).at_start(),
     /// How many times per second periodic tasks such as key expiry run, clamped to between 1 and 500.
@@ -95,6 +99,10 @@ inline constexpr std::array kEncodingRows{
     integer<&S::list_compress_depth>("list-compress-depth", "0", 0, kIntMax),
     /// The maximum number of members in a set of integers that uses the compact intset encoding.
     integer<&S::set_max_intset_entries>("set-max-intset-entries", "512", 0, kLongMax),
+    /// The maximum number of members in any other set that uses the listpack encoding.
+    integer<&S::set_max_listpack_entries>("set-max-listpack-entries", "128", 0, kLongMax),
+    /// The maximum length of a member in a set that uses the listpack encoding.
+    integer<&S::set_max_listpack_value>("set-max-listpack-value", "64", 0, kLongMax),
     /// The maximum number of members in a sorted set that uses the listpack encoding.
     integer<&S::zset_max_listpack_entries>("zset-max-listpack-entries", "128", 0, kLongMax)
         .also("zset-max-ziplist-entries"),

@@ -9,12 +9,16 @@
 
 namespace skein {
 
-inline constexpr std::string_view kLogLevelWords[] = {"debug", "verbose", "notice", "warning"};
+inline constexpr std::string_view kLogLevelWords[] = {"debug", "verbose", "notice", "warning", "nothing"};
+inline constexpr std::string_view kLogFormatWords[] = {"legacy", "logfmt", "json"};
+inline constexpr std::string_view kLogTimestampWords[] = {"legacy", "iso8601", "milliseconds"};
+inline constexpr std::string_view kSlotStatsWords[] = {"no", "yes", "cpu", "net", "mem"};
 inline constexpr std::string_view kSupervisedWords[] = {"upstart", "systemd", "auto", "no"};
 inline constexpr std::string_view kSyslogWords[] = {"user",   "local0", "local1", "local2", "local3",
                                                     "local4", "local5", "local6", "local7"};
 inline constexpr std::string_view kOomWords[] = {"no", "yes", "relative", "absolute"};
-inline constexpr std::string_view kShutdownWords[] = {"default", "save", "nosave", "now", "force"};
+inline constexpr std::string_view kShutdownWords[] = {"default", "save", "nosave",  "now",
+                                                      "force",   "safe", "failover"};
 inline constexpr std::string_view kPermitWords[] = {"no", "yes", "local"};
 inline constexpr std::string_view kPubsubWords[] = {"allchannels", "resetchannels"};
 inline constexpr std::string_view kSanitizeWords[] = {"no", "yes", "clients"};
@@ -81,6 +85,13 @@ inline constexpr std::array kNetworkRows{
     integer<&S::tcp_keepalive>("tcp-keepalive", "300", 0, kIntMax),
     /// The number of connected clients at which new connections are rejected.
     integer<&S::maxclients>("maxclients", "10000", 1, kUintMax).acts(SettingAction::kClientLimit),
+    /// The number of connections that one plaintext listener accepts per event loop iteration.
+    integer<&S::max_new_connections_per_cycle>("max-new-connections-per-cycle", "10", 1, 1000),
+    /// The number of connections that one TLS listener accepts per event loop iteration.
+    integer<&S::max_new_tls_connections_per_cycle>("max-new-tls-connections-per-cycle", "1", 1, 1000),
+    /// In Redis 8 and Valkey, the number of commands whose keys are prefetched together.
+    integer<&S::prefetch_batch_max_size>("prefetch-batch-max-size", "16", 0, 128)
+        .no_effect("Skein always prefetches for up to 16 commands"),
     /// The `SO_MARK` value of listening sockets, for firewall and routing rules; 0 sets none.
     integer<&S::socket_mark_id>("socket-mark-id", "0", 0, kUintMax).at_start(),
     /// Disconnects a client whose unprocessed input exceeds this size.
@@ -123,6 +134,18 @@ inline constexpr std::array kProcessRows{
     text<&S::logfile>("logfile", "").at_start().trait(kEmptyIsValue),
     /// The lowest severity that is logged.
     choice<&S::loglevel>("loglevel", "notice", kLogLevelWords).acts(SettingAction::kLogLevel),
+    /// Writes log lines in Redis's format, as `key=value` pairs, or as JSON objects. From Valkey.
+    choice<&S::log_format>("log-format", "legacy", kLogFormatWords).acts(SettingAction::kLogLevel),
+    /// The format of the time in log lines; `milliseconds` means Unix time. From Valkey.
+    choice<&S::log_timestamp_format>("log-timestamp-format", "legacy", kLogTimestampWords)
+        .acts(SettingAction::kLogLevel),
+    /// Replaces key names, channel names, user names and other quoted text in the log with `*redacted*`.
+    boolean<&S::hide_user_data_from_log>("hide-user-data-from-log", "no").acts(SettingAction::kLogLevel),
+    /// The locale by which `SORT ALPHA` and Lua compare strings; if empty, the environment decides.
+    text<&S::locale_collate>("locale-collate", "")
+        .trait(kEmptyIsValue)
+        .checked(check_locale)
+        .acts(SettingAction::kLocale),
     /// Also sends log lines to syslog.
     boolean<&S::syslog_enabled>("syslog-enabled", "no").at_start(),
     /// The program name in syslog messages.
@@ -167,13 +190,13 @@ inline constexpr std::array kProcessRows{
         .needs(3)
         .acts(SettingAction::kOomScore),
     /// The CPUs that the main thread may run on, for example `0-3,8-14:2`.
-    text<&S::server_cpulist>("server_cpulist", "").at_start(),
+    text<&S::server_cpulist>("server_cpulist", "").also("server-cpulist").at_start(),
     /// The CPUs that background threads may run on.
-    text<&S::bio_cpulist>("bio_cpulist", "").at_start(),
+    text<&S::bio_cpulist>("bio_cpulist", "").also("bio-cpulist").at_start(),
     /// The CPUs that the AOF rewrite process may run on.
-    text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "").at_start(),
+    text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "").also("aof-rewrite-cpulist").at_start(),
     /// The CPUs that the background save process may run on.
-    text<&S::bgsave_cpulist>("bgsave_cpulist", "").at_start(),
+    text<&S::bgsave_cpulist>("bgsave_cpulist", "").also("bgsave-cpulist").at_start(),
     /// The startup warnings to suppress: any of `slow-clocksource`, `overcommit` and `THP`.
     text<&S::ignore_warnings>("ignore-warnings", "").trait(kEmptyIsValue),
     /// Logs a stack trace when the event loop stalls for this many milliseconds; 0 disables it.
@@ -216,9 +239,26 @@ inline constexpr std::array kAccessRows{
 
 inline constexpr std::array kStatisticsRows{
     /// Adds commands that take at least this many microseconds to the slow log; -1 disables it.
-    integer<&S::slowlog_log_slower_than>("slowlog-log-slower-than", "10000", -1, kLongMax),
+    integer<&S::slowlog_log_slower_than>("slowlog-log-slower-than", "10000", -1, kLongMax)
+        .also("commandlog-execution-slower-than"),
     /// The number of entries that the slow log keeps.
-    integer<&S::slowlog_max_len>("slowlog-max-len", "128", 0, kLongMax),
+    integer<&S::slowlog_max_len>("slowlog-max-len", "128", 0, kLongMax)
+        .also("commandlog-slow-execution-max-len"),
+    /// Adds requests of at least this many bytes to `COMMANDLOG`; -1 disables this. Values below 262144 add
+    /// some work to every command. From Valkey.
+    integer<&S::commandlog_request_larger_than>("commandlog-request-larger-than", "1048576", -1, kLongMax),
+    /// The number of large requests that `COMMANDLOG` keeps. From Valkey.
+    integer<&S::commandlog_large_request_max_len>("commandlog-large-request-max-len", "128", 0, kLongMax),
+    /// Adds commands with a reply of at least this many bytes to `COMMANDLOG`; -1 disables this. Values below
+    /// 262144 add some work to every command. From Valkey.
+    integer<&S::commandlog_reply_larger_than>("commandlog-reply-larger-than", "1048576", -1, kLongMax),
+    /// The number of large replies that `COMMANDLOG` keeps. From Valkey.
+    integer<&S::commandlog_large_reply_max_len>("commandlog-large-reply-max-len", "128", 0, kLongMax),
+    /// Counts CPU time (`cpu`), client traffic (`net`) or both (`yes`) per slot, for `CLUSTER SLOT-STATS`.
+    /// `mem` has no effect.
+    choice<&S::cluster_slot_stats_enabled>("cluster-slot-stats-enabled", "no", kSlotStatsWords)
+        .as(ValueKind::kEnumBits)
+        .trait(kManyWords),
     /// Records events that take at least this many milliseconds for `LATENCY`; 0 disables it.
     integer<&S::latency_monitor_threshold>("latency-monitor-threshold", "0", 0, kLongMax),
     /// Keeps a latency histogram for each command.

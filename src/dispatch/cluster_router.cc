@@ -95,6 +95,10 @@ bool ClusterRouter::is_moving(Slot slot) const {
   return topology_ && !(topology_->migrating_to(slot).is_none() && topology_->importing_from(slot).is_none());
 }
 
+bool ClusterRouter::has_all_keys_of(Slot slot) const {
+  return topology_ && !blocked_.has(slot) && topology_->is_in_own_shard(slot);
+}
+
 void ClusterRouter::begin() {
   query_ = {};
   has_slot_ = false;
@@ -111,14 +115,15 @@ bool ClusterRouter::gather(const Command& command, std::span<const std::string_v
   for (const FoundKey& found : found_) {
     const std::string_view key = arguments[found.position];
     const Slot slot = slot_of_key(key);
-    const bool is_channel = (found.use & key_use::kNotKey) != 0;
+    const bool is_key = (found.use & key_use::kNotKey) == 0;
+    const bool is_channel = !is_key && command.is(flag::kPubsub);
     if (!std::exchange(has_slot_, true)) {
       query_.slot = slot;
       query_.shard_channels = is_channel;
     }
     query_.crosses_slots = query_.crosses_slots || slot != query_.slot;
     query_.shard_channels = query_.shard_channels && is_channel;
-    if (is_channel) continue;
+    if (!is_key) continue;
     query_.several_keys = query_.several_keys || (!keys_.empty() && key != keys_.front());
     keys_.push_back(key);
   }
@@ -149,8 +154,9 @@ std::optional<std::string> ClusterRouter::judge(const Session& session) {
       (route.verdict == RouteVerdict::kServe || route.verdict == RouteVerdict::kMoved))
     return std::string(is_stalled_ ? errors::kHandoverStalled : errors::kSlotHandover);
   const auto redirect = [&](std::string_view word) {
-    const auto target = format_target(topology_->node(route.target),
-                                      settings_.cluster_preferred_endpoint_type, session.uses_tls);
+    const auto target =
+        format_target(topology_->node(route.target), settings_.cluster_preferred_endpoint_type,
+                      {session.uses_tls, session.uses_ipv6()});
     // As if the slot had no owner: a client asks again, and by then where it is may be known.
     return target ? fmt::format("{} {} {}", word, query_.slot.value, *target)
                   : std::string(errors::kSlotUnbound);

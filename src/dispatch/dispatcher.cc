@@ -124,7 +124,8 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
   const bool one_shot = (shut & (gate::kOneShot | gate::kReplyMode | gate::kListens)) != 0;
   if ((shut & gate::kListens) != 0) [[unlikely]]
     session.hold_pushes();
-  const Dispatched result = run(session, request, {CallOrigin::kClient, nullptr, session.writer(), effects_});
+  const Dispatched result =
+      run(session, request, {CallOrigin::kClient, nullptr, session.writer(), effects_, parts_.facts.now});
   if (one_shot) [[unlikely]] {
     if ((shut & gate::kListens) != 0) session.release_pushes();
     const bool goes_on =
@@ -157,7 +158,7 @@ void Dispatcher::apply(Session& primary, const Prepared& request) {
     queue_in_transaction(primary, *command, request.arguments);
   } else {
     // The stream itself is handed on.
-    (void)run(primary, request, {CallOrigin::kPrimary, nullptr, primary.writer(), nullptr});
+    (void)run(primary, request, {CallOrigin::kPrimary, nullptr, primary.writer(), nullptr, parts_.facts.now});
   }
   parts_.keyspace.context().rules.expired_live_on = false;
 }
@@ -171,7 +172,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
             .reply = reply,
             .keyspace = parts_.keyspace,
             .node = *node_,
-            .now = parts_.facts.now,
+            .now = setting.now,
             .origin = setting.origin,
             .caller = setting.caller,
             .hinted_position = request.hinted ? command.first_key : std::uint16_t{0},
@@ -183,6 +184,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
   const std::uint64_t dirty_before = parts_.keyspace.context().unsaved.count();
   parts_.keyspace.context().caller = session.id();
   parts_.keyspace.context().caller_touches = !session.no_touch;
+  const char* const reply_mark = reply.output().mark();
   command.handler(call);
   const Ticks now = read_ticks();
   const Ticks took = now - ticks_;
@@ -194,8 +196,9 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
   }
   if (call.suspended) [[unlikely]]
     return Dispatched::kSuspended;
-  if (took >= parts_.facts.slow_ticks || took >= parts_.facts.event_ticks) [[unlikely]]
-    note_long(call, took);
+  if (took >= parts_.stats.traffic.inspect_ticks() || request.may_be_large || reply.output().was_large())
+      [[unlikely]]
+    inspect(call, took, reply_mark);
   const std::uint64_t errors = reply.errors() - errors_before;
   if (errors != call.counted_errors) [[unlikely]]
     after_errors(call);
@@ -211,11 +214,12 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
   return Dispatched::kDone;
 }
 
-void Dispatcher::end_long_call(const Call& call, Ticks began, std::uint64_t errors_before) {
+void Dispatcher::end_long_call(const Call& call, Ticks began, std::uint64_t errors_before,
+                               const char* reply_mark) {
   const Ticks took = read_ticks() - began;
   parts_.stats.record(call.command.index, took);
   parts_.listeners.tell(call);
-  note_long(call, took);
+  inspect(call, took, reply_mark);
   if (call.reply.errors() - errors_before != call.counted_errors) after_errors(call);
   call.session.end_asking();
 }
@@ -233,25 +237,6 @@ void Dispatcher::note_failure(const Call& call) {
   output.clear();
 }
 
-void Dispatcher::note_long(const Call& call, Ticks took) {
-  if (took >= parts_.facts.slow_ticks && !call.command.is(flag::kSkipSlowlog))
-    note_slow(call.arguments, call.secrets, call.session, took);
-  const microseconds time{
-      static_cast<std::int64_t>(static_cast<double>(took) / parts_.facts.ticks_per_micro)};
-  parts_.stats.events.add(call.command.is(flag::kFast) ? "fast-command" : "command", time,
-                          call.now.wall + std::chrono::duration_cast<milliseconds>(time));
-}
-
-void Dispatcher::note_slow(std::span<const std::string_view> arguments, std::uint64_t secrets,
-                           const Session& session, Ticks took) {
-  const auto micros = static_cast<std::int64_t>(static_cast<double>(took) / parts_.facts.ticks_per_micro);
-  std::vector<std::string_view> words(arguments.begin(), arguments.end());
-  for (std::size_t i = 0; i < words.size() && i < 64; ++i) {
-    if ((secrets >> i & 1) != 0) words[i] = "(redacted)";
-  }
-  parts_.slowlog.add(words, microseconds{micros}, parts_.facts.now.wall, session.address, session.name);
-}
-
 void Dispatcher::tell(int db, std::span<const std::string_view> effect, Session* session) {
   if (effects_ == nullptr) return;
   tell_owed_removals(parts_.keyspace.context(), *effects_);
@@ -261,7 +246,7 @@ void Dispatcher::tell(int db, std::span<const std::string_view> effect, Session*
 
 void Dispatcher::conclude(const ConcludedCall& call) {
   const Ticks took = read_ticks() - call.began;
-  const bool slow = took >= parts_.facts.slow_ticks && !call.command.is(flag::kSkipSlowlog);
+  const bool slow = took >= parts_.stats.traffic.thresholds().slow && !call.command.is(flag::kSkipSlowlog);
   if (slow && call.session != nullptr && !call.arguments.empty())
     note_slow(call.arguments, call.secrets, *call.session, took);
   if (call.error_code.empty()) return;

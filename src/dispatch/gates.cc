@@ -70,8 +70,9 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   // Still shut: the user may not make this call.
   if ((shut & gate::kRights) != 0) {
     const Verdict verdict = judge_call(*session.user, command, request.arguments);
-    node_->access.note(session, {verdict, command, request.arguments}, parts_.facts.now.mono);
-    return refuse(refusal_for_client(verdict, command));
+    node_->access.note(session, {verdict, command, request.arguments}, parts_.facts.now);
+    return refuse(describe_denial(node_->settings.compat().denial_for_client, verdict, *session.user, command,
+                                  request.arguments));
   }
   // Before all that looks at the data, which are halfway through a change.
   if ((shut & gate::kBusy) != 0) {
@@ -88,6 +89,11 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
       redirect(session, command, *error);
       return Passed::kAnswered;
     }
+  }
+  if ((shut & gate::kRedirect) != 0 && !parts_.facts.primary_address.empty() &&
+      (!session.readonly || judged_by_calls(session, command, command.gates & gate::kReadOnly) != 0)) {
+    redirect(session, command, errors::redirect_to(parts_.facts.primary_address));
+    return Passed::kAnswered;
   }
   if (request.may_be_large && copies_arguments(command, shut)) {
     // Some keep two: WATCH by the key and by the client, CONFIG SET the old value and the new.

@@ -11,7 +11,7 @@ NestedCalls::NestedCalls(Dispatcher& dispatcher, Call& caller)
       begins_at_(effects_ != nullptr ? effects_->position() : ReplOffset{}),
       began_(dispatcher.ticks_),
       errors_before_(caller.reply.errors()) {
-  ++dispatcher_.depth_;
+  if (++dispatcher_.depth_ == 1) caller.session.frozen_time.reset();
   if (effects_ != nullptr) effects_->begin_unit();
 }
 
@@ -33,7 +33,12 @@ void NestedCalls::run(const Command& command, std::span<const std::string_view> 
   dispatcher_.hint(request, caller_.session.db);
   const CallOrigin origin =
       caller_.origin == CallOrigin::kPrimary ? CallOrigin::kPrimary : CallOrigin::kNested;
-  dispatcher_.run(caller_.session, request, {origin, &caller_, reply, effects});
+  const Transaction* const transaction = caller_.session.transaction.get();
+  request.may_be_large = transaction != nullptr && transaction->memory >= Output::kLargeSize;
+  const Now& now = caller_.compat().freezes_time_in_scripts ? caller_.now : dispatcher_.parts_.facts.now;
+  const Ticks before = dispatcher_.ticks_;
+  dispatcher_.run(caller_.session, request, {origin, &caller_, reply, effects, now});
+  dispatcher_.parts_.stats.nested_ticks += dispatcher_.ticks_ - before;
 }
 
 bool NestedCalls::refuses_by_rights(const Command& command, std::span<const std::string_view> arguments) {
@@ -42,7 +47,7 @@ bool NestedCalls::refuses_by_rights(const Command& command, std::span<const std:
     return false;
   const Verdict verdict = judge_call(*session.user, command, arguments);
   if (verdict.allows()) return false;
-  caller_.node.access.note(session, {verdict, command, arguments}, caller_.now.mono);
+  caller_.node.access.note(session, {verdict, command, arguments}, caller_.now);
   caller_.reply.error(refusal_in_transaction(verdict));
   CommandStats& stats = dispatcher_.parts_.stats;
   stats.count_error(caller_.reply.last_error_code());

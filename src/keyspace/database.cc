@@ -305,7 +305,7 @@ const Entry* Database::random_entry() {
 }
 
 std::uint64_t Database::scan(std::uint64_t cursor, std::size_t count,
-                             const std::function<void(const Entry&)>& visit) {
+                             const std::function<void(const Entry&)>& visit, std::size_t end_slot) {
   constexpr int kSlotBits = 14;
   // A sparse table may have long runs of empty buckets: ten looks per key asked for, as redis.
   std::size_t looks = count > SIZE_MAX / 10 ? SIZE_MAX : count * 10;
@@ -321,7 +321,7 @@ std::uint64_t Database::scan(std::uint64_t cursor, std::size_t count,
     if (at != 0) continue;
     if (!context_.rules.cluster_mode) return 0;
     slot = counts_.next_used(tables_, slot + 1);
-    if (slot == kSlotCount) return 0;
+    if (slot >= end_slot) return 0;
   }
   return context_.rules.cluster_mode ? (at << kSlotBits) | slot : at;
 }

@@ -9,13 +9,8 @@
 
 namespace skein {
 
-namespace {
-
-// No directive of redis 7.0 says it; later versions have these.
-constexpr std::size_t kMostPacked = 128;
-constexpr std::size_t kLongestPacked = 64;
-
-}  // namespace
+// A larger set becomes a table whatever the directives allow, so that its listpack cannot overflow.
+constexpr std::size_t kMaxPackedSetBytes = std::size_t{64} << 20;
 
 using packed::Listpack;
 using packed::Wanted;
@@ -31,7 +26,8 @@ bool SetView::has(std::string_view member) const {
 }
 
 bool SetEditor::fits_packed(std::string_view member) const {
-  return member.size() <= kLongestPacked && size() < kMostPacked;
+  return member.size() <= rules_.set_value && size() < rules_.set_entries &&
+         packed_bytes(*entry_).size() + member.size() < kMaxPackedSetBytes;
 }
 
 void SetEditor::unpack() {
@@ -68,7 +64,7 @@ bool SetEditor::put(std::string_view member) {
   }
   if (entry_->encoding() == Encoding::kIntset) {
     if (number && (size() < rules_.set_integers || has(member))) return put_integer(*number);
-    widen(member);
+    number ? unpack() : widen(member);
   }
   if (table() != nullptr) return table()->put(member);
   if (has(member)) return false;
@@ -122,7 +118,7 @@ Entry* create_set(std::string_view key, std::unique_ptr<FieldTable> members, con
     for (const std::int64_t number : numbers) packed::insert(intset, number);
     return Entry::create(key, Encoding::kIntset, intset, std::nullopt);
   }
-  if (count > kMostPacked || longest > kLongestPacked)
+  if (count > rules.set_entries || longest > rules.set_value || count * longest >= kMaxPackedSetBytes)
     return Entry::create_object(key, Encoding::kSetTable, std::move(members), std::nullopt);
   std::string elements;
   members->each([&](const FieldTable::Field& member) { packed::append_element(elements, member.name); });

@@ -213,6 +213,35 @@ void Listeners::close() {
   }
 }
 
+namespace {
+
+template <typename Acceptor>
+Accepted describe_accepted(const Acceptor& acceptor, Protocol::socket socket,
+                           std::chrono::seconds keepalive) {
+  asio::error_code ignored;
+  const auto remote = socket.remote_endpoint(ignored);
+  const bool gone = static_cast<bool>(ignored);
+  const auto local = socket.local_endpoint(ignored);
+  asio::error_code unreleased;
+  // The socket leaves asio's own readiness set for the loop's front.
+  Accepted accepted{.stream = ByteStream(socket.release(unreleased)),
+                    .port = acceptor.port,
+                    .unix_socket = !acceptor.unix_path.empty()};
+  if (accepted.unix_socket) {
+    accepted.local = true;
+    accepted.address = accepted.local_address = acceptor.unix_path + ":0";
+  } else {
+    accepted.stream.options().set_no_delay(true);
+    accepted.stream.options().set_keep_alive(keepalive);
+    accepted.address = gone ? "?:0" : endpoint_text(remote);
+    accepted.local = !gone && is_loopback(remote);
+    accepted.local_address = ignored ? "?:0" : endpoint_text(local);
+  }
+  return accepted;
+}
+
+}  // namespace
+
 void Listeners::accept_next(const std::shared_ptr<Acceptor>& acceptor) {
   acceptor->acceptor.async_accept([this, acceptor](const asio::error_code& error, Protocol::socket socket) {
     if (!acceptor->acceptor.is_open() || error == asio::error::operation_aborted) return;
@@ -225,26 +254,15 @@ void Listeners::accept_next(const std::shared_ptr<Acceptor>& acceptor) {
       });
       return;
     }
-    asio::error_code ignored;
-    const auto remote = socket.remote_endpoint(ignored);
-    const bool gone = static_cast<bool>(ignored);
-    const auto local = socket.local_endpoint(ignored);
-    asio::error_code unreleased;
-    // The socket leaves asio's own readiness set for the loop's front.
-    Accepted accepted{.stream = ByteStream(socket.release(unreleased)),
-                      .port = acceptor->port,
-                      .unix_socket = !acceptor->unix_path.empty()};
-    if (accepted.unix_socket) {
-      accepted.local = true;
-      accepted.address = accepted.local_address = acceptor->unix_path + ":0";
-    } else {
-      accepted.stream.options().set_no_delay(true);
-      accepted.stream.options().set_keep_alive(keepalive_);
-      accepted.address = gone ? "?:0" : endpoint_text(remote);
-      accepted.local = !gone && is_loopback(remote);
-      accepted.local_address = ignored ? "?:0" : endpoint_text(local);
+    on_accept_(describe_accepted(*acceptor, std::move(socket), keepalive_));
+    const bool is_tls = acceptor->port != 0 && acceptor->port == batch_sizes_.tls_port;
+    asio::error_code stop;
+    if (!acceptor->acceptor.non_blocking()) acceptor->acceptor.non_blocking(true, stop);
+    for (int left = (is_tls ? batch_sizes_.tls : batch_sizes_.plain) - 1; left > 0 && !stop; --left) {
+      Protocol::socket next(loop_);
+      acceptor->acceptor.accept(next, stop);
+      if (!stop) on_accept_(describe_accepted(*acceptor, std::move(next), keepalive_));
     }
-    on_accept_(std::move(accepted));
     accept_next(acceptor);
   });
 }

@@ -34,6 +34,8 @@ asio::execution_context::id LoopFront::id;
 
 LoopFront& LoopFront::of(asio::execution_context& loop) { return asio::use_service<LoopFront>(loop); }
 
+LoopStats& loop_stats(asio::execution_context& loop) { return LoopFront::of(loop).stats; }
+
 LoopFront::LoopFront(asio::execution_context& loop) : service(loop), set_(::epoll_create1(EPOLL_CLOEXEC)) {
   SKEIN_ASSERT(set_ >= 0);
   auto& context = static_cast<asio::io_context&>(loop);
@@ -80,6 +82,8 @@ bool LoopFront::take_turn() {
   if (has_told)
     count = static_cast<std::size_t>(std::remove_if(&events_[0], &events_[count], is_marked) - &events_[0]);
   if (owner_ != nullptr) owner_->turn({events_.data(), count});
+  // The nested loop sleeps inside asio, so only the turn itself is known to be work.
+  if (needs_waking_) stats.busy_ticks += read_ticks() - woke_at_;
   return has_told;
 }
 

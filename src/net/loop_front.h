@@ -19,6 +19,8 @@
 
 #include <asio/execution_context.hpp>
 
+#include <skein/net/loop_stats.h>
+
 namespace skein {
 
 class LoopWait;
@@ -91,6 +93,8 @@ class LoopFront final : public asio::execution_context::service {
     request_turn();
   }
 
+  LoopStats stats;
+
   // LoopWait calls the following functions.
 
   [[nodiscard]] bool is_in_use() const { return owner_ != nullptr || !watched_.empty(); }
@@ -104,7 +108,10 @@ class LoopFront final : public asio::execution_context::service {
   // Collects the events for the next turn. Returns whether a descriptor with null data was among them, which
   // is left out of the turn.
   bool poll(int timeout_ms) {
+    if (!needs_waking_) stats.busy_ticks += read_ticks() - woke_at_;
     const int count = ::epoll_wait(set_, events_.data(), static_cast<int>(events_.size()), timeout_ms);
+    woke_at_ = read_ticks();
+    ++stats.cycles;
     count_ = static_cast<std::size_t>(std::max(count, 0));
     for (std::size_t i = 0; i < count_; ++i) {
       if (events_[i].data.ptr != nullptr) continue;
@@ -125,6 +132,7 @@ class LoopFront final : public asio::execution_context::service {
   int set_;
   std::unique_ptr<LoopWait> wait_;
   bool needs_waking_ = false;
+  Ticks woke_at_ = read_ticks();
   std::array<epoll_event, kPerTurn + 1> events_;  // with the reactor's
   std::size_t count_ = 0;
   std::unordered_set<Watched*> watched_;

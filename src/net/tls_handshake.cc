@@ -100,6 +100,7 @@ void Handshake::fail(std::string why) {
 
 void Handshake::succeed() {
   has_ended_ = true;
+  if (has_begun()) outcome_.peer_names = session_->peer_names(options_.name_field);
   if (has_begun()) stream_.code_with(std::make_unique<TlsCoding>(std::move(session_), received_));
   outcome_.stream = std::move(stream_);
 }

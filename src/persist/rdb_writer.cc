@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/compat.h>
 #include <skein/base/redis_version.h>
 #include <skein/keyspace/keyspace.h>
 
@@ -33,7 +34,7 @@ void write_aux(Encoder& out, std::string_view name, std::int64_t value) {
 }
 
 void write_facts(Encoder& out, const RdbFacts& facts) {
-  write_aux(out, "redis-ver", kRedisVersion);
+  write_aux(out, "redis-ver", kDefaultCompat.version);
   write_aux(out, "redis-bits", 64);
   write_aux(out, "ctime", facts.created.value / 1000);
   write_aux(out, "used-mem", static_cast<std::int64_t>(facts.used_memory));

@@ -58,6 +58,7 @@ void Output::add_block(std::size_t at_least) {
     return;
   }
   const std::size_t wanted = this->size() + at_least;
+  if (wanted >= kLargeSize) was_large_ = true;
   const bool has_grown = wanted >= memory_asked_at_ + kProbed;
   if (has_grown) [[unlikely]]
     memory_asked_at_ = wanted;
@@ -76,6 +77,21 @@ void Output::add_block(std::size_t at_least) {
   // Short replies are not worth reporting.
   if (size > kFirstBlock && !report_growth(size)) [[unlikely]]
     open_scrap(at_least);
+}
+
+std::size_t Output::bytes_since(const char* mark) const {
+  const auto offset_in = [mark](const Block& block) {
+    return reinterpret_cast<std::uintptr_t>(mark) - reinterpret_cast<std::uintptr_t>(block.bytes);
+  };
+  if (tail_ == nullptr) return 0;
+  if (const auto used = static_cast<std::size_t>(cursor_ - tail_->bytes); offset_in(*tail_) <= used)
+    return used - offset_in(*tail_);
+  std::size_t from_block = size() + sent_;
+  for (const Block* block = head_; block != tail_; block = block->next) {
+    if (offset_in(*block) <= block->used) return from_block - offset_in(*block);
+    from_block -= block->used;
+  }
+  return size();
 }
 
 bool Output::report_growth(std::size_t bytes) {
@@ -151,6 +167,7 @@ void Output::lend(std::string_view bytes) {
   constexpr std::size_t kCut = alignof(Block) + 2 * sizeof(Block);
   const std::size_t wanted = size() + bytes.size();
   if (bound_ != 0 && wanted > bound_) return end_at(wanted);
+  if (wanted >= kLargeSize) was_large_ = true;
   reserve(kCut);
   if (passed_at_ != 0) return;
   Block* const before = tail_;

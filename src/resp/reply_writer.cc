@@ -1,8 +1,7 @@
 #include <skein/resp/reply_writer.h>
 
 #include <algorithm>
-#include <cmath>
-#include <cstdio>
+#include <array>
 
 #include <skein/base/text.h>
 
@@ -65,20 +64,9 @@ void ReplyWriter::large_bulk(std::string_view value, bool is_stored) {
   raw("\r\n");
 }
 
-void ReplyWriter::real(double value) {
-  char text[64];
-  std::size_t size = 0;
-  if (std::isinf(value)) {
-    const std::string_view word = value > 0 ? "inf" : "-inf";
-    size = word.copy(text, sizeof text);
-  } else {
-    size = static_cast<std::size_t>(std::snprintf(text, sizeof text, "%.17g", value));
-  }
-  if (protocol_ == 2) {
-    bulk({text, size});
-  } else {
-    line(',', {text, size});
-  }
+void ReplyWriter::real(double value, DoubleFormat format) {
+  std::array<char, kMaxDoubleText> buffer;
+  real_text(format_double(buffer, value, format));
 }
 
 void ReplyWriter::verbatim(std::string_view kind, std::string_view text) {

@@ -21,27 +21,38 @@ Result<ScriptCache::Entry*> ScriptCache::add(const Sha1& name, std::string_view 
   const auto opened = place_.open();
   if (!opened) return opened.error();
   make_room();
+  // The view ends when the compiler yields to other clients.
+  std::string kept(source);
   const std::size_t size = source.size();
   const std::size_t before = engine_memory();
   const auto code = engine().compile(source.substr(head->code_at), host);
   if (!code) return code.error();
   // The engine may have collected garbage meanwhile.
-  const std::size_t bytes = kEntryBytes + std::max(engine_memory() - std::min(before, engine_memory()), size);
-  Entry& entry =
-      *scripts_.emplace(name, CachedScript{.code = *code, .flags = head->flags, .bytes = bytes}).first;
+  const std::size_t bytes =
+      kEntryBytes + size + std::max(engine_memory() - std::min(before, engine_memory()), size);
+  Entry& entry = *scripts_
+                      .emplace(name, CachedScript{.code = *code,
+                                                  .flags = head->flags,
+                                                  .bytes = bytes,
+                                                  .source = std::move(kept)})
+                      .first;
   auto& list = list_of(ScriptUse::kBySource);
   entry.second.place = list.insert(list.end(), &entry.first);
   forgettable_bytes_ += bytes;
+  source_bytes_ += size;
   return &entry;
 }
 
 // Before a script is added, so that the newest is always there for the EVALSHA that follows.
 void ScriptCache::make_room() {
   const std::uint64_t limit = settings_.lua_eval_cache_limit;
-  while (limit != 0 && forgettable_bytes_ > limit) {
+  const std::size_t most = settings_.compat().max_eval_scripts;
+  while ((limit != 0 && forgettable_bytes_ > limit) ||
+         (most != 0 && by_age_[0].size() + by_age_[1].size() >= most)) {
     auto& list = list_of(list_of(ScriptUse::kBySource).empty() ? ScriptUse::kByName : ScriptUse::kBySource);
     const auto oldest = scripts_.find(*list.front());
     forgettable_bytes_ -= oldest->second.bytes;
+    source_bytes_ -= oldest->second.source.size();
     engine().forget(oldest->second.code);
     list.pop_front();
     scripts_.erase(oldest);
@@ -66,13 +77,14 @@ void ScriptCache::note_use(Entry& entry, ScriptUse use) {
 void ScriptCache::flush() {
   by_age_ = {};
   scripts_ = decltype(scripts_){};
-  forgettable_bytes_ = 0;
+  forgettable_bytes_ = source_bytes_ = 0;
   place_.close();
 }
 
 std::size_t ScriptCache::table_memory() const {
   if (scripts_.empty()) return 0;
-  return scripts_.size() * allocation_size(kEntryBytes) + scripts_.bucket_count() * sizeof(void*) +
+  return source_bytes_ + scripts_.size() * allocation_size(kEntryBytes) +
+         scripts_.bucket_count() * sizeof(void*) +
          (by_age_[0].size() + by_age_[1].size()) * allocation_size(kPlaceBytes);
 }
 

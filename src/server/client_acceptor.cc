@@ -44,6 +44,12 @@ ClientProof proof_of(TlsAuthClients setting) {
                                                 : ClientProof::kNone;
 }
 
+CertificateField field_of(TlsUserField setting) {
+  return setting == TlsUserField::kCommonName ? CertificateField::kCommonName
+         : setting == TlsUserField::kUri      ? CertificateField::kUri
+                                              : CertificateField::kNone;
+}
+
 void refuse(Accepted& accepted, std::string_view why) {
   asio::error_code ignored;
   accepted.stream.write(std::span(&why, 1), ignored);
@@ -108,7 +114,8 @@ void ClientAcceptor::accept(Accepted accepted) {
       Tls::Lane::kClients, std::move(caller->stream),
       {.proof = proof_of(settings.tls_auth_clients),
        .may_be_plain = settings.port == settings.tls_port,
-       .most_waiting = std::clamp(places, kMinHandshakes, kMaxHandshakes)},
+       .most_waiting = std::clamp(places, kMinHandshakes, kMaxHandshakes),
+       .name_field = field_of(settings.tls_auth_clients_user)},
       [this, caller](HandshakeResult shaken) {
         if (!shaken.why.empty()) {
           parts_.log.rate_limited("failed TLS handshakes", LogLevel::kWarning,
@@ -119,11 +126,11 @@ void ClientAcceptor::accept(Accepted accepted) {
         const bool is_wanted = !shaken.stream.is_plain() || caller->port == parts_.config->port;
         if (!shaken.stream.is_open() || !is_wanted || has_stopped_) return;
         caller->stream = std::move(shaken.stream);
-        admit(std::move(*caller));
+        admit(std::move(*caller), shaken.peer_names);
       });
 }
 
-void ClientAcceptor::admit(Accepted accepted) {
+void ClientAcceptor::admit(Accepted accepted, std::span<const std::string> certificate_names) {
   const Settings& settings = parts_.config.settings();
   if (judge_room(parts_.turns.count(), bus_links(), settings.maxclients, accepted.local) !=
       RoomVerdict::kRoom) {
@@ -148,6 +155,8 @@ void ClientAcceptor::admit(Accepted accepted) {
   session.descriptor = client.connection.shown_number();
   session.created = session.last_active = read_boot_clock();
   parts_.access.admit(session);
+  if (!certificate_names.empty())
+    parts_.access.log_in_by_certificate(session, certificate_names, read_clocks());
   parts_.turns.start(client);
 }
 

@@ -5,6 +5,7 @@
 #include <asio/io_context.hpp>
 
 #include <skein/net/listeners.h>
+#include <span>
 
 namespace skein {
 
@@ -49,7 +50,7 @@ class ClientAcceptor {
  private:
   [[nodiscard]] Result<void> listen_as(const Settings& settings);
   void accept(Accepted accepted);
-  void admit(Accepted accepted);
+  void admit(Accepted accepted, std::span<const std::string> certificate_names = {});
   // Returns the number of cluster bus connections, which also count towards maxclients.
   [[nodiscard]] std::size_t bus_links() const;
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/compat.h>
 #include <skein/base/memory.h>
 #include <skein/base/redis_version.h>
 #include <skein/disk/leftovers.h>
@@ -22,7 +23,8 @@ void introduce(const Settings& settings, std::string_view mode, Log& log) {
     log.notice(fmt::format("Running mode={}, port={}.", mode, settings.main_port()));
     return;
   }
-  log.notice(fmt::format("   .-~~~~-.     Skein {}, compatible with Redis {}", SKEIN_VERSION, kRedisVersion));
+  log.notice(fmt::format("   .-~~~~-.     Skein {}, compatible with Redis {}", SKEIN_VERSION,
+                         settings.compat().version));
   log.notice(fmt::format("  ( (@@@@) )    Running in {} mode", mode));
   log.notice(fmt::format("   `-____-'~.   Port: {}", settings.main_port()));
   log.notice(fmt::format("             `~ PID: {}", ::getpid()));

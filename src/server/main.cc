@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/compat.h>
 #include <skein/base/memory.h>
 #include <skein/base/memory_growth.h>
 #include <skein/base/redis_version.h>
@@ -45,10 +46,10 @@ void show_version(std::string_view program) {
                                         kBuildInfo.modified ? 1 : 0, allocator_name());
   const std::string id = build_id(kBuildInfo);
   if (program.substr(program.rfind('/') + 1) == "redis-server") {
-    fmt::print("Redis server v={} {}skein-{}-{}\n", kRedisVersion, build, SKEIN_VERSION, id);
+    fmt::print("Redis server v={} {}skein-{}-{}\n", kDefaultCompat.version, build, SKEIN_VERSION, id);
   } else {
     fmt::print("Skein server v={} (compatible with Redis server v={}) {}{} time={}\n", SKEIN_VERSION,
-               kRedisVersion, build, id, kBuildInfo.time);
+               kDefaultCompat.version, build, id, kBuildInfo.time);
   }
 }
 
@@ -102,7 +103,8 @@ void announce(Log& log, const LoadedConfig& loaded, bool configured) {
   log.warning("oO0OoO0OoO0Oo Skein is starting oO0OoO0OoO0Oo");
   log.warning(fmt::format(
       "Skein version={} (compatible with Redis {}), bits=64, commit={}, modified={}, pid={}, just started",
-      SKEIN_VERSION, kRedisVersion, kBuildInfo.commit, kBuildInfo.modified ? 1 : 0, getpid()));
+      SKEIN_VERSION, loaded.config->compat().version, kBuildInfo.commit, kBuildInfo.modified ? 1 : 0,
+      getpid()));
   if (configured) {
     log.warning("Configuration loaded");
   } else {
@@ -125,7 +127,7 @@ Result<LoadedConfig> load(const ProcessInfo& process) {
   }
   if (!loaded) {
     return Error(fmt::format("\n*** FATAL CONFIG FILE ERROR (Skein {}, Redis {}) ***\n{}", SKEIN_VERSION,
-                             kRedisVersion, loaded.error().message()));
+                             kDefaultCompat.version, loaded.error().message()));
   }
   loaded->config.found_directory(files.directory());
   loaded->as_read = loaded->config;
@@ -237,6 +239,7 @@ int serve(CommandLine command_line, ProcessInfo process) {
   process.supervised = detect_supervisor(config->supervised);
   const bool background = config->daemonize && process.supervised == "no";
   if (background) close_inherited_descriptors();
+  (void)std::setlocale(LC_COLLATE, config->locale_collate.c_str());
   // An error that stops the start is told while somebody can see it.
   Log log;
   if (auto result = log.open(config.settings()); !result) {
@@ -305,7 +308,4 @@ int run_server(int argc, char** argv) {
 
 }  // namespace skein
 
-int main(int argc, char** argv) {
-  std::setlocale(LC_COLLATE, "");  // SORT ... ALPHA goes by it
-  return skein::run_server(argc, argv);
-}
+int main(int argc, char** argv) { return skein::run_server(argc, argv); }

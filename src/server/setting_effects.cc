@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <clocale>
 #include <cstring>
 #include <utility>
 
@@ -38,6 +39,8 @@ void apply_value_rules(const EncodingSettings& settings, ValueRules& rules) {
   rules.hash_entries = settings.hash_max_listpack_entries;
   rules.hash_value = settings.hash_max_listpack_value;
   rules.set_integers = settings.set_max_intset_entries;
+  rules.set_entries = settings.set_max_listpack_entries;
+  rules.set_value = settings.set_max_listpack_value;
   rules.zset_entries = settings.zset_max_listpack_entries;
   rules.zset_value = settings.zset_max_listpack_value;
   rules.stream_bytes = settings.stream_node_max_bytes;
@@ -114,7 +117,10 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
     case SettingAction::kAppendOnly:
       if (!parts_.append_only.apply_settings()) return Error("Unable to turn on AOF. Check server logs.");
       break;
-    case SettingAction::kLogLevel: parts_.log.set_level(parts_.config->loglevel); break;
+    case SettingAction::kLogLevel: parts_.log.apply(parts_.config.settings()); break;
+    case SettingAction::kLocale:
+      (void)std::setlocale(LC_COLLATE, parts_.config->locale_collate.c_str());
+      break;
     case SettingAction::kMemoryLimit: warn_of_memory_limit(); break;
     case SettingAction::kLatencyTracking:
       parts_.stats.set_latency_tracking(parts_.config->latency_tracking);

@@ -75,7 +75,7 @@ void Access::admit(Session& session) const {
   set_gates(session);
 }
 
-bool Access::log_in(Session& session, std::string_view name, std::string_view password, MonoTime now) {
+bool Access::log_in(Session& session, std::string_view name, std::string_view password, Now now) {
   auto user = users_.find(name);
   if (takes_password(user.get(), password) && user->is_on) {
     session.user = std::move(user);
@@ -93,7 +93,25 @@ bool Access::log_in(Session& session, std::string_view name, std::string_view pa
   return false;
 }
 
-void Access::note(const Session& session, const RefusedCall& call, MonoTime now) {
+void Access::log_in_by_certificate(Session& session, std::span<const std::string> names, Now now) {
+  if (names.empty()) return;
+  for (const std::string& name : names) {
+    auto user = users_.find(name);
+    if (user == nullptr || !user->is_on) continue;
+    session.user = std::move(user);
+    session.has_logged_in = true;
+    return set_gates(session);
+  }
+  add_refusal(session,
+              {RefusalLog::Reason::kCertificate, RefusalLog::Context::kTopLevel, "", names.front(), {}}, now);
+  audit_(
+      "refused logins",
+      fmt::format(
+          "The certificate of {} names {}, which is not an enabled user. The client stays the default user",
+          session.address, quoted_briefly(names.front())));
+}
+
+void Access::note(const Session& session, const RefusedCall& call, Now now) {
   using Reason = RefusalLog::Reason;
   const Verdict::Lack lack = call.verdict.lack;
   const Reason reason = lack == Verdict::Lack::kCommand ? Reason::kCommand
@@ -110,8 +128,8 @@ void Access::note(const Session& session, const RefusedCall& call, MonoTime now)
                      quoted_briefly(session.user->name), right));
 }
 
-void Access::add_refusal(const Session& session, RefusalLog::Refusal refusal, MonoTime now) {
-  std::string client = describe_session(session, now, 0);
+void Access::add_refusal(const Session& session, RefusalLog::Refusal refusal, Now now) {
+  std::string client = describe_session(session, now.mono, 0, settings_.compat());
   client.pop_back();
   refusal.client = client;
   refusals_.add(refusal, now, settings_.acllog_max_len);

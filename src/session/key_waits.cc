@@ -1,5 +1,7 @@
 #include <skein/session/key_waits.h>
 
+#include <algorithm>
+
 #include <skein/session/session.h>
 
 namespace skein {
@@ -8,6 +10,12 @@ void KeyWaits::enter(SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
   if (waits_.empty()) wanted.keyspace.context().events.listen(*this);
   for (const KeyPlace& place : wanted.keys) waits_[place].by_arrival.emplace(wait.arrival, &wait);
+  if (wanted.is_polled) polled_.insert(&wait);
+}
+
+void KeyWaits::poll(SuspendedCall& wait) {
+  wait.wanted_keys->is_polled = true;
+  polled_.insert(&wait);
 }
 
 void KeyWaits::leave(const SuspendedCall& wait) {
@@ -20,6 +28,21 @@ void KeyWaits::leave(const SuspendedCall& wait) {
     if (at->second.by_arrival.empty()) waits_.erase(at);
   }
   if (waits_.empty()) wanted.keyspace.context().events.stop(*this);
+  polled_.erase(&wait);
+}
+
+void KeyWaits::wake_polled() {
+  for (const SuspendedCall* wait : polled_) {
+    for (const KeyPlace& place : wait->wanted_keys->keys) note(place, waits_.at(place));
+  }
+}
+
+std::size_t KeyWaits::count_keys_needed() const {
+  return static_cast<std::size_t>(std::ranges::count_if(waits_, [](const auto& key) {
+    return std::ranges::any_of(key.second.by_arrival, [](const auto& wait) {
+      return wait.second->wanted_keys->loss == KeyLoss::kEndsWait;
+    });
+  }));
 }
 
 void KeyWaits::note(const KeyPlace& place, Waits& waits) {

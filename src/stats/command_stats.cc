@@ -1,5 +1,6 @@
 #include <skein/stats/command_stats.h>
 
+#include <algorithm>
 #include <cmath>
 #include <numeric>
 
@@ -59,7 +60,20 @@ void CommandStats::set_latency_tracking(bool on) {
 void CommandStats::reset() {
   for (auto& f : figures_) f = {};
   errors_.clear();
-  total_calls_ = total_errors_ = 0;
+  total_errors_ = nested_ticks = 0;
+  traffic.reset_slots();
+}
+
+std::uint64_t CommandStats::total_calls() const {
+  std::uint64_t calls = 0;
+  for (const auto& f : figures_) calls += f.calls;
+  return calls;
+}
+
+Ticks CommandStats::total_ticks() const {
+  Ticks ticks = 0;
+  for (const auto& f : figures_) ticks += f.ticks;
+  return ticks - std::min(ticks, nested_ticks);
 }
 
 }  // namespace skein

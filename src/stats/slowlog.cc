@@ -11,13 +11,13 @@ constexpr std::size_t kMaxArguments = 32;
 constexpr std::size_t kMaxBytes = 128;
 }  // namespace
 
-void Slowlog::add(std::span<const std::string_view> arguments, microseconds took, UnixMillis at,
+void Slowlog::add(std::span<const std::string_view> arguments, std::int64_t amount, UnixMillis at,
                   std::string_view address, std::string_view name) {
   if (limit_ == 0) return;
   SlowCall call;
   call.id = next_id_++;
   call.unix_seconds = at.value / 1000;
-  call.took = took;
+  call.amount = amount;
   call.client_address = address;
   call.client_name = name.substr(0, kMaxBytes);  // it may be of any length, and each entry has its own
   const std::size_t count = std::min(arguments.size(), kMaxArguments);

@@ -222,4 +222,32 @@ void TlsSession::say_end(std::string& to_send) {
   if (SSL_shutdown(ssl_) < 0) ERR_clear_error();
 }
 
+std::vector<std::string> TlsSession::peer_names(CertificateField field) const {
+  std::vector<std::string> names;
+  const X509* const peer = field != CertificateField::kNone ? SSL_get0_peer_certificate(ssl_) : nullptr;
+  if (peer == nullptr || SSL_get_verify_result(ssl_) != X509_V_OK) return names;
+  // The whole string is kept, so that a name with a zero byte cannot pass for a shorter one.
+  const auto add = [&](const ASN1_STRING* text) {
+    unsigned char* utf8 = nullptr;
+    const int size = ASN1_STRING_to_UTF8(&utf8, text);
+    if (size > 0) names.emplace_back(reinterpret_cast<const char*>(utf8), static_cast<std::size_t>(size));
+    OPENSSL_free(utf8);
+  };
+  if (field == CertificateField::kCommonName) {
+    const X509_NAME* const subject = X509_get_subject_name(peer);
+    if (const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1); at >= 0)
+      add(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+  } else {
+    auto* const others =
+        static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(peer, NID_subject_alt_name, nullptr, nullptr));
+    for (int i = 0; i < sk_GENERAL_NAME_num(others); ++i) {
+      if (const GENERAL_NAME* name = sk_GENERAL_NAME_value(others, i); name->type == GEN_URI)
+        add(name->d.uniformResourceIdentifier);
+    }
+    GENERAL_NAMES_free(others);
+  }
+  ERR_clear_error();
+  return names;
+}
+
 }  // namespace skein

@@ -13,7 +13,7 @@ namespace skein {
 
 class RefusalLog {
  public:
-  enum class Reason : std::uint8_t { kAuth, kCommand, kKey, kChannel };
+  enum class Reason : std::uint8_t { kAuth, kCommand, kKey, kChannel, kCertificate };
   enum class Context : std::uint8_t { kTopLevel, kTransaction, kScript };
 
   struct Refusal {
@@ -30,13 +30,16 @@ class RefusalLog {
     std::string user;
     std::string client;  // of the last one
     MonoTime last;
+    UnixMillis created;
+    UnixMillis updated;
+    std::int64_t id = 0;
     std::uint64_t count = 1;
   };
   // Texts are cut here: clients choose them, and strangers are among those.
   static constexpr std::size_t kLongestText = 4096;
 
   // A refusal like a recent one is counted in that one's entry. `most`: acllog-max-len.
-  void add(const Refusal& refusal, MonoTime now, std::size_t most);
+  void add(const Refusal& refusal, Now now, std::size_t most);
   // Newest first.
   [[nodiscard]] const std::deque<Entry>& entries() const { return entries_; }
   void clear() { entries_.clear(); }
@@ -46,7 +49,8 @@ class RefusalLog {
 
  private:
   std::deque<Entry> entries_;
-  std::array<std::uint64_t, 4> totals_{};
+  std::array<std::uint64_t, 5> totals_{};
+  std::int64_t next_id_ = 0;
 };
 
 [[nodiscard]] std::string_view name_of(RefusalLog::Reason reason);

@@ -3,6 +3,7 @@
 // Keys and channels are those that the key finder gives.
 #pragma once
 
+#include <skein/base/compat.h>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -39,8 +40,9 @@ struct Verdict {
                                          std::span<const std::string_view> arguments);
 
 // The errors for a refusal, as redis words them.
-[[nodiscard]] std::string refusal_for_client(Verdict refusal, const Command& command);
+[[nodiscard]] std::string describe_denial(const DenialTexts& texts, Verdict refusal, const User& user,
+                                          const Command& command,
+                                          std::span<const std::string_view> arguments);
 [[nodiscard]] std::string refusal_in_transaction(Verdict refusal);
-[[nodiscard]] std::string_view refusal_for_script(Verdict refusal);
 
 }  // namespace skein

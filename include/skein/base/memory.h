@@ -49,6 +49,7 @@ struct AllocatorFigures {
   std::uint64_t allocated = 0;
   std::uint64_t active = 0;
   std::uint64_t resident = 0;
+  std::uint64_t muzzy = 0;  // Unused pages that the kernel may reclaim.
 };
 // jemalloc's own statistics, refreshed; zeros in sanitizer builds. Microseconds of work.
 [[nodiscard]] AllocatorFigures read_allocator_figures();

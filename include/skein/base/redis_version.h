@@ -1,5 +1,5 @@
-// The version of redis whose commands and replies these are: what HELLO and INFO say and
-// what client libraries decide by. And the versions of other servers, as far as data has to suit them.
+// The versions of other servers, as far as the data has to suit them. compat.h has the version that Skein
+// reports.
 #pragma once
 
 #include <array>
@@ -8,9 +8,6 @@
 #include <string_view>
 
 namespace skein {
-
-inline constexpr std::string_view kRedisVersion = "7.0.15";
-inline constexpr int kRedisVersionNumber = 0x07000f;  // a byte for each part
 
 // How old another server is, as far as that decides what it can hold. The older, the greater: the oldest of
 // several is their maximum.

@@ -81,6 +81,12 @@ struct Call {
   [[nodiscard]] std::size_t size() const { return arguments.size(); }
   [[nodiscard]] std::string_view arg(std::size_t i) const { return arguments[i]; }
   [[nodiscard]] bool is_of_script() const { return caller != nullptr && caller->command.traits.runs_script; }
+  // Commands from a primary or the AOF always get the 7.0 behavior, which refuses less and changes less. The
+  // data therefore does not depend on this node's `redis-compat-version`.
+  [[nodiscard]] const Compat& compat() const {
+    return origin == CallOrigin::kPrimary ? kDefaultCompat : node.settings.compat();
+  }
+  void reply_double(double value) const { reply.real(value, compat().doubles); }
   [[nodiscard]] Database& db() const { return keyspace.db(session.db); }
   // The key at an argument position, with its hash.
   [[nodiscard]] KeyRef key(std::size_t position) const {

@@ -31,6 +31,8 @@ class Router {
                                                                       const Session& session) = 0;
   // Whether some keys of the slot may be here and others elsewhere.
   [[nodiscard]] virtual bool is_moving(Slot slot) const = 0;
+  // Returns whether this node or its primary owns the slot, and no handover is deciding about it.
+  [[nodiscard]] virtual bool has_all_keys_of(Slot /*slot*/) const { return true; }
   // Whether a member is there whose port speaks TLS alone.
   [[nodiscard]] virtual bool is_tls_only(std::string_view /*host*/, std::uint64_t /*port*/) const {
     return false;
@@ -68,10 +70,8 @@ struct NodeFacts {
   std::string busy_refusal;
   bool file_is_replaced = false;  // a new file is being begun, which may end the trouble
   MonoTime pause_until{};         // for kPauseWrite and kPauseAll
-  // Slower calls than this are kept by the slowlog; all of them at 0, none at UINT64_MAX.
-  std::uint64_t slow_ticks = UINT64_MAX;
-  // And than this a latency event.
-  std::uint64_t event_ticks = UINT64_MAX;
+  // The "host:port" of a standalone replica's primary, for clients that accept redirects. Otherwise empty.
+  std::string primary_address;
   double ticks_per_micro = 1000;
 };
 

@@ -50,6 +50,7 @@ enum class SettingAction : std::uint8_t {
   kLookAtDump,
   kAppendOnly,
   kLogLevel,
+  kLocale,
   kMemoryLimit,
   kLatencyTracking,
   kClientLimit,

@@ -5,6 +5,7 @@
 // `Settings{}` is all zeros; the defaults are in the rows and arrive with a Config.
 #pragma once
 
+#include <skein/base/compat.h>
 #include <skein/base/endpoint_type.h>
 #include <skein/base/failback_mode.h>
 #include <skein/base/redis_version.h>
@@ -19,7 +20,9 @@
 
 namespace skein {
 
-enum class LogLevel { kDebug, kVerbose, kNotice, kWarning };
+enum class LogLevel { kDebug, kVerbose, kNotice, kWarning, kNothing };
+enum class LogFormat { kLegacy, kLogfmt, kJson };
+enum class LogTimestampFormat { kLegacy, kIso8601, kMilliseconds };
 enum class Supervised { kUpstart, kSystemd, kAuto, kNo };
 enum class SyslogFacility { kUser, kLocal0, kLocal1, kLocal2, kLocal3, kLocal4, kLocal5, kLocal6, kLocal7 };
 enum class DisklessLoad { kDisabled, kOnEmptyDb, kSwapdb };
@@ -41,6 +44,8 @@ enum class SanitizePayload { kNo, kYes, kClients };
 enum class Permit { kNo, kYes, kLocal };
 enum class PropagationErrors { kIgnore, kPanic, kPanicOnReplicas };
 enum class TlsAuthClients { kNo, kYes, kOptional };
+// The field of a client certificate that names the ACL user.
+enum class TlsUserField { kOff, kCommonName, kUri };
 enum class ClusterSecretMode { kAccept, kRequire };
 
 [[nodiscard]] constexpr bool counts_frequency(MaxmemoryPolicy policy) {
@@ -52,8 +57,13 @@ enum ShutdownBits : std::uint8_t {
   kShutdownSave = 1,
   kShutdownNosave = 2,
   kShutdownNow = 4,
-  kShutdownForce = 8
+  kShutdownForce = 8,
+  kShutdownSafe = 16,
+  kShutdownFailover = 32
 };
+
+// Bits of `cluster_slot_stats_enabled`, in the order of the directive's words.
+enum SlotStatsBits : std::uint8_t { kSlotStatsAll = 1, kSlotStatsCpu = 2, kSlotStatsNet = 4 };
 
 // Save when this many changes are at least this old.
 struct SavePoint {
@@ -118,6 +128,9 @@ struct NetworkSettings {
   seconds timeout{};
   seconds tcp_keepalive{};
   std::uint32_t maxclients{};
+  int max_new_connections_per_cycle{};
+  int max_new_tls_connections_per_cycle{};
+  int prefetch_batch_max_size{};
   std::uint32_t socket_mark_id{};
   std::uint64_t client_query_buffer_limit{};
   std::uint64_t proto_max_bulk_len{};
@@ -135,6 +148,10 @@ struct ProcessSettings {
   std::string dir;  // as written; the daemon replaces it by where it really is
   std::string logfile;
   LogLevel loglevel{};
+  LogFormat log_format{};
+  LogTimestampFormat log_timestamp_format{};
+  bool hide_user_data_from_log{};
+  std::string locale_collate;
   bool syslog_enabled{};
   std::string syslog_ident;
   SyslogFacility syslog_facility{};
@@ -172,6 +189,7 @@ struct AccessSettings {
 };
 
 struct KeyspaceSettings {
+  CompatVersion redis_compat_version{};
   int databases{};
   int hz{};  // clamped to 1..500
   bool dynamic_hz{};
@@ -208,6 +226,8 @@ struct EncodingSettings {
   int list_max_listpack_size{};
   int list_compress_depth{};
   std::uint64_t set_max_intset_entries{};
+  std::uint64_t set_max_listpack_entries{};
+  std::uint64_t set_max_listpack_value{};
   std::uint64_t zset_max_listpack_entries{};
   std::uint64_t zset_max_listpack_value{};
   std::uint64_t hll_sparse_max_bytes{};
@@ -225,9 +245,22 @@ struct ScriptSettings {
 struct StatisticsSettings {
   microseconds slowlog_log_slower_than{};  // negative: off
   std::uint64_t slowlog_max_len{};
+  std::int64_t
+      commandlog_request_larger_than{};  // A negative value disables this log, and likewise the next.
+  std::int64_t commandlog_reply_larger_than{};
+  std::uint64_t commandlog_large_request_max_len{};
+  std::uint64_t commandlog_large_reply_max_len{};
+  std::uint8_t cluster_slot_stats_enabled{};  // SlotStatsBits
   milliseconds latency_monitor_threshold{};
   bool latency_tracking{};
   std::vector<double> latency_tracking_info_percentiles;
+
+  [[nodiscard]] bool counts_slot_cpu() const {
+    return (cluster_slot_stats_enabled & (kSlotStatsAll | kSlotStatsCpu)) != 0;
+  }
+  [[nodiscard]] bool counts_slot_traffic() const {
+    return (cluster_slot_stats_enabled & (kSlotStatsAll | kSlotStatsNet)) != 0;
+  }
 };
 
 struct PersistenceSettings {
@@ -299,6 +332,11 @@ struct ClusterSettings {
   std::uint16_t cluster_announce_port{};
   std::uint16_t cluster_announce_tls_port{};
   std::uint16_t cluster_announce_bus_port{};
+  std::string cluster_announce_human_nodename;
+  std::string cluster_announce_client_ipv4;
+  std::string cluster_announce_client_ipv6;
+  std::uint16_t cluster_announce_client_port{};
+  std::uint16_t cluster_announce_client_tls_port{};
   EndpointType cluster_preferred_endpoint_type{};
   bool cluster_require_full_coverage{};
   bool cluster_allow_reads_when_down{};
@@ -333,6 +371,7 @@ struct TlsSettings {
   bool tls_replication{};
   bool metrics_tls{};
   TlsAuthClients tls_auth_clients{};
+  TlsUserField tls_auth_clients_user{};
   bool tls_prefer_server_ciphers{};
   bool tls_session_caching{};
   std::string tls_cert_file;
@@ -371,6 +410,7 @@ struct Settings : NetworkSettings,
                   ReplicationSettings,
                   ClusterSettings,
                   TlsSettings {
+  [[nodiscard]] const Compat& compat() const { return compat_of(redis_compat_version); }
   // Of the files and payloads that are for nobody in particular.
   [[nodiscard]] RdbAudience rdb_audience() const { return audience_of(rdb_format, oldest_peer()); }
   // The port by which this server is named to people, and in the names of its files.

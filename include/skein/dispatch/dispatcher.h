@@ -28,7 +28,7 @@ struct Prepared {
   std::uint64_t hash = 0;
   Slot slot{};
   bool hinted = false;  // hash and slot are those of the first key
-  // An argument may be so large that memory for a copy of it is not there.
+  // The request may be so large that there is no memory for a copy of it, or that COMMANDLOG keeps it.
   bool may_be_large = false;
   const std::string_view* ready_key = nullptr;  // as Call's
 };
@@ -104,7 +104,7 @@ class Dispatcher {
   void conclude(const ConcludedCall& call);
   // Counts a call that has gone on beyond its handler's return (Call::goes_on), as if it had run in one
   // piece.
-  void end_long_call(const Call& call, Ticks began, std::uint64_t errors_before);
+  void end_long_call(const Call& call, Ticks began, std::uint64_t errors_before, const char* reply_mark);
   // The node ends while such a call is halfway: no further call is run for it.
   void stop_nesting() { has_stopped_nesting_ = true; }
 
@@ -162,10 +162,14 @@ class Dispatcher {
     const Call* caller;
     ReplyWriter& reply;
     EffectSink* effects;
+    const Now& now;
   };
   Dispatched run(Session& session, const Prepared& request, const Setting& setting);
   void reject(Session& session, const Command* command, std::string_view error);
   void redirect(Session& session, const Command& command, std::string_view error);
+  // These functions are in inspection.cc. `reply_mark` is the output's mark from before the call.
+  void inspect(const Call& call, Ticks took, const char* reply_mark);
+  void note_traffic(const Call& call, Ticks took, std::size_t reply_bytes);
   void note_long(const Call& call, Ticks took);
   void note_slow(std::span<const std::string_view> arguments, std::uint64_t secrets, const Session& session,
                  Ticks took);
@@ -180,7 +184,8 @@ class Dispatcher {
   Parts parts_;
   NodeView* node_ = nullptr;
   EffectSink* effects_ = nullptr;
-  std::vector<FoundKey> found_;  // for their memory
+  std::vector<FoundKey> found_;              // for their memory
+  std::vector<std::string_view> key_names_;  // Kept to reuse its memory.
   std::vector<FailedCall> failures_;
   int depth_ = 0;  // of NestedCalls
   bool has_stopped_nesting_ = false;

@@ -216,7 +216,9 @@ class Database {
   void sample(std::size_t count, bool expiring_only, const std::function<void(const Entry&)>& visit);
   // Visits at least `count` places' entries; returns the next cursor, 0 at
   // the end. Expired keys are visited too.
-  std::uint64_t scan(std::uint64_t cursor, std::size_t count, const std::function<void(const Entry&)>& visit);
+  // In cluster mode, the cursor is `position * kSlotCount + slot`, and the scan ends before `end_slot`.
+  std::uint64_t scan(std::uint64_t cursor, std::size_t count, const std::function<void(const Entry&)>& visit,
+                     std::size_t end_slot = kSlotCount);
   void for_each(const std::function<void(const Entry&)>& visit) const;
   // As for_each, for a walk over everything, where waiting for memory would be most of the time.
   template <typename Visit>

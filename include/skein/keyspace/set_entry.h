@@ -1,7 +1,7 @@
 // How a set is kept: whole numbers in order as an intset, few small members as a listpack, else in a table.
 //
 // Makes entries and changes them; which key they stand for, and who is told, is the caller's business
-// (Database::alter). OBJECT ENCODING calls the listpack a hashtable, as redis 7.0 would have one.
+// (Database::alter).
 #pragma once
 
 #include <cstddef>

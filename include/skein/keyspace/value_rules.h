@@ -12,6 +12,8 @@ struct ValueRules {
   std::size_t hash_entries = 512;
   std::size_t hash_value = 64;
   std::size_t set_integers = 512;
+  std::size_t set_entries = 128;
+  std::size_t set_value = 64;
   std::size_t zset_entries = 128;
   std::size_t zset_value = 64;
   // Of one buffer of a long list.

@@ -56,6 +56,14 @@ class Listeners {
   // Applied to connections accepted from now on; 0 turns keep-alive off.
   void set_keepalive(std::chrono::seconds interval) { keepalive_ = interval; }
 
+  // How many connections one listener accepts before the event loop goes on.
+  struct BatchSizes {
+    int plain = 1;
+    int tls = 1;
+    std::uint16_t tls_port = 0;
+  };
+  void set_batch_sizes(BatchSizes sizes) { batch_sizes_ = sizes; }
+
   // Of sockets listened on from now on, and of those they accept.
   void set_mark(std::uint32_t mark) { mark_ = mark; }
 
@@ -76,6 +84,7 @@ class Listeners {
   OnAccept on_accept_;
   OnFailure on_failure_;
   std::chrono::seconds keepalive_{300};
+  BatchSizes batch_sizes_;
   std::uint32_t mark_ = 0;
   std::uint16_t failed_port_ = 0;
   std::vector<std::string> tcp_addresses_;

@@ -30,6 +30,7 @@ struct HandshakeOptions {
   bool alerts_plain = false;  // Sends a TLS alert to a plaintext peer before rejecting it.
   // The limit on unfinished handshakes in this lane. Beyond it, the oldest one is dropped.
   std::size_t most_waiting = 1024;
+  CertificateField name_field = CertificateField::kNone;  // The source of HandshakeResult::peer_names.
 };
 
 struct HandshakeResult {
@@ -37,6 +38,7 @@ struct HandshakeResult {
   // The reason for a failure. It is empty if the peer disconnected without sending a ClientHello, as TCP
   // health checks do.
   std::string why;
+  std::vector<std::string> peer_names{};
 };
 
 class HandshakeThread;

@@ -59,6 +59,7 @@ class Output {
     std::swap(memory_asked_at_, other.memory_asked_at_);
     std::swap(passed_at_, other.passed_at_);
     std::swap(scrap_, other.scrap_);
+    std::swap(was_large_, other.was_large_);
     std::swap(lending_, other.lending_);
     std::swap(loans_, other.loans_);
     std::swap(own_, other.own_);
@@ -134,6 +135,16 @@ class Output {
     return tail_ == nullptr ? 0 : full_ + static_cast<std::size_t>(cursor_ - tail_->bytes) - sent_;
   }
   [[nodiscard]] bool empty() const { return size() == 0; }
+
+  // Returns the current write position for `bytes_since`. Unlike `size`, it takes only one load.
+  [[nodiscard]] const char* mark() const { return cursor_; }
+  // Returns the number of bytes written since `mark` was taken, as far as they have not been consumed.
+  [[nodiscard]] std::size_t bytes_since(const char* mark) const;
+  // Returns true if the output has grown to kLargeSize since `update_large` last found it smaller.
+  static constexpr std::size_t kLargeSize = std::size_t{64} * 1024;
+  [[nodiscard]] bool was_large() const { return was_large_; }
+  void update_large() { was_large_ = size() >= kLargeSize; }
+
   [[nodiscard]] bool is_one_piece() const { return head_ == tail_; }
   // The memory allocated for this output: its blocks, full or not, and its part of shared texts. Known
   // without a look at them where nothing is shared.
@@ -197,6 +208,7 @@ class Output {
   std::size_t passed_at_ = 0;        // 0: the bound was not passed
   std::size_t own_ = 0;              // that all blocks take, headers and all
   std::size_t shared_blocks_ = 0;    // whose text others keep, too
+  bool was_large_ = false;
   bool lending_ = false;
   bool loans_ = false;      // some block is lent, or was a moment ago
   Block* scrap_ = nullptr;  // once it was: where everything is written, one over the other

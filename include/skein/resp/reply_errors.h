@@ -89,6 +89,7 @@ inline constexpr std::string_view kFewReplicas = "NOREPLICAS Not enough good rep
 inline constexpr std::string_view kUncommittedRead =
     "NOREPLICAS Not enough replicas are in sync to commit the data that this command would read.";
 inline constexpr std::string_view kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
+inline std::string redirect_to(std::string_view primary) { return "REDIRECT " + std::string(primary); }
 inline constexpr std::string_view kCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot";
 inline constexpr std::string_view kTryAgain = "TRYAGAIN Multiple keys request during rehashing of slot";
 // A client's command waits instead of getting this error. Only a script's undeclared key causes it.

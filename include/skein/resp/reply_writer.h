@@ -9,6 +9,7 @@
 #include <optional>
 #include <string_view>
 
+#include <skein/base/double_text.h>
 #include <skein/resp/output.h>
 
 namespace skein {
@@ -77,7 +78,9 @@ class ReplyWriter {
   void boolean(bool value) {
     raw(protocol_ == 2 ? (value ? ":1\r\n" : ":0\r\n") : (value ? "#t\r\n" : "#f\r\n"));
   }
-  void real(double value);
+  void real(double value, DoubleFormat format = DoubleFormat::kSeventeenDigits);
+  // Writes a double that is already formatted.
+  void real_text(std::string_view text) { protocol_ == 2 ? bulk(text) : line(',', text); }
   // Text with a three-letter kind ("txt"); a bulk string in RESP2.
   void verbatim(std::string_view kind, std::string_view text);
   void big_number(std::string_view digits);

@@ -18,7 +18,8 @@ class EnginePlace {
       engine_ = make_lua_engine({.kind = kind_,
                                  .has_deprecated_api = settings_.lua_enable_deprecated_api,
                                  .memory_limit = settings_.lua_memory_limit,
-                                 .chance = chance_});
+                                 .chance = chance_,
+                                 .compat = &settings_.compat()});
     }
     if (engine_ == nullptr) return Error("Not enough memory for scripts: check 'lua-memory-limit'");
     return engine_.get();

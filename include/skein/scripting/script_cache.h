@@ -1,13 +1,14 @@
-// The compiled scripts of EVAL and SCRIPT LOAD, by their SHA-1. Their sources are not kept.
+// The compiled scripts of EVAL and SCRIPT LOAD, by their SHA-1.
 //
 // Scripts that SCRIPT LOAD has brought stay until a flush. The others are forgotten beyond
-// lua-eval-cache-limit: first those that EVALSHA has never called, and of each kind the one that was used
-// longest ago.
+// lua-eval-cache-limit or Compat::max_eval_scripts: first those that EVALSHA has never called, and of each
+// kind the one that was used longest ago.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <list>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 
@@ -24,6 +25,7 @@ struct CachedScript {
   ScriptFlags flags = 0;
   ScriptUse use = ScriptUse::kBySource;
   std::size_t bytes = 0;
+  std::string source{};
   std::list<const Sha1*>::iterator place{};  // in the list of its use; a loaded one has none
 };
 
@@ -68,6 +70,7 @@ class ScriptCache {
   std::unordered_map<Sha1, CachedScript, Hash> scripts_;
   std::array<std::list<const Sha1*>, 2> by_age_;  // the oldest first
   std::size_t forgettable_bytes_ = 0;
+  std::size_t source_bytes_ = 0;
   std::uint64_t evicted_ = 0;
 };
 

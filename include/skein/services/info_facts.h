@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <skein/base/time.h>
+#include <skein/stats/hot_keys.h>
 
 namespace skein {
 
@@ -71,6 +72,7 @@ struct InfoFacts {
   std::uint64_t allocator_allocated = 0;
   std::uint64_t allocator_active = 0;
   std::uint64_t allocator_resident = 0;
+  std::uint64_t allocator_muzzy = 0;
   std::uint64_t total_system_memory = 0;
   std::uint64_t lazyfree_pending = 0;
   std::uint64_t lazyfreed = 0;
@@ -81,6 +83,10 @@ struct InfoFacts {
   std::uint64_t connections_rejected = 0;
   std::uint64_t net_input_bytes = 0;
   std::uint64_t net_output_bytes = 0;
+  std::uint64_t loop_cycles = 0;
+  std::uint64_t loop_busy_ticks = 0;
+  double loop_cycles_per_second = 0;
+  double loop_busy_ticks_per_second = 0;
   double ops_per_second = 0;
   double input_kbps = 0;
   double output_kbps = 0;
@@ -126,5 +132,10 @@ struct InfoFacts {
   double cpu_system_main_thread = 0;
   double cpu_user_main_thread = 0;
 };
+
+[[nodiscard]] inline CpuTime cpu_time_of(const InfoFacts& facts) {
+  const auto millis = [](double time) { return milliseconds{static_cast<std::int64_t>(time * 1000)}; };
+  return {millis(facts.cpu_user), millis(facts.cpu_system)};
+}
 
 }  // namespace skein

@@ -21,6 +21,8 @@ struct ShutdownRequest {
   bool nosave = false;
   bool now = false;
   bool force = false;
+  bool safe = false;      // Refuses to stop a cluster primary that still owns slots, unless `force` is set.
+  bool failover = false;  // Hands over to a replica in spite of `now`, `force` and the configuration.
 };
 
 class ProcessActions {

@@ -64,6 +64,9 @@ class SnapshotActions {
   virtual Result<void> save_in_background() = 0;
   // BGSAVE SCHEDULE: as soon as there is no child.
   virtual void schedule_save() = 0;
+  // BGSAVE CANCEL: kills the child that saves the RDB file, or else drops a scheduled save.
+  enum class Cancelled : std::uint8_t { kNothing, kRunning, kScheduled };
+  virtual Cancelled cancel_save() { return Cancelled::kNothing; }
   // DEBUG RELOAD: saves first unless told not to, empties the keyspace unless told not to, loads.
   struct Reload {
     bool save = true;

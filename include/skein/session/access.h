@@ -50,7 +50,11 @@ class Access {
   // A session that is new, or reset, is the default user's and has to log in unless that is open to all.
   void admit(Session& session) const;
   // False leaves the session as it is, and is noted. A user without a password takes any.
-  [[nodiscard]] bool log_in(Session& session, std::string_view name, std::string_view password, MonoTime now);
+  [[nodiscard]] bool log_in(Session& session, std::string_view name, std::string_view password, Now now);
+
+  // Logs the session in as the first enabled user among the names in its verified certificate. If there is
+  // none, the session stays the default user's, and the attempt is noted.
+  void log_in_by_certificate(Session& session, std::span<const std::string> names, Now now);
 
   [[nodiscard]] bool allows(const Session& session, Guarded what) const;
   [[nodiscard]] bool allows_everybody(Guarded what) const { return permit(what) == Permit::kYes; }
@@ -62,14 +66,14 @@ class Access {
     bool is_of_script = false;
   };
   // In ACL LOG and in the server's log.
-  void note(const Session& session, const RefusedCall& call, MonoTime now);
+  void note(const Session& session, const RefusedCall& call, Now now);
   [[nodiscard]] RefusalLog& refusals() { return refusals_; }
 
  private:
   [[nodiscard]] Permit permit(Guarded what) const;
   [[nodiscard]] bool is_open() const { return users_.default_user()->is_on && !asks_for_password(); }
   void set_gates(Session& session) const;
-  void add_refusal(const Session& session, RefusalLog::Refusal refusal, MonoTime now);
+  void add_refusal(const Session& session, RefusalLog::Refusal refusal, Now now);
 
   const Settings& settings_;
   Audit audit_;

@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,6 +34,7 @@ struct WantedKeys {
   // Whether a value of that type has something for the call; empty: any has. Who would only find that
   // somebody else was first need not run for it.
   std::function<bool(const Entry&)> has_some{};
+  bool is_polled = false;  // See KeyWaits::poll.
 };
 
 class KeyWaits final : public KeyListener {
@@ -44,6 +46,15 @@ class KeyWaits final : public KeyListener {
   // By the waiting room: a call takes its place among those for the same keys, and leaves it.
   void enter(SuspendedCall& wait);
   void leave(const SuspendedCall& wait);
+
+  // Marks a call whose `has_some` can become true with time alone. It must already wait for its keys.
+  void poll(SuspendedCall& wait);
+  // Treats the keys of those calls as changed. The cron calls this on every tick.
+  void wake_polled();
+
+  // Returns the number of keys that calls wait for, or only those whose removal would end a wait.
+  [[nodiscard]] std::size_t count_keys() const { return waits_.size(); }
+  [[nodiscard]] std::size_t count_keys_needed() const;
 
   [[nodiscard]] bool has_ready() const { return !ready_.empty(); }
   // Calls `run(SuspendedCall&, key)` for each that may have what it waits for. It may wait on.
@@ -74,6 +85,7 @@ class KeyWaits final : public KeyListener {
 
   KeyPlaceMap<Waits> waits_;
   std::deque<KeyPlace> ready_;
+  std::set<const SuspendedCall*> polled_;
 };
 
 }  // namespace skein

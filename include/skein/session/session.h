@@ -154,6 +154,7 @@ class Session {
   [[nodiscard]] bool shuts(std::uint32_t which) const { return (gates_ & which) != 0; }
   void shut(std::uint32_t which, bool on) { gates_ = on ? gates_ | which : gates_ & ~which; }
   [[nodiscard]] bool authenticated() const { return !shuts(gate::kAuth); }
+  [[nodiscard]] bool uses_ipv6() const { return !unix_socket && address.find(':') != address.rfind(':'); }
   // The session's connection carries the replication stream, or is about to.
   [[nodiscard]] bool is_replica() const { return replica != nullptr && replica->is_replica(); }
 
@@ -213,6 +214,8 @@ class Session {
   bool no_touch = false;     // its calls leave the access clocks of keys as they are
   bool closing = false;      // nothing more is executed
   bool dirty_watch = false;  // a watched key has changed
+  // The first reply of TIME in the current script or transaction, in microseconds.
+  std::optional<std::int64_t> frozen_time;
   MonoTime created{};
   MonoTime last_active{};
   const Command* last_command = nullptr;

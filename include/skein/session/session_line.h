@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/compat.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 
@@ -18,10 +19,14 @@ enum class ClientClass : std::uint8_t { kNormal, kReplica, kPubsub, kPrimary };
 [[nodiscard]] std::optional<ClientClass> parse_client_class(std::string_view word);
 [[nodiscard]] ClientClass class_of(const Session& session);
 
+// Returns the letters of the `flags` field in CLIENT LIST.
+[[nodiscard]] std::string client_flags(const Session& session);
+
 // Bytes the session holds beyond its own object.
 [[nodiscard]] std::size_t memory_of(const Session& session);
 
 // One line, with its end. `argument_bytes` of the call it is executing, if it is.
-[[nodiscard]] std::string describe_session(const Session& session, MonoTime now, std::size_t argument_bytes);
+[[nodiscard]] std::string describe_session(const Session& session, MonoTime now, std::size_t argument_bytes,
+                                           const Compat& compat);
 
 }  // namespace skein

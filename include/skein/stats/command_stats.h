@@ -15,6 +15,7 @@
 
 #include <skein/base/ticks.h>
 #include <skein/stats/latency_events.h>
+#include <skein/stats/traffic_stats.h>
 
 namespace skein {
 
@@ -59,7 +60,6 @@ class CommandStats {
     CommandFigures& f = figures_[command];
     ++f.calls;
     f.ticks += ticks;
-    ++total_calls_;
     if (f.latency != nullptr) [[likely]] {
       f.latency->record(ticks);
     } else if (track_latency_) {
@@ -75,18 +75,21 @@ class CommandStats {
 
   // What took long, commands and all else.
   LatencyEvents events;
+  TrafficStats traffic;
+  // The time of the commands that transactions and scripts have run, which their callers' time includes too.
+  Ticks nested_ticks = 0;
 
   [[nodiscard]] std::span<const CommandFigures> figures() const { return figures_; }
   [[nodiscard]] const std::map<std::string, std::uint64_t, std::less<>>& errors() const { return errors_; }
   [[nodiscard]] std::uint64_t total_errors() const { return total_errors_; }
-  [[nodiscard]] std::uint64_t total_calls() const { return total_calls_; }
+  [[nodiscard]] std::uint64_t total_calls() const;
+  [[nodiscard]] Ticks total_ticks() const;
 
  private:
   static void begin_tracking(CommandFigures& figures, Ticks ticks);
 
   std::vector<CommandFigures> figures_;
   std::map<std::string, std::uint64_t, std::less<>> errors_;
-  std::uint64_t total_calls_ = 0;
   std::uint64_t total_errors_ = 0;
   bool track_latency_ = true;
 };

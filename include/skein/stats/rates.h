@@ -38,6 +38,8 @@ struct Rates {
   Rate operations;
   Rate input;
   Rate output;
+  Rate loop_cycles;
+  Rate loop_busy_ticks;
 };
 
 }  // namespace skein

@@ -1,4 +1,5 @@
-// The latest calls that took longer than a limit, newest first.
+// The latest calls that exceeded a limit, newest first. SLOWLOG is one such log, and COMMANDLOG has two more
+// for large requests and replies.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@ namespace skein {
 struct SlowCall {
   std::int64_t id = 0;
   std::int64_t unix_seconds = 0;
-  microseconds took{};
+  std::int64_t amount = 0;             // Microseconds or bytes.
   std::vector<std::string> arguments;  // at most 32 of at most 128 bytes; what was cut is said
   std::string client_address;
   std::string client_name;
@@ -23,7 +24,7 @@ struct SlowCall {
 
 class Slowlog {
  public:
-  void add(std::span<const std::string_view> arguments, microseconds took, UnixMillis at,
+  void add(std::span<const std::string_view> arguments, std::int64_t amount, UnixMillis at,
            std::string_view address, std::string_view name);
   void set_limit(std::size_t calls);
   void clear() { calls_.clear(); }

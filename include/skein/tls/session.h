@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include <skein/tls/context.h>
 
@@ -20,6 +21,8 @@ namespace skein {
 
 // Whether a client has to show a certificate of one of the authorities.
 enum class ClientProof : std::uint8_t { kNone, kOptional, kRequired };
+
+enum class CertificateField : std::uint8_t { kNone, kCommonName, kUri };
 
 // The most plain bytes of one record, and the longest that a record can be with them.
 inline constexpr std::size_t kRecordContent = 16 * 1024;
@@ -47,6 +50,10 @@ class TlsSession {
   // Takes the handshake as far as `received` allows: true when it is done, and `received` is what follows it.
   // `to_send` grows with an error too, by the alert that tells the peer.
   [[nodiscard]] Result<bool> shake_hands(std::string_view& received, std::string& to_send);
+
+  // Returns the common name, or the URIs among the subject alternative names, of the peer's verified
+  // certificate. The result is empty if the peer has shown none.
+  [[nodiscard]] std::vector<std::string> peer_names(CertificateField field) const;
 
   struct Opened {
     std::size_t bytes = 0;  // none of a record that only concerns TLS itself

@@ -139,6 +139,19 @@ std::optional<Doubts> decode_doubts(std::string_view value) {
   return doubts;
 }
 
+// A malformed value is ignored, because nothing in the protocol depends on it.
+void decode_identity(wire::Extension type, std::string_view value, Packet& packet) {
+  PublicIdentity& identity = packet.identity;
+  const std::string_view text = terminated(value).value_or("");
+  if (type == wire::Extension::kNodeName) identity.name = text.substr(0, PublicIdentity::kMaxName);
+  if ((!packet.marked && !packet.is_of_valkey) || value.size() < 2) return;
+  const auto port = static_cast<std::uint16_t>(wire::number(wire::view<wire::Bytes<2>>(value)));
+  if (type == wire::Extension::kClientIpv4 && is_ip_address(text)) identity.ipv4 = text;
+  if (type == wire::Extension::kClientIpv6 && is_ip_address(text)) identity.ipv6 = text;
+  if (type == wire::Extension::kClientPort) identity.port = port;
+  if (type == wire::Extension::kClientTlsPort) identity.tls_port = port;
+}
+
 // `open_slots` counts those of all extensions of the packet.
 bool check_extension(std::uint64_t type, std::string_view value, Packet& packet, std::uint64_t& open_slots) {
   if (type == static_cast<std::uint16_t>(wire::Extension::kHostname)) {
@@ -197,6 +210,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     packet.sync = value.substr(0, value.find('\0'));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kMigration)) {
     packet.migration = value.substr(0, value.find('\0'));
+  } else if (type <= static_cast<std::uint16_t>(wire::Extension::kClientTlsPort)) {
+    decode_identity(static_cast<wire::Extension>(type), value, packet);
   }
   return true;  // an extension of a later version
 }

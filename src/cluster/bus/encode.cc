@@ -157,8 +157,28 @@ void append_placement(std::string& bytes, const Placement& placement) {
   append_extension(bytes, wire::Extension::kPlacement, value.append(placement.zone));
 }
 
-std::size_t append_extensions(std::string& bytes, const Extensions& extensions) {
+std::size_t append_identity(std::string& bytes, const PublicIdentity& identity) {
+  using enum wire::Extension;
   std::size_t count = 0;
+  for (const auto& [type, text] :
+       {std::pair{kNodeName, &identity.name}, {kClientIpv4, &identity.ipv4}, {kClientIpv6, &identity.ipv6}}) {
+    if (text->empty()) continue;
+    append_extension(bytes, type, *text + '\0');
+    ++count;
+  }
+  for (const auto& [type, port] :
+       {std::pair{kClientPort, identity.port}, {kClientTlsPort, identity.tls_port}}) {
+    if (port == 0) continue;
+    wire::Bytes<2> value{};
+    wire::set_number(value, port);
+    append_extension_of(bytes, type, value);
+    ++count;
+  }
+  return count;
+}
+
+std::size_t append_extensions(std::string& bytes, const Extensions& extensions) {
+  std::size_t count = append_identity(bytes, extensions.identity);
   if (!extensions.hostname.empty()) {
     std::string terminated(extensions.hostname);
     terminated += '\0';

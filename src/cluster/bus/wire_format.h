@@ -193,8 +193,14 @@ inline constexpr std::uint16_t kVersion = 1;
 // Skein's own have numbers far above those that Redis and Valkey give out in turn.
 enum class Extension : std::uint16_t {
   kHostname = 0,
+  kNodeName = 1,
   kForgotten = 2,
   kShardId = 3,
+  // These four are Valkey's. Redis 8 gives number 4 another meaning.
+  kClientIpv4 = 4,
+  kClientIpv6 = 5,
+  kClientPort = 6,
+  kClientTlsPort = 7,
   kOpenSlots = 0x5301,
   kHeldData = 0x5304,
   kDataPlace = 0x5305,

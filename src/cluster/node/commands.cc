@@ -303,6 +303,9 @@ Result<void> Commands::reset(Args args, Now) {
   for (std::uint16_t s = 0; s < kSlotCount; ++s) uses_.owners.move_slot({s}, kNoNode);
   each_other([&](NodeIndex index) { uses_.removal.remove_node(index); });
   uses_.bans.clear();
+  // The shard that this node leaves may go on under this node's ID.
+  shared_.shard_id = hard ? NodeId{} : *NodeId::parse(random_.hex(NodeId::kSize));
+  shared_.shard_id_source = {};
   if (!hard) return {};
   uses_.epochs.reset();
   uses_.rows.rename_self(*NodeId::parse(random_.hex(NodeId::kSize)));
@@ -341,15 +344,13 @@ Result<std::int64_t> Commands::count_failure_reports(std::string_view id, Now no
       count_fail_reports(health(*named), topology_, now.mono, settings_.node_timeout));
 }
 
-Result<std::vector<std::string>> Commands::replicas(std::string_view id, Now now,
-                                                    bool client_uses_tls) const {
+Result<std::vector<std::string>> Commands::replicas(std::string_view id, Now now, ClientLink client) const {
   const auto named = find_named(id, "Unknown node");
   if (!named) return named.error();
   if (topology_.node(*named).is_replica()) return refusal("The specified node is not a master");
   std::vector<std::string> lines;
   for (const NodeIndex index : topology_.replicas_of(*named)) {
-    lines.push_back(format_node_line(topology_, index, {}, uses_.views.line_facts(index, now),
-                                     port_kind(client_uses_tls)));
+    lines.push_back(format_node_line(topology_, index, {}, uses_.views.line_facts(index, now), client));
   }
   return lines;
 }

@@ -60,7 +60,7 @@ class Commands final : public Part {
   Result<void> set_config_epoch(std::string_view epoch);
   Result<std::string> bump_epoch();
   Result<std::int64_t> count_failure_reports(std::string_view id, Now now);
-  Result<std::vector<std::string>> replicas(std::string_view id, Now now, bool client_uses_tls) const;
+  Result<std::vector<std::string>> replicas(std::string_view id, Now now, ClientLink client) const;
 
  private:
   // The member of that id; the error begins with `unknown`.

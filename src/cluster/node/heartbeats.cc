@@ -91,6 +91,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                         .heir_answer = extras.answer,
                         .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
                         .shard = shard_id_for(to),
+                        .identity = identity_for(to),
                         .forming = extras.forming,
                         .placement = placement,
                         .sync = sync,
@@ -112,14 +113,21 @@ std::optional<Placement> Heartbeats::placement_for(NodeIndex to) const {
   return Placement{health_.at(kSelf).failback, health_.at(kSelf).zone};
 }
 
-// Returns the shard ID to send to a newer Redis or Valkey. If such a node started from a nodes.conf without
-// shard IDs, it omits a primary from CLUSTER SHARDS until that primary sends one. Replicas need not send one.
+// Returns the shard ID to send to Skein, a newer Redis or Valkey. If one of the latter started from a
+// nodes.conf without shard IDs, it omits a primary from CLUSTER SHARDS until that primary sends one. They
+// need none from a replica.
 NodeId Heartbeats::shard_id_for(NodeIndex to) const {
+  if (placement_for(to)) return own_shard_id();
   if (to.is_none() || health_.at(to).shard.is_none() || health_.at(to).marks_packets || !self().is_primary())
     return {};
-  const auto& replaced = shared_.replaced;
-  const bool inherits = replaced && !replaced->shard.is_none() && !topology_.find(replaced->id).is_none();
-  return inherits ? replaced->shard : self().id;
+  return own_shard_id();
+}
+
+// Redis 7.2 and later know only the name. Redis 8 uses the extension number of the IPv4 address for a secret.
+PublicIdentity Heartbeats::identity_for(NodeIndex to) const {
+  if (to.is_none()) return {};
+  if (placement_for(to) || health_.at(to).is_valkey) return self().identity;
+  return {.name = health_.at(to).shard.is_none() || health_.at(to).marks_packets ? "" : self().identity.name};
 }
 
 // While the restart guard keeps this node silent, pings on outbound links are sent under a random node ID,
@@ -250,7 +258,10 @@ void Heartbeats::broadcast_pong(Now now) {
   each_other([&](NodeIndex index) {
     if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
     const bool knows_less = !open_slots.empty() && !health(index).marks_packets;
-    if (knows_less || links(index).sends_inbound() || uses_.open_slots.shows_open_slots_to(index))
+    // Valkey forgets the client address of a node whose heartbeat lacks it.
+    const bool needs_identity = health(index).is_valkey && self().identity != PublicIdentity{};
+    if (knows_less || needs_identity || links(index).sends_inbound() ||
+        uses_.open_slots.shows_open_slots_to(index))
       return send_gossip(MessageType::kPong, index, {}, now);
     send(links(index).sending(), MessageType::kPong, bytes, send_deadline(now.mono));
   });

@@ -59,8 +59,13 @@ class Heartbeats final : public Part {
   void set_hears_key_events(bool on) { hears_key_events_ = on; }
   [[nodiscard]] bool hears_key_events() const { return hears_key_events_; }
 
+  [[nodiscard]] const NodeId& own_shard_id() const {
+    return shared_.shard_id.is_none() ? self().id : shared_.shard_id;
+  }
+
  private:
   [[nodiscard]] NodeId shard_id_for(NodeIndex to) const;
+  [[nodiscard]] PublicIdentity identity_for(NodeIndex to) const;
   void ping_anonymously(MessageType type, LinkId link, NodeIndex to, Now now);
   // Records an outgoing PING or MEET for the write lease.
   void note_ping(NodeIndex to, LinkId link, MonoTime now);

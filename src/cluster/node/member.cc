@@ -54,6 +54,9 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   for (const OpenVote& vote : saved.open_votes) open_votes.open(vote, now);
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
+  shared_.shard_id = saved.shard_id;
+  if (!saved.shard_id.is_none() && !self().primary.is_none())
+    shared_.shard_id_source = topology_.node(self().primary).id;
   epochs.restore(saved);
   records.restore(saved.sync);
   marks.restore(saved);
@@ -155,7 +158,20 @@ void Member::update_sync_replication(Now now) {
   sync_report.log_record(now);
 }
 
+// A primary that announces no shard ID, such as Redis 7.0, stands for its shard with its node ID.
+void Member::follow_shard_id() {
+  if (!self().is_replica() || self().primary.is_none()) return;
+  const NodeId& primary = topology_.node(self().primary).id;
+  const NodeId& announced = health(self().primary).shard;
+  const bool is_new_primary = std::exchange(shared_.shard_id_source, primary) != primary;
+  const NodeId& wanted = !announced.is_none() ? announced : is_new_primary ? primary : shared_.shard_id;
+  if (wanted == shared_.shard_id) return;
+  shared_.shard_id = wanted;
+  save_lazily();
+}
+
 void Member::settle_input(Now now) {
+  follow_shard_id();
   forgetting.finish_deferred(now.mono);
   update_sync_replication(now);
   news.send_pfails(now);
@@ -177,7 +193,7 @@ void Member::settle_input(Now now) {
 UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
                         write_lease.sure_epoch(), forming.memory(), failback.handed_over_to(),
-                        records.saved(), marks.marks(), marks.is_unclaimed()},
+                        records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id},
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

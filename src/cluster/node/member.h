@@ -155,6 +155,7 @@ class Member final : private KnowledgeOwner, public Part {
 
  private:
   void resume(const SavedState& saved, MonoTime now);
+  void follow_shard_id();
   void update_sync_replication(Now now);
   void register_packet_handlers();
   void answer_ping(Arrival& arrival);

@@ -133,8 +133,11 @@ struct Knowledge {
   struct Replaced {
     NodeId id;
     Epoch epoch;
-    NodeId shard;  // as that one named it
   };
+  // The ID that CLUSTER MYSHARDID and heartbeats report; if it is empty, they report this node's ID. A
+  // replica takes it from its primary, and keeps it when it is promoted.
+  NodeId shard_id;
+  NodeId shard_id_source;            // The primary that this node last followed.
   std::optional<Replaced> replaced;  // the primary whose place it has taken, as it was then
   MonoTime minority_at{};            // when too few voters were last in reach
   MonoTime unchallenged_at{};        // when all who could have replaced it last said that nobody has

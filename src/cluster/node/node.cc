@@ -117,6 +117,7 @@ void ClusterNode::compare_data(const DataPlace& place, Now now) {
 bool ClusterNode::refuses_replicas() const {
   return member_->guard.refuses_replicas() || member_->records.is_fenced();
 }
+const NodeId& ClusterNode::shard_id() const { return member_->heartbeats.own_shard_id(); }
 bool ClusterNode::is_yielding() const { return member_->mf_state.is_yielding(); }
 bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {
   return member_->write_lease.may_assign_slots(holds_lease, now);
@@ -180,17 +181,19 @@ Result<std::int64_t> ClusterNode::count_failure_reports(std::string_view id, Now
   return member_->commands.count_failure_reports(id, now);
 }
 Result<std::vector<std::string>> ClusterNode::replicas(std::string_view id, Now now,
-                                                       bool client_uses_tls) const {
-  return member_->commands.replicas(id, now, client_uses_tls);
+                                                       ClientLink client) const {
+  return member_->commands.replicas(id, now, client);
 }
 
-std::string ClusterNode::nodes_text(Now now, bool client_uses_tls) const {
-  return member_->views.nodes_text(now, client_uses_tls);
+std::string ClusterNode::nodes_text(Now now, ClientLink client) const {
+  return member_->views.nodes_text(now, client);
 }
-std::vector<SlotsEntry> ClusterNode::slots_view(bool client_uses_tls) const {
-  return member_->views.slots_view(client_uses_tls);
+std::vector<SlotsEntry> ClusterNode::slots_view(ClientLink client) const {
+  return member_->views.slots_view(client);
 }
-std::vector<Shard> ClusterNode::shards_view() const { return member_->views.shards_view(); }
+std::vector<Shard> ClusterNode::shards_view(ClientLink client) const {
+  return member_->views.shards_view(client);
+}
 std::vector<LinkView> ClusterNode::links_view(Now now) const { return member_->views.links_view(now); }
 ClusterInfo ClusterNode::info() const { return member_->views.info(); }
 

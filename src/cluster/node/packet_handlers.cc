@@ -47,7 +47,11 @@ void Member::register_packet_handlers() {
   packets.on(kAnswer, detector, &FailureDetector::on_pong);
 
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {
-    health(arrival.sender).shard = arrival.packet.shard;
+    // Skein's broadcasts carry neither a shard ID nor an identity.
+    if (!arrival.packet.marked || !arrival.packet.shard.is_none()) {
+      health(arrival.sender).shard = arrival.packet.shard;
+      rows.set_identity(arrival.sender, arrival.packet.identity);
+    }
     health(arrival.sender).is_valkey = arrival.packet.is_of_valkey;
     learn_placement(health(arrival.sender), arrival.packet);
   });

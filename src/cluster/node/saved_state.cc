@@ -30,6 +30,7 @@ struct NodeLine {
   std::size_t number = 0;
   Node node;
   NodeId primary;
+  NodeId shard_id;  // Only Redis 7.2 and later write it here.
   SlotBitmap slots;
   std::vector<OpenMark> open;
 };
@@ -182,6 +183,7 @@ struct Vars {
   std::optional<Epoch> sure_epoch;
   forming::FormingState forming;
   NodeId handed_over_to;
+  NodeId shard_id;
   insync::SavedRecords sync;
   MigrationMarks migration;
   bool is_migration_unclaimed = false;
@@ -231,6 +233,7 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       continue;
     }
     if (fields[i] == "slotMigrationUnclaimed") vars.is_migration_unclaimed = fields[i + 1] == "1";
+    if (fields[i] == "shardId") vars.shard_id = NodeId::parse(fields[i + 1]).value_or(NodeId{});
     if (fields[i] == "handedOverTo") {
       const auto id = NodeId::parse(fields[i + 1]);
       if (!id) return Error(fmt::format("malformed handedOverTo '{}'", fields[i + 1]));
@@ -275,6 +278,10 @@ Result<Parsed> parse_lines(std::string_view text) {
     auto line = parse_node_line(fields);
     if (!line) return at_line(number, line.error());
     line->number = number;
+    constexpr std::string_view kShardId = ",shard-id=";
+    if (const auto at = fields[1].find(kShardId); at != std::string_view::npos)
+      line->shard_id =
+          NodeId::parse(fields[1].substr(at + kShardId.size(), NodeId::kSize)).value_or(NodeId{});
     if (line->node.flags.has(NodeFlag::kMyself)) {
       if (own_found) return at_line(number, Error("duplicate 'myself' node"));
       own_found = true;
@@ -347,6 +354,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.sure_epoch = vars.sure_epoch;
   state.forming = vars.forming;
   state.handed_over_to = vars.handed_over_to;
+  state.shard_id = vars.shard_id.is_none() ? lines.front().shard_id : vars.shard_id;
   state.sync = vars.sync;
   state.migration = vars.migration;
   state.is_migration_unclaimed = vars.is_migration_unclaimed;

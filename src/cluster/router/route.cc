@@ -49,11 +49,11 @@ Route judge_route(const RouteQuery& query, const Topology& topology, const Route
   return {RouteVerdict::kMoved, owner};
 }
 
-std::optional<std::string> format_target(const Node& node, EndpointType type, bool client_uses_tls) {
+std::optional<std::string> format_target(const Node& node, EndpointType type, ClientLink client) {
   if (!node.address.is_known()) return std::nullopt;
-  std::string target(preferred_endpoint(node, type));
+  std::string target(preferred_endpoint(node, type, client));
   target += ':';
-  target += std::to_string(node.address.port_for(port_kind(client_uses_tls)));
+  target += std::to_string(node.address_for(client).port_for(port_kind(client.uses_tls)));
   return target;
 }
 

@@ -263,10 +263,22 @@ void Topology::enter_by_id(NodeTable& table, NodeIndex index) {
   table.by_id[at] = index;
 }
 
-std::string_view preferred_endpoint(const Node& node, EndpointType type) {
+NodeAddress Node::address_for(ClientLink client) const {
+  NodeAddress shown = address;
+  if (const std::string& ip = client.uses_ipv6 ? identity.ipv6 : identity.ipv4; !ip.empty()) shown.ip = ip;
+  if (identity.port != 0) (shown.port_is_tls ? shown.other_port : shown.port) = identity.port;
+  if (identity.tls_port != 0) (shown.port_is_tls ? shown.port : shown.other_port) = identity.tls_port;
+  return shown;
+}
+
+std::string Node::label() const {
+  return std::string(id.view()) + (identity.name.empty() ? "" : " (" + identity.name + ")");
+}
+
+std::string preferred_endpoint(const Node& node, EndpointType type, ClientLink client) {
   switch (type) {
-    case EndpointType::kIp: return node.address.ip;
-    case EndpointType::kHostname: return node.hostname.empty() ? std::string_view("?") : node.hostname;
+    case EndpointType::kIp: return node.address_for(client).ip;
+    case EndpointType::kHostname: return node.hostname.empty() ? "?" : node.hostname;
     case EndpointType::kUnknownEndpoint: return "";
   }
   return "";

@@ -65,6 +65,7 @@ std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   if (has(flag::kWrite | flag::kMayReplicate) || spec.traits.keeps_notes) gates |= gate::kPauseWrite;
   // In a cluster messages are no part of the stream.
   if (has(flag::kWrite | flag::kMayReplicate) && !has(flag::kPubsub)) gates |= gate::kLease;
+  if (has(flag::kWrite | flag::kReadOnly)) gates |= gate::kRedirect;
   if (has(flag::kDenyOom)) gates |= gate::kMemory;
   if (has(flag::kWrite)) gates |= gate::kReadOnly | gate::kDisk | gate::kFewReplicas;
   // The calls of a script are judged one by one.
@@ -148,7 +149,7 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
     if (first.search == KeySpec::Search::kIndex && first.find == KeySpec::Find::kRange) {
       command->first_key = static_cast<std::uint16_t>(first.index);
       command->first_key_use = first.use;
-      command->single_key = spec.keys.size() == 1 && first.last == 0;
+      command->single_key = spec.keys.size() == 1 && first.last == 0 && spec.names_no_keys == nullptr;
     }
   }
   // A script mostly works on its first key, which is then fetched with the batch.

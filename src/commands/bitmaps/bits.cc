@@ -105,25 +105,52 @@ BitRange range_of(std::size_t size, std::int64_t start, std::int64_t end, std::i
   return {static_cast<std::uint64_t>(first * unit), static_cast<std::uint64_t>((last - first + 1) * unit)};
 }
 
-void bitcount(Call& call) {
-  const Entry* entry = read_typed(call, call.key(1), ValueType::kString, [&] { call.reply.integer(0); });
-  if (entry == nullptr) return;
-  if (call.size() == 3 || call.size() > 5) return call.reply.error(errors::kSyntax);
-  Entry::Scratch scratch;
-  const std::string_view bytes = entry->bytes(scratch);
+// The optional arguments of BITCOUNT and BITPOS.
+struct BitIndexes {
   std::int64_t start = 0;
   std::int64_t end = -1;
-  if (call.size() > 2) {
-    const auto first = call.integer(2);
-    const auto last = first ? call.integer(3) : std::nullopt;
-    if (!last) return;
-    start = *first;
-    end = *last;
-    if (start < 0 && end < 0 && start > end) return call.reply.integer(0);
+  std::int64_t unit = 8;
+};
+
+// Looks up the string and parses the indexes, in the order of the selected Redis version. Returns null if the
+// call has been answered, with an error or with `if_missing`.
+template <typename Parse>
+const Entry* read_with_indexes(Call& call, std::int64_t if_missing, Parse&& parse) {
+  const bool parses_first = call.compat().checks_bit_ranges_of_missing_keys;
+  if (parses_first && !parse()) return nullptr;
+  const Entry* entry =
+      read_typed(call, call.key(1), ValueType::kString, [&] { call.reply.integer(if_missing); });
+  return entry != nullptr && (parses_first || parse()) ? entry : nullptr;
+}
+
+bool is_reversed(const BitIndexes& given) {
+  return given.start < 0 && given.end < 0 && given.start > given.end;
+}
+
+bool parse_bitcount(Call& call, BitIndexes& given) {
+  if (call.size() == 2) return true;
+  if (call.size() == 3 || call.size() > 5) {
+    call.reply.error(errors::kSyntax);
+    return false;
   }
+  const auto start = call.integer(2);
+  const auto end = start ? call.integer(3) : std::nullopt;
+  if (!end) return false;
+  given = {*start, *end};
+  if (is_reversed(given) && !call.compat().checks_bit_ranges_of_missing_keys) return true;
   const auto unit = read_unit(call, 4);
-  if (!unit) return;
-  const BitRange range = range_of(bytes.size(), start, end, *unit);
+  if (unit) given.unit = *unit;
+  return unit.has_value();
+}
+
+void bitcount(Call& call) {
+  BitIndexes given;
+  const Entry* entry = read_with_indexes(call, 0, [&] { return parse_bitcount(call, given); });
+  if (entry == nullptr) return;
+  if (is_reversed(given)) return call.reply.integer(0);
+  Entry::Scratch scratch;
+  const std::string_view bytes = entry->bytes(scratch);
+  const BitRange range = range_of(bytes.size(), given.start, given.end, given.unit);
   call.reply.integer(static_cast<std::int64_t>(count_bits(bytes, range.first, range.count)));
 }
 
@@ -148,23 +175,31 @@ constexpr CommandSpec kBitcount{
     .handler = bitcount,
 };
 
+bool parse_bitpos(Call& call, BitIndexes& given) {
+  if (call.size() > 6) {
+    call.reply.error(errors::kSyntax);
+    return false;
+  }
+  const auto start = call.size() > 3 ? call.integer(3) : std::optional<std::int64_t>(0);
+  const auto unit = start ? read_unit(call, 5) : std::nullopt;
+  const auto end = unit && call.size() > 4 ? call.integer(4) : std::optional<std::int64_t>(-1);
+  if (!unit || !end) return false;
+  given = {*start, *end, *unit};
+  return true;
+}
+
 void bitpos(Call& call) {
   const auto bit = call.integer(2);
   if (!bit) return;
   if (*bit != 0 && *bit != 1) return call.reply.error("ERR The bit argument must be 1 or 0.");
   // A missing key counts as zeros without end.
-  const Entry* entry =
-      read_typed(call, call.key(1), ValueType::kString, [&] { call.reply.integer(*bit != 0 ? -1 : 0); });
+  BitIndexes given;
+  const Entry* entry = read_with_indexes(call, *bit != 0 ? -1 : 0, [&] { return parse_bitpos(call, given); });
   if (entry == nullptr) return;
-  if (call.size() > 6) return call.reply.error(errors::kSyntax);
   Entry::Scratch scratch;
   const std::string_view bytes = entry->bytes(scratch);
-  const auto start = call.size() > 3 ? call.integer(3) : std::optional<std::int64_t>(0);
-  const auto unit = start ? read_unit(call, 5) : std::nullopt;
   const bool has_end = call.size() > 4;
-  const auto end = unit && has_end ? call.integer(4) : std::optional<std::int64_t>(-1);
-  if (!unit || !end) return;
-  const BitRange range = range_of(bytes.size(), *start, *end, *unit);
+  const BitRange range = range_of(bytes.size(), given.start, given.end, given.unit);
   const auto found = find_bit(bytes, *bit != 0, range.first, range.count);
   // Zeros follow the string, unless it was said where to end.
   const bool is_behind = *bit == 0 && !has_end && range.count > 0;

@@ -8,7 +8,7 @@ namespace skein {
 
 namespace {
 
-// Operations from kDiff on are words of Redis 8.2, which only a primary may say.
+// Operations from kDiff on are from Redis 8.2.
 enum class BitOp : std::uint8_t {
   kAnd,
   kOr,
@@ -26,7 +26,7 @@ std::optional<BitOp> read_op(Call& call) {
                                                            {"diff", BitOp::kDiff},   {"diff1", BitOp::kDiff1},
                                                            {"andor", BitOp::kAndOr}, {"one", BitOp::kOne}};
   for (const auto& [word, op] : kWords) {
-    if (call.is_word(1, word) && (op < BitOp::kDiff || call.origin == CallOrigin::kPrimary)) return op;
+    if (call.is_word(1, word)) return op;
   }
   call.reply.error(errors::kSyntax);
   return std::nullopt;
@@ -103,6 +103,10 @@ void bitop(Call& call) {
   if (!op) return;
   if (*op == BitOp::kNot && call.size() != 4)
     return call.reply.error("ERR BITOP NOT must be called with a single source key.");
+  if (*op >= BitOp::kDiff && *op != BitOp::kOne && call.size() < 5) {
+    return call.reply.error(
+        fmt::format("ERR BITOP {} must be called with at least two source keys.", to_upper(call.arg(1))));
+  }
   std::vector<std::string_view> sources;
   std::vector<Entry::Scratch> scratches(call.size() - 3);
   std::size_t size = 0;
@@ -120,7 +124,11 @@ void bitop(Call& call) {
     made.reset(Entry::resize(entry, Encoding::kRaw, size, Entry::Room::kTight));
     combine_all(made->mutable_bytes(), size, sources, *op);
   }
-  store_value(call, call.key(2), std::move(made), KeyEvent::kSet);
+  Entry::Scratch scratch;
+  const std::string_view result = made != nullptr ? made->bytes(scratch) : std::string_view{};
+  // Older replicas do not know the newer operations, so they get the result.
+  if (store_value(call, call.key(2), std::move(made), KeyEvent::kSet) && *op >= BitOp::kDiff)
+    size > 0 ? call.propagate({"SET", call.arg(2), result}) : call.propagate({"DEL", call.arg(2)});
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 

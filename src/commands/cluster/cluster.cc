@@ -55,6 +55,7 @@ constexpr const CommandSpec* kSubcommands[] = {
     &kClusterMeet,
     &kClusterMigrateslots,
     &kClusterMyid,
+    &kClusterMyshardid,
     &kClusterNodes,
     &kClusterRebalance,
     &kClusterReplicas,
@@ -65,6 +66,7 @@ constexpr const CommandSpec* kSubcommands[] = {
     &kClusterSetslot,
     &kClusterShards,
     &kClusterSlaves,
+    &kClusterSlotStats,
     &kClusterSlots,
     &kClusterSummary,
     &kClusterSyncslots,
@@ -81,7 +83,7 @@ constexpr CommandSpec kCluster{
 };
 
 void set_readonly(Call& call, bool on) {
-  if (services_of(call).cluster == nullptr) {
+  if (services_of(call).cluster == nullptr && !call.session.shuts(gate::kRedirect)) {
     call.reply.error(errors::kClusterDisabled);
     return;
   }

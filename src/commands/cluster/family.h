@@ -100,10 +100,13 @@ extern const CommandSpec kTrimslots;
 // cluster_doctor.cc
 extern const CommandSpec kClusterDoctor;
 extern const CommandSpec kClusterSummary;
+// slot_stats.cc
+extern const CommandSpec kClusterSlotStats;
 // cluster_views.cc
 extern const CommandSpec kClusterInfo;
 extern const CommandSpec kClusterLinks;
 extern const CommandSpec kClusterMyid;
+extern const CommandSpec kClusterMyshardid;
 extern const CommandSpec kClusterNodes;
 extern const CommandSpec kClusterReplicas;
 extern const CommandSpec kClusterShards;

@@ -12,6 +12,8 @@ namespace skein {
 
 namespace {
 
+ClientLink link_of(const Call& call) { return {call.session.uses_tls, call.session.uses_ipv6()}; }
+
 // "cluster_stats_messages_ping_sent:3" for every kind there was, then their sum.
 void info(Call& call, ClusterNode& /*member*/) {
   InfoText text;
@@ -45,12 +47,14 @@ void links(Call& call, ClusterNode& member) {
 
 void myid(Call& call, ClusterNode& member) { call.reply.bulk(member.id().view()); }
 
+void myshardid(Call& call, ClusterNode& member) { call.reply.bulk(member.shard_id().view()); }
+
 void nodes(Call& call, ClusterNode& member) {
-  call.reply.verbatim("txt", member.nodes_text(call.now, call.session.uses_tls));
+  call.reply.verbatim("txt", member.nodes_text(call.now, link_of(call)));
 }
 
 void replicas(Call& call, ClusterNode& member) {
-  const auto lines = member.replicas(call.arg(2), call.now, call.session.uses_tls);
+  const auto lines = member.replicas(call.arg(2), call.now, link_of(call));
   if (!lines) {
     call.reply.error(lines.error().message());
     return;
@@ -98,7 +102,7 @@ void write_shard_node(ReplyWriter& reply, const ShardNode& node) {
 }
 
 void shards(Call& call, ClusterNode& member) {
-  const auto views = member.shards_view();
+  const auto views = member.shards_view(link_of(call));
   call.reply.array(views.size());
   for (const Shard& shard : views) {
     call.reply.map(2);
@@ -131,7 +135,7 @@ void write_slots_node(ReplyWriter& reply, const SlotsNode& node) {
 }
 
 void slots(Call& call, ClusterNode& member) {
-  const auto entries = member.slots_view(call.session.uses_tls);
+  const auto entries = member.slots_view(link_of(call));
   call.reply.array(entries.size());
   for (const SlotsEntry& entry : entries) {
     call.reply.array(2 + entry.nodes.size());
@@ -179,6 +183,18 @@ constexpr CommandSpec kClusterMyid{
     .arity = exactly(2),
     .flags = flag::kStale,
     .handler = on_member<myid>,
+};
+
+constexpr CommandSpec kClusterMyshardid{
+    .name = "MYSHARDID",
+    .summary = "Returns the ID that this node shares with the other nodes of its shard.",
+    .complexity = "O(1)",
+    .since = "7.2.0",
+    .group = Group::kCluster,
+    .arity = exactly(2),
+    .flags = flag::kStale,
+    .tips = {"nondeterministic_output"},
+    .handler = on_member<myshardid>,
 };
 
 constexpr CommandSpec kClusterNodes{

@@ -1,5 +1,4 @@
 // AUTH and HELLO: who a connection is and how it speaks.
-#include <skein/base/redis_version.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/resp/reply_errors.h>
@@ -23,7 +22,7 @@ constexpr std::string_view kHelloNeedsAuth =
     "select the RESP protocol version at the same time";
 
 bool log_in(Call& call, std::string_view user, std::string_view password) {
-  if (call.node.access.log_in(call.session, user, password, call.now.mono)) return true;
+  if (call.node.access.log_in(call.session, user, password, call.now)) return true;
   call.reply.error(errors::kWrongPass);
   return false;
 }
@@ -78,19 +77,20 @@ void keep_secrets(Call& call) {
   }
 }
 
-// Options act in their order, also when a later one is refused.
-bool take_hello_options(Call& call) {
+// If `applies` is false, the options are only checked. Otherwise they act in their order, also when a later
+// one is refused.
+bool take_hello_options(Call& call, bool applies) {
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - 1 - i;
     if (call.is_word(i, "auth") && more >= 2) {
-      if (!log_in(call, call.arg(i + 1), call.arg(i + 2))) return false;
+      if (applies && !log_in(call, call.arg(i + 1), call.arg(i + 2))) return false;
       i += 2;
     } else if (call.is_word(i, "setname") && more >= 1) {
       if (!is_client_name(call.arg(i + 1))) {
         call.reply.error(kBadClientName);
         return false;
       }
-      call.session.name = call.arg(i + 1);
+      if (applies) call.session.name = call.arg(i + 1);
       ++i;
     } else {
       call.reply.error(fmt::format("ERR Syntax error in HELLO option '{}'", errors::shown(call.arg(i))));
@@ -104,11 +104,12 @@ void describe_server(Call& call) {
   ReplyWriter& reply = call.reply;
   const std::string_view mode = mode_of(call);
   const bool has_role = mode != "sentinel";
-  reply.map(has_role ? 7 : 6);
+  const std::string& zone = call.node.settings.availability_zone;
+  reply.map((has_role ? 7U : 6U) + (zone.empty() ? 0U : 1U));
   reply.bulk("server");
   reply.bulk("redis");
   reply.bulk("version");
-  reply.bulk(kRedisVersion);
+  reply.bulk(call.compat().version);
   reply.bulk("proto");
   reply.integer(call.session.protocol());
   reply.bulk("id");
@@ -122,6 +123,9 @@ void describe_server(Call& call) {
   }
   reply.bulk("modules");
   reply.array(0);
+  if (zone.empty()) return;
+  reply.bulk("availability_zone");
+  reply.bulk(zone);
 }
 
 void hello(Call& call) {
@@ -136,9 +140,13 @@ void hello(Call& call) {
     }
     version = *wanted;
   }
-  if (!take_hello_options(call)) return;
-  if (!call.session.authenticated()) {
-    call.reply.error(kHelloNeedsAuth);
+  const bool is_atomic = call.compat().hello_is_atomic;
+  if (is_atomic && !take_hello_options(call, false)) return;
+  std::string old_name = call.session.name;
+  const bool is_taken = take_hello_options(call, true);
+  if (!is_taken || !call.session.authenticated()) {
+    if (is_taken) call.reply.error(kHelloNeedsAuth);
+    if (is_atomic) call.session.name = std::move(old_name);
     return;
   }
   if (version != 0) call.reply.set_protocol(static_cast<int>(version));

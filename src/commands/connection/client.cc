@@ -3,6 +3,7 @@
 #include "client_specs.h"
 
 #include <skein/base/text.h>
+#include <skein/command/handling/blocking.h>
 #include <skein/command/handling/help.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/client_actions.h>
@@ -12,6 +13,7 @@
 #include <skein/session/waiting_room.h>
 #include <skein/stats/command_stats.h>
 
+#include "client_filter.h"
 #include "client_names.h"
 #include "family.h"
 
@@ -120,7 +122,7 @@ std::string line_of(const Call& call, const Session& session) {
   if (&session == &call.session) {
     for (const std::string_view argument : call.arguments) bytes += argument.size();
   }
-  return describe_session(session, call.now.mono, bytes);
+  return describe_session(session, call.now.mono, bytes, call.compat());
 }
 
 void client_info(Call& call) { call.reply.verbatim("txt", line_of(call, call.session)); }
@@ -150,24 +152,17 @@ std::optional<std::string> lines_by_id(Call& call) {
 }
 
 void client_list(Call& call) {
-  std::optional<ClientClass> wanted;
-  if (call.size() == 4 && call.is_word(2, "type")) {
-    wanted = parse_client_class(call.arg(3));
-    if (!wanted) {
-      call.reply.error(errors::unknown_client_type(errors::shown(call.arg(3))));
-      return;
-    }
-  } else if (call.size() > 3 && call.is_word(2, "id")) {
+  // IDs without other filters are listed in the order in which they are given.
+  if (call.size() > 3 && call.is_word(2, "id") &&
+      std::ranges::none_of(call.arguments.subspan(4), ClientFilter::is_filter_name)) {
     if (const auto lines = lines_by_id(call)) call.reply.verbatim("txt", *lines);
     return;
-  } else if (call.size() != 2) {
-    call.reply.error(errors::kSyntax);
-    return;
   }
+  const auto filter = ClientFilter::parse(call, false);
+  if (!filter) return;
   std::string lines;
   for (const Session* session : services_of(call).sessions.all()) {
-    const bool listed = !session->is_gone() && (!wanted || class_of(*session) == *wanted);
-    if (listed) lines += line_of(call, *session);
+    if (!session->is_gone() && filter->matches(*session)) lines += line_of(call, *session);
   }
   call.reply.verbatim("txt", lines);
 }
@@ -194,6 +189,11 @@ constexpr ArgSpec kClientListArgs[] = {
      .flags = arg_flag::kOptional,
      .since = "6.2.0",
      .arguments = kClientListArgsId},
+    optional(since("8.1.0", text_arg("username", "USER"))),
+    optional(since("8.1.0", text_arg("addr", "ADDR"))),
+    optional(since("8.1.0", text_arg("laddr", "LADDR"))),
+    optional(since("8.1.0", text_arg("yes/no", "SKIPME"))),
+    kNewerClientFiltersArg,
 };
 constexpr HistoryEntry kClientListHistory[] = {
     {"2.8.12", "The field id."},
@@ -216,6 +216,28 @@ constexpr CommandSpec kClientList{
     .tips = {"nondeterministic_output"},
     .history = kClientListHistory,
     .handler = client_list,
+};
+
+// Unknown capabilities are ignored, so that a client can name all that it has.
+void client_capa(Call& call) {
+  for (std::size_t i = 2; i < call.size(); ++i) {
+    if (call.is_word(i, "redirect")) call.session.shut(gate::kRedirect, true);
+  }
+  call.reply.ok();
+}
+
+constexpr ArgSpec kClientCapaArgs[] = {multiple(text_arg("capability"))};
+constexpr CommandSpec kClientCapa{
+    .name = "CAPA",
+    .summary = "With `redirect`, makes a standalone replica send this connection's commands to its primary.",
+    .complexity = "O(1)",
+    .since = "8.0.0",
+    .group = Group::kConnection,
+    .arity = at_least(3),
+    .flags = flag::kNoScript | flag::kLoading | flag::kStale | flag::kAllowBusy,
+    .acl_also = category::kConnection,
+    .args = kClientCapaArgs,
+    .handler = client_capa,
 };
 
 // ON or OFF.
@@ -278,14 +300,9 @@ void client_pause(Call& call) {
       return;
     }
   }
-  const auto timeout = call.integer(2, errors::kBadTimeout);
-  if (!timeout) return;
-  if (*timeout < 0) {
-    call.reply.error(errors::kNegativeTimeout);
-    return;
-  }
-  services_of(call).clients.pause_clients(kind,
-                                          call.now.mono + std::min(milliseconds{*timeout}, kLongestWait));
+  const auto until = read_timeout_millis(call, 2);
+  if (!until) return;
+  services_of(call).clients.pause_clients(kind, std::max(*until, call.now.mono));
   call.reply.ok();
 }
 
@@ -436,10 +453,10 @@ constexpr CommandSpec kClientHelp{
 };
 
 constexpr const CommandSpec* kSubcommands[] = {
-    &kClientCaching,      &kClientGetname, &kClientGetredir, &kClientHelp,    &kClientId,
-    &kClientInfo,         &kClientKill,    &kClientList,     &kClientNoEvict, &kClientNoTouch,
-    &kClientPause,        &kClientReply,   &kClientSetinfo,  &kClientSetname, &kClientTracking,
-    &kClientTrackinginfo, &kClientUnblock, &kClientUnpause,
+    &kClientCaching,  &kClientCapa,         &kClientGetname, &kClientGetredir, &kClientHelp,
+    &kClientId,       &kClientInfo,         &kClientKill,    &kClientList,     &kClientNoEvict,
+    &kClientNoTouch,  &kClientPause,        &kClientReply,   &kClientSetinfo,  &kClientSetname,
+    &kClientTracking, &kClientTrackinginfo, &kClientUnblock, &kClientUnpause,
 };
 
 }  // namespace

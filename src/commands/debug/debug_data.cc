@@ -42,13 +42,13 @@ void debug_object(Call& call) {
     return;
   }
   if (!has_room_for_payload(call, *entry)) return;
+  const std::string_view encoding = encoding_name(*entry, call.db().value_rules(), call.compat());
   call.reply.status(
       fmt::format("Value at:{} refcount:{} encoding:{} serializedlength:{} lru:{} lru_seconds_idle:{}{}",
-                  fmt::ptr(entry), reference_count(*entry, call.node.settings),
-                  row_of(entry->encoding()).word,
+                  fmt::ptr(entry), reference_count(*entry, call.node.settings), encoding,
                   serialized_length(*entry, call.node.settings.rdbcompression), entry->access_clock().value,
                   call.db().idle_time(*entry).count(),
-                  entry->type() == ValueType::kList ? list_figures(*entry, call.node.settings) : ""));
+                  encoding == "quicklist" ? list_figures(*entry, call.node.settings) : ""));
 }
 
 void debug_populate(Call& call) {

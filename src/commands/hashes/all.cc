@@ -92,7 +92,8 @@ void hscan(Call& call) {
 }
 
 constexpr ArgSpec kHscanArgs[] = {key_arg(), int_arg("cursor"), optional(pattern_arg("pattern", "MATCH")),
-                                  optional(int_arg("count", "COUNT"))};
+                                  optional(int_arg("count", "COUNT")),
+                                  optional(since("7.4.0", word_arg("novalues", "NOVALUES")))};
 constexpr CommandSpec kHscan{
     .name = "HSCAN",
     .summary = "Scans the fields of a hash with a cursor.",

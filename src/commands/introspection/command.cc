@@ -25,7 +25,7 @@ std::vector<const Command*> listed_commands(const Call& call) {
 void write_all_rows(Call& call) {
   const auto commands = listed_commands(call);
   call.reply.array(commands.size());
-  for (const Command* command : commands) write_command_row(call.reply, *command);
+  for (const Command* command : commands) write_command_row(call.reply, *command, call.compat());
 }
 
 // By the name given, "config|get" included; null when there is none.
@@ -43,7 +43,7 @@ void command_info(Call& call) {
   for (std::size_t i = 2; i < call.size(); ++i) {
     const Command* command = find_listed(call, call.arg(i));
     if (command != nullptr) {
-      write_command_row(call.reply, *command);
+      write_command_row(call.reply, *command, call.compat());
     } else {
       call.reply.null();
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include <skein/base/compat.h>
 #include <skein/command/table/command.h>
 #include <skein/command/table/spec.h>
 #include <skein/command/table/spec_words.h>
@@ -147,7 +148,7 @@ void write_key_use(ReplyWriter& reply, std::uint32_t use) {
   write_names(reply, kKeyUseNames, use, "");
 }
 
-void write_command_row(ReplyWriter& reply, const Command& command) {
+void write_command_row(ReplyWriter& reply, const Command& command, const Compat& compat) {
   const CommandSpec& spec = *command.spec;
   const LegacyRange range = legacy_range(spec);
   const std::uint32_t categories = command.categories;
@@ -160,8 +161,12 @@ void write_command_row(ReplyWriter& reply, const Command& command) {
   reply.integer(range.step);
   reply.set(count_names(kCategoryNames, categories));
   write_names(reply, kCategoryNames, categories, "@");
-  reply.set(spec.tips.size());
-  for (const std::string_view tip : spec.tips) reply.bulk(tip);
+  std::span<const std::string_view> tips(spec.tips.begin(), spec.tips.end());
+  for (const CommandTips& other : compat.command_tips) {
+    if (other.command == command.name) tips = {other.tips.begin(), std::ranges::find(other.tips, "")};
+  }
+  reply.set(tips.size());
+  for (const std::string_view tip : tips) reply.bulk(tip);
   reply.set(spec.keys.size());
   for (const KeySpec& key : spec.keys) write_key_spec(reply, key);
   if (command.subcommands.empty()) {
@@ -169,7 +174,7 @@ void write_command_row(ReplyWriter& reply, const Command& command) {
     return;
   }
   reply.array(command.subcommands.size());
-  for (const Command* sub : command.subcommands) write_command_row(reply, *sub);
+  for (const Command* sub : command.subcommands) write_command_row(reply, *sub, compat);
 }
 
 }  // namespace skein

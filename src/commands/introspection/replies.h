@@ -5,11 +5,12 @@
 
 namespace skein {
 
+class Compat;
 class ReplyWriter;
 struct Command;
 
 // A row of COMMAND INFO, with the rows of subcommands.
-void write_command_row(ReplyWriter& reply, const Command& command);
+void write_command_row(ReplyWriter& reply, const Command& command, const Compat& compat);
 // A pair of COMMAND DOCS: the name and a map.
 void write_command_docs(ReplyWriter& reply, const Command& command);
 // "RW", "access", ...: a set of what is done with a key.

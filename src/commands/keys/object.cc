@@ -18,7 +18,8 @@ const Entry* object(Call& call) {
 }
 
 void object_encoding(Call& call) {
-  if (const Entry* entry = object(call)) call.reply.bulk(row_of(entry->encoding()).word);
+  if (const Entry* entry = object(call))
+    call.reply.bulk(encoding_name(*entry, call.db().value_rules(), call.compat()));
 }
 
 void object_refcount(Call& call) {

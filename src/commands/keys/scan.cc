@@ -1,10 +1,12 @@
-// The commands that tell which keys there are: KEYS, SCAN, RANDOMKEY.
+// The commands that tell which keys there are: KEYS, SCAN, CLUSTERSCAN, RANDOMKEY.
 #include <vector>
 
+#include "cluster_cursor.h"
 #include "family.h"
 
 #include <skein/acl/verdict.h>
 #include <skein/command/handling/scan_options.h>
+#include <skein/command/node_facts.h>
 #include <skein/command/table/grammar.h>
 
 namespace skein {
@@ -55,25 +57,37 @@ bool is_shown(Database& db, std::string_view name, const ScanOptions& options) {
   return entry != nullptr && (!options.type || equals_ignore_case(*options.type, name_of(entry->type())));
 }
 
-void scan(Call& call) {
-  const auto cursor = parse_cursor(call.arg(1));
-  if (!cursor) {
-    call.reply.error(errors::kInvalidCursor);
-    return;
-  }
-  const auto options = parse_scan_options(call, 2, true);
-  if (!options) return;
+struct ScanStep {
+  std::uint64_t next = 0;
+  std::vector<std::string> names;
+};
+
+// In cluster mode, the step ends before `end_slot`.
+ScanStep scan_step(Call& call, std::uint64_t cursor, const ScanOptions& options, std::size_t end_slot) {
   // Looking at a key may remove it because it has expired, so names are taken first.
   Database& db = call.db();
-  std::vector<std::string> names;
-  const std::uint64_t next = db.scan(*cursor, options->count, [&](const Entry& entry) {
-    if (options->wants(entry.key()) && may_be_told(call, entry.key())) names.emplace_back(entry.key());
-  });
-  std::erase_if(names, [&](const std::string& name) { return !is_shown(db, name, *options); });
+  ScanStep step;
+  const auto visit = [&](const Entry& entry) {
+    if (options.wants(entry.key()) && may_be_told(call, entry.key())) step.names.emplace_back(entry.key());
+  };
+  step.next = db.scan(cursor, options.count, visit, end_slot);
+  std::erase_if(step.names, [&](const std::string& name) { return !is_shown(db, name, options); });
+  return step;
+}
+
+void reply_step(Call& call, std::string_view cursor, std::span<const std::string> names) {
   call.reply.array(2);
-  call.reply.bulk(fmt::format_int(next).c_str());
+  call.reply.bulk(cursor);
   call.reply.array(names.size());
   for (const auto& name : names) call.reply.bulk(name);
+}
+
+void scan(Call& call) {
+  const auto cursor = read_cursor(call, 1);
+  const auto options = cursor ? parse_scan_options(call, 2, ScanKind::kKeys) : std::nullopt;
+  if (!options) return;
+  const ScanStep step = scan_step(call, *cursor, *options, kSlotCount);
+  reply_step(call, fmt::format_int(step.next).c_str(), step.names);
 }
 
 constexpr ArgSpec kScanArgs[] = {int_arg("cursor"), optional(pattern_arg("pattern", "MATCH")),
@@ -93,6 +107,75 @@ constexpr CommandSpec kScan{
     .tips = {"nondeterministic_output", "request_policy:special"},
     .history = kScanHistory,
     .handler = scan,
+};
+
+bool is_type_name(std::string_view name) {
+  return std::ranges::any_of(kEncodings, [&](const EncodingRow& row) {
+    return equals_ignore_case(name, name_of(row.type));
+  });
+}
+
+// The cursor is routed like a key, so this node serves its slot. One step may continue into the following
+// slots, as long as this node serves them too.
+void clusterscan(Call& call) {
+  const KeyspaceContext& context = call.keyspace.context();
+  if (!context.rules.cluster_mode) return call.reply.error(errors::kClusterDisabled);
+  const auto options = parse_scan_options(call, 2, ScanKind::kClusterKeys);
+  if (!options) return;
+  if (options->type && !is_type_name(*options->type))
+    return call.reply.error(fmt::format("ERR unknown type name '{}'", errors::shown(*options->type, 128)));
+  const auto given = options->slot_at != 0 ? read_slot(call, options->slot_at) : std::nullopt;
+  if (options->slot_at != 0 && !given) return;
+  const auto matched = options->pattern ? slot_of_pattern(*options->pattern) : std::nullopt;
+  const std::optional<Slot> only = given ? given : matched;
+
+  if (call.arg(1) == "0") {
+    const bool is_empty = given && matched && given != matched;
+    return reply_step(call, is_empty ? "0" : ClusterCursor{.slot = only.value_or(Slot{})}.text(), {});
+  }
+  auto cursor = ClusterCursor::parse(call.arg(1));
+  if (!cursor) return call.reply.error("ERR Invalid cursor");
+  if (given && given != cursor->slot) return call.reply.error("ERR Cursor slot mismatch with SLOT argument");
+  if (only && only != cursor->slot)
+    return reply_step(call, only->value < cursor->slot.value ? "0" : ClusterCursor{.slot = *only}.text(), {});
+
+  // A position means nothing on another node or after a restart, so the slot then starts again.
+  const std::uint64_t fingerprint = ClusterCursor::fingerprint_of(context.rules.hash_seed);
+  const std::uint64_t position = cursor->fingerprint == fingerprint ? cursor->position : 0;
+  std::size_t end = std::size_t{cursor->slot.value} + 1;
+  while (!only && end < kSlotCount &&
+         call.node.facts.router->has_all_keys_of(Slot{static_cast<std::uint16_t>(end)}))
+    ++end;
+  const ScanStep step = scan_step(call, position * kSlotCount + cursor->slot.value, *options, end);
+  if (step.next == 0 && (only || end == kSlotCount)) return reply_step(call, "0", step.names);
+  const std::uint64_t next = step.next != 0 ? step.next : end;
+  const ClusterCursor rest{next >= kSlotCount ? fingerprint : 0,
+                           Slot{static_cast<std::uint16_t>(next % kSlotCount)}, next / kSlotCount};
+  reply_step(call, rest.text(), step.names);
+}
+
+// Any node answers the first call.
+bool is_first_cursor(std::span<const std::string_view> arguments) { return arguments[1] == "0"; }
+
+constexpr ArgSpec kClusterscanArgs[] = {text_arg("cursor"), optional(pattern_arg("pattern", "MATCH")),
+                                        optional(int_arg("count", "COUNT")),
+                                        optional(text_arg("type", "TYPE")),
+                                        optional(int_arg("slot", "SLOT"))};
+constexpr CommandSpec kClusterscan{
+    .name = "CLUSTERSCAN",
+    .summary = "Scans the keys of the whole cluster, with a cursor that is routed like a key.",
+    .complexity = "O(1) for one call, and O(N) for the whole scan, where N is the number of keys",
+    .since = "9.1.0",
+    .group = Group::kCluster,
+    .arity = at_least(2),
+    .flags = flag::kReadOnly,
+    .traits = {.reads_by_pattern = true},
+    .acl_also = category::kKeyspace,
+    .keys = {key_at(1, key_use::kNotKey)},
+    .args = kClusterscanArgs,
+    .tips = {"nondeterministic_output", "request_policy:special", "response_policy:special"},
+    .handler = clusterscan,
+    .names_no_keys = is_first_cursor,
 };
 
 // A user that may not call KEYS must not cost as much by this: of a large database only so many keys are
@@ -141,7 +224,7 @@ constexpr CommandSpec kRandomkey{
 }  // namespace
 
 SpecList key_scan_commands() {
-  static constexpr const CommandSpec* kSpecs[] = {&kKeys, &kScan, &kRandomkey};
+  static constexpr const CommandSpec* kSpecs[] = {&kKeys, &kScan, &kClusterscan, &kRandomkey};
   return kSpecs;
 }
 

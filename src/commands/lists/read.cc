@@ -111,7 +111,8 @@ std::optional<Wish> read_wish(Call& call) {
   while (given.next()) {
     switch (given.option()) {
       case kLposOptions["RANK"]: {
-        const auto rank = call.integer(given.value());
+        const auto rank = call.compat().refuses_minimum_lpos_rank ? read_signed_count(call, given.value())
+                                                                  : call.integer(given.value());
         if (!rank) return std::nullopt;
         if (*rank == 0) {
           call.reply.error(

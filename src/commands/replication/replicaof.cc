@@ -16,7 +16,7 @@ namespace {
 std::string asked_by(const Call& call) {
   std::size_t argument_bytes = 0;
   for (const std::string_view argument : call.arguments) argument_bytes += argument.size();
-  std::string line = describe_session(call.session, call.now.mono, argument_bytes);
+  std::string line = describe_session(call.session, call.now.mono, argument_bytes, call.compat());
   while (line.ends_with('\n')) line.pop_back();
   return line;
 }

@@ -5,6 +5,7 @@
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
+#include <skein/command/handling/blocking.h>
 #include <skein/commands/replication/specs.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
@@ -256,18 +257,6 @@ constexpr CommandSpec kSync{
     .handler = sync,
 };
 
-// Until when a call waits at most, in milliseconds from now; MonoTime{}: for ever. Nothing once it was
-// refused.
-std::optional<MonoTime> read_wait(Call& call, std::size_t at) {
-  const auto timeout = call.integer(at, errors::kBadTimeout);
-  if (!timeout) return std::nullopt;
-  if (*timeout < 0) {
-    call.reply.error(errors::kNegativeTimeout);
-    return std::nullopt;
-  }
-  return *timeout == 0 ? MonoTime{} : call.now.mono + std::min(milliseconds{*timeout}, kLongestWait);
-}
-
 void wait(Call& call) {
   ReplicationActions& replication = services_of(call).replication;
   if (replication.follows_primary()) {
@@ -279,7 +268,7 @@ void wait(Call& call) {
   }
   const auto wanted = call.integer(1);
   if (!wanted) return;
-  const auto until = read_wait(call, 2);
+  const auto until = read_timeout_millis(call, 2);
   if (!until) return;
   const std::uint64_t acknowledged = replication.acknowledged_by(call.session);
   const bool enough = *wanted <= 0 || acknowledged >= static_cast<std::uint64_t>(*wanted);
@@ -306,7 +295,6 @@ constexpr CommandSpec kWait{
     .since = "3.0.0",
     .group = Group::kGeneric,
     .arity = exactly(3),
-    .flags = flag::kNoScript,
     .traits = {.changes_connection = true},
     .acl_also = category::kConnection,
     .args = kWaitArgs,
@@ -332,7 +320,7 @@ void waitaof(Call& call) {
   const auto wanted = call.integer(2);
   if (!wanted) return;
   if (*wanted < 0) return call.reply.error(errors::kNotPositive);
-  const auto until = read_wait(call, 3);
+  const auto until = read_timeout_millis(call, 3);
   if (!until) return;
   ReplicationActions& replication = services_of(call).replication;
   if (replication.follows_primary()) {
@@ -368,7 +356,6 @@ constexpr CommandSpec kWaitaof{
     .since = "7.2.0",
     .group = Group::kGeneric,
     .arity = exactly(4),
-    .flags = flag::kNoScript,
     .traits = {.changes_connection = true},
     .acl_also = category::kConnection,
     .args = kWaitaofArgs,

@@ -5,6 +5,8 @@
 
 namespace skein {
 
+extern const CommandSpec kCommandlog;
+extern const CommandSpec kHotkeys;
 extern const CommandSpec kInfo;
 extern const CommandSpec kLatency;
 extern const CommandSpec kMemoryCommand;

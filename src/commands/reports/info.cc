@@ -95,7 +95,8 @@ void write_keyspace_section(const InfoSource& from, InfoText& to) {
     if (keys == 0) continue;
     auto line = fmt::format("keys={},expires={},avg_ttl={}", keys, expiring, db.average_ttl());
     // Tools that are made for 7.0 see its line for as long as no field expires.
-    if (db.expiring_hashes() > 0) line += fmt::format(",subexpiry={}", db.expiring_hashes());
+    if (db.expiring_hashes() > 0 || from.services.settings.compat().shows_zero_subexpiry)
+      line += fmt::format(",subexpiry={}", db.expiring_hashes());
     to.field(fmt::format("db{}", i), line);
   }
 }
@@ -194,7 +195,8 @@ constexpr CommandSpec kInfo{
 };
 
 SpecList report_commands() {
-  static constexpr const CommandSpec* kSpecs[] = {&kInfo, &kLatency, &kMemoryCommand, &kSlowlog};
+  static constexpr const CommandSpec* kSpecs[] = {&kCommandlog, &kHotkeys,       &kInfo,
+                                                  &kLatency,    &kMemoryCommand, &kSlowlog};
   return kSpecs;
 }
 

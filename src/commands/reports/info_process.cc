@@ -11,6 +11,7 @@
 #include <skein/session/session_line.h>
 #include <skein/session/session_registry.h>
 #include <skein/session/waiting_room.h>
+#include <skein/session/watch.h>
 
 #include "info.h"
 #include "memory_figures.h"
@@ -36,6 +37,7 @@ void write_usage(const InfoSource& from, InfoText& to) {
   to.field("allocator_allocated", facts.allocator_allocated, gauge("redis_allocator_allocated_bytes"));
   to.field("allocator_active", facts.allocator_active, gauge("redis_allocator_active_bytes"));
   to.field("allocator_resident", facts.allocator_resident, gauge("redis_allocator_resident_bytes"));
+  to.field("allocator_muzzy", facts.allocator_muzzy);
   to.bytes("total_system_memory", facts.total_system_memory, gauge("redis_total_system_memory_bytes"));
 }
 
@@ -66,7 +68,7 @@ void export_identity(const InfoSource& from, MetricsText& to) {
                         {"process_id", std::to_string(facts.process_id)},
                         {"redis_build_id", facts.build_id},
                         {"redis_mode", mode_of(from.services, from.keyspace)},
-                        {"redis_version", kRedisVersion},
+                        {"redis_version", from.services.settings.compat().version},
                         {"role", is_replica ? wire_words::kReplica : wire_words::kPrimary},
                         {"run_id", facts.run_id},
                         {"tcp_port", std::to_string(config->main_port())}}));
@@ -83,7 +85,7 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   const InfoFacts& facts = from.facts;
   const Settings& settings = from.services.config.settings();
   constexpr std::uint32_t kAccessClockMask = 0xffffff;
-  to.field("redis_version", kRedisVersion);
+  to.field("redis_version", from.services.settings.compat().version);
   to.field("skein_version", SKEIN_VERSION);
   to.field("redis_git_sha1", facts.commit);
   to.field("redis_git_dirty", facts.commit_modified ? 1 : 0);
@@ -111,6 +113,7 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   to.field("executable", facts.executable);
   to.field("config_file", facts.config_file);
   to.field("io_threads_active", facts.io_threads.empty() ? 0 : 1, gauge("redis_io_threads_active"));
+  if (!settings.availability_zone.empty()) to.field("availability_zone", settings.availability_zone);
   if (facts.shutdown_in_millis) to.field("shutdown_in_milliseconds", *facts.shutdown_in_millis);
   for (std::size_t i = 0; i < facts.listeners.size(); ++i)
     to.field(fmt::format("listener{}", i), facts.listeners[i]);
@@ -126,10 +129,14 @@ void write_clients_section(const InfoSource& from, InfoText& to) {
   std::size_t input = 0;
   std::size_t output = 0;
   std::size_t replicas = 0;
+  std::size_t subscribers = 0;
+  std::size_t watchers = 0;
   for (const Session* session : from.services.sessions.all()) {
     if (session->peer() != nullptr) input = std::max(input, session->peer()->input_figures().memory);
     output = std::max(output, session->output().memory());
     if (session->is_replica()) ++replicas;
+    if (session->subscriptions != nullptr) ++subscribers;
+    if (!session->watched.empty()) ++watchers;
   }
   to.field("connected_clients", from.services.sessions.size() - replicas, gauge("redis_connected_clients"));
   to.field("cluster_connections", from.facts.cluster_connections, gauge("redis_cluster_connections"));
@@ -138,7 +145,14 @@ void write_clients_section(const InfoSource& from, InfoText& to) {
   to.field("client_recent_max_output_buffer", output, gauge("redis_client_recent_max_output_buffer_bytes"));
   to.field("blocked_clients", from.services.waiting.size(), gauge("redis_blocked_clients"));
   to.field("tracking_clients", from.services.tracking.figures().clients, gauge("redis_tracking_clients"));
+  to.field("pubsub_clients", subscribers, gauge("redis_pubsub_clients"));
+  to.field("watching_clients", watchers, gauge("redis_watching_clients"));
   to.zeros({"clients_in_timeout_table"});
+  to.field("total_watched_keys", from.services.watch.watched_keys(), gauge("redis_total_watched_keys"));
+  const KeyWaits& blocking = from.services.waiting.keys();
+  to.field("total_blocking_keys", blocking.count_keys(), gauge("redis_total_blocking_keys"));
+  to.field("total_blocking_keys_on_nokey", blocking.count_keys_needed(),
+           gauge("redis_total_blocking_keys_on_nokey"));
 }
 
 void write_memory_section(const InfoSource& from, InfoText& to) {
@@ -165,6 +179,7 @@ void write_memory_section(const InfoSource& from, InfoText& to) {
   const ReplicationFacts replication = from.services.replication.replication_facts();
   to.field("mem_not_counted_for_evict", facts.uncounted_memory,
            gauge("redis_mem_not_counted_for_eviction_bytes"));
+  to.zeros({"mem_overhead_db_hashtable_rehashing"});
   to.field("mem_replication_backlog", replication.log_memory - replication.memory_beyond_backlog);
   to.field("mem_total_replication_buffers", replication.log_memory);
   to.field("mem_clients_slaves", replication.replicas_memory + replication.memory_beyond_backlog,

@@ -3,6 +3,7 @@
 
 #include "info.h"
 
+#include <skein/command/node_facts.h>
 #include <skein/config/config.h>
 #include <skein/listening/channels.h>
 #include <skein/listening/tracking.h>
@@ -64,6 +65,21 @@ void write_append_only(const PersistenceFacts& children, const AppendOnlyFacts& 
   to.field("aof_pending_bio_fsync", facts.syncing, gauge("redis_aof_pending_bio_fsync"));
   to.field("aof_delayed_fsync", facts.delayed, counter("redis_aof_delayed_fsync"));
   to.field("aof_slow_syncs", facts.slow_syncs, counter("skein_aof_slow_syncs_total"));
+}
+
+void write_event_loop(const InfoSource& from, InfoText& to) {
+  const InfoFacts& facts = from.facts;
+  const auto micros = [&](auto ticks) {
+    return static_cast<std::uint64_t>(static_cast<double>(ticks) / from.services.facts.ticks_per_micro);
+  };
+  to.field("eventloop_cycles", facts.loop_cycles, counter("redis_eventloop_cycles_total"));
+  to.field("eventloop_duration_sum", micros(facts.loop_busy_ticks),
+           counter("skein_eventloop_busy_seconds_total", Metric::Unit::kMicroseconds));
+  to.field("eventloop_duration_cmd_sum", micros(from.services.stats.total_ticks()));
+  to.field("instantaneous_eventloop_cycles_per_sec",
+           static_cast<std::uint64_t>(facts.loop_cycles_per_second));
+  to.field("instantaneous_eventloop_duration_usec",
+           micros(facts.loop_busy_ticks_per_second / std::max(facts.loop_cycles_per_second, 1.0)));
 }
 
 }  // namespace
@@ -180,7 +196,12 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   }
   to.field("io_threaded_reads_processed", threaded.reads, counter("redis_io_threaded_reads_processed"));
   to.field("io_threaded_writes_processed", threaded.writes, counter("redis_io_threaded_writes_processed"));
+  to.field("client_query_buffer_limit_disconnections", facts.client_query_buffer_limit_disconnections,
+           counter("redis_client_query_buffer_limit_disconnections_total"));
+  to.field("client_output_buffer_limit_disconnections", facts.client_output_buffer_limit_disconnections,
+           counter("redis_client_output_buffer_limit_disconnections_total"));
   to.zeros({"reply_buffer_shrinks", "reply_buffer_expands"});
+  write_event_loop(from, to);
   const RefusalLog& refusals = from.services.access.refusals();
   to.field("acl_access_denied_auth", refusals.total(RefusalLog::Reason::kAuth),
            counter("redis_acl_access_denied_auth_total"));
@@ -190,6 +211,8 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
            counter("redis_acl_access_denied_key_total"));
   to.field("acl_access_denied_channel", refusals.total(RefusalLog::Reason::kChannel),
            counter("redis_acl_access_denied_channel_total"));
+  to.field("acl_access_denied_tls_cert", refusals.total(RefusalLog::Reason::kCertificate),
+           counter("redis_acl_access_denied_tls_cert_total"));
 }
 
 }  // namespace skein

@@ -93,19 +93,19 @@ constexpr CommandSpec kMemoryDoctor{
     .handler = memory_doctor,
 };
 
-void field(ReplyWriter& reply, std::string_view name, std::uint64_t value) {
-  reply.bulk(name);
-  reply.integer(static_cast<std::int64_t>(value));
+void field(Call& call, std::string_view name, std::uint64_t value) {
+  call.reply.bulk(name);
+  call.reply.integer(static_cast<std::int64_t>(value));
 }
-void field(ReplyWriter& reply, std::string_view name, double value) {
-  reply.bulk(name);
-  reply.real(value);
+void field(Call& call, std::string_view name, double value) {
+  call.reply.bulk(name);
+  call.reply_double(value);
 }
 // By how much the first is more than the second.
-void excess(ReplyWriter& reply, std::string_view name, std::uint64_t more, std::uint64_t less) {
-  field(reply, fmt::format("{}.ratio", name), ratio(more, less));
-  reply.bulk(fmt::format("{}.bytes", name));
-  reply.integer(difference(more, less));
+void excess(Call& call, std::string_view name, std::uint64_t more, std::uint64_t less) {
+  field(call, fmt::format("{}.ratio", name), ratio(more, less));
+  call.reply.bulk(fmt::format("{}.bytes", name));
+  call.reply.integer(difference(more, less));
 }
 
 void reply_databases(Call& call) {
@@ -113,11 +113,12 @@ void reply_databases(Call& call) {
     const Database& db = call.keyspace.db(i);
     if (db.size() == 0) continue;
     call.reply.bulk(fmt::format("db.{}", i));
-    call.reply.map(3);
-    field(call.reply, "overhead.hashtable.main", table_memory(db));
+    const bool shows_slot_map = !call.compat().shows_table_memory_stats;
+    call.reply.map(shows_slot_map ? 3 : 2);
+    field(call, "overhead.hashtable.main", table_memory(db));
     // When a key expires stands with the key, and each slot has a table of its own.
-    field(call.reply, "overhead.hashtable.expires", std::uint64_t{0});
-    field(call.reply, "overhead.hashtable.slot-to-keys", std::uint64_t{0});
+    field(call, "overhead.hashtable.expires", std::uint64_t{0});
+    if (shows_slot_map) field(call, "overhead.hashtable.slot-to-keys", std::uint64_t{0});
   }
 }
 
@@ -133,38 +134,46 @@ void memory_stats(Call& call) {
   const std::uint64_t since_start = used - std::min(facts.startup_memory, used);
   std::size_t databases = 0;
   std::size_t keys = 0;
+  std::uint64_t tables = 0;
   for (int i = 0; i < call.keyspace.count(); ++i) {
     keys += call.keyspace.db(i).size();
+    tables += table_memory(call.keyspace.db(i));
     databases += call.keyspace.db(i).size() != 0 ? 1 : 0;
   }
   constexpr std::size_t kFields = 27;
   ReplyWriter& reply = call.reply;
-  reply.map(kFields + databases);
-  field(reply, "peak.allocated", std::max(facts.peak_memory, used));
-  field(reply, "total.allocated", used);
-  field(reply, "startup.allocated", facts.startup_memory);
-  field(reply, "replication.backlog", replication.log_memory - replication.memory_beyond_backlog);
-  field(reply, "clients.slaves", replication.replicas_memory + replication.memory_beyond_backlog);
-  field(reply, "clients.normal", clients_memory(from.services));
-  field(reply, "cluster.links", facts.cluster_links_memory);
-  field(reply, "aof.buffer", std::uint64_t{0});
+  const bool shows_tables = call.compat().shows_table_memory_stats;
+  reply.map(kFields + databases + (shows_tables ? 4 : 0));
+  field(call, "peak.allocated", std::max(facts.peak_memory, used));
+  field(call, "total.allocated", used);
+  field(call, "startup.allocated", facts.startup_memory);
+  field(call, "replication.backlog", replication.log_memory - replication.memory_beyond_backlog);
+  field(call, "clients.slaves", replication.replicas_memory + replication.memory_beyond_backlog);
+  field(call, "clients.normal", clients_memory(from.services));
+  field(call, "cluster.links", facts.cluster_links_memory);
+  field(call, "aof.buffer", std::uint64_t{0});
   const ScriptFigures scripts = from.services.scripts.figures();
-  field(reply, "lua.caches", scripts.eval_tables);
-  field(reply, "functions.caches", scripts.function_tables);
+  field(call, "lua.caches", scripts.eval_tables);
+  field(call, "functions.caches", scripts.function_tables);
   reply_databases(call);
-  field(reply, "overhead.total", beside_data);
-  field(reply, "keys.count", std::uint64_t{keys});
-  field(reply, "keys.bytes-per-key", keys != 0 ? since_start / keys : 0);
-  field(reply, "dataset.bytes", used - beside_data);
-  field(reply, "dataset.percentage", ratio(used - beside_data, since_start) * 100);
-  field(reply, "peak.percentage", ratio(used, std::max(facts.peak_memory, used)) * 100);
-  field(reply, "allocator.allocated", facts.allocator_allocated);
-  field(reply, "allocator.active", facts.allocator_active);
-  field(reply, "allocator.resident", facts.allocator_resident);
-  excess(reply, "allocator-fragmentation", facts.allocator_active, facts.allocator_allocated);
-  excess(reply, "allocator-rss", facts.allocator_resident, facts.allocator_active);
-  excess(reply, "rss-overhead", facts.resident, facts.allocator_resident);
-  field(reply, "fragmentation", ratio(facts.resident, used));
+  // Tables grow one bucket at a time, so none is ever being rehashed.
+  if (shows_tables) field(call, "overhead.db.hashtable.lut", tables);
+  if (shows_tables) field(call, "overhead.db.hashtable.rehashing", std::uint64_t{0});
+  field(call, "overhead.total", beside_data);
+  if (shows_tables) field(call, "db.dict.rehashing.count", std::uint64_t{0});
+  field(call, "keys.count", std::uint64_t{keys});
+  field(call, "keys.bytes-per-key", keys != 0 ? since_start / keys : 0);
+  field(call, "dataset.bytes", used - beside_data);
+  field(call, "dataset.percentage", ratio(used - beside_data, since_start) * 100);
+  field(call, "peak.percentage", ratio(used, std::max(facts.peak_memory, used)) * 100);
+  field(call, "allocator.allocated", facts.allocator_allocated);
+  field(call, "allocator.active", facts.allocator_active);
+  field(call, "allocator.resident", facts.allocator_resident);
+  if (shows_tables) field(call, "allocator.muzzy", facts.allocator_muzzy);
+  excess(call, "allocator-fragmentation", facts.allocator_active, facts.allocator_allocated);
+  excess(call, "allocator-rss", facts.allocator_resident, facts.allocator_active);
+  excess(call, "rss-overhead", facts.resident, facts.allocator_resident);
+  field(call, "fragmentation", ratio(facts.resident, used));
   reply.bulk("fragmentation.bytes");
   reply.integer(difference(facts.resident, used));
 }

@@ -140,8 +140,29 @@ constexpr CommandSpec kScriptLoad{
     .handler = [](Call& call) { run_long(call, script_load); },
 };
 
+void script_show(Call& call) {
+  const auto name = Sha1::parse(call.arg(2));
+  const ScriptCache::Entry* const entry = name ? services_of(call).scripts.cache.find(*name) : nullptr;
+  entry != nullptr ? call.reply.bulk(entry->second.source) : call.reply.error("NOSCRIPT No matching script.");
+}
+
+constexpr ArgSpec kScriptShowArgs[] = {text_arg("sha1")};
+constexpr CommandSpec kScriptShow{
+    .name = "SHOW",
+    .summary = "Returns the source of a cached script.",
+    .complexity = "O(1)",
+    .since = "8.0.0",
+    .group = Group::kScripting,
+    .arity = exactly(3),
+    .flags = flag::kNoScript | flag::kStale,
+    .acl_also = category::kScripting,
+    .args = kScriptShowArgs,
+    .handler = script_show,
+};
+
 constexpr const CommandSpec* kScriptSubcommands[] = {&kScriptDebug, &kScriptExists, &kScriptFlush,
-                                                     &kScriptHelp,  &kScriptKill,   &kScriptLoad};
+                                                     &kScriptHelp,  &kScriptKill,   &kScriptLoad,
+                                                     &kScriptShow};
 
 constexpr CommandSpec kScriptCommand{
     .name = "SCRIPT",

@@ -79,6 +79,7 @@ class CallsOfScript final : public ScriptCalls {
   }
   void set_protocol(int version) override { writer_.set_protocol(version); }
   [[nodiscard]] int protocol() const override { return writer_.protocol(); }
+  [[nodiscard]] DoubleFormat double_format() const override { return call_.compat().doubles; }
   void set_readers(EffectReaders readers) override { readers_ = readers; }
   void on_inner_error(std::string_view text, bool is_counted) override {
     if (!std::exchange(has_failed_, true)) services_.stats.fail(call_.command.index);
@@ -108,8 +109,8 @@ class CallsOfScript final : public ScriptCalls {
     if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
     if (is_forbidden(*command)) return "ERR This Redis command is not allowed from script";
     if (const Verdict verdict = judge_rights(*command, words); !verdict.allows()) {
-      services_.access.note(call_.session, {verdict, *command, words, true}, call_.now.mono);
-      return std::string(refusal_for_script(verdict));
+      services_.access.note(call_.session, {verdict, *command, words, true}, call_.now);
+      return describe_denial(call_.compat().denial_in_script, verdict, *call_.session.user, *command, words);
     }
     const NodeFacts& facts = services_.facts;
     if (std::string refusal = refuse_script_call(standing_, *command, facts.file_trouble); !refusal.empty())

@@ -117,6 +117,7 @@ constexpr std::array kSetOptions{
     SetOption{"parallel-syncs", take_number<&ShardSettings::parallel_syncs>},
     SetOption{"quorum", take_number<&ShardSettings::quorum>},
     SetOption{"master-reboot-down-after-period", take_number<&ShardSettings::reboot_down_after, 0>},
+    SetOption{"primary-reboot-down-after-period", take_number<&ShardSettings::reboot_down_after, 0>},
     SetOption{.name = "auth-pass",
               .take = take_text<&ShardSettings::password>,
               .calls_anew = true,

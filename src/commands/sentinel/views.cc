@@ -176,12 +176,36 @@ constexpr CommandSpec kIsMasterDownByAddr =
 constexpr CommandSpec kPendingScripts =
     sentinel_sub("PENDING-SCRIPTS", "Lists the running and queued scripts.", exactly(2), pending_scripts);
 
+// Valkey has these names as well.
+constexpr CommandSpec also_named(std::string_view name, CommandSpec spec) {
+  spec.name = name;
+  spec.since = "8.0.0";
+  return spec;
+}
+constexpr CommandSpec kPrimaries = also_named("PRIMARIES", kMasters);
+constexpr CommandSpec kPrimary = also_named("PRIMARY", kMaster);
+constexpr CommandSpec kGetPrimaryAddrByName = also_named("GET-PRIMARY-ADDR-BY-NAME", kGetMasterAddrByName);
+constexpr CommandSpec kIsPrimaryDownByAddr = also_named("IS-PRIMARY-DOWN-BY-ADDR", kIsMasterDownByAddr);
+
 }  // namespace
 
 SpecList sentinel_views() {
-  static constexpr const CommandSpec* kSpecs[] = {
-      &kCkquorum, &kDoctor, &kGetMasterAddrByName, &kInfoCache, &kIsMasterDownByAddr, &kMaster,
-      &kMasters,  &kMyid,   &kPendingScripts,      &kReplicas,  &kSentinels,          &kSlaves};
+  static constexpr const CommandSpec* kSpecs[] = {&kCkquorum,
+                                                  &kDoctor,
+                                                  &kGetMasterAddrByName,
+                                                  &kGetPrimaryAddrByName,
+                                                  &kInfoCache,
+                                                  &kIsMasterDownByAddr,
+                                                  &kIsPrimaryDownByAddr,
+                                                  &kMaster,
+                                                  &kMasters,
+                                                  &kMyid,
+                                                  &kPendingScripts,
+                                                  &kPrimaries,
+                                                  &kPrimary,
+                                                  &kReplicas,
+                                                  &kSentinels,
+                                                  &kSlaves};
   return kSpecs;
 }
 

@@ -76,10 +76,17 @@ constexpr CommandSpec kAclCat{
     .handler = acl_cat,
 };
 
+// Returns the user as ACL LIST and GETUSER show it. Files keep the flag only if a rule has set it.
+User as_shown(const Call& call, User user) {
+  if (user.payloads == User::Payloads::kUnsaid && call.compat().shows_default_sanitize_flag)
+    user.payloads = User::Payloads::kSanitized;
+  return user;
+}
+
 void acl_list(Call& call) {
   const Users::ByName& users = call.node.access.users().all();
   call.reply.array(users.size());
-  for (const auto& [name, user] : users) call.reply.bulk(describe_user(*user));
+  for (const auto& [name, user] : users) call.reply.bulk(describe_user(as_shown(call, *user)));
 }
 
 constexpr CommandSpec kAclList{
@@ -127,7 +134,7 @@ void acl_getuser(Call& call) {
   if (user == nullptr) return reply.null();
   reply.map(6);
   reply.bulk("flags");
-  const auto flags = describe_flags(*user);
+  const auto flags = describe_flags(as_shown(call, *user));
   reply.set(flags.size());
   for (const std::string_view word : flags) reply.bulk(word);
   reply.bulk("passwords");
@@ -173,12 +180,7 @@ void acl_dryrun(Call& call) {
   if (!command->takes(words.size())) return call.reply.error(errors::wrong_arity(command->name));
   const Verdict verdict = judge_call(*user, *command, words);
   if (verdict.allows()) return call.reply.ok();
-  const bool is_command = verdict.lack == Verdict::Lack::kCommand;
-  call.reply.bulk(fmt::format("This user has no permissions to {} the '{}' {}", is_command ? "run" : "access",
-                              errors::shown(object_of(verdict, *command, words)),
-                              is_command                            ? "command"
-                              : verdict.lack == Verdict::Lack::kKey ? "key"
-                                                                    : "channel"));
+  call.reply.bulk(describe_denial(call.compat().denial_in_dryrun, verdict, *user, *command, words));
 }
 
 constexpr ArgSpec kAclDryrunArgs[] = {text_arg("username"), text_arg("command"),
@@ -225,7 +227,8 @@ constexpr CommandSpec kAclGenpass{
 
 void write_refusal(Call& call, const RefusalLog::Entry& entry) {
   ReplyWriter& reply = call.reply;
-  reply.map(7);
+  const bool shows_id = call.compat().shows_acl_log_entry_ids;
+  reply.map(shows_id ? 10 : 7);
   reply.bulk("count");
   reply.integer(static_cast<std::int64_t>(entry.count));
   write_pair(reply, "reason", name_of(entry.reason));
@@ -233,10 +236,17 @@ void write_refusal(Call& call, const RefusalLog::Entry& entry) {
   write_pair(reply, "object", entry.object);
   write_pair(reply, "username", entry.user);
   reply.bulk("age-seconds");
-  reply.real(
+  call.reply_double(
       std::chrono::duration<double>(std::chrono::duration_cast<milliseconds>(call.now.mono - entry.last))
           .count());
   write_pair(reply, "client-info", entry.client);
+  if (!shows_id) return;
+  reply.bulk("entry-id");
+  reply.integer(entry.id);
+  reply.bulk("timestamp-created");
+  reply.integer(entry.created.value);
+  reply.bulk("timestamp-last-updated");
+  reply.integer(entry.updated.value);
 }
 
 void acl_log(Call& call) {

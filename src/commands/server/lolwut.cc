@@ -146,7 +146,7 @@ void lolwut(Call& call) {
   const auto option = [&](std::size_t i, std::int64_t usual, std::int64_t most) {
     return static_cast<int>(std::clamp<std::int64_t>(options[i].value_or(usual), 1, most));
   };
-  const std::string signature = fmt::format("Redis ver. {}\n", kRedisVersion);
+  const std::string signature = fmt::format("Redis ver. {}\n", call.compat().version);
   std::string picture;
   if (version == 5) {
     picture = gravel(option(0, 66, kMostColumns), option(1, 8, kMostSquares), option(2, 12, kMostSquares)) +

@@ -1,4 +1,5 @@
 // SAVE, BGSAVE, LASTSAVE and BGREWRITEAOF: what may be asked for when. Writing the files is the node's.
+#include <skein/command/table/grammar.h>
 #include <skein/commands/server/specs.h>
 #include <skein/services/append_only_actions.h>
 #include <skein/services/services.h>
@@ -42,8 +43,19 @@ constexpr CommandSpec kSave{
     .handler = save,
 };
 
+void bgsave_cancel(Call& call) {
+  using enum SnapshotActions::Cancelled;
+  switch (services_of(call).snapshots.cancel_save()) {
+    case kRunning: return call.reply.status("Background saving cancelled");
+    case kScheduled: return call.reply.status("Scheduled background saving cancelled");
+    case kNothing: break;
+  }
+  call.reply.error("ERR Background saving is currently not in progress or scheduled");
+}
+
 // Inside a transaction, later calls of it would not be in the snapshot: it is made after it.
 void bgsave(Call& call) {
+  if (call.size() == 2 && call.is_word(1, "cancel")) return bgsave_cancel(call);
   if (call.size() > 2 || (call.size() == 2 && !call.is_word(1, "schedule"))) {
     call.reply.error(errors::kSyntax);
     return;
@@ -71,6 +83,7 @@ constexpr ArgSpec kBgsaveArgs[] = {
      .token = "SCHEDULE",
      .flags = arg_flag::kOptional,
      .since = "3.2.2"},
+    optional(since("8.1.0", word_arg("cancel", "CANCEL"))),
 };
 constexpr HistoryEntry kBgsaveHistory[] = {
     {"3.2.2", "The option SCHEDULE."},

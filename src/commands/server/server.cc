@@ -106,7 +106,11 @@ constexpr CommandSpec kFlushdb{
 
 void time(Call& call) {
   constexpr std::int64_t kMicros = 1'000'000;
-  const std::int64_t now = services_of(call).process.wall_micros();
+  std::int64_t now = services_of(call).process.wall_micros();
+  if (call.caller != nullptr && call.compat().freezes_time_in_scripts) {
+    now = call.session.frozen_time.value_or(now);
+    call.session.frozen_time = now;
+  }
   call.reply.array(2);
   call.reply.bulk_integer(now / kMicros);
   call.reply.bulk_integer(now % kMicros);

@@ -1,5 +1,6 @@
 // SHUTDOWN: what may be asked for. Ending the process is the node's.
 #include <skein/command/node_facts.h>
+#include <skein/command/table/grammar.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/services.h>
 
@@ -26,13 +27,18 @@ std::optional<Wish> read_wish(const Call& call) {
       request.now = true;
     } else if (call.is_word(i, "force")) {
       request.force = true;
+    } else if (call.is_word(i, "safe")) {
+      request.safe = true;
+    } else if (call.is_word(i, "failover")) {
+      request.failover = true;
     } else if (call.is_word(i, "abort")) {
       wish.abort = true;
     } else {
       return std::nullopt;
     }
   }
-  const bool any = request.nosave || request.save || request.now || request.force;
+  const bool any =
+      request.nosave || request.save || request.now || request.force || request.safe || request.failover;
   if ((wish.abort && any) || (request.save && request.nosave)) return std::nullopt;
   return wish;
 }
@@ -51,6 +57,8 @@ void shutdown(Call& call) {
     }
     return;
   }
+  if (wish->request.failover && !call.node.settings.cluster_enabled)
+    return call.reply.error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
   // A call that runs long has changed the data halfway.
   if ((call.node.facts.gates & gate::kBusy) != 0 && !wish->request.nosave) return call.yield_to_long_call();
   // Half a dataset must not replace the file it is being read from.
@@ -92,6 +100,8 @@ constexpr ArgSpec kShutdownArgs[] = {
      .token = "ABORT",
      .flags = arg_flag::kOptional,
      .since = "7.0.0"},
+    optional(since("9.0.0", word_arg("safe", "SAFE"))),
+    optional(since("9.0.0", word_arg("failover", "FAILOVER"))),
 };
 constexpr HistoryEntry kShutdownHistory[] = {
     {"7.0.0", "The options NOW, FORCE and ABORT."},

@@ -1,6 +1,7 @@
 // Entries that come and go: XADD, XDEL, XTRIM, XSETID.
 #include "family.h"
 
+#include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/options.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/table/spec_list.h>
@@ -20,7 +21,7 @@ struct TrimWish {
   bool by_id = false;
   std::size_t threshold_at = 0;  // position
   Stream::Trim trim;
-  References references = References::kKeep;
+  std::optional<References> references;
 };
 
 struct AddWish {
@@ -57,8 +58,8 @@ class OptionReader {
         if (!read_limit(++at)) return std::nullopt;
       } else if (add_ != nullptr && call_.is_word(at, "nomkstream")) {
         add_->may_make = false;
-      } else if (const auto references = references_at(call_, at)) {
-        trim_.references = *references;
+      } else if (const auto references = references_at(call_, at); references && !trim_.references) {
+        trim_.references = references;
       } else if (const std::size_t values = producer_values(at); values != 0) {
         add_->names_producer = true;
         at += values;
@@ -172,6 +173,25 @@ void tell_exactly(Call& call, const Stream& stream, const TrimWish& trim, std::s
   call.propagate(words);
 }
 
+// Trims with KEEPREF, DELREF or ACKED, and returns the number of entries that were removed.
+std::size_t trim_with_references(Call& call, Stream& stream, const TrimWish& trim) {
+  EntryRemoval removal(call, stream, *trim.references);
+  removal.trim(trim.trim);
+  removal.propagate();
+  return removal.removed();
+}
+
+// Replicas get an XADD without options, followed by the effects of the trim.
+std::size_t trim_after_add(Call& call, Stream& stream, const TrimWish& trim,
+                           std::span<const std::string_view> pairs) {
+  const EffectUnit unit(call);
+  const StreamIdText id(stream.last_id());
+  std::vector<std::string_view> words{"XADD", call.arg(1), id};
+  words.insert(words.end(), pairs.begin(), pairs.end());
+  call.propagate(words);
+  return trim.is_wanted ? trim_with_references(call, stream, trim) : 0;
+}
+
 // The id that the next entry gets. Nothing where it would not be the greatest.
 std::optional<StreamId> next_id(const Call& call, const Stream& stream, const AddWish& wish) {
   const StreamId last = stream.last_id();
@@ -223,7 +243,11 @@ void xadd(Call& call) {
     Stream& stream = editor.make();
     stream.append(*id, pairs, editor.limits());
     call.reply.bulk(StreamIdText(*id));
-    if (trim.is_wanted) trimmed = trim_entries(stream, trim.trim, trim.references);
+    if (trim.references) {
+      trimmed = trim_after_add(call, stream, trim, pairs);
+      return 1U;
+    }
+    if (trim.is_wanted) trimmed = stream.trim(trim.trim);
     if (!wish.id || !wish.has_seq || trim.trim.whole_nodes) tell_exactly(call, stream, trim, *id_at);
     return 1U;
   });
@@ -238,8 +262,11 @@ constexpr ArgSpec kXaddTrim[] = {one_of("strategy", kXaddTrimStrategy),
                                  optional(since("6.2.0", int_arg("count", "LIMIT")))};
 constexpr ArgSpec kXaddIdOrAuto[] = {word_arg("auto_id", "*"), text_arg("id")};
 constexpr ArgSpec kXaddFieldValue[] = {text_arg("field"), text_arg("value")};
-constexpr ArgSpec kXaddArgs[] = {key_arg(), optional(since("6.2.0", word_arg("nomkstream", "NOMKSTREAM"))),
-                                 optional(block_arg("trim", kXaddTrim)), one_of("id_or_auto", kXaddIdOrAuto),
+constexpr ArgSpec kXaddArgs[] = {key_arg(),
+                                 optional(since("6.2.0", word_arg("nomkstream", "NOMKSTREAM"))),
+                                 kReferencesArg,
+                                 optional(block_arg("trim", kXaddTrim)),
+                                 one_of("id_or_auto", kXaddIdOrAuto),
                                  multiple(block_arg("field_value", kXaddFieldValue))};
 constexpr HistoryEntry kXaddHistory[] = {{"6.2.0", "The options `NOMKSTREAM`, `MINID` and `LIMIT`."},
                                          {"7.0.0", "An id may be of the form `<ms>-*`."}};
@@ -270,8 +297,10 @@ void xtrim(Call& call) {
   const bool done =
       edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXtrim,
                                [&](StreamEditor& editor) {
-                                 if (editor.stream() != nullptr)
-                                   gone = trim_entries(*editor.stream(), trim.trim, trim.references);
+                                 if (editor.stream() == nullptr) return gone;
+                                 if (trim.references)
+                                   return gone = trim_with_references(call, *editor.stream(), trim);
+                                 gone = editor.stream()->trim(trim.trim);
                                  if (gone != 0 && trim.trim.whole_nodes)
                                    tell_exactly(call, *editor.stream(), trim, call.size());
                                  return gone;
@@ -279,7 +308,7 @@ void xtrim(Call& call) {
   if (done) call.reply.integer(static_cast<std::int64_t>(gone));
 }
 
-constexpr ArgSpec kXtrimArgs[] = {key_arg(), block_arg("trim", kXaddTrim)};
+constexpr ArgSpec kXtrimArgs[] = {key_arg(), block_arg("trim", kXaddTrim), kReferencesArg};
 constexpr HistoryEntry kXtrimHistory[] = {{"6.2.0", "The options `MINID` and `LIMIT`."}};
 constexpr CommandSpec kXtrim{
     .name = "XTRIM",
@@ -356,6 +385,8 @@ void xsetid(Call& call) {
   if (entry == nullptr) return call.reply.error(errors::kNoSuchKey);
   if (!is_of_type(call, *entry, ValueType::kStream)) return;
   Stream& stream = stream_of(*entry);
+  if (call.compat().refuses_setid_below_deleted && *id < stream.max_deleted_id())
+    return call.reply.error("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (stream.size() != 0) {
     if (*id < stream.newest_id()) return call.reply.error(errors::kLastIdTooSmall);
     if (added && stream.size() > static_cast<std::size_t>(*added))
@@ -394,7 +425,7 @@ SpecList stream_change_commands() {
 SpecList stream_commands() {
   static const auto all = joined({stream_change_commands(), stream_range_commands(), stream_read_commands(),
                                   stream_claim_commands(), stream_group_commands(), stream_info_commands(),
-                                  stream_words_of_primaries()});
+                                  stream_acknowledge_commands(), stream_words_of_primaries()});
   return all;
 }
 

@@ -83,7 +83,9 @@ void reply_summary(Call& call, const StreamGroup& group) {
   }
   call.reply.bulk(StreamIdText(group.pending().front().id));
   call.reply.bulk(StreamIdText(group.pending().back().id));
-  const auto is_waited_for = [](const auto& named) { return !named.second.pending.empty(); };
+  const auto is_waited_for = [](const auto& named) {
+    return !named.second.pending.empty() && !named.second.is_placeholder();
+  };
   const auto& consumers = group.consumers();
   call.reply.array(
       static_cast<std::size_t>(std::count_if(consumers.begin(), consumers.end(), is_waited_for)));
@@ -142,13 +144,13 @@ void xpending(Call& call) {
   std::vector<PendingEntry> found;
   const auto take = [&](const PendingEntry& entry) {
     if (entry.id > range->to || found.size() == range->count) return false;
-    if (range->idle == 0 || call.now.wall.value - entry.delivered.value >= range->idle)
-      found.push_back(entry);
+    if (entry.has_idled(range->idle, call.now.wall)) found.push_back(entry);
     return true;
   };
   if (range->consumer_at == 0) {
     at->group->pending().walk(range->from, take);
-  } else if (const StreamConsumer* consumer = at->group->find_consumer(call.arg(range->consumer_at))) {
+  } else if (const StreamConsumer* consumer = at->group->find_consumer(call.arg(range->consumer_at));
+             consumer != nullptr && !consumer->is_placeholder()) {
     consumer->pending.walk(range->from, [&](const StreamConsumer::Own& own) {
       return take(*at->group->find_pending(own.id));
     });
@@ -158,7 +160,8 @@ void xpending(Call& call) {
     call.reply.array(4);
     call.reply.bulk(StreamIdText(entry.id));
     call.reply.bulk(entry.consumer->name);
-    call.reply.integer(std::max<std::int64_t>(call.now.wall.value - entry.delivered.value, 0));
+    const std::int64_t idle = std::max<std::int64_t>(call.now.wall.value - entry.delivered.value, 0);
+    call.reply.integer(entry.consumer->is_placeholder() ? -1 : idle);
     call.reply.integer(static_cast<std::int64_t>(entry.deliveries));
   }
 }
@@ -208,19 +211,26 @@ class Claim {
   // The consumer that takes them; made when the first one is.
   StreamConsumer& consumer() {
     if (consumer_ != nullptr) return *consumer_;
+    // A Skein primary propagates XNACK in this form.
+    if (call_.origin == CallOrigin::kPrimary && call_.arg(3).empty() && delivered == UnixMillis{})
+      return group_.placeholder();
     bool is_new = false;
     consumer_ = &consumer_of(call_, call_.arg(1), group_, call_.arg(3), is_new);
+    consumer_->active = call_.now.wall;
     return *consumer_;
   }
   void take(PendingEntry& entry) {
     group_.hand_over(entry, consumer());
-    entry.delivered = delivered;
+    group_.set_delivered(entry, delivered);
     entry.deliveries = deliveries.value_or(entry.deliveries + (with_ids_alone ? 0 : 1));
     taken_.push_back(entry.id);
     told_.add(entry);
     call_.db().count_changes(1);
   }
-  void finish() { told_.finish(); }
+  void finish() {
+    told_.finish();
+    if (empty()) touch_idle_consumer(call_, call_.arg(1), call_.arg(2), group_, call_.arg(3));
+  }
 
   [[nodiscard]] bool empty() const { return taken_.empty(); }
   [[nodiscard]] const std::vector<StreamId>& gone() const { return gone_; }
@@ -332,8 +342,7 @@ void xclaim(Call& call) {
     if (entry == nullptr && wish->makes) {
       group.add_pending({.id = id, .consumer = &claim.consumer(), .delivered = call.now.wall});
       entry = group.find_pending(id);
-    } else if (entry != nullptr && wish->idle != 0 &&
-               call.now.wall.value - entry->delivered.value < wish->idle) {
+    } else if (entry != nullptr && !entry->has_idled(wish->idle, call.now.wall)) {
       continue;
     }
     if (entry != nullptr) claim.take(*entry);
@@ -406,7 +415,7 @@ void xautoclaim(Call& call) {
     next = next_of(id);
     if (claim.forget_if_gone(id)) {
       --count;
-    } else if (*idle == 0 || call.now.wall.value - entry->delivered.value >= *idle) {
+    } else if (entry->has_idled(*idle, call.now.wall)) {
       claim.take(*group.find_pending(id));
       --count;
     }

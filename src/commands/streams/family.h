@@ -7,16 +7,17 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList stream_change_commands();     // change.cc
-[[nodiscard]] SpecList stream_range_commands();      // range.cc
-[[nodiscard]] SpecList stream_read_commands();       // read.cc
-[[nodiscard]] SpecList stream_claim_commands();      // claim.cc
-[[nodiscard]] SpecList stream_group_commands();      // groups.cc
-[[nodiscard]] SpecList stream_info_commands();       // info.cc
-[[nodiscard]] SpecList stream_words_of_primaries();  // primary_words.cc
+[[nodiscard]] SpecList stream_change_commands();       // change.cc
+[[nodiscard]] SpecList stream_range_commands();        // range.cc
+[[nodiscard]] SpecList stream_read_commands();         // read.cc
+[[nodiscard]] SpecList stream_claim_commands();        // claim.cc
+[[nodiscard]] SpecList stream_group_commands();        // groups.cc
+[[nodiscard]] SpecList stream_info_commands();         // info.cc
+[[nodiscard]] SpecList stream_acknowledge_commands();  // acknowledge.cc
+[[nodiscard]] SpecList stream_words_of_primaries();    // primary_words.cc
 
-// An id with the fields and values of its entry.
-void reply_entry(ReplyWriter& reply, const Stream::Entry& entry);  // range.cc
+// An id with the fields and values of its entry. The caller adds `more` elements to the same array.
+void reply_entry(ReplyWriter& reply, const Stream::Entry& entry, std::size_t more = 0);  // range.cc
 // The entries between two ids, both included, but no more than `count`; 0 for any number.
 void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, std::size_t count,
                  bool backwards = false);  // range.cc
@@ -39,6 +40,11 @@ struct GroupAt {
 // The consumer of this name, who asks for something now. It is made where there is none; `is_new` tells.
 StreamConsumer& consumer_of(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
                             bool& is_new);  // groups.cc
+
+// Creates the consumer or updates its `seen` time for a command that has found nothing, if the selected Redis
+// version does so.
+void touch_idle_consumer(Call& call, std::string_view key, std::string_view group_name, StreamGroup& group,
+                         std::string_view name);  // groups.cc
 
 // The effects that tell replicas of a group, each in a form that redis has, too.
 //

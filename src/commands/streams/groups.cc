@@ -40,6 +40,14 @@ StreamConsumer& consumer_of(Call& call, std::string_view key, StreamGroup& group
   return *consumer;
 }
 
+void touch_idle_consumer(Call& call, std::string_view key, std::string_view group_name, StreamGroup& group,
+                         std::string_view name) {
+  if (!call.compat().empty_read_touches_consumer) return;
+  bool is_new = false;
+  consumer_of(call, key, group, name, is_new);
+  if (is_new) tell_new_consumer(call, key, group_name, name);
+}
+
 StreamGroup* need_group_of(Call& call, const Entry& entry) {
   StreamGroups& groups = stream_of(entry).groups();
   const auto at = groups.find(call.arg(3));
@@ -218,7 +226,7 @@ void xgroup_delconsumer(Call& call) {
   StreamGroup* group = entry != nullptr ? need_group_of(call, *entry) : nullptr;
   if (group == nullptr) return;
   StreamConsumer* consumer = group->find_consumer(call.arg(4));
-  if (consumer == nullptr) return call.reply.integer(0);
+  if (consumer == nullptr || consumer->is_placeholder()) return call.reply.integer(0);
   const std::size_t pending = consumer->pending.size();
   group->remove_consumer(*consumer);
   call.db().edited(call.key(2), *entry, KeyEvent::kXgroupDelconsumer);

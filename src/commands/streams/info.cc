@@ -31,14 +31,21 @@ void xinfo_consumers(Call& call) {
   if (entry == nullptr) return;
   const StreamGroup* group = need_group_of(call, *entry);
   if (group == nullptr) return;
-  call.reply.array(group->consumers().size());
+  const bool shows_activity = call.compat().shows_consumer_activity;
+  const auto age_of = [&](UnixMillis time) {
+    return std::max<std::int64_t>(call.now.wall.value - time.value, 0);
+  };
+  call.reply.array(group->count_consumers());
   for (const auto& [name, consumer] : group->consumers()) {
-    call.reply.map(3);
+    if (consumer.is_placeholder()) continue;
+    call.reply.map(shows_activity ? 4 : 3);
     call.reply.bulk("name");
     call.reply.bulk(name);
     field(call, "pending", consumer.pending.size());
-    const std::int64_t idle = call.now.wall.value - consumer.seen.value;
-    field(call, "idle", static_cast<std::size_t>(std::max<std::int64_t>(idle, 0)));
+    field(call, "idle", static_cast<std::size_t>(age_of(consumer.seen)));
+    if (!shows_activity) continue;
+    call.reply.bulk("inactive");
+    call.reply.integer(consumer.active.value < 0 ? -1 : age_of(consumer.active));
   }
 }
 
@@ -66,7 +73,7 @@ void xinfo_groups(Call& call) {
     call.reply.map(6);
     call.reply.bulk("name");
     call.reply.bulk(name);
-    field(call, "consumers", group.consumers().size());
+    field(call, "consumers", group.count_consumers());
     field(call, "pending", group.pending().size());
     field(call, "last-delivered-id", group.last_id);
     known_field(call, "entries-read", group.entries_read);
@@ -92,10 +99,12 @@ constexpr CommandSpec kXinfoGroups{
 };
 
 void reply_consumer(Call& call, const StreamGroup& group, const StreamConsumer& consumer, std::size_t most) {
-  call.reply.map(4);
+  const bool shows_activity = call.compat().shows_consumer_activity;
+  call.reply.map(shows_activity ? 5 : 4);
   call.reply.bulk("name");
   call.reply.bulk(consumer.name);
   field(call, "seen-time", static_cast<std::size_t>(consumer.seen.value));
+  if (shows_activity) known_field(call, "active-time", std::optional(consumer.active.value));
   field(call, "pel-count", consumer.pending.size());
   call.reply.bulk("pending");
   std::size_t left = std::min(consumer.pending.size(), most);
@@ -134,8 +143,10 @@ void reply_group(Call& call, const Stream& stream, std::string_view name, const 
     });
   }
   call.reply.bulk("consumers");
-  call.reply.array(group.consumers().size());
-  for (const auto& [_, consumer] : group.consumers()) reply_consumer(call, group, consumer, most);
+  call.reply.array(group.count_consumers());
+  for (const auto& [_, consumer] : group.consumers()) {
+    if (!consumer.is_placeholder()) reply_consumer(call, group, consumer, most);
+  }
 }
 
 void reply_edge(Call& call, const Stream& stream, std::string_view name, bool is_last) {

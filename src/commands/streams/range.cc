@@ -7,8 +7,8 @@
 
 namespace skein {
 
-void reply_entry(ReplyWriter& reply, const Stream::Entry& entry) {
-  reply.array(2);
+void reply_entry(ReplyWriter& reply, const Stream::Entry& entry, std::size_t more) {
+  reply.array(2 + more);
   reply.bulk(StreamIdText(entry.id()));
   reply.array(entry.pairs() * 2);
   packed::Element::Scratch scratch;

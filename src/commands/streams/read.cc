@@ -3,6 +3,7 @@
 // A waiting call runs anew once one of its streams has changed, for that stream alone.
 #include <skein/command/handling/blocking.h>
 #include <skein/command/handling/typed_key.h>
+#include <skein/command/node_facts.h>
 #include <skein/session/waiting_room.h>
 
 #include "family.h"
@@ -19,10 +20,11 @@ constexpr std::size_t kMostAfterWait = 1000;
 struct ReadWish {
   std::size_t first_key = 0;
   std::size_t streams = 0;
-  std::size_t count = 0;          // 0: any number
-  std::optional<MonoTime> until;  // BLOCK
-  std::size_t group_at = 0;       // position of the group, with the consumer behind it; 0: XREAD
-  bool acknowledges = false;      // NOACK
+  std::size_t count = 0;                   // 0: any number
+  std::optional<MonoTime> until;           // BLOCK
+  std::size_t group_at = 0;                // position of the group, with the consumer behind it; 0: XREAD
+  bool acknowledges = false;               // NOACK
+  std::optional<std::int64_t> claim_idle;  // CLAIM, in milliseconds.
 };
 
 // One of the streams that are asked for.
@@ -31,8 +33,9 @@ struct Asked {
   const Entry* entry = nullptr;
   StreamGroup* group = nullptr;
   StreamId after;
-  bool takes_new = false;    // for a group: what it has not got
-  bool has_history = false;  // of the consumer: what it has not acknowledged
+  bool takes_new = false;           // for a group: what it has not got
+  bool has_history = false;         // of the consumer: what it has not acknowledged
+  std::vector<StreamId> claimed{};  // The idle entries that CLAIM takes.
 
   [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
 };
@@ -46,11 +49,6 @@ std::optional<ReadWish> read_wish(Call& call, bool is_group) {
   for (std::size_t i = 1; i < call.size() && wish.first_key == 0; ++i) {
     const std::size_t more = call.size() - i - 1;
     if (more >= 1 && call.is_word(i, "block")) {
-      if (call.is_of_script()) {
-        call.reply.error(
-            fmt::format("ERR {} command is not allowed with BLOCK option from scripts", call.arg(0)));
-        return std::nullopt;
-      }
       wish.until = read_timeout_millis(call, ++i);
       if (!wish.until) return std::nullopt;
     } else if (more >= 1 && call.is_word(i, "count")) {
@@ -59,8 +57,8 @@ std::optional<ReadWish> read_wish(Call& call, bool is_group) {
       wish.count = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
     } else if (more >= 1 && call.is_word(i, "streams")) {
       if (more % 2 != 0)
-        return refuse(
-            "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+        return refuse(fmt::format(fmt::runtime(call.compat().unbalanced_streams), call.command.name,
+                                  is_group ? '>' : '$'));
       wish.first_key = i + 1;
       wish.streams = more / 2;
     } else if (more >= 2 && call.is_word(i, "group")) {
@@ -68,6 +66,12 @@ std::optional<ReadWish> read_wish(Call& call, bool is_group) {
         return refuse("ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.");
       wish.group_at = i + 1;
       i += 2;
+    } else if (more >= 1 && call.is_word(i, "claim")) {
+      if (!is_group)
+        return refuse("ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.");
+      wish.claim_idle = call.integer(++i, "ERR min-idle-time is not an integer or out of range");
+      if (!wish.claim_idle) return std::nullopt;
+      if (*wish.claim_idle < 0) return refuse("ERR min-idle-time must be a positive integer");
     } else if (call.is_word(i, "noack")) {
       if (!is_group)
         return refuse("ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.");
@@ -81,9 +85,14 @@ std::optional<ReadWish> read_wish(Call& call, bool is_group) {
   return wish;
 }
 
+// Returns whether the call has waited, and now serves only the stream that has changed.
+bool serves_ready_key(const Call& call) {
+  return call.ready_key != nullptr && !call.compat().blocked_read_restarts;
+}
+
 // The stream itself, and its group where there has to be one. False once the call was refused.
 bool find(Call& call, const ReadWish& wish, Asked& asked) {
-  const bool has_waited = call.ready_key != nullptr;
+  const bool has_waited = serves_ready_key(call);
   asked.entry = call.db().find(call.db().ref(asked.key), Use::kRead);
   if (has_waited && (asked.entry == nullptr || asked.entry->type() != ValueType::kStream)) {
     asked.entry = nullptr;
@@ -109,15 +118,19 @@ bool find(Call& call, const ReadWish& wish, Asked& asked) {
 // Behind which entry it is to begin. False once the call was refused.
 bool read_start(Call& call, const ReadWish& wish, std::size_t position, Asked& asked) {
   const std::string_view given = errors::shown(call.arg(position));
-  if (given == "$") {
+  if (given == "$" || given == "+") {
     if (wish.group_at != 0) {
-      call.reply.error(
-          "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer "
-          "by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result "
-          "set.");
+      call.reply.error(fmt::format(
+          "ERR The {0} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer "
+          "by specifying a proper ID, or use the > ID to get new messages. The {0} ID would just return an empty result "
+          "set.",
+          given));
       return false;
     }
-    if (asked.entry != nullptr) asked.after = asked.stream().last_id();
+    if (asked.entry == nullptr) return true;
+    const Stream& stream = asked.stream();
+    asked.after = given == "+" && stream.size() != 0 ? previous_of(stream.newest_id()).value_or(StreamId{})
+                                                     : stream.last_id();
     return true;
   }
   if (given == ">") {
@@ -138,12 +151,23 @@ bool read_start(Call& call, const ReadWish& wish, std::size_t position, Asked& a
 
 bool has_behind(const Stream& stream, StreamId id) { return stream.size() != 0 && stream.newest_id() > id; }
 
+// Released entries have a delivery time of 0, so they qualify for any idle time.
+std::vector<StreamId> find_claimable(const Stream& stream, StreamGroup& group, UnixMillis now,
+                                     std::int64_t idle, std::size_t most) {
+  return group.find_idle({std::max<std::int64_t>(now.value - idle, 0)}, most,
+                         [&](StreamId id) { return stream.has(id); });
+}
+
 // Whether there is something for it now: who comes behind another in a call may find that he has got it.
-bool has_something(Call& call, Asked& asked) {
+bool has_something(Call& call, const ReadWish& wish, Asked& asked) {
   // As redis, which looks for it once more.
   if (asked.entry == nullptr) call.db().miss(call.db().ref(asked.key));
   if (asked.takes_new) asked.after = asked.group->last_id;
-  if (asked.has_history) return true;
+  if (asked.takes_new && wish.claim_idle) {
+    asked.claimed = find_claimable(asked.stream(), *asked.group, call.now.wall, *wish.claim_idle,
+                                   wish.count != 0 ? wish.count : SIZE_MAX);
+  }
+  if (asked.has_history || !asked.claimed.empty()) return true;
   return asked.entry != nullptr && has_behind(asked.stream(), asked.after);
 }
 
@@ -153,6 +177,9 @@ struct Answer {
   struct Part {
     StreamId id;
     std::optional<Stream::Entry> entry;
+    // For CLAIM: the idle time and the number of deliveries before this one.
+    std::int64_t idle = 0;
+    std::uint64_t deliveries = 0;
   };
   const Asked* asked;
   std::vector<Part> parts;  // of a group
@@ -160,10 +187,12 @@ struct Answer {
 
 std::vector<Answer::Part> read_new(const ReadWish& wish, const Asked& asked) {
   std::vector<Answer::Part> parts;
+  const std::size_t most = wish.count != 0 ? wish.count - asked.claimed.size() : SIZE_MAX;
+  if (most == 0 || !has_behind(asked.stream(), asked.after)) return parts;
   asked.stream().walk(next_of(asked.after).value_or(kLastStreamId), kLastStreamId,
                       [&](const Stream::Entry& entry) {
                         parts.push_back({entry.id(), entry});
-                        return parts.size() != wish.count;
+                        return parts.size() != most;
                       });
   return parts;
 }
@@ -185,9 +214,30 @@ std::vector<Answer::Part> read_history(const Call& call, const ReadWish& wish, c
     });
     if (!part.entry) continue;
     PendingEntry& pending = *asked.group->find_pending(part.id);
-    pending.delivered = call.now.wall;
+    asked.group->set_delivered(pending, call.now.wall);
     ++pending.deliveries;
   }
+  return parts;
+}
+
+std::vector<Answer::Part> claim_idle_entries(Call& call, const ReadWish& wish, const Asked& asked,
+                                             StreamConsumer& consumer) {
+  StreamGroup& group = *asked.group;
+  ToldClaims claims(call, asked.key, call.arg(wish.group_at), group);
+  std::vector<Answer::Part> parts;
+  for (const StreamId id : asked.claimed) {
+    PendingEntry& pending = *group.find_pending(id);
+    asked.stream().walk(id, id, [&](const Stream::Entry& entry) {
+      parts.push_back({id, entry, call.now.wall.value - pending.delivered.value, pending.deliveries});
+      return false;
+    });
+    group.hand_over(pending, consumer);
+    group.set_delivered(pending, call.now.wall);
+    pending.deliveries = std::min<std::uint64_t>(pending.deliveries + 1, INT64_MAX);
+    claims.add(pending);
+    consumer.active = call.now.wall;
+  }
+  claims.finish();
   return parts;
 }
 
@@ -203,11 +253,13 @@ void deliver(Call& call, const ReadWish& wish, const Asked& asked, StreamConsume
     // The group may have been set back.
     if (PendingEntry* old = group.find_pending(part.id)) {
       group.hand_over(*old, consumer);
-      *old = fresh;
+      group.set_delivered(*old, fresh.delivered);
+      old->deliveries = fresh.deliveries;
     } else {
       group.add_pending(fresh);
     }
     claims.add(fresh);
+    consumer.active = call.now.wall;
   }
   claims.finish();
   if (!parts.empty()) tell_progress(call, asked.key, name, group);
@@ -223,16 +275,21 @@ Answer answer_of(Call& call, const ReadWish& wish, const Asked& asked) {
     tell_new_consumer(call, asked.key, call.arg(wish.group_at), name);
   call.db().count_changes(1);
   if (asked.has_history) return {&asked, read_history(call, wish, asked, consumer)};
+  const auto claimed = claim_idle_entries(call, wish, asked, consumer);
   auto parts = read_new(wish, asked);
   deliver(call, wish, asked, consumer, parts);
+  parts.insert(parts.begin(), claimed.begin(), claimed.end());
   return {&asked, std::move(parts)};
 }
 
-void reply_parts(ReplyWriter& reply, const std::vector<Answer::Part>& parts) {
+void reply_parts(ReplyWriter& reply, const std::vector<Answer::Part>& parts, bool with_claim_data) {
   reply.array(parts.size());
   for (const Answer::Part& part : parts) {
     if (part.entry) {
-      reply_entry(reply, *part.entry);
+      reply_entry(reply, *part.entry, with_claim_data ? 2 : 0);
+      if (!with_claim_data) continue;
+      reply.integer(part.idle);
+      reply.integer(static_cast<std::int64_t>(part.deliveries));
       continue;
     }
     reply.array(2);
@@ -249,7 +306,7 @@ void reply_answers(Call& call, const ReadWish& wish, std::span<const Answer> ans
     if (is_flat) call.reply.array(2);
     call.reply.bulk(asked.key);
     if (asked.group != nullptr) {
-      reply_parts(call.reply, answer.parts);
+      reply_parts(call.reply, answer.parts, asked.takes_new && wish.claim_idle);
     } else {
       reply_range(call, asked.stream(), next_of(asked.after).value_or(kLastStreamId), kLastStreamId,
                   wish.count);
@@ -258,9 +315,11 @@ void reply_answers(Call& call, const ReadWish& wish, std::span<const Answer> ans
 }
 
 // Something that none of its consumers has got; or the group has gone, which ends the wait.
-bool has_some_for(const Stream& stream, std::string_view name) {
+bool has_some_for(Stream& stream, std::string_view name, UnixMillis now,
+                  std::optional<std::int64_t> claim_idle) {
   const auto group = stream.groups().find(name);
-  return group == stream.groups().end() || has_behind(stream, group->second.last_id);
+  return group == stream.groups().end() || has_behind(stream, group->second.last_id) ||
+         (claim_idle && !find_claimable(stream, group->second, now, *claim_idle, 1).empty());
 }
 
 // New entries are those that come from now on, so "$" becomes the id that it stands for now.
@@ -271,33 +330,41 @@ void wait(Call& call, const ReadWish& wish, std::span<const Asked> all) {
                     *wish.until, loss);
   if (waiting == nullptr) return;
   if (wish.group_at != 0) {
-    waiting->wanted_keys->has_some = [group = std::string(call.arg(wish.group_at))](const Entry& entry) {
-      return has_some_for(stream_of(entry), group);
+    waiting->wanted_keys->has_some = [group = std::string(call.arg(wish.group_at)), idle = wish.claim_idle,
+                                      &facts = call.node.facts](const Entry& entry) {
+      return has_some_for(stream_of(entry), group, facts.now.wall, idle);
     };
+    if (wish.claim_idle) call.node.waiting.keys().poll(*waiting);
     return;
   }
   for (std::size_t i = 0; i < all.size(); ++i) {
     std::string& id = waiting->call.arguments[wish.first_key + wish.streams + i];
-    if (id == "$") id = std::string_view(StreamIdText(all[i].after));
+    if (id == "$" || id == "+") id = std::string_view(StreamIdText(all[i].after));
   }
 }
 
 void read(Call& call, bool is_group) {
   auto wish = read_wish(call, is_group);
   if (!wish) return;
-  if (call.ready_key != nullptr && wish->count == 0) wish->count = kMostAfterWait;
+  const bool only_ready_key = serves_ready_key(call);
+  if (only_ready_key && wish->count == 0) wish->count = kMostAfterWait;
   std::vector<Asked> all;
   for (std::size_t i = 0; i < wish->streams; ++i) {
     const std::size_t at = wish->first_key + i;
-    if (!concerns(call, call.arg(at))) continue;
+    if (only_ready_key && !concerns(call, call.arg(at))) continue;
     // A call that waits for the same stream twice is served once.
-    if (call.ready_key != nullptr && !all.empty()) break;
+    if (only_ready_key && !all.empty()) break;
     Asked& asked = all.emplace_back(Asked{.key = call.arg(at)});
     if (!find(call, *wish, asked) || !read_start(call, *wish, at + wish->streams, asked)) return;
   }
   std::vector<Answer> answers;
   for (Asked& asked : all) {
-    if (has_something(call, asked)) answers.push_back(answer_of(call, *wish, asked));
+    if (has_something(call, *wish, asked)) {
+      answers.push_back(answer_of(call, *wish, asked));
+    } else if (asked.group != nullptr) {
+      touch_idle_consumer(call, asked.key, call.arg(wish->group_at), *asked.group,
+                          call.arg(wish->group_at + 1));
+    }
   }
   // Replicas have been told what they need.
   if (is_group) call.propagate_nothing();
@@ -316,7 +383,8 @@ std::size_t find_streams(std::span<const std::string_view> arguments) {
   std::size_t at = 1;
   while (at < arguments.size() && !equals_ignore_case(arguments[at], "streams")) {
     const std::string_view option = arguments[at];
-    if (equals_ignore_case(option, "block") || equals_ignore_case(option, "count")) {
+    if (equals_ignore_case(option, "block") || equals_ignore_case(option, "count") ||
+        equals_ignore_case(option, "claim")) {
       at += 2;
     } else if (equals_ignore_case(option, "group")) {
       at += 3;
@@ -377,7 +445,9 @@ constexpr ArgSpec kXreadgroupArgs[] = {
             .type = ArgType::kBlock,
             .token = "GROUP",
             .arguments = kXreadgroupGroupConsumer},
-    optional(int_arg("count", "COUNT")), optional(int_arg("milliseconds", "BLOCK")),
+    optional(int_arg("count", "COUNT")),
+    optional(int_arg("milliseconds", "BLOCK")),
+    optional(since("8.4.0", int_arg("min-idle-time", "CLAIM"))),
     optional(word_arg("noack", "NOACK")),
     ArgSpec{.name = "streams", .type = ArgType::kBlock, .token = "STREAMS", .arguments = kXreadStreams}};
 constexpr CommandSpec kXreadgroup{

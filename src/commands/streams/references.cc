@@ -1,63 +1,112 @@
 #include "references.h"
 
 #include <algorithm>
-#include <vector>
+
+#include <skein/command/handling/effect_unit.h>
 
 namespace skein {
 
 namespace {
 
-// Entries behind it have not been delivered to some group.
+// Entries after this ID have not been delivered to some group.
 StreamId delivered_to_all(const Stream& stream) {
   StreamId least = kLastStreamId;
   for (const auto& [name, group] : stream.groups()) least = std::min(least, group.last_id);
   return least;
 }
 
-bool is_pending_anywhere(Stream& stream, StreamId id) {
-  return std::ranges::any_of(stream.groups(),
-                             [&](auto& named) { return named.second.find_pending(id) != nullptr; });
-}
-
-void drop_references(Stream& stream, StreamId id) {
-  for (auto& [name, group] : stream.groups()) group.acknowledge(id);
+void propagate_with_ids(Call& call, std::initializer_list<std::string_view> head,
+                        std::span<const StreamId> ids) {
+  constexpr std::size_t kIdsPerCommand = 1000;
+  while (!ids.empty()) {
+    const auto part = ids.first(std::min(ids.size(), kIdsPerCommand));
+    const std::vector<StreamIdText> texts(part.begin(), part.end());
+    std::vector<std::string_view> words(head);
+    words.insert(words.end(), texts.begin(), texts.end());
+    call.propagate(words);
+    ids = ids.subspan(part.size());
+  }
 }
 
 }  // namespace
 
 std::optional<References> references_at(const Call& call, std::size_t position) {
-  if (call.origin != CallOrigin::kPrimary) return std::nullopt;
   if (call.is_word(position, "keepref")) return References::kKeep;
   if (call.is_word(position, "delref")) return References::kDrop;
   if (call.is_word(position, "acked")) return References::kAcked;
   return std::nullopt;
 }
 
-bool erase_entry(Stream& stream, StreamId id, References references) {
-  if (references == References::kAcked && (id > delivered_to_all(stream) || is_pending_anywhere(stream, id)))
-    return false;
-  if (references == References::kDrop) drop_references(stream, id);
-  return stream.erase(id);
+bool EntryRemoval::is_referenced(StreamId id) {
+  return std::ranges::any_of(stream_.groups(), [&](auto& named) {
+    return id > named.second.last_id || named.second.find_pending(id) != nullptr;
+  });
 }
 
-std::size_t trim_entries(Stream& stream, const Stream::Trim& trim, References references) {
-  if (references == References::kKeep) return stream.trim(trim);
-  const bool spares_pending = references == References::kAcked;
-  std::vector<StreamId> going;
-  stream.walk({}, spares_pending ? delivered_to_all(stream) : kLastStreamId, [&](const Stream::Entry& entry) {
-    if (stream.size() - going.size() <= trim.length && entry.id() >= trim.before) return false;
-    if (!spares_pending || !is_pending_anywhere(stream, entry.id())) going.push_back(entry.id());
-    return true;
-  });
-  if (!spares_pending) {
-    for (const StreamId id : going) drop_references(stream, id);
-    return stream.trim({.length = stream.size() - going.size()});
+bool EntryRemoval::acknowledge(std::string_view name, StreamGroup& group, StreamId id) {
+  if (!group.acknowledge(id)) return false;
+  acknowledged_[name].push_back(id);
+  call_.db().count_changes(1);
+  return true;
+}
+
+void EntryRemoval::drop_references(StreamId id) {
+  for (auto& [name, group] : stream_.groups()) acknowledge(name, group, id);
+}
+
+EntryRemoval::Outcome EntryRemoval::erase(StreamId id) {
+  if (references_ == References::kAcked && is_referenced(id)) return Outcome::kStillReferenced;
+  if (references_ == References::kDrop) drop_references(id);
+  if (!stream_.erase(id)) return Outcome::kMissing;
+  deleted_.push_back(id);
+  return Outcome::kDeleted;
+}
+
+void EntryRemoval::trim(const Stream::Trim& trim) {
+  if (references_ == References::kKeep || stream_.groups().empty()) {
+    trimmed_ = stream_.trim(trim);
+    return;
   }
-  // What is trimmed does not count as deleted.
-  const StreamId deleted = stream.max_deleted_id();
-  for (const StreamId id : going) stream.erase(id);
-  stream.set_max_deleted_id(deleted);
-  return going.size();
+  const bool spares_referenced = references_ == References::kAcked;
+  const StreamId end = spares_referenced ? delivered_to_all(stream_) : kLastStreamId;
+  bool has_spared = false;
+  bool is_done = false;
+  StreamId from;
+  for (std::size_t node = 0; node < stream_.nodes() && !is_done && from <= end; ++node) {
+    const auto [last, live] = stream_.summarize_node(node);
+    const std::size_t left = stream_.size() - removed();
+    const bool takes_node = left - std::min(left, trim.length) >= live || last < trim.before;
+    if ((trim.most != 0 && removed() + live > trim.most) || (trim.whole_nodes && !takes_node)) break;
+    stream_.walk(from, std::min(last, end), [&](const Stream::Entry& entry) {
+      is_done = stream_.size() - removed() <= trim.length && entry.id() >= trim.before;
+      if (is_done) return false;
+      if (!spares_referenced) drop_references(entry.id());
+      if (spares_referenced && is_referenced(entry.id())) {
+        has_spared = true;
+      } else {
+        has_spared ? deleted_.push_back(entry.id()) : void(++trimmed_);
+      }
+      return true;
+    });
+    from = next_of(last).value_or(kLastStreamId);
+  }
+  stream_.trim({.length = stream_.size() - trimmed_});
+  // Redis 8 does not count a trimmed entry as deleted, and its replicas must agree with it. A Skein primary
+  // does, because its replicas get an XDEL.
+  const StreamId max_deleted = stream_.max_deleted_id();
+  for (const StreamId id : deleted_) stream_.erase(id);
+  if (call_.origin == CallOrigin::kPrimary) stream_.set_max_deleted_id(max_deleted);
+}
+
+void EntryRemoval::propagate() {
+  if (acknowledged_.empty() && removed() == 0) return;
+  const EffectUnit unit(call_);
+  const std::string_view key = call_.arg(1);
+  for (const auto& [group, ids] : acknowledged_) propagate_with_ids(call_, {"XACK", key, group}, ids);
+  if (trimmed_ != 0)
+    call_.propagate(
+        {"XTRIM", key, "MAXLEN", Digits(static_cast<std::int64_t>(stream_.size() + deleted_.size()))});
+  propagate_with_ids(call_, {"XDEL", key}, deleted_);
 }
 
 }  // namespace skein

@@ -1,29 +1,58 @@
-// KEEPREF, DELREF and ACKED: whether a group's pending entry stays when its entry leaves the stream.
-//
-// Words of Redis 8.2, which only a primary may say.
+// KEEPREF, DELREF and ACKED: what happens to the groups' pending entries when an entry leaves the stream.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <vector>
 
 #include <skein/command/call.h>
+#include <skein/command/table/grammar.h>
 #include <skein/keyspace/values/stream.h>
 
 namespace skein {
 
 enum class References : std::uint8_t {
-  kKeep,   // it stays pending, as in 7.0
-  kDrop,   // it goes from all groups
-  kAcked,  // only an entry leaves that every group has got and acknowledged
+  kKeep,   // The entry stays pending, as in Redis 7.0.
+  kDrop,   // The entry is removed from all groups.
+  kAcked,  // The entry is deleted only if every group has received and acknowledged it.
 };
 
-// Nothing where the argument is none of the three, or the call is a client's.
+inline constexpr ArgSpec kReferencesWords[] = {word_arg("keepref", "KEEPREF"), word_arg("delref", "DELREF"),
+                                               word_arg("acked", "ACKED")};
+inline constexpr ArgSpec kReferencesArg = optional(since("8.2.0", one_of("condition", kReferencesWords)));
+
+// Returns nothing if the argument is none of the three words.
 [[nodiscard]] std::optional<References> references_at(const Call& call, std::size_t position);
 
-// False when the entry was not there, or stays.
-bool erase_entry(Stream& stream, StreamId id, References references);
-// How many went. With DELREF and ACKED a trim is exact and has no limit, as primaries hand it on.
-std::size_t trim_entries(Stream& stream, const Stream::Trim& trim, References references);
+// Deletes and acknowledges entries of the stream at the call's first key, and records the changes. Redis 7.0
+// has none of these options, so the changes are propagated as XACK, XTRIM and XDEL.
+class EntryRemoval {
+ public:
+  EntryRemoval(Call& call, Stream& stream, References references)
+      : call_(call), stream_(stream), references_(references) {}
+
+  // The values are those in the replies of XDELEX and XACKDEL.
+  enum class Outcome : std::int8_t { kMissing = -1, kDeleted = 1, kStillReferenced = 2 };
+  Outcome erase(StreamId id);
+  // Returns false if the entry was not pending. `name` must stay valid until `propagate`.
+  bool acknowledge(std::string_view name, StreamGroup& group, StreamId id);
+  void trim(const Stream::Trim& trim);
+
+  [[nodiscard]] std::size_t removed() const { return trimmed_ + deleted_.size(); }
+  void propagate();
+
+ private:
+  [[nodiscard]] bool is_referenced(StreamId id);
+  void drop_references(StreamId id);
+
+  Call& call_;
+  Stream& stream_;
+  References references_;
+  std::map<std::string_view, std::vector<StreamId>> acknowledged_;  // By group.
+  std::size_t trimmed_ = 0;                                         // From the head of the stream.
+  std::vector<StreamId> deleted_;
+};
 
 }  // namespace skein

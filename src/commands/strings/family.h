@@ -11,9 +11,10 @@ namespace skein {
   return is_of_type(call, entry, ValueType::kString);
 }
 
-[[nodiscard]] SpecList string_set_commands();         // set.cc
-[[nodiscard]] SpecList string_many_commands();        // many.cc
-[[nodiscard]] SpecList string_number_commands();      // numbers.cc
+[[nodiscard]] SpecList string_set_commands();   // set.cc
+[[nodiscard]] SpecList string_many_commands();  // many.cc
+[[nodiscard]] SpecList string_number_commands();
+[[nodiscard]] SpecList bounded_increment_commands();  // numbers.cc
 [[nodiscard]] SpecList string_part_commands();        // parts.cc
 [[nodiscard]] SpecList string_lcs_commands();         // lcs.cc
 [[nodiscard]] SpecList string_comparison_commands();  // comparison.cc

@@ -166,7 +166,8 @@ SpecList string_commands() {
   static constexpr const CommandSpec* kSpecs[] = {&kGet, &kGetdel, &kGetex, &kGetset};
   static const auto all =
       joined({kSpecs, string_set_commands(), string_many_commands(), string_number_commands(),
-              string_part_commands(), string_lcs_commands(), string_comparison_commands()});
+              bounded_increment_commands(), string_part_commands(), string_lcs_commands(),
+              string_comparison_commands()});
   return all;
 }
 

@@ -8,6 +8,7 @@
 
 #include "family.h"
 
+#include <skein/command/handling/effect_unit.h>
 #include <skein/command/table/grammar.h>
 #include <skein/keyspace/packed/listpack_index.h>
 #include <skein/keyspace/set_entry.h>
@@ -99,7 +100,8 @@ struct Task {
   std::vector<Source> sources;
   Aggregate aggregate = Aggregate::kSum;
   bool with_scores = false;
-  std::size_t limit = 0;  // ZINTERCARD; 0: none
+  bool names_count = false;  // The call has AGGREGATE COUNT, which older replicas would refuse.
+  std::size_t limit = 0;     // ZINTERCARD; 0: none
   OddNumbers odd;
 };
 
@@ -132,8 +134,8 @@ bool read_options(Call& call, std::size_t at, const Taste& taste, Task& task) {
       if (!read_weights(call, at + 1, task)) return false;
       at += 1 + task.sources.size();
     } else if (has_scores && left > 1 && call.is_word(at, "aggregate")) {
-      // A word of Redis 8.8, for its replicas alone.
-      const bool counts = call.origin == CallOrigin::kPrimary && call.is_word(at + 1, "count");
+      const bool counts = call.is_word(at + 1, "count");
+      task.names_count = task.names_count || counts;
       for (Source& source : task.sources) source.counts_members = counts;
       if (counts || call.is_word(at + 1, "sum")) {
         task.aggregate = Aggregate::kSum;
@@ -267,6 +269,21 @@ void reply_result(Call& call, Operation operation) {
   for (const Scored& one : result) reply_member(call, task->with_scores, one.member, one.score);
 }
 
+void propagate_result(Call& call, const Result& result) {
+  constexpr std::size_t kMembersPerCommand = 500;
+  const EffectUnit unit(call);
+  call.propagate({"DEL", call.arg(1)});
+  std::vector<std::array<char, kMaxDoubleText>> scores(std::min(result.size(), kMembersPerCommand));
+  for (std::size_t first = 0; first < result.size(); first += kMembersPerCommand) {
+    std::vector<std::string_view> words{"ZADD", call.arg(1)};
+    for (std::size_t i = first; i < std::min(first + kMembersPerCommand, result.size()); ++i) {
+      words.push_back(format_double(scores[i - first], result[i].score, DoubleFormat::kSeventeenDigits));
+      words.push_back(result[i].member);
+    }
+    call.propagate(words);
+  }
+}
+
 void store_result(Call& call, Operation operation, KeyEvent event) {
   auto task = read_task(call, 2, {.operation = operation, .stores = true});
   if (!task) return;
@@ -276,14 +293,15 @@ void store_result(Call& call, Operation operation, KeyEvent event) {
   members.reserve(result.size());
   for (const Scored& one : result) members.push_back({one.score, one.member});
   OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
-  if (store_value(call, target, std::move(made), event)) task->odd.propagate(call);
+  if (store_value(call, target, std::move(made), event))
+    task->names_count ? propagate_result(call, result) : task->odd.propagate(call);
   call.reply.integer(static_cast<std::int64_t>(result.size()));
 }
 
 void zunion(Call& call) { reply_result(call, Operation::kUnion); }
 
 constexpr ArgSpec kZunionAggregate[] = {word_arg("sum", "SUM"), word_arg("min", "MIN"),
-                                        word_arg("max", "MAX")};
+                                        word_arg("max", "MAX"), since("8.8.0", word_arg("count", "COUNT"))};
 constexpr ArgSpec kZunionArgs[] = {int_arg("numkeys"), multiple(key_arg()),
                                    optional(multiple(int_arg("weight", "WEIGHTS"))),
                                    optional(ArgSpec{.name = "aggregate",

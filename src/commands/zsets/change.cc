@@ -108,7 +108,7 @@ void add(Call& call, bool adds_up) {
   if (!wish->adds_up)
     return call.reply.integer(
         static_cast<std::int64_t>(done.added + (wish->tells_changes ? done.changed : 0)));
-  done.score ? call.reply.real(*done.score) : call.reply.null();
+  done.score ? call.reply_double(*done.score) : call.reply.null();
 }
 
 void zadd(Call& call) { add(call, false); }

@@ -33,7 +33,7 @@ bool edit_zset(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
 inline void reply_member(Call& call, bool with_score, std::string_view member, double score) {
   if (with_score && call.reply.protocol() > 2) call.reply.array(2);
   call.reply.bulk(member);
-  if (with_score) call.reply.real(score);
+  if (with_score) call.reply_double(score);
 }
 // The head of so many.
 inline void reply_members(Call& call, bool with_scores, std::size_t count) {

@@ -34,7 +34,7 @@ void pop(Call& call, ZsetEnd end) {
       take(set, end, count, [&](std::string_view member, double score) {
         if (is_counted) return reply_member(call, true, member, score);
         call.reply.bulk(member);
-        call.reply.real(score);
+        call.reply_double(score);
       });
     }
     return count;
@@ -86,7 +86,7 @@ void blocking_pop(Call& call, ZsetEnd end) {
       call.reply.bulk(key.bytes);
       take(set, end, 1, [&](std::string_view member, double score) {
         call.reply.bulk(member);
-        call.reply.real(score);
+        call.reply_double(score);
       });
       return 1U;
     });
@@ -107,7 +107,7 @@ constexpr CommandSpec kBzpopmin{
     .since = "5.0.0",
     .group = Group::kSortedSet,
     .arity = at_least(3),
-    .flags = flag::kWrite | flag::kNoScript | flag::kBlocking | flag::kFast,
+    .flags = flag::kWrite | flag::kBlocking | flag::kFast,
     .acl_also = category::kSortedSet,
     .keys = {keys_from(1, -2, 1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
     .args = kBzpopminArgs,
@@ -126,7 +126,7 @@ constexpr CommandSpec kBzpopmax{
     .since = "5.0.0",
     .group = Group::kSortedSet,
     .arity = at_least(3),
-    .flags = flag::kWrite | flag::kNoScript | flag::kBlocking | flag::kFast,
+    .flags = flag::kWrite | flag::kBlocking | flag::kFast,
     .acl_also = category::kSortedSet,
     .keys = {keys_from(1, -2, 1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
     .args = kBzpopminArgs,
@@ -148,7 +148,7 @@ bool pop_some(Call& call, const PopWish& wish) {
       take(set, end, count, [&](std::string_view member, double score) {
         call.reply.array(2);
         call.reply.bulk(member);
-        call.reply.real(score);
+        call.reply_double(score);
       });
       return count;
     });

@@ -33,7 +33,7 @@ constexpr CommandSpec kZcard{
 };
 
 void reply_score(Call& call, std::optional<double> score) {
-  score ? call.reply.real(*score) : call.reply.null();
+  score ? call.reply_double(*score) : call.reply.null();
 }
 
 void zscore(Call& call) {
@@ -83,13 +83,22 @@ constexpr CommandSpec kZmscore{
 };
 
 void reply_rank(Call& call, bool from_last) {
-  const Entry* entry = read_zset(call, call.key(1), [&] { call.reply.null(); });
+  if (call.size() > 4) return call.reply.error(errors::wrong_arity(call.command.name));
+  const bool with_score = call.size() == 4;
+  if (with_score && !call.is_word(3, "withscore")) return call.reply.error(errors::kSyntax);
+  const auto none = [&] { with_score ? call.reply.null_array() : call.reply.null(); };
+  const Entry* entry = read_zset(call, call.key(1), none);
   if (entry == nullptr) return;
   const ZsetView set(*entry);
   const auto rank = set.rank(call.arg(2));
-  if (!rank) return call.reply.null();
+  if (!rank) return none();
+  if (with_score) call.reply.array(2);
   call.reply.integer(static_cast<std::int64_t>(from_last ? set.size() - 1 - *rank : *rank));
+  if (with_score) reply_score(call, set.score(call.arg(2)));
 }
+
+constexpr ArgSpec kZrankArgs[] = {key_arg(), text_arg("member"),
+                                  optional(since("7.2.0", word_arg("withscore", "WITHSCORE")))};
 
 void zrank(Call& call) { reply_rank(call, false); }
 
@@ -99,11 +108,11 @@ constexpr CommandSpec kZrank{
     .complexity = "O(log(N)), N being the size of the sorted set",
     .since = "2.0.0",
     .group = Group::kSortedSet,
-    .arity = exactly(3),
+    .arity = at_least(3),
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kSortedSet,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kZscoreArgs,
+    .args = kZrankArgs,
     .handler = zrank,
 };
 
@@ -115,11 +124,11 @@ constexpr CommandSpec kZrevrank{
     .complexity = "O(log(N)), N being the size of the sorted set",
     .since = "2.0.0",
     .group = Group::kSortedSet,
-    .arity = exactly(3),
+    .arity = at_least(3),
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kSortedSet,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kZscoreArgs,
+    .args = kZrankArgs,
     .handler = zrevrank,
 };
 
@@ -164,21 +173,21 @@ constexpr CommandSpec kZlexcount{
 
 void zscan(Call& call) {
   scan_collection<ZsetView>(call, ValueType::kZset,
-                            [](ReplyWriter& reply, const ZsetView& set, double score) {
+                            [&call](ReplyWriter& reply, const ZsetView& set, double score) {
                               // Redis shows what stands in its listpack, where a whole number up to 2^62 is
                               // one.
                               constexpr double kMostWhole = 4611686018427387904.0;
                               if (set.is_packed() && std::abs(score) <= kMostWhole &&
                                   score == std::trunc(score))
                                 return reply.bulk(fmt::format_int(static_cast<std::int64_t>(score)).c_str());
-                              std::array<char, 64> text;
-                              const int size = std::snprintf(text.data(), text.size(), "%.17g", score);
-                              reply.bulk({text.data(), static_cast<std::size_t>(size)});
+                              std::array<char, kMaxDoubleText> text;
+                              reply.bulk(format_double(text, score, call.compat().doubles));
                             });
 }
 
 constexpr ArgSpec kZscanArgs[] = {key_arg(), int_arg("cursor"), optional(pattern_arg("pattern", "MATCH")),
-                                  optional(int_arg("count", "COUNT"))};
+                                  optional(int_arg("count", "COUNT")),
+                                  optional(since("8.0.0", word_arg("noscores", "NOSCORES")))};
 constexpr CommandSpec kZscan{
     .name = "ZSCAN",
     .summary = "Scans the members of a sorted set with a cursor.",
@@ -196,7 +205,7 @@ constexpr CommandSpec kZscan{
 
 void zrandmember(Call& call) {
   reply_random<ZsetView>(call, ValueType::kZset, "withscores",
-                         [](ReplyWriter& reply, double score) { reply.real(score); });
+                         [&call](ReplyWriter&, double score) { call.reply_double(score); });
 }
 
 constexpr ArgSpec kZrandmemberOptions[] = {int_arg("count"), optional(word_arg("withscores", "WITHSCORES"))};

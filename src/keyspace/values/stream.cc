@@ -251,15 +251,19 @@ bool Stream::erase(StreamId id) {
   return false;
 }
 
+Stream::NodeSummary Stream::summarize_node(std::size_t node) const {
+  Cursor last(nodes_[node]);
+  last.to_end();
+  last.previous();
+  return {last.entry().id(), live_of(Listpack(nodes_[node].bytes()))};
+}
+
 std::size_t Stream::trim(const Trim& trim) {
   std::size_t gone = 0;
   while (!nodes_.empty()) {
-    const std::size_t live = live_of(Listpack(nodes_.front().bytes()));
+    const auto [last, live] = summarize_node(0);
     if (trim.most != 0 && gone + live > trim.most) break;
-    Cursor last(nodes_.front());
-    last.to_end();
-    last.previous();
-    if (size_ - std::min(size_, trim.length) >= live || last.entry().id() < trim.before) {
+    if (size_ - std::min(size_, trim.length) >= live || last < trim.before) {
       drop(0);
       gone += live;
       continue;

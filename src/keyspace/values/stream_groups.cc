@@ -25,21 +25,31 @@ StreamConsumer* StreamGroup::find_consumer(std::string_view name) {
   return at == consumers_.end() ? nullptr : &at->second;
 }
 
+std::size_t StreamGroup::count_consumers() const {
+  return consumers_.size() - (!consumers_.empty() && consumers_.begin()->second.is_placeholder() ? 1 : 0);
+}
+
+StreamConsumer& StreamGroup::placeholder() { return consumers_[""]; }
+
 StreamConsumer* StreamGroup::add_consumer(std::string_view name, UnixMillis now) {
   const auto [at, is_new] = consumers_.try_emplace(std::string(name));
-  if (!is_new) return nullptr;
+  if (!is_new && !at->second.is_placeholder()) return nullptr;
   at->second.name = name;
   at->second.seen = now;
   return &at->second;
 }
 
 void StreamGroup::remove_consumer(StreamConsumer& consumer) {
-  consumer.pending.walk({}, [&](const StreamConsumer::Own& own) { return pending_.erase(own.id); });
+  consumer.pending.walk({}, [&](const StreamConsumer::Own& own) {
+    if (by_delivery_ != nullptr) by_delivery_->erase({pending_.find(own.id)->delivered.value, own.id});
+    return pending_.erase(own.id);
+  });
   consumers_.erase(consumer.name);
 }
 
 void StreamGroup::add_pending(const PendingEntry& entry) {
   pending_.insert(entry);
+  if (by_delivery_ != nullptr) by_delivery_->emplace(entry.delivered.value, entry.id);
   entry.consumer->pending.insert({entry.id});
 }
 
@@ -50,22 +60,53 @@ void StreamGroup::hand_over(PendingEntry& entry, StreamConsumer& to) {
   to.pending.insert({entry.id});
 }
 
+void StreamGroup::set_delivered(PendingEntry& entry, UnixMillis time) {
+  if (by_delivery_ != nullptr) {
+    by_delivery_->erase({entry.delivered.value, entry.id});
+    by_delivery_->emplace(time.value, entry.id);
+  }
+  entry.delivered = time;
+}
+
+std::vector<StreamId> StreamGroup::find_idle(UnixMillis time, std::size_t most,
+                                             const std::function<bool(StreamId)>& exists) {
+  if (by_delivery_ == nullptr) {
+    by_delivery_ = std::make_unique<DeliveryIndex>();
+    pending_.each([&](const PendingEntry& entry) {
+      by_delivery_->emplace_hint(by_delivery_->end(), entry.delivered.value, entry.id);
+    });
+  }
+  std::vector<StreamId> ids;
+  for (auto at = by_delivery_->begin();
+       at != by_delivery_->end() && at->first <= time.value && ids.size() < most;) {
+    if (exists(at->second)) {
+      ids.push_back((at++)->second);
+    } else {
+      at = by_delivery_->erase(at);
+    }
+  }
+  return ids;
+}
+
 bool StreamGroup::acknowledge(StreamId id) {
   const PendingEntry* entry = pending_.find(id);
   if (entry == nullptr) return false;
   entry->consumer->pending.erase(id);
+  if (by_delivery_ != nullptr) by_delivery_->erase({entry->delivered.value, id});
   return pending_.erase(id);
 }
 
 std::size_t StreamGroup::memory() const {
   std::size_t bytes = pending_.memory();
+  if (by_delivery_ != nullptr)
+    bytes += by_delivery_->size() * allocation_size(kMapNode + sizeof(DeliveryIndex::value_type));
   for (const auto& [name, consumer] : consumers_)
     bytes += allocation_size(kMapNode + sizeof(std::string) + sizeof(consumer)) + consumer.pending.memory();
   return bytes;
 }
 
 std::size_t StreamGroup::allocations() const {
-  std::size_t count = pending_.allocations();
+  std::size_t count = pending_.allocations() + (by_delivery_ != nullptr ? by_delivery_->size() : 0);
   for (const auto& [name, consumer] : consumers_) count += 1 + consumer.pending.allocations();
   return count;
 }

@@ -8,12 +8,11 @@
 
 namespace skein::rdb {
 
-enum class Loss : std::uint8_t { kIdempotentIds, kNacks, kKeyMetadata, kBlessing };
+enum class Loss : std::uint8_t { kIdempotentIds, kKeyMetadata, kBlessing };
 
 // In the order of Loss.
-inline constexpr std::array<std::string_view, 4> kLossWords{
+inline constexpr std::array<std::string_view, 3> kLossWords{
     "the idempotent ids of a stream (XADD IDMP) are dropped",
-    "entries released with XNACK are now pending for the consumer \"\", and any consumer can claim them",
     "key metadata from modules is dropped",
     "the protection from eviction (BLESS) is dropped",
 };

@@ -85,8 +85,10 @@ class StreamBuilder final : public ValueBuilder {
         unowned_.insert(pending_);
         return nullptr;
       case StreamField::kConsumer: return begin_consumer(part.text(scratch));
-      case StreamField::kConsumerSeen: consumer_->seen = read_time(part.bytes); return nullptr;
-      case StreamField::kConsumerActive: return nullptr;
+      case StreamField::kConsumerSeen:
+        consumer_->active = consumer_->seen = read_time(part.bytes);
+        return nullptr;
+      case StreamField::kConsumerActive: consumer_->active = read_time(part.bytes); return nullptr;
       case StreamField::kOwnId: return take_own(read_id(part.bytes));
       case StreamField::kGivenBackId: return take_given_back(read_id(part.bytes));
       case StreamField::kIdempotence:
@@ -122,7 +124,7 @@ class StreamBuilder final : public ValueBuilder {
     return is_new ? nullptr : "duplicate consumer group";
   }
   const char* begin_consumer(std::string_view name) {
-    consumer_ = group_->add_consumer(name, {});
+    consumer_ = group_->find_consumer(name) == nullptr ? group_->add_consumer(name, {}) : nullptr;
     return consumer_ != nullptr ? nullptr : "duplicate consumer in a stream";
   }
   const char* take_own(StreamId id) {
@@ -133,12 +135,8 @@ class StreamBuilder final : public ValueBuilder {
     unowned_.erase(id);
     return nullptr;
   }
-  // Redis 8.8 keeps it pending for no consumer, and shows an empty name. Here, and in the files that are
-  // written, each pending entry has a consumer.
   const char* take_given_back(StreamId id) {
-    consumer_ = group_->find_consumer("");
-    if (consumer_ == nullptr) consumer_ = group_->add_consumer("", {});
-    losses_.add(Loss::kNacks);
+    consumer_ = &group_->placeholder();
     return take_own(id);
   }
 

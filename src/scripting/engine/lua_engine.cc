@@ -26,8 +26,9 @@ struct Library {
 };
 
 constexpr Library kLibraries[] = {
-    {"string", open_string},     {"table", open_table},   {"math", open_math}, {"cjson", open_cjson},
-    {"cmsgpack", open_cmsgpack}, {"struct", open_struct}, {"bit", open_bit},   {"redis", open_redis},
+    {"string", open_string}, {"table", open_table},       {"math", open_math},
+    {"cjson", open_cjson},   {"cmsgpack", open_cmsgpack}, {"struct", open_struct},
+    {"bit", open_bit},       {"redis", open_redis},       {"os", open_os},
 };
 
 struct Run {

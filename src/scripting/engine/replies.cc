@@ -195,7 +195,7 @@ class ValueWriter {
     return true;
   }
   bool write_double() {
-    reply_.real(lua_tonumber(state_, -1));
+    reply_.real(lua_tonumber(state_, -1), Sandbox::of(state_).calls->double_format());
     return true;
   }
   bool write_big_number() {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/compat.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/text.h>
 
@@ -22,7 +23,7 @@ int show_usage(std::string_view text) {
 int run_rdb_check(const std::string& name, std::span<const std::string> words) {
   if (words.size() != 1) return show_usage(name + " <rdb-file-name>");
   if (words[0] == "-v" || words[0] == "--version") {
-    fmt::print("{} {}\n", name, kRedisVersion);
+    fmt::print("{} {}\n", name, kDefaultCompat.version);
     return 0;
   }
   return check_rdb_file(words[0], words[0], false) ? 0 : 1;

@@ -60,6 +60,7 @@ class TakeoverCheck {
     found_.config_file = info_["config_file"];
     found_.is_sentinel = mode == "sentinel";
     if (found_.is_sentinel) return std::move(found_);
+    advise_version();
     check_commands();
     check_settings();
     check_users();
@@ -84,6 +85,18 @@ class TakeoverCheck {
                       shown_word(replies ? replies->front().text : replies.error().message())));
     }
     return std::nullopt;
+  }
+
+  // Most replies that differ changed in 7.2, which is also the version that Valkey reports.
+  void advise_version() {
+    const std::string& version = info_["redis_version"];
+    const bool is_older =
+        version.starts_with("7.0.") || parse_uint64(version.substr(0, version.find('.'))).value_or(0) < 7;
+    found_.compat_advice =
+        is_older
+            ? "Leave redis-compat-version unset (7.0), so that clients get the replies they know."
+            : "Add `redis-compat-version 7.4` to the configuration, because this server's replies are closer to "
+              "those of Redis 7.4 than to Skein's default of 7.0.";
   }
 
   void check_commands() {
@@ -270,6 +283,7 @@ std::string TakeoverReport::text() const {
        {std::pair{"Blockers", &obstacles}, {"Not checked", &unchecked}, {"Notes", &notes}}) {
     if (!lines->empty()) text += fmt::format("\n{}:\n- {}\n", title, fmt::join(*lines, "\n- "));
   }
+  if (!compat_advice.empty()) text += "\n" + compat_advice + "\n";
   if (exit_code() == 0) text += "\nNothing was found that prevents Skein from replacing this server.\n";
   return text;
 }

@@ -92,7 +92,7 @@ bool Batches::gather(Client& client) {
     }
     client.batch.parsed += client.parser.consumed();
     Prepared& request = batch_.add(session, first, client.batch.parsed).request;
-    request.may_be_large = !asides.list.empty();
+    request.may_be_large = !asides.list.empty() || client.parser.consumed() >= Output::kLargeSize;
     parts_.dispatcher.prepare(request, session.db);
     const Command* command = request.command;
     if (unauthenticated || client.parser.was_inline() || command == nullptr || command->changes_connection)

@@ -44,6 +44,11 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.announce_port = s.cluster_announce_port;
   node.announce_tls_port = s.cluster_announce_tls_port;
   node.announce_bus_port = s.cluster_announce_bus_port;
+  node.identity = {.ipv4 = s.cluster_announce_client_ipv4,
+                   .ipv6 = s.cluster_announce_client_ipv6,
+                   .port = s.cluster_announce_client_port,
+                   .tls_port = s.cluster_announce_client_tls_port,
+                   .name = s.cluster_announce_human_nodename.substr(0, PublicIdentity::kMaxName)};
   node.node_timeout = capped(s.cluster_node_timeout);
   node.require_full_coverage = s.cluster_require_full_coverage;
   node.replica_no_failover = s.cluster_replica_no_failover;

@@ -10,9 +10,10 @@ bool may_end_unsaved(const ShutdownRequest& request, bool is_elsewhere) {
 
 Ending::Step Ending::begin(const ShutdownRequest& request, const EndingFacts& facts, MonoTime now) {
   request_ = request;
-  if (request.now || facts.timeout.count() == 0) return Step::kEnd;
+  if ((request.now && !(request.failover && facts.can_hand_over)) || facts.timeout.count() == 0)
+    return Step::kEnd;
   deadline_ = now + facts.timeout;
-  if ((facts.can_hand_over || facts.can_ask_sentinel) && !request.force) return hand_over(now);
+  if ((facts.can_hand_over || facts.can_ask_sentinel) && may_hand_over()) return hand_over(now);
   return wait_or_end(facts, now);
 }
 
@@ -39,19 +40,19 @@ Ending::Step Ending::judge(const EndingFacts& facts, MonoTime now) {
       return now < handover_until_ ? Step::kNothing : wait_or_end(facts, now);
     case Stage::kWaitingForReplicas:
       if (now >= deadline_) return Step::kEnd;
-      if (facts.can_ask_sentinel && !has_handed_over_ && !request_.force) return hand_over(now);
+      if (facts.can_ask_sentinel && !has_handed_over_ && may_hand_over()) return hand_over(now);
       // The new replica takes over even if the connection of a dead one is still open.
       if (has_expected_replica_ && facts.can_hand_over) return hand_over(now);
       if (has_expected_replica_ && facts.expects_replica) return Step::kNothing;
       if (facts.replicas_lag) return Step::kNothing;
-      return facts.can_hand_over && !has_handed_over_ && !request_.force ? hand_over(now) : Step::kEnd;
+      return facts.can_hand_over && !has_handed_over_ && may_hand_over() ? hand_over(now) : Step::kEnd;
   }
   return Step::kNothing;
 }
 
 Ending::Step Ending::wait_or_end(const EndingFacts& facts, MonoTime now) {
-  has_expected_replica_ = facts.expects_replica && !has_handed_over_ && !request_.force;
-  if ((!facts.replicas_lag && !has_expected_replica_) || now >= deadline_) return Step::kEnd;
+  has_expected_replica_ = facts.expects_replica && !has_handed_over_ && may_hand_over();
+  if ((!facts.replicas_lag && !has_expected_replica_) || now >= deadline_ || request_.now) return Step::kEnd;
   stage_ = Stage::kWaitingForReplicas;
   return Step::kWait;
 }

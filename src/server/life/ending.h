@@ -65,6 +65,7 @@ class Ending {
   // A replica that takes over leaves its primary, and its claim may come later than the end of its link.
   static constexpr milliseconds kClaimTime{500};
 
+  [[nodiscard]] bool may_hand_over() const { return !request_.force || request_.failover; }
   Step hand_over(MonoTime now);
   Step wait_or_end(const EndingFacts& facts, MonoTime now);
 

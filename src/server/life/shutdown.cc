@@ -33,6 +33,7 @@ namespace skein {
 Result<void> Shutdown::begin(const ShutdownRequest& request) {
   if (parts_.stopping.is_final) return {};
   if (parts_.turn.is_held()) {
+    if (auto safe = check_safe(request); !safe) return safe;
     // The script has not finished, so none of its writes have reached a replica or the AOF.
     SKEIN_ASSERT(request.nosave);
     parts_.log.warning(
@@ -46,7 +47,23 @@ Result<void> Shutdown::begin(const ShutdownRequest& request) {
   parts_.log.warning("User requested shutdown...");
   parts_.stopping.refused_at.reset();
   last_offset_ = parts_.replication.offset();
-  return take_step(parts_.stopping.ending.begin(request, ending_facts(), parts_.facts.now.mono));
+  is_failover_requested_ = request.failover;
+  const EndingFacts facts = ending_facts();
+  // Refuse at once if no replica can take over, so that writes are not paused for nothing.
+  if (!facts.can_hand_over && !facts.expects_replica) {
+    if (auto safe = check_safe(request); !safe) return safe;
+  }
+  return take_step(parts_.stopping.ending.begin(request, facts, parts_.facts.now.mono));
+}
+
+Result<void> Shutdown::check_safe(const ShutdownRequest& request) {
+  if (!request.safe || request.force || parts_.stopping.handed_over || !parts_.role.is_in_cluster() ||
+      !parts_.role.cluster().node().topology().self().is_voter())
+    return {};
+  parts_.log.warning(
+      "Refusing a SAFE shutdown, because this primary still owns slots. Run CLUSTER FAILOVER on one of its replicas "
+      "first, or shut down with FORCE or without SAFE.");
+  return Error(std::string(errors::kShutdownFailed));
 }
 
 bool Shutdown::abort() {
@@ -65,7 +82,8 @@ ShutdownReplicas Shutdown::shutdown_replicas() const {
 
 EndingFacts Shutdown::ending_facts() {
   const ShutdownReplicas replicas = shutdown_replicas();
-  const bool wants_handover = parts_.config->cluster_handover_on_shutdown && parts_.role.is_in_cluster() &&
+  const bool wants_handover = (parts_.config->cluster_handover_on_shutdown || is_failover_requested_) &&
+                              parts_.role.is_in_cluster() &&
                               parts_.role.cluster().node().state() == ClusterState::kOk &&
                               parts_.role.cluster().node().topology().self().is_voter();
   return {.can_hand_over = wants_handover && replicas.any_can_catch_up(),
@@ -272,6 +290,10 @@ void Shutdown::log_lagging_replicas() {
 
 Result<void> Shutdown::end(const ShutdownRequest& request) {
   if (parts_.stopping.is_final) return {};
+  if (auto safe = check_safe(request); !safe) {
+    cancel(safe.error().message());
+    return safe;
+  }
   // Keep writes paused. After a failed handover, blocked writes would otherwise run after the final save, be
   // acknowledged, and be lost.
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);

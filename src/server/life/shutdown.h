@@ -74,6 +74,8 @@ class Shutdown {
   void stop_serving();
 
  private:
+  // Returns an error if SAFE forbids the shutdown now.
+  [[nodiscard]] Result<void> check_safe(const ShutdownRequest& request);
   [[nodiscard]] ShutdownReplicas shutdown_replicas() const;
   [[nodiscard]] EndingFacts ending_facts();
   [[nodiscard]] Result<void> take_step(Ending::Step step);
@@ -99,7 +101,8 @@ class Shutdown {
   Parts parts_;
   bool is_announced_ = false;    // The shutdown has been announced to the Sentinels.
   bool handover_begun_ = false;  // The cluster code has been asked to start the handover.
-  ReplOffset last_offset_;       // Replicas must acknowledge this offset to be in sync.
+  bool is_failover_requested_ = false;
+  ReplOffset last_offset_;  // Replicas must acknowledge this offset to be in sync.
   std::shared_ptr<TakeoverRequest> takeover_request_;
 };
 

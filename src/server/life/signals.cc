@@ -60,7 +60,9 @@ void Signals::on_stop_signal(int signal) {
     const ShutdownRequest request{.save = (how & kShutdownSave) != 0,
                                   .nosave = (how & kShutdownNosave) != 0,
                                   .now = (how & kShutdownNow) != 0 || parts_.stopping.ending.is_under_way(),
-                                  .force = (how & kShutdownForce) != 0};
+                                  .force = (how & kShutdownForce) != 0,
+                                  .safe = (how & kShutdownSafe) != 0,
+                                  .failover = (how & kShutdownFailover) != 0};
     if (auto result = parts_.shutdown.begin(request); !result) {
       parts_.log.warning(fmt::format(
           "{} received but errors trying to shut down the server, check the logs for more information",

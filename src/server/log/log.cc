@@ -2,54 +2,20 @@
 
 #include <syslog.h>
 #include <unistd.h>
-#include <array>
 #include <filesystem>
 
 #include <fmt/format.h>
-#include <spdlog/formatter.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/syslog_sink.h>
 
 #include <skein/base/clock.h>
 
+#include "line_formatter.h"
 #include "log_line.h"
 
 namespace skein {
 
 namespace {
-
-class LineFormatter final : public spdlog::formatter {
- public:
-  explicit LineFormatter(std::shared_ptr<RoleLetter> role) : role_(std::move(role)) {}
-
-  void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& line) override {
-    const auto since = message.time.time_since_epoch();
-    const std::time_t second = std::chrono::duration_cast<std::chrono::seconds>(since).count();
-    const auto millis = std::chrono::duration_cast<std::chrono::milliseconds>(since).count() % 1000;
-    std::tm parts{};
-    localtime_r(&second, &parts);
-    std::array<char, 32> stamp;
-    const std::size_t size = std::strftime(stamp.data(), stamp.size(), "%d %b %Y %H:%M:%S", &parts);
-    fmt::format_to(std::back_inserter(line), "{}:{} {}.{:03} {} ", getpid(), *role_,
-                   std::string_view(stamp.data(), size), millis, mark(message.level));
-    line.append(message.payload.data(), message.payload.data() + message.payload.size());
-    line.push_back('\n');
-  }
-  [[nodiscard]] std::unique_ptr<spdlog::formatter> clone() const override {
-    return std::make_unique<LineFormatter>(role_);
-  }
-
- private:
-  static char mark(spdlog::level::level_enum level) {
-    switch (level) {
-      case spdlog::level::debug: return '.';
-      case spdlog::level::info: return '-';
-      case spdlog::level::warn: return '*';
-      default: return '#';
-    }
-  }
-  std::shared_ptr<RoleLetter> role_;
-};
 
 // Lines go to the log's file, or to standard output where there is none.
 class LineSink final : public spdlog::sinks::base_sink<std::mutex> {
@@ -77,6 +43,7 @@ spdlog::level::level_enum level_of(LogLevel level) {
     case LogLevel::kDebug: return spdlog::level::debug;
     case LogLevel::kVerbose: return spdlog::level::info;
     case LogLevel::kNotice: return spdlog::level::warn;
+    case LogLevel::kNothing: return spdlog::level::off;
     case LogLevel::kWarning: break;
   }
   return spdlog::level::err;
@@ -115,7 +82,7 @@ void Log::make_logger() {
                                                                     syslog_facility_, false));
   }
   logger_ = std::make_unique<spdlog::logger>("skein", sinks.begin(), sinks.end());
-  sinks.front()->set_formatter(std::make_unique<LineFormatter>(role_));
+  sinks.front()->set_formatter(make_line_formatter(style_));
   if (syslog_) sinks.back()->set_pattern("%v");
   set_level(LogLevel::kNotice);
 }
@@ -130,7 +97,7 @@ Result<void> Log::open(const Settings& settings) {
   syslog_ident_ = settings.syslog_ident;
   syslog_facility_ = syslog_number(settings.syslog_facility);
   make_logger();
-  set_level(settings.loglevel);
+  apply(settings);
   return {};
 }
 
@@ -146,11 +113,20 @@ Result<void> Log::follow_directory() {
 
 int Log::descriptor() const { return file_ != nullptr ? file_->descriptor() : STDOUT_FILENO; }
 
+void Log::apply(const Settings& settings) {
+  set_level(settings.loglevel);
+  style_->format = settings.log_format;
+  style_->timestamps = settings.log_timestamp_format;
+  hides_user_data_ = settings.hide_user_data_from_log;
+}
+
 void Log::set_level(LogLevel level) { logger_->set_level(level_of(level)); }
 
 void Log::write(spdlog::level::level_enum level, std::string_view text) {
   if (!logger_->should_log(level)) return;
-  if (is_plain_log_line(text)) [[likely]] {
+  if (hides_user_data_) {
+    logger_->log(level, log_line(redact_quoted_text(text)));
+  } else if (is_plain_log_line(text)) [[likely]] {
     logger_->log(level, spdlog::string_view_t{text.data(), text.size()});
   } else {
     logger_->log(level, log_line(text));

@@ -47,6 +47,17 @@ bool is_plain_log_line(std::string_view text) {
   return text.size() <= kLongestLogLine && std::all_of(text.begin(), text.end(), is_plain);
 }
 
+std::string redact_quoted_text(std::string_view text) {
+  std::string out;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    out += text[at];
+    if (text[at] != '"') continue;
+    for (++at; at < text.size() && text[at] != '"'; ++at) at += text[at] == '\\' ? 1 : 0;
+    out += "*redacted*\"";
+  }
+  return out;
+}
+
 std::string log_line(std::string_view text) {
   std::string out;
   std::size_t fits = 0;  // so much of `out` leaves room for the tail

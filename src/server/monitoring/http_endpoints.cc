@@ -86,7 +86,8 @@ std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request,
   session.created = session.last_active = now;
   access.admit(session);
   if (const auto& given = request.credentials;
-      given && !access.log_in(session, given->user.empty() ? "default" : given->user, given->password, now))
+      given &&
+      !access.log_in(session, given->user.empty() ? "default" : given->user, given->password, read_clocks()))
     return ask_for_password();
   if (!session.has_logged_in) return ask_for_password();
   if (session.user->takes_any_password && !is_own_host(request.host)) return refuse_host();

@@ -92,6 +92,9 @@ void Gatekeeper::update_role_causes() {
   GateMask& gates = parts_.gates;
   const bool replica = parts_.role.is_replica();
   const bool resigned = !replica && is_resigned_;
+  const PrimaryAddress& primary = parts_.config->replicaof;
+  const bool redirects = replica && !parts_.config->cluster_enabled && !primary.host.empty();
+  parts_.facts.primary_address = redirects ? primary.host + ':' + std::to_string(primary.port) : "";
   gates.set(GateCause::kBeingPromoted, parts_.role.is_being_promoted());
   // While the restart guard is active, the node's slots are down. cluster-allow-reads-when-down would still
   // allow reads of data that the node has lost, so reply with LOADING.

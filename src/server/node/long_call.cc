@@ -56,6 +56,7 @@ void LongCall::run(Call& call, Handler handler) {
   handler_ = handler;
   began_ = parts_.dispatcher.ticks();
   errors_before_ = call.reply.errors();
+  reply_mark_ = call.reply.output().mark();
   changes_before_ = parts_.keyspace.context().unsaved.ever();
   const bool has_ended = fiber_->run();
   // The script propagates its own writes, so the dispatcher must not. A read-only script then has nothing to
@@ -176,7 +177,7 @@ void LongCall::end() {
   set_busy(false);
   parts_.keyspace.context().rules.is_half_changed = false;
   session.last_active = read_boot_clock();
-  parts_.dispatcher.end_long_call(*call_, began_, errors_before_);
+  parts_.dispatcher.end_long_call(*call_, began_, errors_before_, reply_mark_);
   call_.reset();
   session.release_pushes();
   (void)session.answer_suspended([](ReplyWriter&) {});

@@ -85,6 +85,7 @@ class LongCall final : public LongCalls {
   LongWork* work_ = nullptr;  // This is set only while the script has yielded.
   Ticks began_ = 0;
   std::uint64_t errors_before_ = 0;
+  const char* reply_mark_ = nullptr;
   std::uint64_t changes_before_ = 0;
   bool sleeps_ = false;
   bool is_abandoned_ = false;

@@ -49,6 +49,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
       if (!left.empty()) node_->watch.on_slots_left(left);
       const auto moved = node_->role.cluster().router().take_moved_slots();
       if (!moved.empty()) node_->channels.on_slots_moved(moved);
+      for (const Slot slot : moved) node_->stats.traffic.reset_slot(slot);
       // Retry the clients that are blocked on keys. They get a redirection if their slot has moved, or an
       // error if the cluster is down.
       const bool must_retry = !left.empty() || node_->role.cluster().node().state() != ClusterState::kOk;

@@ -12,12 +12,24 @@ void Components::apply_limits() {
     return ticks < 0x1p63 ? static_cast<std::uint64_t>(ticks) : UINT64_MAX;
   };
   const auto slow = settings.slowlog_log_slower_than.count();
-  facts.slow_ticks = slow < 0 ? UINT64_MAX : ticks_of(static_cast<double>(slow));
   slowlog.set_limit(settings.slowlog_max_len);
   const milliseconds threshold{settings.latency_monitor_threshold};
   stats.events.set_threshold(threshold);
   const double micros = std::chrono::duration<double, std::micro>(threshold).count();
-  facts.event_ticks = threshold.count() == 0 ? UINT64_MAX : ticks_of(micros);
+  const auto bytes_or_off = [](std::int64_t bytes) {
+    return bytes < 0 ? TrafficStats::kOff : static_cast<std::uint64_t>(bytes);
+  };
+  stats.traffic.configure({.slow = slow < 0 ? TrafficStats::kOff : ticks_of(static_cast<double>(slow)),
+                           .latency_event = threshold.count() == 0 ? TrafficStats::kOff : ticks_of(micros),
+                           .large_request = bytes_or_off(settings.commandlog_request_larger_than),
+                           .large_reply = bytes_or_off(settings.commandlog_reply_larger_than),
+                           .counts_slots = settings.cluster_enabled &&
+                                           (settings.counts_slot_cpu() || settings.counts_slot_traffic())});
+  stats.traffic.large_requests.set_limit(settings.commandlog_large_request_max_len);
+  stats.traffic.large_replies.set_limit(settings.commandlog_large_reply_max_len);
+  acceptor.listeners().set_batch_sizes({.plain = settings.max_new_connections_per_cycle,
+                                        .tls = settings.max_new_tls_connections_per_cycle,
+                                        .tls_port = settings.tls_port});
   turns.net().on_read = nullptr;
   if (threshold.count() != 0 && settings.tls_port != 0) {
     turns.net().on_read = [this](nanoseconds took) {

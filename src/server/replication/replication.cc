@@ -144,7 +144,7 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
   // A replica keeps a backlog too: it may be promoted, and others may follow it.
   log_.open();
   if (was_primary) {
-    replicas_.break_off_waits();
+    replicas_.break_off_waits(fmt::format("{}:{}", host, port));
     parts_.logger.notice(fmt::format(
         "Turning into a replica of {}:{}; trying a partial resync from offset {} of replication ID {}", host,
         port, log_.end().value, history_.id.view()));

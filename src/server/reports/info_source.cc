@@ -13,6 +13,7 @@
 #include <skein/base/memory.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/net/loop_stats.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/migrations/migrations.h>
@@ -79,6 +80,9 @@ void InfoSource::sample(std::uint64_t total_calls, MonoTime now) {
   rates_.operations.sample(total_calls, now);
   rates_.input.sample(parts_.turns.net().bytes_in, now);
   rates_.output.sample(parts_.turns.net().bytes_out, now);
+  const LoopStats& loop = loop_stats(parts_.turns.net().loop());
+  rates_.loop_cycles.sample(loop.cycles, now);
+  rates_.loop_busy_ticks.sample(loop.busy_ticks, now);
 }
 
 InfoFacts InfoSource::facts() {
@@ -153,6 +157,7 @@ void InfoSource::fill_memory(InfoFacts& facts) {
   facts.allocator_allocated = memory.allocator.allocated;
   facts.allocator_active = memory.allocator.active;
   facts.allocator_resident = memory.allocator.resident;
+  facts.allocator_muzzy = memory.allocator.muzzy;
   facts.total_system_memory =
       static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   facts.lazyfree_pending = parts_.lazy_free.pending();
@@ -189,6 +194,11 @@ void InfoSource::fill_work(InfoFacts& facts) {
     }
   }
   facts.defrag = parts_.defrag.figures();
+  const LoopStats& loop = loop_stats(parts_.turns.net().loop());
+  facts.loop_cycles = loop.cycles;
+  facts.loop_busy_ticks = loop.busy_ticks;
+  facts.loop_cycles_per_second = rates_.loop_cycles.per_second();
+  facts.loop_busy_ticks_per_second = rates_.loop_busy_ticks.per_second();
   facts.ops_per_second = rates_.operations.per_second();
   facts.input_kbps = rates_.input.per_second() / 1024;
   facts.output_kbps = rates_.output.per_second() / 1024;
@@ -209,6 +219,7 @@ void InfoSource::fill_work(InfoFacts& facts) {
 void InfoSource::reset_statistics() {
   ClientNet& net = parts_.turns.net();
   net.bytes_in = net.bytes_out = net.reads = net.writes = 0;
+  loop_stats(net.loop()) = {};
   rates_ = {};
   parts_.turns.reset_statistics();
   parts_.acceptor.reset_statistics();

@@ -96,6 +96,12 @@ class Snapshots::State {
   [[nodiscard]] bool has_child() const { return job_.has_value(); }
   [[nodiscard]] bool may_fork() const { return !job_ && !keyspace_.context().rules.is_held_by_call; }
   void schedule() { scheduled_ = true; }
+  Cancelled cancel_save() {
+    if (!job_ || !job_->is_save)
+      return std::exchange(scheduled_, false) ? Cancelled::kScheduled : Cancelled::kNothing;
+    kill_child();
+    return Cancelled::kRunning;
+  }
   [[nodiscard]] bool is_child(pid_t process) const { return job_ && job_->child->child().pid() == process; }
 
   Result<void> save() {
@@ -498,6 +504,7 @@ bool Snapshots::has_child() const { return state_->has_child(); }
 bool Snapshots::may_fork() const { return state_->may_fork(); }
 Result<void> Snapshots::save_in_background() { return state_->save_in_background(); }
 void Snapshots::schedule_save() { state_->schedule(); }
+Snapshots::Cancelled Snapshots::cancel_save() { return state_->cancel_save(); }
 Result<void> Snapshots::reload(const Reload& how) { return state_->reload(how); }
 void Snapshots::on_flushed_all() { state_->on_flushed_all(); }
 

@@ -256,7 +256,7 @@ TEST_F(Connection, SkipInATransactionMeansWhatFollowsIt) {
 }
 
 TEST_F(Connection, PasswordsStayOutOfTheSlowlog) {
-  facts.slow_ticks = 0;
+  stats.traffic.configure({.slow = 0});
   run("AUTH", "default", "secret");
   run("HELLO", "2", "AUTH", "default", "secret", "SETNAME", "joe");
   run("CONFIG", "SET", "hz", "11", "requirepass", "secret");
@@ -271,7 +271,7 @@ TEST_F(Connection, PasswordsStayOutOfTheSlowlog) {
 
 // Whatever else is wrong with the call.
 TEST_F(Connection, PasswordsStayOutOfTheSlowlogWhenTheCallIsRefused) {
-  facts.slow_ticks = 0;
+  stats.traffic.configure({.slow = 0});
   const std::vector<std::string> calls{"HELLO 2 SETNAME \"a b\" AUTH default secret",
                                        "HELLO abc AUTH default secret",
                                        "HELLO 7 AUTH default secret",

@@ -112,7 +112,7 @@ TEST_F(UsersTest, KeysAreFilteredOnRequest) {
 
 TEST_F(UsersTest, RefusalsAreToldWithoutPasswords) {
   line("CONFIG SET slowlog-log-slower-than 0");
-  facts.slow_ticks = 0;
+  stats.traffic.configure({.slow = 0});
   BedClient& user = user_with("+get >Secret");
   for (const char* call :
        {"AUTH u SecretToo", "HELLO 2 AUTH nobody Secret", "CONFIG SET requirepass Secret", "GET k"})

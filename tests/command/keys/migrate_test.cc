@@ -60,7 +60,7 @@ TEST_F(Migrate, PortsAndHostsAreWhatTheySay) {
 
 // Also where the call is refused for something else, or its options cannot be read.
 TEST_F(Migrate, PasswordsAreNobodysToRead) {
-  facts.slow_ticks = 0;
+  stats.traffic.configure({.slow = 0});
   const std::vector<std::string> calls{
       "MIGRATE h 1 k 0 10 AUTH secret KEYS none",
       "MIGRATE h 1 k 0 10 AUTH secret BOGUS",

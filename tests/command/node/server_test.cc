@@ -256,10 +256,10 @@ TEST_F(ServerCommands, InfoTellsHowLongAShutdownWaits) {
 }
 
 TEST_F(ServerCommands, SlowlogTells) {
-  facts.slow_ticks = 0;
+  stats.traffic.configure({.slow = 0});
   client().session.name = "joe";
   run("SET", "k", "v");
-  facts.slow_ticks = UINT64_MAX;
+  stats.traffic.configure({.slow = UINT64_MAX});
   EXPECT_EQ(run("SLOWLOG", "LEN"), integer(1));
   const std::string reply = run("SLOWLOG", "GET", "-1");
   EXPECT_TRUE(reply.starts_with("*1\r\n*6\r\n:0\r\n:1700000000\r\n:")) << reply;

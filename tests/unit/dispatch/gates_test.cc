@@ -346,7 +346,7 @@ TEST_F(Gates, AHandlerMaySuspendItsCall) {
 }
 
 TEST_F(Gates, SlowCallsAreKept) {
-  facts.slow_ticks = 0;
+  stats.traffic.configure({.slow = 0});
   run({"read", "k"});
   ASSERT_EQ(slowlog.calls().size(), 1U);
   EXPECT_THAT(slowlog.calls()[0].arguments, ElementsAre("read", "k"));

@@ -9,7 +9,7 @@ namespace {
 
 void add(Slowlog& log, const std::vector<std::string>& words) {
   const std::vector<std::string_view> views(words.begin(), words.end());
-  log.add(views, microseconds{5}, UnixMillis{1'700'000'000'999}, "127.0.0.1:1", "me");
+  log.add(views, 5, UnixMillis{1'700'000'000'999}, "127.0.0.1:1", "me");
 }
 
 TEST(Slowlog, NewestFirstWithIdsThatOnlyGrow) {
@@ -35,7 +35,7 @@ TEST(Slowlog, NewestFirstWithIdsThatOnlyGrow) {
 TEST(Slowlog, SaysWhatItCut) {
   Slowlog log;
   const std::string_view ping[] = {"PING"};
-  log.add(ping, microseconds{5}, UnixMillis{}, "127.0.0.1:1", std::string(1'000'000, 'n'));
+  log.add(ping, 5, UnixMillis{}, "127.0.0.1:1", std::string(1'000'000, 'n'));
   EXPECT_EQ(log.calls()[0].client_name.size(), 128U);
   add(log, {"SET", std::string(128, 'x'), std::string(129, 'y')});
   EXPECT_THAT(log.calls()[0].arguments, testing::ElementsAre("SET", std::string(128, 'x'),

@@ -20,6 +20,7 @@
 #include <skein/base/time.h>
 #include <skein/cluster/bus/message_type.h>
 #include <skein/cluster/topology/node_flags.h>
+#include <skein/cluster/topology/topology.h>
 
 namespace skein {
 
@@ -195,7 +196,8 @@ struct Packet : PacketHeader {
   [[nodiscard]] GossipEntry gossip(std::size_t index) const;
   // Of heartbeats. A heartbeat without one says that the sender has none.
   std::string_view hostname;
-  NodeId shard;  // none but from Valkey, and from Redis since 7.2
+  NodeId shard;  // Redis before 7.2 sends none.
+  PublicIdentity identity;
   std::optional<HeldData> held_data;
   std::optional<DataPlace> data_place;
   std::optional<HeirQuestion> heir_question;
@@ -247,6 +249,7 @@ struct Extensions {
   std::optional<HeirAnswer> heir_answer{};
   Doubts doubts{};
   NodeId shard{};
+  PublicIdentity identity{};
   std::string_view forming{};
   std::optional<Placement> placement{};
   std::string_view sync{};

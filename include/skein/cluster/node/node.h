@@ -113,7 +113,7 @@ class ClusterNode {
   void save_config(Now now);
   [[nodiscard]] Result<std::int64_t> count_failure_reports(std::string_view id, Now now);
   [[nodiscard]] Result<std::vector<std::string>> replicas(
-      std::string_view id, Now now, bool client_uses_tls = false) const;  // lines of CLUSTER NODES
+      std::string_view id, Now now, ClientLink client = {}) const;  // lines of CLUSTER NODES
 
   // For a primary that is shutting down without a replica in sync. `expects_replica` says whether one may
   // connect soon. During a search the node asks a spare to become one.
@@ -183,10 +183,11 @@ class ClusterNode {
 
   // The state that a save would write if it began now.
   [[nodiscard]] UnsavedState unsaved_state(Now now) const;
+  [[nodiscard]] const NodeId& shard_id() const;
   // The views for CLUSTER NODES, SLOTS, SHARDS, INFO, LINKS.
-  [[nodiscard]] std::string nodes_text(Now now, bool client_uses_tls = false) const;
-  [[nodiscard]] std::vector<SlotsEntry> slots_view(bool client_uses_tls = false) const;
-  [[nodiscard]] std::vector<Shard> shards_view() const;
+  [[nodiscard]] std::string nodes_text(Now now, ClientLink client = {}) const;
+  [[nodiscard]] std::vector<SlotsEntry> slots_view(ClientLink client = {}) const;
+  [[nodiscard]] std::vector<Shard> shards_view(ClientLink client = {}) const;
   [[nodiscard]] std::vector<LinkView> links_view(Now now) const;
   [[nodiscard]] ClusterInfo info() const;
 

@@ -40,6 +40,7 @@ struct SavedState {
   insync::SavedRecords sync{};
   MigrationMarks migration{};
   bool is_migration_unclaimed = false;  // See MarkStore::set_unclaimed.
+  NodeId shard_id{};                    // It is empty while the shard's ID is this node's ID.
 };
 
 // What a node's line shows that the topology does not hold.

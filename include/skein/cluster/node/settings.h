@@ -31,6 +31,7 @@ struct NodeSettings {
   std::uint16_t announce_port = 0;
   std::uint16_t announce_tls_port = 0;
   std::uint16_t announce_bus_port = 0;
+  PublicIdentity identity;
 
   milliseconds node_timeout{15000};
   bool require_full_coverage = true;

@@ -63,6 +63,24 @@ struct NodeAddress {
   friend bool operator==(const NodeAddress&, const NodeAddress&) = default;
 };
 
+// How a client is connected, which selects the addresses that it is given.
+struct ClientLink {
+  bool uses_tls = false;
+  bool uses_ipv6 = false;
+};
+
+// What a node announces for clients and logs only. It is not saved, because each heartbeat repeats it.
+struct PublicIdentity {
+  static constexpr std::size_t kMaxName = 255;
+  // These replace the node's address in replies to clients, unless they are empty or 0.
+  std::string ipv4;
+  std::string ipv6;
+  std::uint16_t port = 0;
+  std::uint16_t tls_port = 0;
+  std::string name;  // cluster-announce-human-nodename
+  friend bool operator==(const PublicIdentity&, const PublicIdentity&) = default;
+};
+
 struct Node {
   NodeId id;
   NodeAddress address;
@@ -71,7 +89,12 @@ struct Node {
   NodeIndex primary = kNoNode;  // of a replica, once known
   NodeFlags flags;
   std::uint16_t slot_count = 0;  // kept by the topology
+  PublicIdentity identity{};
 
+  // Returns the address that such a client must use to reach this node.
+  [[nodiscard]] NodeAddress address_for(ClientLink client) const;
+  // Returns the ID, and the human name in parentheses if there is one.
+  [[nodiscard]] std::string label() const;
   [[nodiscard]] bool is_primary() const { return flags.has(NodeFlag::kPrimary); }
   [[nodiscard]] bool is_replica() const { return flags.has(NodeFlag::kReplica); }
   [[nodiscard]] bool has_failed() const { return flags.has(NodeFlag::kFail); }
@@ -130,6 +153,10 @@ class Topology {
   // Slots.
   [[nodiscard]] NodeIndex owner(Slot slot) const {
     return slot_pages_[slot.value / kPageSlots]->owners[slot.value % kPageSlots];
+  }
+  // Returns whether this node owns the slot, or replicates the node that does.
+  [[nodiscard]] bool is_in_own_shard(Slot slot) const {
+    return !owner(slot).is_none() && owner(slot) == (self().is_replica() ? self().primary : kSelf);
   }
   [[nodiscard]] std::size_t assigned_slots() const { return census_.assigned_slots; }
   [[nodiscard]] SlotBitmap slots_of(NodeIndex node) const;
@@ -201,6 +228,6 @@ class Topology {
 // What clients are told when they are sent elsewhere: cluster-preferred-endpoint-type.
 
 // The host a MOVED or ASK names: `?` for a missing host name, empty for an unknown endpoint.
-[[nodiscard]] std::string_view preferred_endpoint(const Node& node, EndpointType type);
+[[nodiscard]] std::string preferred_endpoint(const Node& node, EndpointType type, ClientLink client = {});
 
 }  // namespace skein

@@ -75,6 +75,14 @@ inline bool store_value(Call& call, const KeyRef& key, OwnedEntry value, KeyEven
   return std::nullopt;
 }
 
+// Replies with an error and returns nothing if the argument is not a slot number.
+[[nodiscard]] inline std::optional<Slot> read_slot(Call& call, std::size_t position) {
+  const auto number = parse_int64(call.arg(position));
+  if (number && *number >= 0 && *number < kSlotCount) return Slot{static_cast<std::uint16_t>(*number)};
+  call.reply.error("ERR Invalid or out of range slot");
+  return std::nullopt;
+}
+
 // How many keys follow, which are there. Nothing once it was refused.
 [[nodiscard]] inline std::optional<std::size_t> read_key_count(Call& call, std::size_t position) {
   const auto count = parse_int64(call.arg(position));

@@ -18,6 +18,7 @@ enum : std::uint32_t {
   kListens = 1U << 4,    // may be sent what it has not asked for just now
   kRights = 1U << 5,     // its user may not do everything
   kImport = 1U << 6,     // it is the link of an atomic slot migration
+  kRedirect = 1U << 7,   // CLIENT CAPA redirect: a standalone replica sends the client to its primary
   // Shut by the node.
   kCluster = 1U << 8,  // keys must be routed
   kPauseWrite = 1U << 9,
@@ -35,8 +36,8 @@ enum : std::uint32_t {
       1U << 20,      // the append-only file lacks changes that nobody may be shown: reads of them are refused
   kBusy = 1U << 21,  // another call runs long: calls wait, and later are refused
   // EXEC has to pass these when one of the calls it would run has to.
-  kJudgedByCalls =
-      kPauseWrite | kMemory | kDisk | kFewReplicas | kReadOnly | kStale | kLoading | kLease | kUnwritten,
+  kJudgedByCalls = kPauseWrite | kMemory | kDisk | kFewReplicas | kReadOnly | kStale | kLoading | kLease |
+                   kUnwritten | kRedirect,
 };
 
 }  // namespace skein::gate

@@ -130,6 +130,11 @@ class Stream final : public ValueObject {
   void each_node(Take&& take) const {
     for (const Node& node : nodes_) take(node.first, node.bytes());
   }
+  struct NodeSummary {
+    StreamId last;  // The last entry, which may be deleted.
+    std::size_t live = 0;
+  };
+  [[nodiscard]] NodeSummary summarize_node(std::size_t node) const;
   [[nodiscard]] std::size_t nodes() const { return nodes_.size(); }
   // One from a file, behind those there are. Null, or what is wrong with it.
   [[nodiscard]] const char* add_node(StreamId first, std::string_view bytes);

@@ -7,9 +7,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/base/time.h>
 #include <skein/keyspace/values/sorted_runs.h>
@@ -22,15 +25,25 @@ struct StreamConsumer {
     StreamId id;
   };
   std::string name;
-  UnixMillis seen{};  // when it last asked for something
+  UnixMillis seen{};      // when it last asked for something
+  UnixMillis active{-1};  // The last time that it received an entry, or -1.
   SortedRuns<Own> pending;
+
+  // Redis 8.8 keeps the entries that XNACK released without an owner, which Redis 7.0 cannot store. Here they
+  // belong to a placeholder with an empty name, which has never been seen and which replies do not list.
+  [[nodiscard]] bool is_placeholder() const { return name.empty() && seen == UnixMillis{}; }
 };
 
 struct PendingEntry {
   StreamId id;
   StreamConsumer* consumer = nullptr;
-  UnixMillis delivered{};  // the last time
+  UnixMillis delivered{};  // The last delivery. In a group, change it only with `set_delivered`.
   std::uint64_t deliveries = 1;
+
+  // An entry that XNACK released counts as idle for any length of time.
+  [[nodiscard]] bool has_idled(std::int64_t millis, UnixMillis now) const {
+    return millis == 0 || now.value - delivered.value >= millis || consumer->is_placeholder();
+  }
 };
 
 class StreamGroup {
@@ -48,7 +61,11 @@ class StreamGroup {
   [[nodiscard]] const SortedRuns<PendingEntry>& pending() const { return pending_; }
   [[nodiscard]] const Consumers& consumers() const { return consumers_; }
   [[nodiscard]] StreamConsumer* find_consumer(std::string_view name);
-  // Null when there is one of this name.
+  // Returns the number of consumers without the placeholder.
+  [[nodiscard]] std::size_t count_consumers() const;
+  // Returns the consumer with an empty name, which is created as a placeholder if there is none.
+  StreamConsumer& placeholder();
+  // Null when there is one of this name. A placeholder becomes a real consumer.
   StreamConsumer* add_consumer(std::string_view name, UnixMillis now);
   // With what it had not acknowledged.
   void remove_consumer(StreamConsumer& consumer);
@@ -58,8 +75,15 @@ class StreamGroup {
   void add_pending(const PendingEntry& entry);
   // The entry is another consumer's from now on.
   void hand_over(PendingEntry& entry, StreamConsumer& to);
+  void set_delivered(PendingEntry& entry, UnixMillis time);
   // False when it was not there.
   bool acknowledge(StreamId id);
+
+  // Returns up to `most` pending IDs that were last delivered at or before `time`, the longest idle first.
+  // IDs for which `exists` returns false are left out, now and in later calls. The first call builds an
+  // index, so that only groups that use XREADGROUP CLAIM pay for it.
+  [[nodiscard]] std::vector<StreamId> find_idle(UnixMillis time, std::size_t most,
+                                                const std::function<bool(StreamId)>& exists);
 
   [[nodiscard]] std::size_t memory() const;
   [[nodiscard]] std::size_t allocations() const;
@@ -67,6 +91,8 @@ class StreamGroup {
  private:
   SortedRuns<PendingEntry> pending_;
   Consumers consumers_;
+  using DeliveryIndex = std::set<std::pair<std::int64_t, StreamId>>;
+  std::unique_ptr<DeliveryIndex> by_delivery_;
 };
 
 using StreamGroups = std::map<std::string, StreamGroup, std::less<>>;

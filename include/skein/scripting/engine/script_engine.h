@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/compat.h>
 #include <skein/base/result.h>
 #include <skein/scripting/engine/script_flags.h>
 
@@ -37,6 +38,8 @@ class ScriptCalls {
   // Of the replies to its calls: 2 or 3.
   virtual void set_protocol(int version) = 0;
   [[nodiscard]] virtual int protocol() const = 0;
+  // Returns the format of doubles in arguments and in the script's reply.
+  [[nodiscard]] virtual DoubleFormat double_format() const { return DoubleFormat::kSeventeenDigits; }
   virtual void set_readers(EffectReaders readers) = 0;
   // The script's reply has an error among its elements. `is_counted`: a call has given it, and counted it.
   virtual void on_inner_error(std::string_view text, bool is_counted) = 0;
@@ -129,6 +132,7 @@ struct EngineOptions {
   ScriptChance& chance;
   // For tests: counted down by each allocation, and the one that finds 1 fails.
   std::uint64_t* fails_in = nullptr;
+  const Compat* compat = &kDefaultCompat;
 };
 
 // Lua 5.1 with redis's libraries. Null where there is no memory for it.

@@ -12,8 +12,9 @@
 namespace skein {
 
 struct TakeoverReport {
-  std::string server;       // For example, "Redis 8.8.0, mode cluster".
-  std::string config_file;  // The path on the server's machine, or empty if it has no configuration file.
+  std::string server;         // For example, "Redis 8.8.0, mode cluster".
+  std::string config_file;    // The path on the server's machine, or empty if it has no configuration file.
+  std::string compat_advice;  // Which `redis-compat-version` to use.
   bool is_sentinel = false;
   std::vector<std::string> obstacles;  // Problems that would prevent startup, lose data or break clients.
   std::vector<std::string> notes;

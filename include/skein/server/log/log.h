@@ -1,5 +1,5 @@
-// The server's log, in the line shape people and tools know from redis:
-// "<pid>:<role> <day month year time> <mark> <text>". Whatever the text, it is one line of bounded length.
+// The server's log. By default a line has Redis's format, "<pid>:<role> <day month year time> <mark> <text>".
+// Whatever the text, it is one line of bounded length.
 #pragma once
 
 #include <functional>
@@ -20,6 +20,12 @@ namespace skein {
 // M primary, S replica, C child process, X Sentinel.
 using RoleLetter = char;
 
+struct LogStyle {
+  RoleLetter role = 'C';  // It changes once there is a server.
+  LogFormat format = LogFormat::kLegacy;
+  LogTimestampFormat timestamps = LogTimestampFormat::kLegacy;
+};
+
 class Log {
  public:
   Log();
@@ -30,8 +36,10 @@ class Log {
   Result<void> reopen();
   // The working directory is another one now: so is what a relative name means.
   Result<void> follow_directory();
+  // Applies the level and the formats.
+  void apply(const Settings& settings);
   void set_level(LogLevel level);
-  void set_role(RoleLetter role) { *role_ = role; }
+  void set_role(RoleLetter role) { style_->role = role; }
 
   void debug(std::string_view text) { write(spdlog::level::debug, text); }
   void verbose(std::string_view text) { write(spdlog::level::info, text); }
@@ -52,7 +60,8 @@ class Log {
   // redis's four levels on spdlog's: debug, info for verbose, warn for notice, err for warning.
   void write(spdlog::level::level_enum level, std::string_view text);
 
-  std::shared_ptr<RoleLetter> role_ = std::make_shared<RoleLetter>('C');  // until there is a server
+  std::shared_ptr<LogStyle> style_ = std::make_shared<LogStyle>();
+  bool hides_user_data_ = false;
   std::unique_ptr<spdlog::logger> logger_;
   std::string name_;  // of the file, as configured
   std::shared_ptr<LogFile> file_;

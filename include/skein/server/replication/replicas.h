@@ -105,7 +105,7 @@ class Replicas {
   void end_waits();
   // This node is no primary any more, so the event that a call waits for cannot come. The call ends with an
   // error, and its connection ends, too.
-  void break_off_waits();
+  void break_off_waits(std::string_view new_primary);
 
   [[nodiscard]] std::size_t count() const;
   [[nodiscard]] std::size_t copying_count() const;

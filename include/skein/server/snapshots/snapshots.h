@@ -47,6 +47,7 @@ class Snapshots final : public SnapshotActions {
   void end_stalled_child() override;
   Result<void> save_in_background() override;
   void schedule_save() override;
+  Cancelled cancel_save() override;
   Result<void> reload(const Reload& how) override;
   void on_flushed_all() override;
 

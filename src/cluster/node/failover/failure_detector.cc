@@ -173,7 +173,7 @@ void FailureDetector::on_fail(const Arrival& arrival) {
   }
   if (failed.is_none() || failed == kSelf || topology_.node(failed).has_failed()) return;
   log(EventLevel::kNotice, fmt::format("FAIL message received from {} about {}", arrival.packet.sender.view(),
-                                       body.failed.view()));
+                                       topology_.node(failed).label()));
   uses_.rows.mark_failed(failed, arrival.now.mono);
 }
 
@@ -230,7 +230,7 @@ void FailureDetector::mark_failed_if_agreed(NodeIndex index, MonoTime now) {
   if (!is_agreed(health(index).reports.size())) return;
   if (!is_agreed(count_fail_reports(health(index), topology_, now, settings_.node_timeout))) return;
   log(EventLevel::kNotice,
-      fmt::format("Marking node {} as failing (quorum reached).", topology_.node(index).id.view()));
+      fmt::format("Marking node {} as failing (quorum reached).", topology_.node(index).label()));
   uses_.rows.mark_failed(index, now);
   uses_.heartbeats.broadcast_fail(index, now);
 }
@@ -242,8 +242,8 @@ void FailureDetector::clear_fail_if_due(NodeIndex index, MonoTime now) {
       node.is_voter()
           ? fmt::format("Clear FAIL state for node {}: is reachable again and nobody is serving its "
                         "slots after some time.",
-                        node.id.view())
-          : fmt::format("Clear FAIL state for node {}:{} is reachable again.", node.id.view(),
+                        node.label())
+          : fmt::format("Clear FAIL state for node {}:{} is reachable again.", node.label(),
                         node.is_replica() ? "replica" : "master without slots"));
   uses_.rows.clear_fail(index);
 }

@@ -34,8 +34,7 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   uses_.mf_state.end_failover();
   uses_.elections.end_election();
   shared_.replaced =
-      Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch,
-                          health(self().primary).shard};
+      Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch};
   uses_.roles.set_primary(kSelf);
   shared_.promoted = now.mono;
   if (epoch) {

@@ -52,6 +52,7 @@ void NodeEditor::note_meet_sent(NodeIndex index) {
 void NodeEditor::rename_self(const NodeId& id) { edited_topology_.rename(kSelf, id); }
 
 void NodeEditor::announce_self(std::string_view host) {
+  set_identity(kSelf, settings_.identity);
   Node next = self();
   const std::string ip(host.empty() ? std::string_view(next.address.ip) : host);
   next.address = settings_.announced_ports();
@@ -83,6 +84,11 @@ void NodeEditor::clear_address(NodeIndex index) {
     node.address = {};
   });
   save_lazily();
+}
+
+void NodeEditor::set_identity(NodeIndex index, const PublicIdentity& identity) {
+  if (identity != topology_.node(index).identity)
+    edited_topology_.edit(index, [&](Node& node) { node.identity = identity; });
 }
 
 void NodeEditor::set_hostname(NodeIndex index, std::string_view hostname) {

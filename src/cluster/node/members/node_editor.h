@@ -33,6 +33,7 @@ class NodeEditor final : public Editor {
   void set_own_ip(std::string_view ip);
   void set_address(NodeIndex index, const NodeAddress& address);
   void clear_address(NodeIndex index);
+  void set_identity(NodeIndex index, const PublicIdentity& identity);
   void set_hostname(NodeIndex index, std::string_view hostname);
   void set_no_failover(NodeIndex index, bool on);
 

@@ -31,7 +31,7 @@ std::vector<SlotRanges> all_slot_ranges(const Topology& topology) {
 }
 
 std::string format_node_line(const Topology& topology, NodeIndex index, const SlotRanges& ranges,
-                             const LineFacts& facts, PortKind shown_port) {
+                             const LineFacts& facts, std::optional<ClientLink> client) {
   const Node& node = topology.node(index);
   std::string line;
   line.reserve(kUsualLine);
@@ -40,8 +40,9 @@ std::string format_node_line(const Topology& topology, NodeIndex index, const Sl
     const fmt::format_int digits(value);
     line.append(digits.data(), digits.size());
   };
-  line.append(node.id.view()).append(" ").append(node.address.ip).append(":");
-  number(node.address.port_for(shown_port));
+  const NodeAddress address = client ? node.address_for(*client) : node.address;
+  line.append(node.id.view()).append(" ").append(address.ip).append(":");
+  number(address.port_for(client ? port_kind(client->uses_tls) : PortKind::kBase));
   line += '@';
   number(node.address.bus_port);
   if (!node.hostname.empty()) line.append(",").append(node.hostname);
@@ -78,14 +79,14 @@ std::string format_node_line(const Topology& topology, NodeIndex index, const Sl
 
 std::string format_node_lines(const Topology& topology,
                               const std::function<std::optional<LineFacts>(NodeIndex)>& facts,
-                              PortKind shown_port) {
+                              std::optional<ClientLink> client) {
   const auto ranges = all_slot_ranges(topology);
   std::string text;
   text.reserve(topology.node_count() * kUsualLine);
   topology.for_each_node([&](NodeIndex index, const Node&) {
     const auto shown = facts(index);
     if (!shown) return;
-    text += format_node_line(topology, index, ranges[index.value], *shown, shown_port);
+    text += format_node_line(topology, index, ranges[index.value], *shown, client);
     text += '\n';
   });
   return text;
@@ -93,11 +94,12 @@ std::string format_node_lines(const Topology& topology,
 
 std::string UnsavedState::text() const {
   const auto line_of = [this](NodeIndex index) { return lines[index.value]; };
-  std::string text = format_node_lines(state.topology, line_of, PortKind::kBase);
+  std::string text = format_node_lines(state.topology, line_of, std::nullopt);
   text += fmt::format("vars currentEpoch {} lastVoteEpoch {}", state.current_epoch.value,
                       state.last_vote_epoch.value);
   if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);
   if (!state.handed_over_to.is_none()) text += fmt::format(" handedOverTo {}", state.handed_over_to.view());
+  if (!state.shard_id.is_none()) text += fmt::format(" shardId {}", state.shard_id.view());
   if (!state.sync.shards.empty()) text += " syncRecords " + encode(state.sync);
   if (!state.migration.shard.is_none()) text += " slotMigration " + encode(state.migration);
   if (state.is_migration_unclaimed) text += " slotMigrationUnclaimed 1";

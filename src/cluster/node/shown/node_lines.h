@@ -17,14 +17,14 @@ using SlotRanges = std::vector<std::pair<Slot, Slot>>;
 // Every node's slot ranges in one pass over the map, by node index.
 [[nodiscard]] std::vector<SlotRanges> all_slot_ranges(const Topology& topology);
 
-// One line, without its end. `ranges` are the node's own.
+// One line, without its end. `ranges` are the node's own. Without a client, the line is for nodes.conf.
 [[nodiscard]] std::string format_node_line(const Topology& topology, NodeIndex index,
                                            const SlotRanges& ranges, const LineFacts& facts,
-                                           PortKind shown_port);
+                                           std::optional<ClientLink> client);
 
 // A line for each node of which `facts` tells something.
 [[nodiscard]] std::string format_node_lines(const Topology& topology,
                                             const std::function<std::optional<LineFacts>(NodeIndex)>& facts,
-                                            PortKind shown_port);
+                                            std::optional<ClientLink> client);
 
 }  // namespace skein

@@ -23,9 +23,9 @@ LineFacts Views::line_facts(NodeIndex index, Now now) const {
           .connected = index == kSelf || !links(index).out.is_none()};
 }
 
-std::string Views::nodes_text(Now now, bool client_uses_tls) const {
+std::string Views::nodes_text(Now now, ClientLink client) const {
   return format_node_lines(
-      topology_, [&](NodeIndex index) { return line_facts(index, now); }, port_kind(client_uses_tls));
+      topology_, [&](NodeIndex index) { return line_facts(index, now); }, client);
 }
 
 ReplOffset Views::shown_offset(NodeIndex index) const {
@@ -37,18 +37,21 @@ bool Views::is_shown(NodeIndex index) const {
   return index == kSelf || topology_.node(index).address.is_known();
 }
 
-SlotsNode Views::slots_node(NodeIndex index, bool client_uses_tls) const {
+SlotsNode Views::slots_node(NodeIndex index, ClientLink client) const {
   const Node& node = topology_.node(index);
   const EndpointType type = settings_.endpoint_type;
-  SlotsNode shown{.port = node.address.port_for(port_kind(client_uses_tls)), .id = node.id};
-  if (type != EndpointType::kUnknownEndpoint) shown.endpoint = std::string(preferred_endpoint(node, type));
-  if (type != EndpointType::kIp) shown.metadata.emplace_back("ip", node.address.ip);
+  const NodeAddress address = node.address_for(client);
+  SlotsNode shown{.port = address.port_for(port_kind(client.uses_tls)), .id = node.id};
+  if (type != EndpointType::kUnknownEndpoint) shown.endpoint = preferred_endpoint(node, type, client);
+  if (type != EndpointType::kIp) shown.metadata.emplace_back("ip", address.ip);
   if (type != EndpointType::kHostname && !node.hostname.empty())
     shown.metadata.emplace_back("hostname", node.hostname);
+  if (const std::string& zone = health_.at(index).zone; !zone.empty())
+    shown.metadata.emplace_back("availability-zone", zone);
   return shown;
 }
 
-std::vector<SlotsEntry> Views::slots_view(bool client_uses_tls) const {
+std::vector<SlotsEntry> Views::slots_view(ClientLink client) const {
   // Replicas that a client can read from, by their primary.
   std::vector<std::vector<NodeIndex>> replicas(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -67,23 +70,23 @@ std::vector<SlotsEntry> Views::slots_view(bool client_uses_tls) const {
     open = owner;
     if (owner.is_none() || !is_shown(owner)) continue;
     SlotsEntry entry{.first = {s}, .last = {s}};
-    entry.nodes.push_back(slots_node(owner, client_uses_tls));
-    for (const NodeIndex replica : replicas[owner.value])
-      entry.nodes.push_back(slots_node(replica, client_uses_tls));
+    entry.nodes.push_back(slots_node(owner, client));
+    for (const NodeIndex replica : replicas[owner.value]) entry.nodes.push_back(slots_node(replica, client));
     entries.push_back(std::move(entry));
   }
   return entries;
 }
 
-ShardNode Views::shard_node(NodeIndex index) const {
+ShardNode Views::shard_node(NodeIndex index, ClientLink client) const {
   const Node& node = topology_.node(index);
   ShardNode shown;
   shown.id = node.id;
-  shown.port = node.address.port_of(PortKind::kPlain);
-  shown.tls_port = node.address.port_of(PortKind::kTls);
-  shown.ip = node.address.ip;
+  const NodeAddress address = node.address_for(client);
+  shown.port = address.port_of(PortKind::kPlain);
+  shown.tls_port = address.port_of(PortKind::kTls);
+  shown.ip = address.ip;
   if (settings_.endpoint_type != EndpointType::kUnknownEndpoint) {
-    shown.endpoint = std::string(preferred_endpoint(node, settings_.endpoint_type));
+    shown.endpoint = preferred_endpoint(node, settings_.endpoint_type, client);
   }
   shown.hostname = node.hostname;
   shown.is_primary = node.is_primary();
@@ -96,7 +99,7 @@ ShardNode Views::shard_node(NodeIndex index) const {
   return shown;
 }
 
-std::vector<Shard> Views::shards_view() const {
+std::vector<Shard> Views::shards_view(ClientLink client) const {
   const auto ranges = all_slot_ranges(topology_);
   std::vector<Shard> shards;
   std::vector<std::size_t> shard_of(topology_.index_limit());
@@ -104,12 +107,12 @@ std::vector<Shard> Views::shards_view() const {
     if (!node.is_primary()) return;  // nor one that was only met
     shard_of[index.value] = shards.size();
     shards.push_back({ranges[index.value], {}});
-    if (is_shown(index)) shards.back().nodes.push_back(shard_node(index));
+    if (is_shown(index)) shards.back().nodes.push_back(shard_node(index, client));
   });
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || node.primary.is_none() || !topology_.node(node.primary).is_primary()) return;
     if (!is_shown(index)) return;
-    shards[shard_of[node.primary.value]].nodes.push_back(shard_node(index));
+    shards[shard_of[node.primary.value]].nodes.push_back(shard_node(index, client));
   });
   std::erase_if(shards, [](const Shard& shard) { return shard.nodes.empty(); });
   return shards;

@@ -9,9 +9,9 @@ class Views final : public Part {
  public:
   using Part::Part;
 
-  [[nodiscard]] std::string nodes_text(Now now, bool client_uses_tls) const;
-  [[nodiscard]] std::vector<SlotsEntry> slots_view(bool client_uses_tls) const;
-  [[nodiscard]] std::vector<Shard> shards_view() const;
+  [[nodiscard]] std::string nodes_text(Now now, ClientLink client) const;
+  [[nodiscard]] std::vector<SlotsEntry> slots_view(ClientLink client) const;
+  [[nodiscard]] std::vector<Shard> shards_view(ClientLink client) const;
   [[nodiscard]] std::vector<LinkView> links_view(Now now) const;
   [[nodiscard]] ClusterInfo info() const;
 
@@ -20,8 +20,8 @@ class Views final : public Part {
 
  private:
   [[nodiscard]] bool is_shown(NodeIndex index) const;
-  [[nodiscard]] SlotsNode slots_node(NodeIndex index, bool client_uses_tls) const;
-  [[nodiscard]] ShardNode shard_node(NodeIndex index) const;
+  [[nodiscard]] SlotsNode slots_node(NodeIndex index, ClientLink client) const;
+  [[nodiscard]] ShardNode shard_node(NodeIndex index, ClientLink client) const;
 };
 
 }  // namespace skein::member

@@ -27,6 +27,7 @@ void open_basics(lua_State* state);
 void open_string(lua_State* state);
 void open_table(lua_State* state);
 void open_math(lua_State* state);
+void open_os(lua_State* state);
 void open_cjson(lua_State* state);
 void open_cmsgpack(lua_State* state);
 void open_struct(lua_State* state);

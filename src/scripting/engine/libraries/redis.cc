@@ -1,5 +1,6 @@
 // The library `redis`: a script's way to commands, to the log and to the debugger.
-#include <skein/base/redis_version.h>
+#include <cmath>
+
 #include <skein/scripting/engine/sha1.h>
 
 #include "debugger/debugger.h"
@@ -23,9 +24,16 @@ ScriptCalls& calls_of(lua_State* state, const char* function) {
   return calls_of(state, Sandbox::of(state), function);
 }
 
+std::string_view write_argument(char* room, double number, const ScriptCalls& calls) {
+  constexpr int kExactDigits = 17;
+  static_assert(kNumberRoom >= kMaxDoubleText);
+  if (std::isnan(number) || calls.double_format() == DoubleFormat::kSeventeenDigits)
+    return write_number(room, number, kExactDigits);
+  return format_double(std::span<char, kMaxDoubleText>(room, kMaxDoubleText), number, DoubleFormat::kShort);
+}
+
 // Into the sandbox's words. False, with an error object pushed, where the arguments are no call.
 bool read_words(lua_State* state, Sandbox& box) {
-  constexpr int kExactDigits = 17;
   const int count = lua_gettop(state);
   if (count == 0) {
     push_object(state, "Please specify at least one argument for this redis lib call");
@@ -42,7 +50,7 @@ bool read_words(lua_State* state, Sandbox& box) {
       return false;
     }
     box.words.push_back(type == LUA_TSTRING ? to_text(state, i)
-                                            : write_number(digits, lua_tonumber(state, i), kExactDigits));
+                                            : write_argument(digits, lua_tonumber(state, i), *box.calls));
   }
   return true;
 }
@@ -176,8 +184,9 @@ void push_common(lua_State* state) {
   lua_pushcfunction(state, write_log);
   lua_setfield(state, -2, "log");
   for (int level = 0; level < std::ssize(kLevelNames); ++level) set_number(state, kLevelNames[level], level);
-  set_text(state, "REDIS_VERSION", kRedisVersion);
-  set_number(state, "REDIS_VERSION_NUM", kRedisVersionNumber);
+  const Compat& compat = *Sandbox::of(state).options.compat;
+  set_text(state, "REDIS_VERSION", compat.version);
+  set_number(state, "REDIS_VERSION_NUM", compat.version_number);
 }
 
 }  // namespace

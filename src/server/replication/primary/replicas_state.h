@@ -151,7 +151,7 @@ class Replicas::State {
   void keep_alive(MonoTime now);
   void answer_waits(bool all);
   void answer_disk_waits(bool all);
-  void break_off_waits();
+  void break_off_waits(std::string_view new_primary);
 
   std::uint64_t full_syncs_ = 0;
   std::uint64_t partial_syncs_ = 0;

@@ -45,16 +45,16 @@ TEST(Route, StableSlotsNeedNoQuestions) {
   EXPECT_EQ(map.counted, 0);
   const auto route = judge_route({.slot = {2}}, map.topology, map.facts, {});
   EXPECT_EQ(route.target, map.other);
-  EXPECT_EQ(format_target(map.topology.node(route.target), EndpointType::kIp, false), "10.0.0.2:7001");
-  EXPECT_EQ(format_target(map.topology.node(route.target), EndpointType::kUnknownEndpoint, false), ":7001");
-  EXPECT_EQ(format_target(map.topology.node(route.target), EndpointType::kHostname, false), "?:7001");
+  EXPECT_EQ(format_target(map.topology.node(route.target), EndpointType::kIp, {}), "10.0.0.2:7001");
+  EXPECT_EQ(format_target(map.topology.node(route.target), EndpointType::kUnknownEndpoint, {}), ":7001");
+  EXPECT_EQ(format_target(map.topology.node(route.target), EndpointType::kHostname, {}), "?:7001");
 }
 
 TEST(Route, NobodyIsSentToAnAddressThatIsNotKnown) {
   Node lost = node_called('b', NodeFlag::kPrimary | NodeFlag::kNoAddress);
   lost.address = {};
   for (const auto type : {EndpointType::kIp, EndpointType::kHostname, EndpointType::kUnknownEndpoint}) {
-    EXPECT_EQ(format_target(lost, type, false), std::nullopt);
+    EXPECT_EQ(format_target(lost, type, {}), std::nullopt);
   }
 }
 

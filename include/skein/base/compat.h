@@ -1,0 +1,134 @@
+// The table of everything that `redis-compat-version` changes. Each member is one difference, with its value
+// in Redis 7.0 and in Redis 7.4. Code reads the member that it needs, and never tests the version itself.
+//
+// docs/reference/redis-versions.md lists the same differences for users. New commands and options do not
+// belong here, because they work under both settings.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include <skein/base/double_text.h>
+
+namespace skein {
+
+enum class CompatVersion : std::uint8_t { kRedis70, kRedis74 };
+inline constexpr auto kCompatVersionWords = std::to_array<std::string_view>({"7.0", "7.4"});
+
+// Replaces the tips in one command's row of COMMAND. Cluster clients choose the target nodes by them.
+struct CommandTips {
+  std::string_view command;
+  std::array<std::string_view, 3> tips;  // Unused entries are empty.
+};
+
+inline constexpr std::string_view kToAllNodes = "request_policy:all_nodes";
+inline constexpr std::string_view kAllSucceeded = "response_policy:all_succeeded";
+inline constexpr auto kTipsOfRedis74 = std::to_array<CommandTips>({
+    {"acl|deluser", {kToAllNodes, kAllSucceeded}},
+    {"acl|save", {kToAllNodes, kAllSucceeded}},
+    {"acl|setuser", {kToAllNodes, kAllSucceeded}},
+    {"client|setname", {kToAllNodes, kAllSucceeded}},
+    {"config|resetstat", {kToAllNodes, kAllSucceeded}},
+    {"config|rewrite", {kToAllNodes, kAllSucceeded}},
+    {"hpttl", {}},
+    {"httl", {}},
+    {"latency|reset", {kToAllNodes, "response_policy:agg_sum"}},
+    {"msetnx", {}},
+    {"randomkey", {"request_policy:all_shards", "response_policy:special", "nondeterministic_output"}},
+    {"scan", {"nondeterministic_output", "request_policy:special", "response_policy:special"}},
+});
+
+// Format strings for an ACL denial. The arguments are the user and the command, key or channel.
+struct DenialTexts {
+  std::string_view command;
+  std::string_view key;
+  std::string_view channel;
+};
+
+class Compat {
+  CompatVersion selected_;
+
+  template <typename T = bool>
+  [[nodiscard]] constexpr T pick(T in_70, T in_74) const {
+    return selected_ == CompatVersion::kRedis70 ? in_70 : in_74;
+  }
+  using Text = std::string_view;
+
+ public:
+  explicit constexpr Compat(CompatVersion selected) : selected_(selected) {}
+
+  // The version in HELLO, INFO, LOLWUT and scripts. The number has one byte for each part.
+  Text version = pick<Text>("7.0.15", "7.4.7");
+  int version_number = pick(0x07000f, 0x070407);
+  std::span<const CommandTips> command_tips = pick<std::span<const CommandTips>>({}, kTipsOfRedis74);
+
+  // These fields are optional, because some client libraries fail on a field that they do not know.
+  bool shows_client_watch = pick(false, true);
+  bool shows_empty_client_library = pick(false, true);
+  bool shows_consumer_activity = pick(false, true);
+  bool shows_acl_log_entry_ids = pick(false, true);
+  bool shows_zero_subexpiry = pick(false, true);
+  bool shows_table_memory_stats = pick(false, true);
+  bool shows_default_sanitize_flag = pick(false, true);
+  bool shows_listpack_lists_and_sets = pick(false, true);
+
+  // The format of scores, and of the Lua numbers that a script passes to a command.
+  DoubleFormat doubles = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShort);
+  // Whether TIME and TTLs stand still during a script or transaction.
+  bool freezes_time_in_scripts = pick(false, true);
+  // The number of cached scripts that came from EVAL; 0 means that only their size is limited.
+  std::size_t max_eval_scripts = pick<std::size_t>(0, 500);
+
+  // Whether XREADGROUP, XCLAIM and XAUTOCLAIM create or touch their consumer even if they find nothing.
+  bool empty_read_touches_consumer = pick(false, true);
+  // Whether a blocked XREADGROUP that loses its key or group fails like a new call. Otherwise it has its own
+  // error texts, and XREAD and XREADGROUP return at most 1,000 entries after a wait.
+  bool blocked_read_restarts = pick(false, true);
+  // Whether HELLO checks all options before it applies any.
+  bool hello_is_atomic = pick(false, true);
+
+  bool refuses_setid_below_deleted = pick(false, true);
+  bool refuses_minimum_lpos_rank = pick(false, true);
+  bool refuses_overflowing_timeouts = pick(false, true);
+  bool checks_bit_ranges_of_missing_keys = pick(false, true);
+  bool refuses_negative_and_empty_cursors = pick(false, true);
+
+  // Format strings whose arguments are the command's name and the special ID that it takes.
+  Text unbalanced_streams = pick<Text>(
+      "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
+      "ERR Unbalanced '{0}' list of streams: for each stream key an ID or '{1}' must be specified.");
+  DenialTexts denial_for_client = pick<DenialTexts>(
+      {"NOPERM this user has no permissions to run the '{1}' command",
+       "NOPERM this user has no permissions to access one of the keys used as arguments",
+       "NOPERM this user has no permissions to access one of the channels used as arguments"},
+      {"NOPERM User {0} has no permissions to run the '{1}' command", "NOPERM No permissions to access a key",
+       "NOPERM No permissions to access a channel"});
+  DenialTexts denial_in_script = pick<DenialTexts>(
+      {"ERR The user executing the script can't run this command or subcommand",
+       "ERR The user executing the script can't access at least one of the keys mentioned in the command arguments",
+       "ERR The user executing the script can't publish to the channel mentioned in the command"},
+      {"ERR ACL failure in script: User {0} has no permissions to run the '{1}' command",
+       "ERR ACL failure in script: No permissions to access a key",
+       "ERR ACL failure in script: No permissions to access a channel"});
+  DenialTexts denial_in_dryrun =
+      pick<DenialTexts>({"This user has no permissions to run the '{1}' command",
+                         "This user has no permissions to access the '{1}' key",
+                         "This user has no permissions to access the '{1}' channel"},
+                        {"User {0} has no permissions to run the '{1}' command",
+                         "User {0} has no permissions to access the '{1}' key",
+                         "User {0} has no permissions to access the '{1}' channel"});
+};
+
+inline constexpr std::array kCompatTable{Compat(CompatVersion::kRedis70), Compat(CompatVersion::kRedis74)};
+
+[[nodiscard]] constexpr const Compat& compat_of(CompatVersion version) {
+  return kCompatTable[static_cast<std::size_t>(version)];
+}
+
+// The behavior without the directive. Files and `--version` always name this version.
+inline constexpr const Compat& kDefaultCompat = compat_of(CompatVersion::kRedis70);
+
+}  // namespace skein

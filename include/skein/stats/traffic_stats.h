@@ -1,0 +1,64 @@
+// The statistics that need a closer look at a command: SLOWLOG's threshold, COMMANDLOG, CLUSTER SLOT-STATS
+// and HOTKEYS.
+//
+// The dispatcher compares each command's duration with `inspect_ticks`, and otherwise inspects only commands
+// with a large request or reply. A statistic that needs every command sets that threshold to 0, so one that
+// is off costs nothing.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include <skein/base/ticks.h>
+#include <skein/stats/hot_keys.h>
+#include <skein/stats/slowlog.h>
+
+namespace skein {
+
+class TrafficStats {
+ public:
+  static constexpr std::uint64_t kOff = UINT64_MAX;
+  // The dispatcher notices requests and replies of at least this size without measuring every command.
+  static constexpr std::uint64_t kNoticedBytes = std::uint64_t{256} * 1024;
+
+  struct Thresholds {
+    Ticks slow = kOff;           // For SLOWLOG.
+    Ticks latency_event = kOff;  // For LATENCY.
+    std::uint64_t large_request = kOff;
+    std::uint64_t large_reply = kOff;
+    bool counts_slots = false;
+  };
+  void configure(const Thresholds& thresholds);
+  [[nodiscard]] const Thresholds& thresholds() const { return thresholds_; }
+  [[nodiscard]] Ticks inspect_ticks() const { return inspect_ticks_; }
+
+  // Returns whether `record` has any use for a command's keys.
+  [[nodiscard]] bool wants_keys() const { return !slots_.empty() || is_tracking_keys(); }
+  // `keys` is empty for a command that has only a shard channel.
+  void record(std::span<const std::string_view> keys, Slot slot, const CallCost& cost);
+
+  [[nodiscard]] CallCost cost_of(Slot slot) const { return slots_.empty() ? CallCost{} : slots_[slot.value]; }
+  void reset_slot(Slot slot);
+  void reset_slots();
+
+  // Returns the current or last HOTKEYS session, or null.
+  [[nodiscard]] HotKeys* hot_keys() const { return hot_keys_.get(); }
+  [[nodiscard]] bool is_tracking_keys() const { return hot_keys_ != nullptr && hot_keys_->is_active(); }
+  void set_hot_keys(std::unique_ptr<HotKeys> session);
+  void stop_hot_keys(MonoTime now, CpuTime cpu);
+
+  Slowlog large_requests;
+  Slowlog large_replies;
+
+ private:
+  void update_inspect_ticks();
+
+  Ticks inspect_ticks_ = kOff;
+  Thresholds thresholds_;
+  std::vector<CallCost> slots_;  // Empty unless slots are counted.
+  std::unique_ptr<HotKeys> hot_keys_;
+};
+
+}  // namespace skein

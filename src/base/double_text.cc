@@ -1,0 +1,61 @@
+#include <skein/base/double_text.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+
+#include <nlohmann/detail/conversions/to_chars.hpp>
+
+namespace skein {
+
+namespace {
+
+// Redis uses the Grisu2 algorithm, whose digits differ from those of std::to_chars for about one double in a
+// thousand. The JSON library implements the same algorithm.
+char* write_short_double(char* out, char* end, double value) {
+  if (std::signbit(value)) *out++ = '-';
+  value = std::fabs(value);
+  if (value <= 0x1p62 && value == std::trunc(value))
+    return std::to_chars(out, end, static_cast<std::int64_t>(value)).ptr;
+
+  // The value is `digits` times ten to the power of `scale`.
+  std::array<char, kMaxDoubleText> digits{};
+  int count = 0;
+  int scale = 0;
+  nlohmann::detail::dtoa_impl::grisu2(digits.data(), count, scale, value);
+  const int exponent = count + scale - 1;
+  const auto copy = [&](int from, int to) { out = std::copy(digits.data() + from, digits.data() + to, out); };
+  const auto zeros = [&](int number) { out = std::fill_n(out, number, '0'); };
+  if (scale >= 0 && scale <= 7) {
+    copy(0, count);
+    zeros(scale);
+  } else if (scale < 0 && (scale > -7 || std::abs(exponent) < 4)) {
+    exponent >= 0 ? copy(0, exponent + 1) : zeros(1);
+    *out++ = '.';
+    zeros(std::max(-exponent - 1, 0));
+    copy(std::max(exponent + 1, 0), count);
+  } else {
+    copy(0, 1);
+    if (count > 1) *out++ = '.';
+    copy(1, count);
+    *out++ = 'e';
+    *out++ = exponent < 0 ? '-' : '+';
+    out = std::to_chars(out, end, std::abs(exponent)).ptr;
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string_view format_double(std::span<char, kMaxDoubleText> buffer, double value, DoubleFormat format) {
+  char* const begin = buffer.data();
+  char* const end = begin + buffer.size();
+  if (format == DoubleFormat::kShort && std::isnan(value)) return "nan";
+  if (format == DoubleFormat::kShort && std::isfinite(value))
+    return {begin, write_short_double(begin, end, value)};
+  return {begin, std::to_chars(begin, end, value, std::chars_format::general, 17).ptr};
+}
+
+}  // namespace skein

@@ -1,0 +1,15 @@
+// Formats log lines as `log-format` and `log-timestamp-format` require.
+#pragma once
+
+#include <memory>
+
+#include <spdlog/formatter.h>
+
+#include <skein/server/log/log.h>
+
+namespace skein {
+
+// The formatter reads `style` for each line. Messages must be valid UTF-8 without control characters.
+[[nodiscard]] std::unique_ptr<spdlog::formatter> make_line_formatter(std::shared_ptr<const LogStyle> style);
+
+}  // namespace skein
