@@ -11,6 +11,7 @@ Modes are pairs of servers:
   slots     one node whose slots come and go, CLUSTER alone
 
   differential.py --count 20000 --seed 7
+  differential.py --compat 7.4 --count 200000    (needs scripts/get-families.sh)
   differential.py --modes plain --groups strings,keys --skip-unknown
 """
 
@@ -24,7 +25,9 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from diffing.commands import FOREIGN, GROUPS, OTHER_TYPES, known_words, make_other_types_busy  # noqa: E402
 from diffing.driver import Driver, Mismatch, shown  # noqa: E402
+from diffing.versions import ROWS_OF_7_4  # noqa: E402
 from testbed import Server, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.families import release  # noqa: E402
 from testbed.resp import Connection  # noqa: E402
 
 COMMON = ["strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "sort", "keys",
@@ -39,7 +42,7 @@ MODES = {
 SHARES = {"plain": 0.55, "password": 0.1, "cluster": 0.25, "slots": 0.1}
 
 
-def start_pair(mode):
+def start_pair(mode, compat):
     options = {"enable-debug-command": "yes", "cluster-node-timeout": 15000,
                # So that collections outgrow what is kept packed.
                "hash-max-listpack-entries": 8, "hash-max-listpack-value": 40, "set-max-intset-entries": 8,
@@ -50,8 +53,9 @@ def start_pair(mode):
         options["requirepass"] = "sesame"
     servers = []
     try:
-        for binary in (server_binary(), reference_binary()):
-            servers.append(Server(binary, **options).start())
+        selected = {"redis-compat-version": compat} if compat != "7.0" else {}
+        servers.append(Server(server_binary(), **options, **selected).start())
+        servers.append(Server(release(f"redis-{compat}").binary if selected else reference_binary(), **options).start())
         for server in servers:
             with Connection(server.port) as connection:
                 # Keys whose time is over go when they are touched, at the same step on both.
@@ -63,6 +67,8 @@ def start_pair(mode):
                     # For its first two seconds redis-server's state and size are only a beginning.
                     settled = b"cluster_state:ok" if mode == "cluster" else b"cluster_size:0"
                     wait_until(lambda: settled in connection.ask("CLUSTER", "INFO"), 10, settled)
+                    # Redis 7.4 starts with that size, so only its uptime shows that the time is over.
+                    wait_until(lambda: compat == "7.0" or int(server.info("server")["uptime_in_seconds"]) >= 3, 10, "3 s of uptime")
         return servers
     except BaseException:
         for server in servers:
@@ -114,7 +120,9 @@ def run_mode(mode, count, args):
     source = random.Random(f"{args.seed} {mode}")
     groups = [group for group in MODES[mode] if not args.groups or group in args.groups.split(",")]
     rows = [row for group in groups for row in GROUPS[group]]
-    servers = start_pair(mode)
+    if args.compat == "7.4":
+        rows += [row for group in groups for row in ROWS_OF_7_4.get(group, [])]
+    servers = start_pair(mode, args.compat)
     mismatches = 0
     try:
         if args.skip_unknown:
@@ -129,7 +137,7 @@ def run_mode(mode, count, args):
         if with_other_types:
             make_other_types_busy()
         leave_out_foreign(servers[0])
-        driver = Driver(servers, rows, source, with_other_types, trace=args.trace,
+        driver = Driver(servers, rows, source, with_other_types, trace=args.trace, compat=args.compat,
                         listens=mode in ("plain", "cluster") and not args.no_events)
         if not args.no_scenes:
             enable_scenes(driver, mode)
@@ -159,6 +167,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=None)
     parser.add_argument("--count", type=int, default=10_000)
+    parser.add_argument("--compat", choices=["7.0", "7.4"], default="7.0",
+                        help="the value of redis-compat-version, and the Redis version to compare with")
     parser.add_argument("--modes", default=",".join(MODES))
     parser.add_argument("--groups", default="", help="only these of: " + ", ".join(GROUPS))
     parser.add_argument("--mismatches", type=int, default=10, help="go on until so many were found, in each mode")

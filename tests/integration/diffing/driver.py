@@ -15,6 +15,7 @@ from .grammar import PerServer, key, pattern, value
 from .invalidations import Caches, CachingConnection
 from .malformed import cut_up, malformed
 from .may_differ import may_differ
+from .versions import goes_beyond
 
 CLIENTS = 4
 CLOSED = b"<closed>"
@@ -93,7 +94,8 @@ def is_sort_within_slot(command):
 
 
 class Driver:
-    def __init__(self, servers, rows, random, with_other_types=False, protocols=(2, 3), trace=False, listens=False):
+    def __init__(self, servers, rows, random, with_other_types=False, protocols=(2, 3), trace=False, listens=False,
+                 compat="7.0"):
         self.servers = servers
         self.rows = rows
         self.random = random
@@ -103,6 +105,7 @@ class Driver:
         self.clients = [Client(servers, protocols[index % len(protocols)]) for index in range(CLIENTS)]
         self.in_cluster = b"cluster_enabled:1" in self.sides[0].request("INFO", "cluster")
         self.scenes = []
+        self.compat = compat
         self.names = set()
         self.settings = [self._settings(side) for side in self.sides]
         self.with_other_types = with_other_types
@@ -143,7 +146,7 @@ class Driver:
             command = random_command(rows, self.random)
         if command[0].upper() == b"ZREMRANGEBYLEX" and len(command) > 1 and self._is_unspecified(command):
             return  # each would be left with other members
-        if self.in_cluster and is_sort_within_slot(command):
+        if self.in_cluster and is_sort_within_slot(command) or goes_beyond(self.compat, command):
             return
         self.command(client, command)
 
@@ -384,6 +387,9 @@ class Driver:
                 [b"GET", *key(self.random)], [b"MGET", *key(self.random), *key(self.random)], [b"INCR", b"counter"],
                 [b"PING"], [b"WATCH", *key(self.random)], [b"nosuch"], [b"CLIENT", b"SETNAME", b"mid"],
                 [b"CLIENT", b"GETNAME"]]
+        # Redis 7.4.7 sends no reply to a failed AUTH that follows another command in a pipeline.
+        if self.compat == "7.4":
+            pool.remove([b"AUTH", b"x", b"y"])
         requests = [self.random.choice(pool) for _ in range(self.random.randint(3, 40))]
         # Whatever state that left, from here on the marker is answered with itself.
         requests += [[b"DISCARD"], [b"RESET"], [b"AUTH", b"sesame"], [b"ECHO", marker]]

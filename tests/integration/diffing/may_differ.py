@@ -145,10 +145,12 @@ OWN_ADMIN_COMMANDS = {
     b"cluster|bootstrap", b"cluster|doctor", b"config|reload",
     b"cluster|migrateslots", b"cluster|getslotmigrations", b"cluster|cancelslotmigrations", b"cluster|syncslots",
     b"cluster|rebalance", b"cluster|drain", b"cluster|summary",
+    b"commandlog|get", b"commandlog|len", b"commandlog|reset", b"hotkeys|get", b"hotkeys|reset", b"hotkeys|start", b"hotkeys|stop",
 }
 # All commands that redis-server 7.0 lacks.
 OWN_COMMANDS = OWN_ADMIN_COMMANDS | {
-    b"waitaof",
+    b"waitaof", b"cluster|myshardid", b"cluster|slot-stats", b"clusterscan", b"commandlog", b"commandlog|help", b"hotkeys",
+    b"hotkeys|help", b"client|capa", b"script|show", b"increx", b"xackdel", b"xdelex", b"xnack",
     b"client|no-touch", b"client|setinfo", b"delex", b"delifeq", b"digest", b"msetex",
     b"hexpire", b"hpexpire", b"hexpireat", b"hpexpireat", b"hpersist", b"httl", b"hpttl", b"hexpiretime", b"hpexpiretime",
     b"hgetex", b"hgetdel", b"hsetex",
@@ -259,9 +261,24 @@ def command_rows(reply):
             for row in reply[1] if row[1] is not None}
 
 
+# The columns of COMMAND INFO in which Skein agrees with only one of Redis 7.0 and 7.4, whichever version it reports.
+# docs/reference/redis-versions.md lists them.
+ARITY, FLAGS, CATEGORIES, KEY_SPECS = 1, 2, 6, 8
+COLUMNS_OF_ONE_VERSION = {
+    **dict.fromkeys([b"zrank", b"zrevrank", b"command|getkeys", b"command|getkeysandflags"], {ARITY}),
+    **dict.fromkeys([b"blpop", b"brpop", b"blmove", b"brpoplpush", b"bzpopmin", b"bzpopmax", b"cluster|slots", b"cluster|shards"],
+                    {FLAGS}),
+    b"wait": {FLAGS, CATEGORIES},
+    b"sinterstore": {KEY_SPECS},
+}
+
+
 def same_rows(mine, reference):
     """What there is has to be equal; commands and subcommands of later milestones may be missing."""
-    return all(name in reference and row[:9] == reference[name][:9] and same_rows(row[9], reference[name][9])
+    def compared(name, row):
+        return [value for column, value in enumerate(row[:9]) if column not in COLUMNS_OF_ONE_VERSION.get(name, ())]
+
+    return all(name in reference and compared(name, row) == compared(name, reference[name]) and same_rows(row[9], reference[name][9])
                for name, row in mine.items() if name not in OWN_COMMANDS)
 
 
@@ -274,13 +291,19 @@ def command_docs(ours, theirs):
     def docs_by_name(reply):
         return {name[1]: structure(entry) for name, entry in as_pairs(reply)}
 
+    def older_arguments(arguments):
+        """Leaves out the options that came after Redis 7.0."""
+        described = [{name[1]: value for name, value in as_pairs(each)} for each in arguments[1]]
+        return [{name: older_arguments(value) if name == b"arguments" else value for name, value in each.items()}
+                for each in described if each.get(b"since", ("$", b""))[1] < b"7.1"]
+
     def structure(entry):
         fields = {field[1]: value for field, value in as_pairs(entry)
                   if field[1] not in (b"summary", b"complexity", b"replaced_by")}
         if b"history" in fields:
             fields[b"history"] = [change[1][0] for change in fields[b"history"][1]]
-        if b"arguments" in fields:  # SET has options of a later version
-            fields[b"arguments"] = [each for each in fields[b"arguments"][1] if ("$", b"8.4.0") not in each[1]]
+        if b"arguments" in fields:
+            fields[b"arguments"] = older_arguments(fields[b"arguments"])
         if b"subcommands" in fields:
             fields[b"subcommands"] = docs_by_name(fields[b"subcommands"])
         return fields

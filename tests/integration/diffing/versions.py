@@ -1,0 +1,37 @@
+"""What the differential test does differently for each value of `redis-compat-version`."""
+
+from .collections import SCAN_ALL, member
+from .commands import no_id
+from .grammar import key, many, maybe, one
+from .streams import CONSUMER, COUNT, GROUP, any_id, stream
+
+# The options that Redis 7.4 added, by the group of commands.py that they join.
+ROWS_OF_7_4 = {
+    "hashes": [(1, "HSCAN", key, SCAN_ALL, "NOVALUES")],
+    "zsets": [(3, one("ZRANK", "ZREVRANK"), key, member, "WITHSCORE"), (1, "ZSCAN", key, SCAN_ALL, "NOVALUES")],
+    "streams": [
+        (2, "XREAD", maybe(0.4, COUNT), "STREAMS", many(2, 2, stream), b"+", one(b"+", any_id)),
+        (1, "XREADGROUP", "GROUP", GROUP, CONSUMER, "STREAMS", stream, b"+"),
+    ],
+    "connection": [(1, "CLIENT", "KILL", "MAXAGE", one(b"100000", b"0", b"-1", b"abc"), maybe(0.3, "ID", no_id))],
+}
+
+
+def goes_beyond(version, command):
+    """Returns whether the command may use an option or value that Skein has and this Redis version lacks."""
+    words = [word.upper() if isinstance(word, bytes) else b"1" for word in command]
+    if words[:2] == [b"CLIENT", b"LIST"]:
+        # Redis takes either one TYPE or a list of IDs.
+        filters = [word for word in words[2:] if word in (b"TYPE", b"ID")]
+        return len(filters) > 1 or len(words) > 4 and words[2] == b"TYPE"
+    if words[:2] == [b"CONFIG", b"SET"]:
+        # Skein takes the values of both versions, and its error texts list them all.
+        return (b"MAXMEMORY-SAMPLES" if version == "7.4" else b"LOGLEVEL") in words
+    if version == "7.4":
+        # COMMAND DOCS describes arguments in the form of 7.0 under both settings.
+        return words[:2] == [b"COMMAND", b"DOCS"]
+    if words[:2] == [b"CLIENT", b"KILL"]:
+        return b"MAXAGE" in words
+    if words[0] in (b"ZRANK", b"ZREVRANK"):
+        return len(words) > 3
+    return words[0] in (b"XREAD", b"XREADGROUP") and any(word.split(b"\0")[0] == b"+" for word in words)
