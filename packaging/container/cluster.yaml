@@ -9,6 +9,7 @@ name: skein-cluster
 x-node: &node
   image: skein
   restart: unless-stopped
+  # Add --redis-compat-version 7.4 to report Redis 7.4 instead of 7.0. See docs/reference/redis-versions.md.
   command: >-
     --cluster-enabled yes --appendonly yes
     --cluster-seeds node1:6379 node2:6379 node3:6379 node4:6379 node5:6379 node6:6379

@@ -59,6 +59,7 @@ spec:
             --availability-zone, "$(NODE_NAME)",
             --cluster-failback, "yes",
             --sync-replication, "yes",
+            --redis-compat-version, "7.4",
             --appendonly, "yes",
             --maxmemory, 1gb,
             --metrics-port, "9121",

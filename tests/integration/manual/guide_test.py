@@ -70,7 +70,7 @@ class Guide(unittest.TestCase):
         self.assertIn("The dashboard is at http://127.0.0.1:27000/", output)
         self.assertRegex(output, r"redis-cli -p 7002 role\nslave\n")
 
-    def test_quickstart_waits_for_synchronous_replicas(self):
+    def test_quickstart_waits_for_synchronous_replicas_and_keeps_its_settings(self):
         self.walk("""
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
@@ -80,13 +80,15 @@ class Guide(unittest.TestCase):
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
             redis-cli -p 7003 config get sync-replication | grep -x yes
+            for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.4\\.'; done
         """)
 
-    def test_quickstart_leaves_an_existing_cluster_asynchronous(self):
+    def test_quickstart_does_not_change_the_settings_of_an_existing_cluster(self):
         self.walk("""
             mkdir -p quickstart/{7000..7005}
             scripts/quickstart.sh
             for port in {7000..7005}; do redis-cli -p $port info cluster | grep sync_replication_state:off; done
+            for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.0\\.'; done
         """)
 
 

@@ -146,6 +146,7 @@ class WithVolumes(Kubernetes):
         self.create()
         for pod in self.pods.values():
             self.assertNotRegex(pod.ask_text("CLUSTER", "DOCTOR"), "kSameHost|kMajorityOnOneHost")
+            self.assertIn("redis_version:7.4.", pod.ask_text("INFO", "server"))
         self.roll(keeps_volumes=True)
         self.assert_has_all_keys()
         for pod in list(self.pods.values()):
