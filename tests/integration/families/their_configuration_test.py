@@ -38,8 +38,7 @@ class Configuration:
         self.file.write_text("".join(f'{name} "{value}"\n' for name, value in later.items()))
         with self.server() as skein:
             warned = [line for line in skein.log().splitlines() if "has no effect here" in line]
-        # Valkey's default is not Redis's.
-        self.assertEqual([], [line for line in warned if "hide-user-data-from-log" not in line])
+        self.assertEqual([], warned)
 
     def test_it_has_the_directives_that_are_said_to_be_its(self):
         rows = re.findall(r'\("([a-z0-9-]+)", "([^"]+)"', (REPOSITORY / "src/config/later_directives.cc").read_text())
@@ -60,8 +59,7 @@ class Configuration:
             theirs.ask("ACL", "SETUSER", "shop", "on", ">word", "~shop:*", "+@read", "(~other +set)")
             theirs.ask("CONFIG", "REWRITE")
         with self.server() as skein:
-            self.assertEqual(["secret", "77"], [settings(skein)[name] for name in ("masterauth", "slowlog-max-len")])
-            self.assertIn("set-max-listpack-entries has no effect here", skein.log())
+            self.assertEqual(changes, {name: settings(skein)[name] for name in changes})
             self.assertEqual(b"OK", skein.ask("ACL", "DRYRUN", "shop", "SET", "other", "v"))
             skein.ask("CONFIG", "SET", "maxmemory", 10**9)
             skein.ask("CONFIG", "REWRITE")

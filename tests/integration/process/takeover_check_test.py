@@ -13,6 +13,9 @@ from testbed.families import for_each, needs, newer_than_reference, release  # n
 from testbed.resp import texts  # noqa: E402
 from testbed.tls import tls_server  # noqa: E402
 
+KEEP_THE_DEFAULT_VERSION = "Leave redis-compat-version unset"
+SELECT_THE_NEWER_VERSION = "Add `redis-compat-version 7.4`"
+
 
 def check(address, *words, **environment):
     done = subprocess.run([server_binary(), "--check-takeover", address, *map(str, words)], stdout=subprocess.PIPE,
@@ -27,6 +30,7 @@ class OfTheReference(unittest.TestCase):
             code, told = check(redis.address)
             self.assertEqual(0, code, told)
             self.assertIn("Redis 7.0.15, mode standalone", told)
+            self.assertIn(KEEP_THE_DEFAULT_VERSION, told)
             self.assertEqual("1", redis.info("persistence")["rdb_changes_since_last_save"])
 
     def test_its_file_gives_the_password_and_is_judged_line_by_line(self):
@@ -49,23 +53,28 @@ class OfTheReference(unittest.TestCase):
         self.assertIn("redis.conf:1: loadmodule", told)
         self.assertIn("redis.conf:3: import-mode", told)
 
+    def test_a_server_that_reports_7_4_needs_that_version(self):
+        with Server(redis_compat_version="7.4") as server:
+            self.assertIn(SELECT_THE_NEWER_VERSION, check(server.address)[1])
+
     def test_as_a_named_user(self):
         with Server(reference_binary()) as redis, redis.connect() as client:
             client.ask("ACL", "SETUSER", "admin", "on", ">a", "+@all", "~*")
             client.ask("ACL", "SETUSER", "default", "off")
             self.assertEqual(0, check(f"admin@{redis.address}", REDISCLI_AUTH="a")[0])
 
-    def test_a_function_that_asks_for_the_clock(self):
+    def test_a_function_may_ask_for_the_clock(self):
         with Server(reference_binary()) as redis:
             redis.ask("FUNCTION", "LOAD", "#!lua name=timed\nredis.register_function('now', function() return os.clock() end)")
             code, told = check(redis.address)
-            self.assertEqual((1, True), (code, 'library "timed" uses os.clock' in told))
+            self.assertEqual(0, code, told)
 
     def test_a_library_is_reported_exactly_when_it_fails_in_skein(self):
         with Server(reference_binary()) as redis, Server() as skein, skein.connect() as client:
             for body, works in (("return cjson.newer(true)", False), ("local cjson = cjson return 'a'..cjson . newer()", False),
                                 ("redis.setresp(3) return cjson.encode({redis.call('ping'), math.pi, cjson.null})", True),
-                                ("-- os.clock()\n--[=[ ]] os.clock() ]=] return 'it\\'s os.clock' .. [[os.clock]]", True),
+                                ("-- os.time()\n--[=[ ]] os.time() ]=] return 'it\\'s os.time' .. [[os.time]]", True),
+                                ("return os.time()", False),
                                 ("local server = {os = {name = 1}} return server.os.name", True)):
                 for server in (redis, skein):
                     server.ask("FUNCTION", "LOAD", "REPLACE", f"#!lua name=app\nredis.register_function('f', function() {body} end)")
@@ -114,6 +123,7 @@ class AsItComes:
             with self.release.server(cluster_enabled=cluster) as server:
                 code, told = check(server.address)
                 self.assertEqual(0, code, told)
+                self.assertIn(KEEP_THE_DEFAULT_VERSION if self.release.version < (7, 2) else SELECT_THE_NEWER_VERSION, told)
 
 
 class InUse(unittest.TestCase):
@@ -127,9 +137,10 @@ class InUse(unittest.TestCase):
             client.ask("VADD", "vectors", "VALUES", "2", "1", "1", "one")
             code, told = check(server.address)
         self.assertEqual(1, code)
-        for line in ('1 keys of type "array", such as "array"', '1 keys of type "vectorset", such as "vectors"', 'command "xdelex"',
+        for line in ('1 keys of type "array", such as "array"', '1 keys of type "vectorset", such as "vectors"',
                      'command "arset", with 1 calls', 'setting maxmemory-policy "allkeys-lrm"'):
             self.assertIn(line, told)
+        self.assertNotIn("xdelex", told)
 
     @needs("valkey-9.1")
     def test_databases_in_a_cluster_of_valkey(self):
@@ -148,9 +159,9 @@ class InUse(unittest.TestCase):
 class LaterCommands(unittest.TestCase):
     def test_the_reason_stands_behind_the_words_of_redis(self):
         with Server() as skein, Server(reference_binary()) as redis, skein.connect() as ours, redis.connect() as theirs:
-            for words, reason in ((("XDELEX", "s", "IDS", "1", "1-1"), b"(a command of Redis 8.2 that Skein does not have; instead: XDEL)"),
+            for words, reason in ((("XCFGSET", "s"), b"(a command of Redis 8.6 that Skein does not have)"),
                                   (("json.get", "k"), b"(a command of the JSON module that Skein does not have)"),
-                                  (("CLIENT", "capa", "redirect"), b" (a command of Valkey 8.0 that Skein does not have)"),
+                                  (("CLIENT", "import-source", "on"), b" (a command of Valkey 8.1 that Skein does not have)"),
                                   (("XDELE",), b"")):
                 self.assertEqual(theirs.request(*words)[:-2] + reason + b"\r\n", ours.request(*words))
 
