@@ -4,8 +4,10 @@ Rows are those of commands.py. `ROWS` has them by family; `is_comparable` leaves
 at fault or the families disagree, and `may_differ_from` says which different replies mean the same.
 """
 
+import hashlib
+
 from .expiring_fields import FIELD_COMMANDS, FIELD_ROWS, are_near_times, is_field_call_comparable
-from .grammar import key, lifetime, many, maybe, moment, one, some, value, words
+from .grammar import key, lifetime, many, maybe, moment, one, pattern, some, value, words
 from .may_differ import may_differ
 
 # Few values, so that conditions are met; with their digests.
@@ -14,6 +16,9 @@ TEXT = one(*DIGESTS, *DIGESTS, b"03", value)
 DIGEST = one(*DIGESTS.values(), *DIGESTS.values(), DIGESTS[b"abc"].upper(), b"z" * 16, b"0" * 15, b"0" * 17, b"")
 EXPIRY = one("KEEPTTL", words("EX", lifetime), words("PX", lifetime), words("EXAT", moment), words("PXAT", moment))
 COMPARISON = one(words("IFEQ", TEXT), words("IFNE", TEXT), words("IFDEQ", DIGEST), words("IFDNE", DIGEST))
+SCORES = (b"1", b"2.5", b"-inf")
+SCRIPTS = {hashlib.sha1(text).hexdigest().encode(): text
+           for text in (b"return 1", b"", b"#!lua flags=no-writes\nreturn '\xff'\r\n", b"return 2 --" + b"x" * 20000)}
 
 
 def counted_pairs(random):
@@ -54,6 +59,14 @@ ROWS = {
         (5, "DELIFEQ", key, TEXT),
     ],
 }
+# Commands of Valkey that only read, with those that create data for them.
+VALKEY_READS = [
+    (2, "ZADD", b"zset", many(1, 3, one(*SCORES), TEXT)),
+    (2, "ZSCAN", one(b"zset", b"zset", key), b"0", "COUNT", b"10000", some("NOSCORES", "NOSCORES", words("MATCH", pattern))),
+    (0.5, one("HSCAN", "SSCAN"), key, b"0", "NOSCORES"),
+    (0.5, "SCRIPT", one(words("LOAD", one(*SCRIPTS.values())), "FLUSH")),
+    (1, "SCRIPT", "SHOW", one(*SCRIPTS, *(name.upper() for name in SCRIPTS), b"0" * 40, b"abc", b"")),
+]
 # Of these Valkey's errors have texts of their own, and ours are Redis's.
 WORDED_BY_REDIS = {b"MSETEX"} | FIELD_COMMANDS
 
@@ -62,6 +75,9 @@ def is_comparable(family, command):
     upper = [word.upper() for word in command]
     if upper[0] in FIELD_COMMANDS:
         return is_field_call_comparable(family, upper)
+    if upper[0] == b"ZADD" and b"zset" in command:
+        # It only creates data for ZSCAN. Valkey refuses some forms of numbers that Redis accepts.
+        return all(score in SCORES for score in command[2::2])
     if upper[0] == b"COMMAND":
         return len(command) > 3  # 7.0 wants an argument behind the name
     if family == "redis" and upper[0] == b"SET" and b"GET" in upper[3:]:

@@ -1,11 +1,14 @@
-"""Writes that newer servers have and that reach Skein only in a primary's stream (families/following_test.py).
+"""Random writes for the replication tests. Rows have the format of commands.py.
 
-Rows are those of commands.py. A server that lacks one refuses it, and sends nothing.
+`NEWER_WRITES` has the writes of newer servers, including those that Skein accepts only from a primary
+(families/following_test.py). A server that lacks one refuses it, and propagates nothing. `VERSION_DEPENDENT_ROWS` has the
+writes whose effect depends on `redis-compat-version` (replicas/newer_writes_test.py).
 """
 
 from .derived import BITS_KEY, GEO_COUNT, GEO_KEY, ORDER, TOWN
 from .grammar import key, lifetime, many, maybe, one, small, some, value, words
 from .newer import EXPIRY, ROWS
+from .redis8 import MEMBER, SORTED_SET, SORTED_SET_ROWS, STREAM_ROWS, next_id, recent_id
 from .streams import CONSUMER, COUNT, FIELDS, GROUP, any_id, new_id, stream
 
 REFERENCES = one("KEEPREF", "DELREF", "ACKED", "ACKED")
@@ -93,3 +96,50 @@ NEWER_WRITES = {
     "bitmaps": [(10, "BITOP", one("DIFF", "DIFF1", "ANDOR", "ONE"), BITS_KEY, many(1, 4, BITS_KEY))],
     "geo": PLACE_WRITES,
 }
+
+# There is no subnormal number here, because after parsing one, Redis 7.0 fails every numeric SORT.
+LUA_NUMBER = one(b"0.1", b"1/3", b"1e17", b"1e21", b"1e-7", b"2^53", b"-2.5", b"3", b"0.1+0.2", b"1e308", b"1e-300", b"1/0")
+
+
+def script_with_number(random):
+    call = random.choice([b"'SET', KEYS[1], %s", b"'APPEND', KEYS[1], %s", b"'INCRBYFLOAT', KEYS[1], %s",
+                          b"'INCREX', KEYS[1], 'BYFLOAT', %s", b"'RPUSH', KEYS[2], %s", b"'SADD', KEYS[3], %s",
+                          b"'HSET', KEYS[4], %s, 1", b"'HINCRBYFLOAT', KEYS[4], 'f', %s", b"'ZADD', KEYS[5], 1, %s",
+                          b"'ZINCRBY', KEYS[5], %s, 'f'", b"'SET', KEYS[1], redis.call('ZINCRBY', KEYS[5], %s, 'g')"])
+    return [b"return redis.call(%s)" % (call % LUA_NUMBER(random)[0]), b"5", b"string", b"list", b"set", b"hash", b"{z}a"]
+
+
+def new_consumer(random):
+    return [b"c%d" % random.randrange(40)]
+
+
+VERSION_DEPENDENT_ROWS = {
+    "numbers": [
+        *SORTED_SET_ROWS,
+        (30, "EVAL", script_with_number),
+        (3, "ZINCRBY", SORTED_SET, one(b"0.1", b"1e-7", b"1e17"), MEMBER),
+        (2, one("ZPOPMIN", "ZPOPMAX"), SORTED_SET),
+        (2, "ZRANGESTORE", b"{z}out", SORTED_SET, b"(0.1", b"inf", "BYSCORE"),
+        (2, "SORT", one(b"list", b"set"), "STORE", b"sorted"),
+    ],
+    "streams": [
+        *STREAM_ROWS,
+        (10, "XREADGROUP", "GROUP", GROUP, new_consumer, maybe(0.3, "NOACK"), "STREAMS", stream, b">"),
+        (6, "XAUTOCLAIM", stream, GROUP, new_consumer, b"100000000", b"-"),
+        (4, "XCLAIM", stream, GROUP, new_consumer, b"100000000", recent_id),
+        # After the trim, XSETID can go below the highest deleted ID, which only 7.4 refuses.
+        (4, "EVAL", b"redis.call('XADD', KEYS[1], ARGV[1], 'f', 'v') redis.call('XDEL', KEYS[1], ARGV[1]) "
+                    b"redis.call('XTRIM', KEYS[1], 'MINID', ARGV[2]) return redis.call('XSETID', KEYS[1], ARGV[2])",
+         b"1", stream, next_id, recent_id),
+        (4, "XSETID", stream, one(recent_id, next_id), maybe(0.3, "MAXDELETEDID", recent_id)),
+    ],
+}
+
+
+def reads_history(command):
+    """Returns whether the command may read a consumer's history. As in Redis, its new delivery counts are not propagated."""
+    upper = [word.upper() for word in command]
+    if upper[0] != b"XREADGROUP" or b"STREAMS" not in upper:
+        return False
+    streams = command[upper.index(b"STREAMS") + 1:]
+    return any(word != b">" for word in streams[len(streams) // 2:])

@@ -12,6 +12,8 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
+from diffing.newer_writes import reads_history  # noqa: E402
+from diffing.redis8 import DATA_ROWS  # noqa: E402
 from testbed import wait_until  # noqa: E402
 from testbed.common_data import read_all  # noqa: E402
 from testbed.families import for_each  # noqa: E402
@@ -25,7 +27,12 @@ COMPARED_EVERY = 25
 
 
 def values(server):
-    return {name: found[:2] for name, found in read_all(server).items()}
+    found = {name: each[:2] for name, each in read_all(server).items()}
+    for kind, value in found.values():
+        for group in value[2] if kind == "stream" else ():
+            # Only Skein hides the consumer with the empty name, which owns the entries that XNACK has released.
+            group[3][:] = [consumer for consumer in group[3] if consumer]
+    return found
 
 
 @for_each()
@@ -66,7 +73,8 @@ class EachWrite:
                     for number in range(0, COUNT, COMPARED_EVERY):
                         if number % 300 == 0:
                             client.ask("FLUSHALL")
-                        commands = [random_command(GROUPS[name], chance) for _ in range(COMPARED_EVERY)]
+                        commands = [random_command(GROUPS[name] + DATA_ROWS.get(name, []), chance) for _ in range(COMPARED_EVERY)]
+                        commands = [words for words in commands if not reads_history(words)]
                         done = [words for words in commands if not makes_minus_zero(words) and client.request(*words)[:1] != b"-"]
                         client.ask("WAIT", 1, 0)
                         self.assert_same_data(primary, replica, done)

@@ -17,9 +17,10 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
+from diffing.contents import ask_all, bare, pairs  # noqa: E402
 from diffing.newer import is_comparable  # noqa: E402
 from diffing.newer_writes import NEWER_WRITES  # noqa: E402
-from testbed import parse_reply, request_bytes, wait_until  # noqa: E402
+from testbed import wait_until  # noqa: E402
 from testbed.families import for_each, newer_than_reference  # noqa: E402
 from testbed.replication import follow, makes_minus_zero, server_of, syncs, wait_caught_up  # noqa: E402
 
@@ -30,19 +31,6 @@ BATCH = 10
 FLUSH_EVERY = 300
 # Valkey takes expiries of fields beyond the latest that Redis and Skein can hold, which is behind this one.
 FAR_FUTURE = 2**45
-
-
-def bare(reply):
-    return [bare(each) for each in reply[1]] if isinstance(reply[1], list) else reply[1]
-
-
-def ask_all(client, commands):
-    client.send(b"".join(request_bytes(*command) for command in commands))
-    return [bare(parse_reply(client.read_reply())) for _ in commands]
-
-
-def pairs(flat):
-    return dict(zip(flat[::2], flat[1::2]))
 
 
 def stream_of(reply, release):

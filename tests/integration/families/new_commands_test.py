@@ -2,7 +2,8 @@
 """Random calls of the commands that came after 7.0 are answered as the newest server of each family answers them.
 
 A redis-server 7.0 follows Skein meanwhile: it has to understand all that it is sent. SKEIN_STEPS says how many calls a
-family gets (200,000), SKEIN_SEED which.
+family gets (200,000), SKEIN_SEED which. The data commands of Redis 8 get a tenth of that number for each type, because
+the data and the keyspace events are also compared after each call.
 """
 
 import os
@@ -13,8 +14,12 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import random_command  # noqa: E402
-from diffing.newer import ROWS, is_comparable, may_differ_from  # noqa: E402
-from testbed import parse_reply, request_bytes  # noqa: E402
+from diffing.contents import differences, read_contents, replies_to  # noqa: E402
+from diffing.events import Ears, without  # noqa: E402
+from diffing.newer import ROWS, VALKEY_READS, is_comparable, may_differ_from  # noqa: E402
+from diffing.redis8 import DATA_ROWS  # noqa: E402
+from diffing.redis8_exceptions import is_allowed_difference, is_comparable_in, same_reply  # noqa: E402
+from testbed import parse_reply  # noqa: E402
 from testbed.families import for_each  # noqa: E402
 from testbed.replication import OPTIONS, follow, server_of, syncs, wait_same_data  # noqa: E402
 
@@ -23,11 +28,6 @@ SEED = int(os.environ.get("SKEIN_SEED", 1))
 BATCH = 50
 # Small data is emptied by a command more often.
 FLUSH_EVERY = 2000
-
-
-def replies_to(client, commands):
-    client.send(b"".join(request_bytes(*command) for command in commands))
-    return [client.read_reply() for _ in commands]
 
 
 @for_each(["redis-8.8", "valkey-9.1"])
@@ -58,7 +58,8 @@ class NewCommands:
                               f"  {self.release}: {theirs!r:.400}\nbefore it:{before}")
 
     def test_replies(self):
-        self.compare(self.enterContext(server_of("skein")), ROWS[self.release.family], STEPS)
+        rows = ROWS[self.release.family] + (VALKEY_READS if self.release.is_valkey else [])
+        self.compare(self.enterContext(server_of("skein")), rows, STEPS)
 
     def test_a_replica_of_7_0_follows(self):
         skein = self.enterContext(server_of("skein"))
@@ -70,6 +71,55 @@ class NewCommands:
             replies_to(client, self.random_batch(ROWS[self.release.family], chance))
             wait_same_data(skein, replica)
         self.assertEqual(syncs(skein), (1, 0))
+
+
+@for_each(["redis-8.8"])
+class DataCommands:
+    def setUp(self):
+        # Small nodes make approximate trimming remove entries from short streams.
+        servers = [self.enterContext(server_of("skein", redis_compat_version="7.4", stream_node_max_entries=4)),
+                   self.enterContext(self.release.server(stream_node_max_entries=4))]
+        self.clients, self.readers = ([self.enterContext(server.connect()) for server in servers] for _ in range(2))
+        self.ears = Ears(servers)
+        self.addCleanup(self.ears.close)
+
+    def run_and_compare(self, command, before, where):
+        """Returns the data of Redis after the command."""
+        where += f": {command!r:.400}\nbefore it: {({part: each for part, each in before.items() if part[0] in command})!r:.3000}"
+        ours, theirs = (client.request(*command) for client in self.clients)
+        self.assertTrue(ours == theirs or same_reply(command, parse_reply(ours), parse_reply(theirs)),
+                        f"{where}\n  Skein: {ours!r:.1000}\n  Redis: {theirs!r:.1000}")
+        events = self.ears.hear(self.readers)
+        # As in the differential test, a command may be refused before or after the lookup of its key.
+        self.assertEqual(*(without(b"keymiss", each) if theirs.startswith(b"-") else each for each in events), where)
+        contents = [read_contents(reader) for reader in self.readers]
+        found = [each for each in differences(*contents) if not is_allowed_difference(*each)]
+        self.assertFalse(found, f"{where}\n(part, Skein, Redis) is {found[:1]!r:.3000}")
+        return contents[1]
+
+    def compare(self, name):
+        chance = random.Random(f"{name} {SEED}")
+        contents = {}
+        for step in range(STEPS // 10):
+            if step % 300 == 0:
+                for client in self.clients:
+                    client.ask("HELLO", 2 + step // 300 % 2)
+                contents = self.run_and_compare([b"FLUSHALL"], contents, "")
+            command = random_command(DATA_ROWS[name], chance)
+            if is_comparable_in(contents, command):
+                contents = self.run_and_compare(command, contents, f"seed {SEED}, step {step}")
+
+    def test_streams(self):
+        self.compare("streams")
+
+    def test_increx(self):
+        self.compare("strings")
+
+    def test_bitop(self):
+        self.compare("bitmaps")
+
+    def test_aggregate_count(self):
+        self.compare("zsets")
 
 
 if __name__ == "__main__":

@@ -57,10 +57,6 @@ class NewerFilesTest(unittest.TestCase):
     def assert_holds(self, server, answers, keys_expire=True):
         wanted = {name: ast.literal_eval(text) for name, text in lines_of(answers).items()}
         found = {name.decode(): value for (_, name), value in read_all(server, "expiring:small" in wanted).items()}
-        for kind, value, _ in found.values():
-            for group in value[2] if kind == "stream" else ():
-                # Redis does not list it as the consumer of entries released with XNACK.
-                group[3][:] = [consumer for consumer in group[3] if consumer]
         if not keys_expire:
             wanted = {name: (kind, value, None) for name, (kind, value, _) in wanted.items()}
         self.assertEqual(wanted, found)
@@ -117,7 +113,7 @@ class OfEachVersion(NewerFilesTest):
 class Streams(NewerFilesTest):
     def test_what_was_given_back_can_be_claimed_here_and_in_redis_7_0(self):
         server = self.server(NEWEST / "all.rdb").start()
-        self.assertRegex(server.log(), r'1 key \("stream"\): entries released with XNACK')
+        self.assertNotIn("XNACK", server.log())
         self.assertRegex(server.log(), r'1 key \("idempotent"\): the idempotent ids')
         server.ask("DEL", "expiring:small", "expiring:large")
         server.ask("SAVE")
@@ -151,7 +147,8 @@ class Payloads(NewerFilesTest):
         self.assertEqual((6, 4), (older.ask("XLEN", "stream"), older.ask("SCARD", "set:small")))
         self.assertEqual(4, older.ask("SCARD", "copied"))
         self.assertGreater(older.ask("TTL", "set:small"), 0)
-        self.assertIn('RESTORE of 1 key ("stream"): entries released with XNACK', server.log())
+        server.ask("RESTORE", "idempotent", 0, payloads_of(NEWEST)["idempotent"])
+        self.assertIn('RESTORE of 1 key ("idempotent"): the idempotent ids', server.log())
 
     def test_only_a_primary_may_leave_the_checksum_out(self):
         unsummed = payloads_of(NEWEST)["number"][:-8] + bytes(8)

@@ -13,6 +13,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
+from diffing.redis8 import DATA_ROWS  # noqa: E402
 from diffing.streams import STREAM_KEYS  # noqa: E402
 from testbed import wait_until  # noqa: E402
 from testbed.replication import follow, makes_minus_zero, server_of  # noqa: E402
@@ -66,7 +67,7 @@ class EveryWrite(unittest.TestCase):
                     # Small data is compared quickly, and is emptied by a command more often.
                     if number % 300 == 0:
                         self.clients[0].ask("FLUSHALL")
-                    words = random_command(GROUPS[name], chance)
+                    words = random_command(GROUPS[name] + DATA_ROWS.get(name, []), chance)
                     if not makes_minus_zero(words):
                         self.clients[0].request(*words)
                         self.assert_same_data(name == "streams", words)
