@@ -183,6 +183,22 @@ class Replicas(Case):
             self.write_and_compare(client, replicas, [["XNACK", "{a}s", "g", "FATAL", "IDS", 1, 5], command, read_history])
             self.assertIn((b"5-0", b"d", 2**63 - 1), read_contents(client)[b"{a}s", (b"g", "pending")], command)
 
+    def test_effects_on_thousands_of_entries_reach_replicas(self):
+        """The primary splits such an effect into several commands."""
+        primary, replicas = self.start("skein"), self.older_servers()
+        for replica in replicas:
+            follow(replica, primary)
+        client = self.enterContext(primary.connect())
+        ids = range(1, 4401)
+        replies_to(client, [*(["XADD", "s", number, "f", "v"] for number in ids), ["XGROUP", "CREATE", "s", "g", 0],
+                            ["XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"], ["XACK", "s", "g", *ids[::2]]])
+        self.assertEqual(client.ask("XTRIM", "s", "MAXLEN", 0, "ACKED"), 2200)
+        self.assertEqual(client.ask("XNACK", "s", "g", "SILENT", "IDS", 1100, *ids[1::4]), 1100)
+        self.write_and_compare(client, replicas, [["EVAL", "redis.call(unpack(ARGV))", 0, "XREADGROUP", "GROUP", "g", "d",
+                                                   "COUNT", 1050, "CLAIM", ONE_DAY, "STREAMS", "s", ">"]])
+        self.write_and_compare(client, replicas, [["XTRIM", "s", "MAXLEN", 10, "DELREF"]])
+        self.assertEqual(client.ask("XPENDING", "s", "g")[0], (":", 10))
+
     def test_a_full_sync_has_the_same_data(self):
         primary = self.start("skein")
         expected = self.write_randomly(primary, DATA_ROWS)
