@@ -214,7 +214,8 @@ void write_group(Commands& out, std::string_view key, std::string_view name, con
 // set a stream's counters.
 void write_stream(Commands& out, const Entry& entry, RdbAudience audience) {
   const Stream& stream = stream_of(entry);
-  if (audience.age == PeerAge::kRedis62 || has_deleted_pending(stream)) {
+  if (audience.age == PeerAge::kRedis62 || has_deleted_pending(stream) ||
+      stream.last_id() < stream.max_deleted_id()) {
     ValueDumper dumper(false, audience);
     return out.whole({"RESTORE", entry.key(), "0", dumper.dump(entry)});
   }

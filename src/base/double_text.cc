@@ -14,10 +14,10 @@ namespace {
 
 // Redis uses the Grisu2 algorithm, whose digits differ from those of std::to_chars for about one double in a
 // thousand. The JSON library implements the same algorithm.
-char* write_short_double(char* out, char* end, double value) {
+char* write_short_double(char* out, char* end, double value, double largest_integer) {
   if (std::signbit(value)) *out++ = '-';
   value = std::fabs(value);
-  if (value <= 0x1p62 && value == std::trunc(value))
+  if (value <= largest_integer && value == std::trunc(value))
     return std::to_chars(out, end, static_cast<std::int64_t>(value)).ptr;
 
   // The value is `digits` times ten to the power of `scale`.
@@ -52,9 +52,10 @@ char* write_short_double(char* out, char* end, double value) {
 std::string_view format_double(std::span<char, kMaxDoubleText> buffer, double value, DoubleFormat format) {
   char* const begin = buffer.data();
   char* const end = begin + buffer.size();
-  if (format == DoubleFormat::kShort && std::isnan(value)) return "nan";
-  if (format == DoubleFormat::kShort && std::isfinite(value))
-    return {begin, write_short_double(begin, end, value)};
+  const bool is_short = format != DoubleFormat::kSeventeenDigits;
+  if (is_short && std::isnan(value)) return "nan";
+  if (is_short && std::isfinite(value))
+    return {begin, write_short_double(begin, end, value, format == DoubleFormat::kShort ? 0x1p62 : 0)};
   return {begin, std::to_chars(begin, end, value, std::chars_format::general, 17).ptr};
 }
 

@@ -20,7 +20,8 @@ SetRefusal invalid(std::string_view name, std::string reason) {
 
 // Everything that can be said before a value is looked at. The first complaint wins,
 // except that a name nobody knows is told before a value of a known one is even read.
-std::variant<std::vector<Wanted>, SetRefusal> find_all(std::span<const std::string_view> names_and_values,
+std::variant<std::vector<Wanted>, SetRefusal> find_all(const Config& config,
+                                                       std::span<const std::string_view> names_and_values,
                                                        const SetContext& context) {
   std::vector<Wanted> wanted;
   for (std::size_t i = 0; i + 1 < names_and_values.size(); i += 2) {
@@ -29,7 +30,12 @@ std::variant<std::vector<Wanted>, SetRefusal> find_all(std::span<const std::stri
     if (row == nullptr || !row->has_value()) {
       return SetRefusal{SetRefusal::Kind::kUnknown, std::string(name), {}};
     }
-    if (row->change == Change::kAtStartOnly) return invalid(name, "can't set immutable config");
+    if (row->change == Change::kAtStartOnly) {
+      const bool is_new_name = row->alias.empty() || equals_ignore_case(name, row->alias);
+      if (row->is(kAcceptsCurrentValue) && is_new_name && names_and_values[i + 1] == config.text(*row))
+        continue;
+      return invalid(name, "can't set immutable config");
+    }
     if (row->is(kProtected) && !context.may_set_protected) return invalid(name, "can't set protected config");
     if (row->is(kNotWhileLoading) && context.loading) {
       return SetRefusal{SetRefusal::Kind::kLoading, std::string(name), {}};
@@ -60,7 +66,7 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
                                                  std::span<const std::string_view> names_and_values,
                                                  const SetContext& context) {
   if (names_and_values.size() % 2 != 0) return SetRefusal{SetRefusal::Kind::kSyntax, {}, {}};
-  auto found = find_all(names_and_values, context);
+  auto found = find_all(config, names_and_values, context);
   if (auto* refusal = std::get_if<SetRefusal>(&found)) return std::move(*refusal);
 
   SettingsChange change(config.settings());

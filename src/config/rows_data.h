@@ -17,10 +17,11 @@ inline constexpr std::string_view kFsyncWords[] = {"everysec", "always", "no"};
 inline constexpr std::string_view kAlwaysLazy = "Skein always frees large values in the background";
 
 inline constexpr std::array kKeyspaceRows{
-    /// The Redis version that the server reports, and whose [replies](redis-versions.md) it gives where 7.0
-    /// and
-    /// 7.4 differ. Skein only.
-    choice<&S::redis_compat_version>("redis-compat-version", "7.0", kCompatVersionWords).at_start(),
+    /// The Redis version that the server reports, and whose [replies](redis-versions.md) it gives where the
+    /// two versions differ. Skein only.
+    choice<&S::redis_compat_version>("redis-compat-version", "7.0", kCompatVersionWords)
+        .at_start()
+        .trait(kAcceptsCurrentValue),
     /// The number of databases that `SELECT` can choose from outside cluster mode.
     integer<&S::databases>("databases", "16", 1, kIntMax).at_start(),
     /// How many times per second periodic tasks such as key expiry run, clamped to between 1 and 500.

@@ -190,13 +190,22 @@ inline constexpr std::array kProcessRows{
         .needs(3)
         .acts(SettingAction::kOomScore),
     /// The CPUs that the main thread may run on, for example `0-3,8-14:2`.
-    text<&S::server_cpulist>("server_cpulist", "").also("server-cpulist").at_start(),
+    text<&S::server_cpulist>("server_cpulist", "")
+        .also("server-cpulist")
+        .at_start()
+        .trait(kAcceptsCurrentValue),
     /// The CPUs that background threads may run on.
-    text<&S::bio_cpulist>("bio_cpulist", "").also("bio-cpulist").at_start(),
+    text<&S::bio_cpulist>("bio_cpulist", "").also("bio-cpulist").at_start().trait(kAcceptsCurrentValue),
     /// The CPUs that the AOF rewrite process may run on.
-    text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "").also("aof-rewrite-cpulist").at_start(),
+    text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "")
+        .also("aof-rewrite-cpulist")
+        .at_start()
+        .trait(kAcceptsCurrentValue),
     /// The CPUs that the background save process may run on.
-    text<&S::bgsave_cpulist>("bgsave_cpulist", "").also("bgsave-cpulist").at_start(),
+    text<&S::bgsave_cpulist>("bgsave_cpulist", "")
+        .also("bgsave-cpulist")
+        .at_start()
+        .trait(kAcceptsCurrentValue),
     /// The startup warnings to suppress: any of `slow-clocksource`, `overcommit` and `THP`.
     text<&S::ignore_warnings>("ignore-warnings", "").trait(kEmptyIsValue),
     /// Logs a stack trace when the event loop stalls for this many milliseconds; 0 disables it.

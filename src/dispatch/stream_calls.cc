@@ -75,7 +75,10 @@ FailureVerdict judge_failure(const FailedCall& failed) {
 }
 
 std::string describe_failure(const FailedCall& failed) {
-  return fmt::format("'{}' fails here: {}", failed.command->name, errors::shown(failed.error, 256));
+  // Errors put user data in single quotes. Double quotes around such an error let the log redact it.
+  const std::string error(errors::shown(failed.error, 256));
+  return fmt::format("'{}' fails here: {}", failed.command->name,
+                     error.find(" '") == std::string::npos ? error : quote(error));
 }
 
 }  // namespace skein

@@ -87,6 +87,13 @@ std::optional<Problem> shutting_down(const NodeCondition& node) {
 
 std::optional<Problem> shutdown_refused(const NodeCondition& node) {
   if (!node.shutdown_refused_ago) return std::nullopt;
+  if (node.shutdown_was_unsafe) {
+    return Problem{
+        fmt::format("a SAFE shutdown was refused {} s ago, because this primary owned slots",
+                    whole_seconds(*node.shutdown_refused_ago)),
+        "let a replica take over with CLUSTER FAILOVER, or move the slots, and shut down again. SHUTDOWN FORCE "
+        "exits although the slots then have no primary"};
+  }
   return Problem{
       fmt::format("a shutdown was refused {} s ago, since the data could not be saved",
                   whole_seconds(*node.shutdown_refused_ago)),

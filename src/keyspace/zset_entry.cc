@@ -190,9 +190,8 @@ Entry* create_zset(std::string_view key, std::string_view listpack, std::optiona
 
 void digest_zset(const Entry& entry, ValueDigest& digest) {
   ZsetView(entry).each([&](std::string_view member, double score) {
-    std::array<char, 64> text;
-    const int size = std::snprintf(text.data(), text.size(), "%.17g", score);
-    digest.add_element({member, {text.data(), static_cast<std::size_t>(size)}});
+    std::array<char, kMaxDoubleText> text{};
+    digest.add_element({member, format_double(text, score, digest.score_format())});
   });
 }
 

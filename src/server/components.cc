@@ -23,7 +23,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
       keyspace(config->databases, config->cluster_enabled, Random::from_system().next()),
       scripts(config.settings(), keyspace, Random::from_system().next(),
               [this](std::string_view line) { log.warning(line); }),
-      commands(specs),
+      commands(specs, config->compat()),
       access(config.settings(), commands,
              [this](std::string_view cause, std::string_view line) {
                log.rate_limited(cause, LogLevel::kNotice, line, kAuditBurst);

@@ -41,6 +41,14 @@ inline constexpr auto kTipsOfRedis74 = std::to_array<CommandTips>({
     {"scan", {"nondeterministic_output", "request_policy:special", "response_policy:special"}},
 });
 
+// Replaces the arity of one command.
+struct CommandArity {
+  std::string_view command;
+  int arity;
+};
+inline constexpr auto kAritiesOfRedis74 =
+    std::to_array<CommandArity>({{"command|getkeys", -3}, {"command|getkeysandflags", -3}});
+
 // Format strings for an ACL denial. The arguments are the user and the command, key or channel.
 struct DenialTexts {
   std::string_view command;
@@ -64,6 +72,7 @@ class Compat {
   Text version = pick<Text>("7.0.15", "7.4.7");
   int version_number = pick(0x07000f, 0x070407);
   std::span<const CommandTips> command_tips = pick<std::span<const CommandTips>>({}, kTipsOfRedis74);
+  std::span<const CommandArity> command_arities = pick<std::span<const CommandArity>>({}, kAritiesOfRedis74);
 
   // These fields are optional, because some client libraries fail on a field that they do not know.
   bool shows_client_watch = pick(false, true);
@@ -77,6 +86,8 @@ class Compat {
 
   // The format of scores, and of the Lua numbers that a script passes to a command.
   DoubleFormat doubles = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShort);
+  // The format in which scores enter DEBUG DIGEST.
+  DoubleFormat doubles_in_digest = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShortWithoutIntegers);
   // Whether TIME and TTLs stand still during a script or transaction.
   bool freezes_time_in_scripts = pick(false, true);
   // The number of cached scripts that came from EVAL; 0 means that only their size is limited.
@@ -95,6 +106,14 @@ class Compat {
   bool refuses_overflowing_timeouts = pick(false, true);
   bool checks_bit_ranges_of_missing_keys = pick(false, true);
   bool refuses_negative_and_empty_cursors = pick(false, true);
+
+  // Whether COPY in a cluster calls any database but 0 out of range. Otherwise it has its own error text.
+  bool cluster_has_one_database = pick(false, true);
+
+  // These phrases are parts of error texts.
+  Text hello_with_auth = pick<Text>("HELLO AUTH", "HELLO <proto> AUTH");
+  Text why_sort_is_denied = pick<Text>("", " when keys formed by the pattern may be in different slots");
+  Text meet_port_kind = pick<Text>("TCP ", "");
 
   // Format strings whose arguments are the command's name and the special ID that it takes.
   Text unbalanced_streams = pick<Text>(

@@ -78,6 +78,10 @@ enum DirectiveTrait : std::uint16_t {
   kEmptyIsValue = 128,  // an empty text is written by CONFIG REWRITE; otherwise it means "not set"
   kNoComment = 256,     // what begins with '#' in its line is a word, too
   kNamesFile = 512,     // CONFIG SET to the value that it has acts too: the file may have changed
+  // CONFIG SET of this start-only directive succeeds if it gives the current value. Tools for Redis 7.0 set
+  // back all that CONFIG GET lists, except the immutable names that they know. With an alias, only the alias
+  // is new.
+  kAcceptsCurrentValue = 1024,
 };
 
 // How a number-like member (bool, integer, span of time, enumeration) is reached.

@@ -78,6 +78,7 @@ struct NodeCondition {
   bool is_requirepass_unused = false;
   std::optional<milliseconds> shutdown_in;           // How much longer a shutdown will wait for replicas.
   std::optional<milliseconds> shutdown_refused_ago;  // The time since a shutdown was refused.
+  bool shutdown_was_unsafe = false;                  // The SAFE option caused that refusal.
 
   // The state of this primary's replicas.
   std::uint64_t replicas_in_sync = 0;  // Replicas that are fully synced and have responded recently.

@@ -4,6 +4,7 @@
 // or an object of their own, and everybody else asks the rows: nothing switches on a type.
 #pragma once
 
+#include <skein/base/double_text.h>
 #include <array>
 #include <cstdint>
 #include <initializer_list>
@@ -62,6 +63,7 @@ class ValueDigest {
   virtual void add_expiring_field(std::string_view field, std::string_view value) {
     add_element({field, value, "expires"});
   }
+  [[nodiscard]] virtual DoubleFormat score_format() const { return DoubleFormat::kSeventeenDigits; }
 };
 
 struct EncodingRow {

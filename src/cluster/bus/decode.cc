@@ -150,6 +150,8 @@ void decode_identity(wire::Extension type, std::string_view value, Packet& packe
   if (type == wire::Extension::kClientIpv6 && is_ip_address(text)) identity.ipv6 = text;
   if (type == wire::Extension::kClientPort) identity.port = port;
   if (type == wire::Extension::kClientTlsPort) identity.tls_port = port;
+  if (type == wire::Extension::kValkeyZone && packet.is_of_valkey)
+    packet.placement = Placement{.zone = text.substr(0, Placement::kMaxZone)};
 }
 
 // `open_slots` counts those of all extensions of the packet.
@@ -210,7 +212,7 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     packet.sync = value.substr(0, value.find('\0'));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kMigration)) {
     packet.migration = value.substr(0, value.find('\0'));
-  } else if (type <= static_cast<std::uint16_t>(wire::Extension::kClientTlsPort)) {
+  } else if (type <= static_cast<std::uint16_t>(wire::Extension::kValkeyZone)) {
     decode_identity(static_cast<wire::Extension>(type), value, packet);
   }
   return true;  // an extension of a later version

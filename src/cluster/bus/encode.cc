@@ -212,6 +212,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     append_placement(bytes, *extensions.placement);
     ++count;
   }
+  if (!extensions.valkey_zone.empty()) {
+    append_extension(bytes, wire::Extension::kValkeyZone, std::string(extensions.valkey_zone) + '\0');
+    ++count;
+  }
   if (extensions.heir_question) {
     append_question(bytes, *extensions.heir_question);
     ++count;

@@ -196,11 +196,12 @@ enum class Extension : std::uint16_t {
   kNodeName = 1,
   kForgotten = 2,
   kShardId = 3,
-  // These four are Valkey's. Redis 8 gives number 4 another meaning.
+  // These five are Valkey's. Redis 8 gives number 4 another meaning.
   kClientIpv4 = 4,
   kClientIpv6 = 5,
   kClientPort = 6,
   kClientTlsPort = 7,
+  kValkeyZone = 8,
   kOpenSlots = 0x5301,
   kHeldData = 0x5304,
   kDataPlace = 0x5305,

@@ -63,14 +63,14 @@ Result<void> drop_timeout(Args& args) {
 
 }  // namespace
 
-Result<void> Commands::meet(Args args, Now now) {
+Result<void> Commands::meet(Args args, Now now, std::string_view port_kind) {
   const auto port = parse_int64(args[1]);
-  if (!port) return refusal("Invalid TCP base port specified: {}", args[1]);
+  if (!port) return refusal("Invalid {}base port specified: {}", port_kind, args[1]);
   // Any number may come: one that is no port must not be added to.
   std::int64_t bus_port = is_port(*port) ? *port + kBusPortAbove : 0;
   if (args.size() > 2) {
     const auto given = parse_int64(args[2]);
-    if (!given) return refusal("Invalid TCP bus port specified: {}", args[2]);
+    if (!given) return refusal("Invalid {}bus port specified: {}", port_kind, args[2]);
     bus_port = *given;
   }
   if (!is_ip_address(args[0]) || !is_port(*port) || !is_port(bus_port)) {

@@ -46,7 +46,7 @@ class Commands final : public Part {
   };
   Commands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  Result<void> meet(Args args, Now now);
+  Result<void> meet(Args args, Now now, std::string_view port_kind);
   enum class SlotEdit : std::uint8_t { kAdd, kDelete };
   Result<void> edit_slots(SlotEdit edit, Args slots);
   Result<void> edit_slot_ranges(SlotEdit edit, Args pairs);

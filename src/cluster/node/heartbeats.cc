@@ -94,6 +94,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                         .identity = identity_for(to),
                         .forming = extras.forming,
                         .placement = placement,
+                        .valkey_zone = valkey_zone_for(to),
                         .sync = sync,
                         .migration = migration},
                        settings_.mark_packets);
@@ -128,6 +129,12 @@ PublicIdentity Heartbeats::identity_for(NodeIndex to) const {
   if (to.is_none()) return {};
   if (placement_for(to) || health_.at(to).is_valkey) return self().identity;
   return {.name = health_.at(to).shard.is_none() || health_.at(to).marks_packets ? "" : self().identity.name};
+}
+
+// Older versions of Valkey log each unknown extension, so only a node that has sent its own zone gets ours.
+std::string_view Heartbeats::valkey_zone_for(NodeIndex to) const {
+  if (to.is_none() || !health_.at(to).is_valkey || health_.at(to).zone.empty()) return {};
+  return health_.at(kSelf).zone;
 }
 
 // While the restart guard keeps this node silent, pings on outbound links are sent under a random node ID,
@@ -258,8 +265,9 @@ void Heartbeats::broadcast_pong(Now now) {
   each_other([&](NodeIndex index) {
     if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
     const bool knows_less = !open_slots.empty() && !health(index).marks_packets;
-    // Valkey forgets the client address of a node whose heartbeat lacks it.
-    const bool needs_identity = health(index).is_valkey && self().identity != PublicIdentity{};
+    // Redis and Valkey forget the name, client address and zone of a node whose heartbeat lacks them.
+    const bool needs_identity = !health(index).marks_packets &&
+                                (identity_for(index) != PublicIdentity{} || !valkey_zone_for(index).empty());
     if (knows_less || needs_identity || links(index).sends_inbound() ||
         uses_.open_slots.shows_open_slots_to(index))
       return send_gossip(MessageType::kPong, index, {}, now);

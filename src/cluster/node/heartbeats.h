@@ -66,6 +66,7 @@ class Heartbeats final : public Part {
  private:
   [[nodiscard]] NodeId shard_id_for(NodeIndex to) const;
   [[nodiscard]] PublicIdentity identity_for(NodeIndex to) const;
+  [[nodiscard]] std::string_view valkey_zone_for(NodeIndex to) const;
   void ping_anonymously(MessageType type, LinkId link, NodeIndex to, Now now);
   // Records an outgoing PING or MEET for the write lease.
   void note_ping(NodeIndex to, LinkId link, MonoTime now);

@@ -47,8 +47,8 @@ bool ClusterNode::has_key_event_listeners() const { return member_->messages.has
 bool ClusterNode::wants_data() const { return member_->manual_failover.wants_data(); }
 Effects ClusterNode::take_effects() { return member_->take_effects(); }
 
-Result<void> ClusterNode::meet(Args args, Now now) {
-  return settled(*member_, now, member_->commands.meet(args, now));
+Result<void> ClusterNode::meet(Args args, Now now, std::string_view port_kind) {
+  return settled(*member_, now, member_->commands.meet(args, now, port_kind));
 }
 Result<void> ClusterNode::add_slots(Args slots, Now now) {
   return settled(*member_, now, member_->commands.edit_slots(member::Commands::SlotEdit::kAdd, slots));

@@ -14,6 +14,8 @@ void learn_placement(NodeHealth& sender, const Packet& heartbeat) {
   if (heartbeat.placement) {
     sender.failback = heartbeat.placement->failback;
     sender.zone = heartbeat.placement->zone;
+  } else if (heartbeat.is_of_valkey) {
+    sender.zone.clear();
   } else if (heartbeat.type == MessageType::kPing) {
     sender.failback = FailbackMode::kNo;
   }

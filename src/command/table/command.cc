@@ -121,10 +121,15 @@ const Command& Command::form_of(NodeView& node, std::span<const std::string_view
   return forms[place];
 }
 
-CommandTable::CommandTable(std::span<const CommandSpec* const> specs) {
+CommandTable::CommandTable(std::span<const CommandSpec* const> specs, const Compat& compat) {
   for (const CommandSpec* spec : specs)
     (spec->traits.said_by_primaries ? words_of_primaries_ : top_level_).push_back(add(*spec, nullptr));
   SKEIN_ASSERT(all_.size() <= kMostCommands);
+  for (const auto& [name, arity] : compat.command_arities) {
+    const auto found =
+        std::ranges::find(all_, name, [](const auto& command) { return std::string_view(command->name); });
+    if (found != all_.end()) (*found)->arity = arity;
+  }
   rebuild_index();
 }
 

@@ -38,7 +38,7 @@ void meet(Call& call, ClusterNode& member) {
     refuse_extra_arguments(call);
     return;
   }
-  conclude(call, member.meet(own_arguments(call), call.now));
+  conclude(call, member.meet(own_arguments(call), call.now, call.compat().meet_port_kind));
 }
 
 // Of the primary it has already: what that link waits for is tried at once, as by REPLICAOF.

@@ -17,7 +17,7 @@ constexpr std::string_view kNoPasswordSet =
     "ERR AUTH <password> called without any password configured for the default user. Are you sure your "
     "configuration is correct?";
 constexpr std::string_view kHelloNeedsAuth =
-    "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> "
+    "NOAUTH HELLO must be called with the client already authenticated, otherwise the {} <user> "
     "<pass> option can be used to authenticate the client and "
     "select the RESP protocol version at the same time";
 
@@ -145,7 +145,7 @@ void hello(Call& call) {
   std::string old_name = call.session.name;
   const bool is_taken = take_hello_options(call, true);
   if (!is_taken || !call.session.authenticated()) {
-    if (is_taken) call.reply.error(kHelloNeedsAuth);
+    if (is_taken) call.reply.error(fmt::format(kHelloNeedsAuth, call.compat().hello_with_auth));
     if (is_atomic) call.session.name = std::move(old_name);
     return;
   }

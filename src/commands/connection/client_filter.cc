@@ -62,11 +62,15 @@ ClientFilter::Test filter_by_library(const FilterValue& value) {
   };
 }
 
+std::string not_an_integer(std::string_view name) {
+  return fmt::format("ERR {} is not an integer or out of range", name);
+}
+
 template <MonoTime Session::*kSince>
 ClientFilter::Test filter_by_age(const FilterValue& value) {
   const std::string name = to_lower(value.name);
   const auto least = parse_int64(value.text());
-  if (!least) return value.refuse(fmt::format("ERR {} is not an integer or out of range", name));
+  if (!least) return value.refuse(not_an_integer(name));
   if (*least < 1) return value.refuse(fmt::format("ERR {} should be greater than 0", name));
   return [least, now = value.call.now.mono](const Session& session) {
     return std::chrono::duration_cast<seconds>(now - session.*kSince).count() >= *least;
@@ -75,7 +79,7 @@ ClientFilter::Test filter_by_age(const FilterValue& value) {
 
 ClientFilter::Test filter_by_db(const FilterValue& value) {
   const auto db = parse_int64(value.text());
-  if (!db) return value.refuse(fmt::format("ERR {} is not an integer or out of range", value.name));
+  if (!db) return value.refuse(not_an_integer(value.name));
   const int count = value.call.keyspace.count();
   if (*db < 0 || *db >= count)
     return value.refuse(fmt::format("ERR {} number should be between 0 and {}", value.name, count - 1));
@@ -163,7 +167,7 @@ bool ClientFilter::is_filter_name(std::string_view word) { return find_filter_ro
 
 std::optional<ClientFilter> ClientFilter::parse(Call& call, bool skips_self) {
   ClientFilter filter;
-  filter.tests_["SKIPME"] = skip_client(call.session, skips_self);
+  filter.tests_.emplace("SKIPME", skip_client(call.session, skips_self));
   for (std::size_t at = 2; at < call.size(); ++at) {
     const std::string_view word = call.arg(at);
     const FilterRow* const row = find_filter_row(word);
@@ -174,7 +178,9 @@ std::optional<ClientFilter> ClientFilter::parse(Call& call, bool skips_self) {
     const FilterValue value{call, at, equals_ignore_case(word, row->name) ? row->name : row->negated_name};
     Test test = row->parse(value);
     if (!test) return std::nullopt;
-    filter.tests_[value.name] = value.is_negated() ? Test(std::not_fn(std::move(test))) : std::move(test);
+    if (value.is_negated()) test = std::not_fn(std::move(test));
+    if (value.name != "NOT-ID") filter.tests_.erase(value.name);
+    filter.tests_.emplace(value.name, std::move(test));
   }
   return filter;
 }

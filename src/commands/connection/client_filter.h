@@ -26,8 +26,8 @@ class ClientFilter {
   [[nodiscard]] bool matches(const Session& session) const;
 
  private:
-  std::map<std::string_view, Test>
-      tests_;  // By the filter's name, so that a repeated filter replaces the first.
+  // By the filter's name. A repeated filter replaces the first, except that each NOT-ID applies.
+  std::multimap<std::string_view, Test> tests_;
 };
 
 // The syntax of the filters that are newer than Redis 7.0, for COMMAND DOCS.

@@ -40,13 +40,15 @@ void debug_error(Call& call) {
   call.reply.raw(text + "\r\n");
 }
 
-void debug_digest(Call& call) { call.reply.status(digest_of(call.keyspace).hex()); }
+void debug_digest(Call& call) {
+  call.reply.status(digest_of(call.keyspace, call.compat().doubles_in_digest).hex());
+}
 
 // Of what is in the table, expired or not.
 void debug_digest_value(Call& call) {
   call.reply.array(call.size() - 2);
   for (std::size_t i = 2; i < call.size(); ++i) {
-    Digest digest;
+    Digest digest(call.compat().doubles_in_digest);
     if (const Entry* entry = call.db().peek(call.key(i))) mix_value(digest, *entry);
     call.reply.status(digest.hex());
   }

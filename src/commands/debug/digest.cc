@@ -60,14 +60,14 @@ void mix_value(Digest& digest, const Entry& entry) {
   if (entry.has_expiry()) digest.add("!!expire!!");
 }
 
-Digest digest_of(const Keyspace& keyspace) {
+Digest digest_of(const Keyspace& keyspace, DoubleFormat scores) {
   Digest all;
   for (int i = 0; i < keyspace.count(); ++i) {
     const Database& db = keyspace.db(i);
     if (db.size() == 0) continue;
     mix_number(all, static_cast<std::uint32_t>(i));
     db.for_each([&](const Entry& entry) {
-      Digest one;
+      Digest one(scores);
       one.mix(entry.key());
       mix_value(one, entry);
       all.add(one);

@@ -13,6 +13,9 @@ namespace skein {
 
 class Digest final : public ValueDigest {
  public:
+  explicit Digest(DoubleFormat scores = DoubleFormat::kSeventeenDigits) : scores_(scores) {}
+
+  [[nodiscard]] DoubleFormat score_format() const override { return scores_; }
   // Order does not matter: for the members of an unordered collection.
   void add(std::string_view bytes);
   void mix(std::string_view bytes) override;
@@ -25,12 +28,13 @@ class Digest final : public ValueDigest {
   [[nodiscard]] std::string_view view() const {
     return {reinterpret_cast<const char*>(bytes_.data()), bytes_.size()};
   }
+  DoubleFormat scores_;
   std::array<std::uint8_t, 20> bytes_{};
 };
 
 // Of a value with its expiry, without its key.
 void mix_value(Digest& digest, const Entry& entry);
 // Of everything.
-[[nodiscard]] Digest digest_of(const Keyspace& keyspace);
+[[nodiscard]] Digest digest_of(const Keyspace& keyspace, DoubleFormat scores);
 
 }  // namespace skein

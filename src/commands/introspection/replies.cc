@@ -154,7 +154,7 @@ void write_command_row(ReplyWriter& reply, const Command& command, const Compat&
   const std::uint32_t categories = command.categories;
   reply.array(10);
   reply.bulk(command.name);
-  reply.integer(spec.arity);
+  reply.integer(command.arity);
   write_flags(reply, spec);
   reply.integer(range.first);
   reply.integer(range.last);

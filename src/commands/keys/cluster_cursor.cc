@@ -33,8 +33,9 @@ std::vector<std::array<char, 4>> find_slot_tags() {
 
 std::optional<ClusterCursor> ClusterCursor::parse(std::string_view text) {
   const std::size_t first = text.find('-');
-  const std::size_t last = text.rfind('-');
-  const auto position = first != last ? parse_uint64(text.substr(last + 1)) : std::nullopt;
+  const std::size_t second = first == std::string_view::npos ? first : text.find('-', first + 1);
+  const auto position =
+      second != std::string_view::npos ? parse_uint64(text.substr(second + 1)) : std::nullopt;
   if (!position) return std::nullopt;
   return ClusterCursor{parse_uint64(text.substr(0, first)).value_or(0), slot_of_key(text), *position};
 }

@@ -111,6 +111,10 @@ std::optional<CopyOptions> parse_copy_options(Call& call) {
     }
     const auto db = database_argument(call, given.value());
     if (!db) return std::nullopt;
+    if (*db != 0 && call.keyspace.context().rules.cluster_mode && call.compat().cluster_has_one_database) {
+      call.reply.error(errors::kDbOutOfRange);
+      return std::nullopt;
+    }
     options.db = *db;
   }
   if (given.is_refused()) return std::nullopt;

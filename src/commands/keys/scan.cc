@@ -124,8 +124,7 @@ void clusterscan(Call& call) {
   if (!options) return;
   if (options->type && !is_type_name(*options->type))
     return call.reply.error(fmt::format("ERR unknown type name '{}'", errors::shown(*options->type, 128)));
-  const auto given = options->slot_at != 0 ? read_slot(call, options->slot_at) : std::nullopt;
-  if (options->slot_at != 0 && !given) return;
+  const std::optional<Slot> given = options->slot;
   const auto matched = options->pattern ? slot_of_pattern(*options->pattern) : std::nullopt;
   const std::optional<Slot> only = given ? given : matched;
 

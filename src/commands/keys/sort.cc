@@ -93,6 +93,10 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
     call.reply.error(error);
     return std::nullopt;
   };
+  const auto refuse_in_cluster = [&](std::string_view option) {
+    return refuse(fmt::format("ERR {} option of SORT denied in Cluster mode{}.", option,
+                              call.compat().why_sort_is_denied));
+  };
   const bool is_cluster = call.keyspace.context().rules.cluster_mode;
   const bool may_read_others = !call.session.shuts(gate::kRights) ||
                                may_read_any_key_in(*call.session.user, call.command, call.arguments);
@@ -116,7 +120,7 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
       const std::string_view pattern = call.arg(++i);
       wish.keeps_order = pattern.find('*') == std::string_view::npos;
       if (!wish.keeps_order && is_cluster && !stays_in_slot(pattern, call.arg(1)))
-        return refuse("ERR BY option of SORT denied in Cluster mode.");
+        return refuse_in_cluster("BY");
       if (!wish.keeps_order && !may_read_others)
         return refuse("ERR BY option of SORT denied due to insufficient ACL permissions.");
       wish.by = wish.keeps_order ? std::nullopt : std::optional(pattern);
@@ -124,7 +128,7 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
     } else if (more >= 1 && call.is_word(i, "get")) {
       const std::string_view pattern = call.arg(++i);
       if (is_cluster && pattern != "#" && !stays_in_slot(pattern, call.arg(1)))
-        return refuse("ERR GET option of SORT denied in Cluster mode.");
+        return refuse_in_cluster("GET");
       if (!may_read_others)
         return refuse("ERR GET option of SORT denied due to insufficient ACL permissions.");
       wish.gets.push_back(pattern);

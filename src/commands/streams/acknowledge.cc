@@ -19,10 +19,10 @@ struct IdList {
 };
 
 // Parses the count that follows the word IDS at `at`, and moves `at` to the last ID.
-std::optional<IdList> parse_id_list(Call& call, std::size_t& at, std::string_view bad_count,
-                                    std::string_view too_few) {
+std::optional<IdList> parse_id_list(Call& call, std::size_t& at, std::int64_t most,
+                                    std::string_view bad_count, std::string_view too_few) {
   const auto count = parse_int64(call.arg(at + 1));
-  const bool is_positive = count && *count > 0;
+  const bool is_positive = count && *count > 0 && *count <= most;
   if (!is_positive || static_cast<std::size_t>(*count) > call.size() - at - 2) {
     call.reply.error(is_positive ? too_few : bad_count);
     return std::nullopt;
@@ -53,7 +53,7 @@ std::optional<DeleteRequest> parse_delete_request(Call& call, std::size_t first)
     if (const auto references = references_at(call, at); references && !request.references) {
       request.references = references;
     } else if (call.is_word(at, "ids") && at + 1 < call.size()) {
-      request.ids = parse_id_list(call, at, "ERR Number of IDs must be a positive integer",
+      request.ids = parse_id_list(call, at, INT64_MAX, "ERR Number of IDs must be a positive integer",
                                   "ERR The `numids` parameter must match the number of arguments");
       if (!request.ids) return std::nullopt;
     } else {
@@ -175,7 +175,7 @@ std::optional<NackRequest> parse_nack(Call& call) {
       if (!request.retry_count) return std::nullopt;
       if (*request.retry_count < 0) return refuse("ERR Invalid RETRYCOUNT value, must be >= 0");
     } else if (has_value && call.is_word(at, "ids")) {
-      list = parse_id_list(call, at, "ERR numids must be a positive integer",
+      list = parse_id_list(call, at, INT32_MAX, "ERR numids must be a positive integer",
                            "ERR number of IDs doesn't match numids");
       if (!list) return std::nullopt;
     } else {
@@ -192,7 +192,7 @@ std::optional<NackRequest> parse_nack(Call& call) {
 // A released entry goes to the group's placeholder with a delivery time of 0, so the next claim takes it.
 // Replicas get an XCLAIM that does the same.
 void xnack(Call& call) {
-  const auto at = need_group(call, 1, 2);
+  const auto at = need_group(call, 1, 2, Use::kChange);
   const auto request = at ? parse_nack(call) : std::nullopt;
   if (!request) return;
   StreamGroup& group = *at->group;

@@ -222,7 +222,7 @@ class Claim {
   void take(PendingEntry& entry) {
     group_.hand_over(entry, consumer());
     group_.set_delivered(entry, delivered);
-    entry.deliveries = deliveries.value_or(entry.deliveries + (with_ids_alone ? 0 : 1));
+    entry.deliveries = deliveries.value_or(with_ids_alone ? entry.deliveries : one_more_delivery(entry));
     taken_.push_back(entry.id);
     told_.add(entry);
     call_.db().count_changes(1);

@@ -30,9 +30,16 @@ struct GroupAt {
   [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
 };
 // Nothing once the call was refused, because the key holds something else.
-[[nodiscard]] std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group);  // groups.cc
+[[nodiscard]] std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group,
+                                                Use use = Use::kRead);  // groups.cc
 // As find_group, but a group that is not there is refused, too.
-[[nodiscard]] std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group);  // groups.cc
+[[nodiscard]] std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group,
+                                                Use use = Use::kRead);  // groups.cc
+
+// The count stays at the maximum, to which XNACK FATAL sets it.
+[[nodiscard]] inline std::uint64_t one_more_delivery(const PendingEntry& entry) {
+  return entry.deliveries + (entry.deliveries == INT64_MAX ? 0 : 1);
+}
 
 // The group that XGROUP and XINFO name. Null once it was refused.
 [[nodiscard]] StreamGroup* need_group_of(Call& call, const Entry& entry);  // groups.cc

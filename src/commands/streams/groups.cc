@@ -9,8 +9,8 @@
 
 namespace skein {
 
-std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group) {
-  GroupAt found{.entry = call.db().find(call.key(key), Use::kRead)};
+std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group, Use use) {
+  GroupAt found{.entry = call.db().find(call.key(key), use)};
   if (found.entry == nullptr) return found;
   if (!is_of_type(call, *found.entry, ValueType::kStream)) return std::nullopt;
   const auto at = found.stream().groups().find(call.arg(group));
@@ -18,8 +18,8 @@ std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group
   return found;
 }
 
-std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group) {
-  const auto found = find_group(call, key, group);
+std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group, Use use) {
+  const auto found = find_group(call, key, group, use);
   if (!found || found->group != nullptr) return found;
   call.reply.error(fmt::format("NOGROUP No such key '{}' or consumer group '{}'",
                                errors::shown(call.arg(key)), errors::shown(call.arg(group))));

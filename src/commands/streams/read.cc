@@ -151,11 +151,10 @@ bool read_start(Call& call, const ReadWish& wish, std::size_t position, Asked& a
 
 bool has_behind(const Stream& stream, StreamId id) { return stream.size() != 0 && stream.newest_id() > id; }
 
-// Released entries have a delivery time of 0, so they qualify for any idle time.
+// Released entries have a delivery time of 0, so they qualify for any realistic idle time.
 std::vector<StreamId> find_claimable(const Stream& stream, StreamGroup& group, UnixMillis now,
                                      std::int64_t idle, std::size_t most) {
-  return group.find_idle({std::max<std::int64_t>(now.value - idle, 0)}, most,
-                         [&](StreamId id) { return stream.has(id); });
+  return group.find_idle({now.value - idle}, most, [&](StreamId id) { return stream.has(id); });
 }
 
 // Whether there is something for it now: who comes behind another in a call may find that he has got it.
@@ -215,7 +214,7 @@ std::vector<Answer::Part> read_history(const Call& call, const ReadWish& wish, c
     if (!part.entry) continue;
     PendingEntry& pending = *asked.group->find_pending(part.id);
     asked.group->set_delivered(pending, call.now.wall);
-    ++pending.deliveries;
+    pending.deliveries = one_more_delivery(pending);
   }
   return parts;
 }
@@ -233,7 +232,7 @@ std::vector<Answer::Part> claim_idle_entries(Call& call, const ReadWish& wish, c
     });
     group.hand_over(pending, consumer);
     group.set_delivered(pending, call.now.wall);
-    pending.deliveries = std::min<std::uint64_t>(pending.deliveries + 1, INT64_MAX);
+    pending.deliveries = one_more_delivery(pending);
     claims.add(pending);
     consumer.active = call.now.wall;
   }

@@ -63,7 +63,8 @@ EntryRemoval::Outcome EntryRemoval::erase(StreamId id) {
 }
 
 void EntryRemoval::trim(const Stream::Trim& trim) {
-  if (references_ == References::kKeep || stream_.groups().empty()) {
+  // With DELREF or ACKED, an approximate trim also removes entries from the node in which it stops.
+  if (references_ == References::kKeep || (stream_.groups().empty() && !trim.whole_nodes)) {
     trimmed_ = stream_.trim(trim);
     return;
   }
@@ -74,9 +75,7 @@ void EntryRemoval::trim(const Stream::Trim& trim) {
   StreamId from;
   for (std::size_t node = 0; node < stream_.nodes() && !is_done && from <= end; ++node) {
     const auto [last, live] = stream_.summarize_node(node);
-    const std::size_t left = stream_.size() - removed();
-    const bool takes_node = left - std::min(left, trim.length) >= live || last < trim.before;
-    if ((trim.most != 0 && removed() + live > trim.most) || (trim.whole_nodes && !takes_node)) break;
+    if (trim.most != 0 && removed() + live > trim.most) break;
     stream_.walk(from, std::min(last, end), [&](const Stream::Entry& entry) {
       is_done = stream_.size() - removed() <= trim.length && entry.id() >= trim.before;
       if (is_done) return false;

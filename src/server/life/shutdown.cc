@@ -49,6 +49,8 @@ Result<void> Shutdown::begin(const ShutdownRequest& request) {
   last_offset_ = parts_.replication.offset();
   is_failover_requested_ = request.failover;
   const EndingFacts facts = ending_facts();
+  if (request.failover && facts.can_hand_over && facts.timeout.count() == 0)
+    parts_.log.warning("The shutdown cannot wait for a failover, because shutdown-timeout is 0.");
   // Refuse at once if no replica can take over, so that writes are not paused for nothing.
   if (!facts.can_hand_over && !facts.expects_replica) {
     if (auto safe = check_safe(request); !safe) return safe;
@@ -60,10 +62,15 @@ Result<void> Shutdown::check_safe(const ShutdownRequest& request) {
   if (!request.safe || request.force || parts_.stopping.handed_over || !parts_.role.is_in_cluster() ||
       !parts_.role.cluster().node().topology().self().is_voter())
     return {};
-  parts_.log.warning(
-      "Refusing a SAFE shutdown, because this primary still owns slots. Run CLUSTER FAILOVER on one of its replicas "
-      "first, or shut down with FORCE or without SAFE.");
-  return Error(std::string(errors::kShutdownFailed));
+  const std::string reason =
+      fmt::format("this primary still owns slots. {}, or shut down with FORCE or without SAFE.",
+                  shutdown_replicas().any_can_catch_up()
+                      ? "Run CLUSTER FAILOVER on one of its replicas first"
+                      : "No replica can take over: start one or move the slots first");
+  parts_.log.warning("Refusing a SAFE shutdown, because " + reason);
+  parts_.stopping.refused_at = read_boot_clock();
+  parts_.stopping.was_unsafe = true;
+  return Error(fmt::format("{} SAFE was requested, and {}", errors::kShutdownFailed, reason));
 }
 
 bool Shutdown::abort() {
@@ -302,6 +309,7 @@ Result<void> Shutdown::end(const ShutdownRequest& request) {
   save_to_stop();
   if (auto saved = parts_.final_save.save(request); !saved) {
     parts_.stopping.refused_at = read_boot_clock();
+    parts_.stopping.was_unsafe = false;
     cancel(saved.error().message());
     return saved;
   }

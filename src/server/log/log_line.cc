@@ -51,6 +51,11 @@ std::string redact_quoted_text(std::string_view text) {
   std::string out;
   for (std::size_t at = 0; at < text.size(); ++at) {
     out += text[at];
+    if (out.ends_with(" name=") || out.ends_with(" user=")) {
+      at = std::min(text.find(' ', at), text.size()) - 1;
+      out += "*redacted*";
+      continue;
+    }
     if (text[at] != '"') continue;
     for (++at; at < text.size() && text[at] != '"'; ++at) at += text[at] == '\\' ? 1 : 0;
     out += "*redacted*\"";

@@ -17,7 +17,8 @@ constexpr std::size_t kLongestLogLine = 1024;
 // Control bytes and what is no UTF-8 as \n, \r, \t or \xHH. What is too long ends with its length in bytes.
 [[nodiscard]] std::string log_line(std::string_view text);
 
-// Replaces the contents of each double-quoted string. Messages put user data in such strings with `quote`.
+// Replaces the contents of each double-quoted string, and the names in a CLIENT LIST line. Messages put
+// user data in such strings with `quote`.
 [[nodiscard]] std::string redact_quoted_text(std::string_view text);
 
 }  // namespace skein

@@ -101,6 +101,7 @@ void ConditionSource::fill_clients(NodeCondition& node) {
     node.shutdown_in = non_negative_ms(parts_.stopping.ending.deadline() - now);
   if (parts_.stopping.refused_at && now - *parts_.stopping.refused_at < kReportRefusalFor)
     node.shutdown_refused_ago = non_negative_ms(now - *parts_.stopping.refused_at);
+  node.shutdown_was_unsafe = parts_.stopping.was_unsafe;
 }
 
 void ConditionSource::fill_encryption(NodeCondition& node) const {

@@ -252,6 +252,7 @@ struct Extensions {
   PublicIdentity identity{};
   std::string_view forming{};
   std::optional<Placement> placement{};
+  std::string_view valkey_zone{};  // Valkey 9.1 takes the zone in an extension of its own.
   std::string_view sync{};
   std::string_view migration{};
 };

@@ -87,7 +87,8 @@ class ClusterNode {
   // error's message is the whole error reply without the `-` ("ERR Unknown node ...").
   // A wrong number of arguments is the caller's to refuse.
   using Args = std::span<const std::string_view>;
-  Result<void> meet(Args ip_port_busport, Now now);
+  // `port_kind` precedes "base port" or "bus port" in the error for a port that is not a number.
+  Result<void> meet(Args ip_port_busport, Now now, std::string_view port_kind = {});
   Result<void> add_slots(Args slots, Now now);
   Result<void> add_slot_ranges(Args pairs, Now now);
   Result<void> del_slots(Args slots, Now now);

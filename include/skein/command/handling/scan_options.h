@@ -42,8 +42,8 @@ struct ScanOptions {
   std::size_t count = 10;
   std::optional<std::string_view> pattern;  // none: everything
   std::optional<std::string_view> type;
-  std::size_t slot_at = 0;  // The position of the value of CLUSTERSCAN's SLOT option, or 0.
-  bool names_only = false;  // NOVALUES or NOSCORES.
+  std::optional<Slot> slot;  // CLUSTERSCAN's SLOT option.
+  bool names_only = false;   // NOVALUES or NOSCORES.
 
   [[nodiscard]] bool wants(std::string_view key) const { return !pattern || glob_match(*pattern, key); }
 };
@@ -68,8 +68,9 @@ inline std::optional<ScanOptions> parse_scan_options(Call& call, std::size_t fir
     } else if (has_value && with_type && call.is_word(i, "type")) {
       options.type = call.arg(i + 1);
     } else if (has_value && kind == ScanKind::kClusterKeys && call.is_word(i, "slot")) {
-      if (options.slot_at != 0) return refuse("ERR SLOT option can only be specified once");
-      options.slot_at = i + 1;
+      if (options.slot) return refuse("ERR SLOT option can only be specified once");
+      options.slot = read_slot(call, i + 1);
+      if (!options.slot) return std::nullopt;
     } else if (call.is_word(i, "novalues")) {
       if (kind != ScanKind::kHash) return refuse("ERR NOVALUES option can only be used in HSCAN");
       options.names_only = true;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/compat.h>
 #include <skein/base/result.h>
 #include <skein/command/table/flags.h>
 
@@ -53,7 +54,7 @@ struct Command {
 class CommandTable {
  public:
   // Every spec must outlive the table.
-  explicit CommandTable(std::span<const CommandSpec* const> specs);
+  explicit CommandTable(std::span<const CommandSpec* const> specs, const Compat& compat = kDefaultCompat);
 
   // By the name a client typed, any case; containers are found, not their subcommands. Null if unknown.
   [[nodiscard]] const Command* find(std::string_view name) const;

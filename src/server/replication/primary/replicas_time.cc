@@ -155,10 +155,14 @@ void Replicas::State::break_off_waits(std::string_view new_primary) {
   for (const SuspendReason reason : {SuspendReason::kReplicas, SuspendReason::kDisks, SuspendReason::kKeys}) {
     parts_.waiting.each(reason, [&](SuspendedCall& wait) {
       Session& session = wait.session;
-      if (reason == SuspendReason::kKeys && session.shuts(gate::kRedirect) && !parts_.config->cluster_enabled)
+      if (reason == SuspendReason::kKeys && session.shuts(gate::kRedirect) &&
+          !parts_.config->cluster_enabled) {
+        // A replica can serve this client's blocked read.
+        if (session.readonly && !wait.call.command->is(flag::kWrite)) return;
         return WaitingRoom::answer(wait, [&](ReplyWriter& reply) {
           reply.error(errors::redirect_to(new_primary));
         });
+      }
       WaitingRoom::answer(wait, [](ReplyWriter& reply) {
         reply.error(
             "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)");

@@ -265,7 +265,8 @@ void PrimaryCalls::log_error(const FailedCall& failed) {
   if (++errors_logged_ > kErrorsPerSecond) return;
   parts_.logger.warning(fmt::format(
       "== CRITICAL == This replica is sending an error to its master: '{}' after processing the command '{}'",
-      failed.error, failed.command->name));
+      parts_.settings.hide_user_data_from_log ? failed.error.substr(0, failed.error.find(' ')) : failed.error,
+      failed.command->name));
   if (parts_.settings.replica_read_only &&
       parts_.settings.propagation_error_behavior != PropagationErrors::kIgnore)
     std::abort();
