@@ -112,12 +112,13 @@ deep_sim() {
 
 deep_differential() {
   build release skein-server
+  scripts/get-families.sh
   # A round at a time on each core; what it says stays together.
   # shellcheck disable=SC2016  # expanded by the inner shell
-  printf '%s\n' 1 2 3 4 5 | xargs -P "$(nproc)" -I{} bash -c '
+  printf '%s\n' 7.0 7.4 7.0 7.4 7.0 | xargs -P "$(nproc)" -I{} bash -c '
     status=0
-    said=$(/usr/bin/python3 tests/integration/differential.py --count 200000 2>&1) || status=1
-    printf "== round {}\n%s\n" "$said"
+    said=$(/usr/bin/python3 tests/integration/differential.py --compat {} --count 200000 2>&1) || status=1
+    printf "== Redis {}\n%s\n" "$said"
     exit $status'
   SKEIN_USERS=5000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/users/compared_users_test.py
 }

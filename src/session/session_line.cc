@@ -103,8 +103,9 @@ std::string describe_session(const Session& session, MonoTime now, std::size_t a
       session.db, count_of(session, ChannelKind::kPlain), count_of(session, ChannelKind::kPattern),
       count_of(session, ChannelKind::kShard),
       session.transaction != nullptr ? static_cast<std::int64_t>(session.transaction->calls.size()) : -1,
-      compat.shows_client_watch ? fmt::format(" watch={}", session.dirty_watch ? 0 : session.watched.size())
-                                : "",
+      compat.shows_client_watch
+          ? fmt::format(" watch={}", session.watch_is_spent ? 0 : session.watched.size())
+          : "",
       input.unread, input.memory - std::min(input.memory, input.unread), argument_bytes,
       queue_memory(session), output.memory(), output.memory(), output.size(),
       (output.size() + owed) / kReplyBlock, output.memory() + owed,

@@ -34,6 +34,7 @@ void WatchTable::unwatch_all(Session& session) {
   session.watched.clear();
   session.watched_memory = 0;
   session.dirty_watch = false;
+  session.watch_is_spent = false;
   if (watchers_.empty()) keyspace_.context().events.stop(*this);
 }
 
@@ -54,7 +55,9 @@ void WatchTable::on_changed(const KeyChange& change) {
   const auto at = watchers_.find(KeyPlaceView{change.db, change.key.bytes, change.key.hash});
   if (at == watchers_.end()) return;
   for (const Watcher& watcher : at->second) {
-    if (change.event != KeyEvent::kExpired || !watcher.was_expired) watcher.session->dirty_watch = true;
+    if (change.event == KeyEvent::kExpired && watcher.was_expired) continue;
+    watcher.session->dirty_watch = true;
+    watcher.session->watch_is_spent = true;
   }
 }
 

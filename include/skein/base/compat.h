@@ -98,11 +98,16 @@ class Compat {
   // Whether a blocked XREADGROUP that loses its key or group fails like a new call. Otherwise it has its own
   // error texts, and XREAD and XREADGROUP return at most 1,000 entries after a wait.
   bool blocked_read_restarts = pick(false, true);
-  // Whether HELLO checks all options before it applies any.
+  // Whether a group's `entries-read` is recomputed when entries since its last read were trimmed or deleted.
+  bool recounts_entries_read = pick(false, true);
+  // Whether HELLO checks all options before it applies any, and uses only its last AUTH option.
   bool hello_is_atomic = pick(false, true);
+  bool reset_clears_no_evict = pick(false, true);
+  // Whether SCAN with TYPE counts an expired key as a miss.
+  bool scan_by_type_counts_misses = pick(true, false);
 
   bool refuses_setid_below_deleted = pick(false, true);
-  bool refuses_minimum_lpos_rank = pick(false, true);
+  bool refuses_minimum_in_lpos_and_lrem = pick(false, true);
   bool refuses_overflowing_timeouts = pick(false, true);
   bool checks_bit_ranges_of_missing_keys = pick(false, true);
   bool refuses_negative_and_empty_cursors = pick(false, true);

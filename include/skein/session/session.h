@@ -214,6 +214,8 @@ class Session {
   bool no_touch = false;     // its calls leave the access clocks of keys as they are
   bool closing = false;      // nothing more is executed
   bool dirty_watch = false;  // a watched key has changed
+  // A write to a watched key, rather than a flush, set `dirty_watch`. Redis then counts no watched keys.
+  bool watch_is_spent = false;
   // The first reply of TIME in the current script or transaction, in microseconds.
   std::optional<std::int64_t> frozen_time;
   MonoTime created{};

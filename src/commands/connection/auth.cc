@@ -77,27 +77,42 @@ void keep_secrets(Call& call) {
   }
 }
 
-// If `applies` is false, the options are only checked. Otherwise they act in their order, also when a later
-// one is refused.
-bool take_hello_options(Call& call, bool applies) {
+// The positions of the last user name and client name among HELLO's options, or 0.
+struct HelloOptions {
+  std::size_t user_at = 0;
+  std::size_t name_at = 0;
+};
+
+// Applies the options that have been found, and clears them.
+bool apply_hello_options(Call& call, HelloOptions& options) {
+  const auto [user_at, name_at] = std::exchange(options, {});
+  if (user_at != 0 && !log_in(call, call.arg(user_at), call.arg(user_at + 1))) return false;
+  if (name_at != 0 && (call.session.authenticated() || !call.compat().hello_is_atomic))
+    call.session.name = call.arg(name_at);
+  return true;
+}
+
+// Unless HELLO is atomic, the options act in their order, also when a later one is refused.
+bool take_hello_options(Call& call) {
+  HelloOptions options;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - 1 - i;
     if (call.is_word(i, "auth") && more >= 2) {
-      if (applies && !log_in(call, call.arg(i + 1), call.arg(i + 2))) return false;
+      options.user_at = i + 1;
       i += 2;
     } else if (call.is_word(i, "setname") && more >= 1) {
       if (!is_client_name(call.arg(i + 1))) {
         call.reply.error(kBadClientName);
         return false;
       }
-      if (applies) call.session.name = call.arg(i + 1);
-      ++i;
+      options.name_at = ++i;
     } else {
       call.reply.error(fmt::format("ERR Syntax error in HELLO option '{}'", errors::shown(call.arg(i))));
       return false;
     }
+    if (!call.compat().hello_is_atomic && !apply_hello_options(call, options)) return false;
   }
-  return true;
+  return apply_hello_options(call, options);
 }
 
 void describe_server(Call& call) {
@@ -140,15 +155,9 @@ void hello(Call& call) {
     }
     version = *wanted;
   }
-  const bool is_atomic = call.compat().hello_is_atomic;
-  if (is_atomic && !take_hello_options(call, false)) return;
-  std::string old_name = call.session.name;
-  const bool is_taken = take_hello_options(call, true);
-  if (!is_taken || !call.session.authenticated()) {
-    if (is_taken) call.reply.error(fmt::format(kHelloNeedsAuth, call.compat().hello_with_auth));
-    if (is_atomic) call.session.name = std::move(old_name);
-    return;
-  }
+  if (!take_hello_options(call)) return;
+  if (!call.session.authenticated())
+    return call.reply.error(fmt::format(kHelloNeedsAuth, call.compat().hello_with_auth));
   if (version != 0) call.reply.set_protocol(static_cast<int>(version));
   describe_server(call);
 }

@@ -133,6 +133,7 @@ void reset(Call& call) {
   call.node.access.admit(session);
   session.name.clear();
   session.no_touch = false;
+  if (call.compat().reset_clears_no_evict) session.no_evict = false;
   session.asking = false;
   session.shut(gate::kOneShot, false);
   session.readonly = false;

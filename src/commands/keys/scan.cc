@@ -50,10 +50,9 @@ constexpr CommandSpec kKeys{
     .handler = keys,
 };
 
-// Whether SCAN shows a key. With TYPE the key is looked up, which counts as in redis.
-bool is_shown(Database& db, std::string_view name, const ScanOptions& options) {
-  const KeyRef key = db.ref(name);
-  const Entry* entry = options.type ? db.find(key, Use::kInspect) : db.find(key, Use::kCheck);
+bool is_shown(Call& call, std::string_view name, const ScanOptions& options) {
+  const bool counts_miss = options.type && call.compat().scan_by_type_counts_misses;
+  const Entry* entry = call.db().find(call.db().ref(name), counts_miss ? Use::kInspect : Use::kCheck);
   return entry != nullptr && (!options.type || equals_ignore_case(*options.type, name_of(entry->type())));
 }
 
@@ -71,7 +70,7 @@ ScanStep scan_step(Call& call, std::uint64_t cursor, const ScanOptions& options,
     if (options.wants(entry.key()) && may_be_told(call, entry.key())) step.names.emplace_back(entry.key());
   };
   step.next = db.scan(cursor, options.count, visit, end_slot);
-  std::erase_if(step.names, [&](const std::string& name) { return !is_shown(db, name, options); });
+  std::erase_if(step.names, [&](const std::string& name) { return !is_shown(call, name, options); });
   return step;
 }
 
@@ -109,12 +108,6 @@ constexpr CommandSpec kScan{
     .handler = scan,
 };
 
-bool is_type_name(std::string_view name) {
-  return std::ranges::any_of(kEncodings, [&](const EncodingRow& row) {
-    return equals_ignore_case(name, name_of(row.type));
-  });
-}
-
 // The cursor is routed like a key, so this node serves its slot. One step may continue into the following
 // slots, as long as this node serves them too.
 void clusterscan(Call& call) {
@@ -122,8 +115,6 @@ void clusterscan(Call& call) {
   if (!context.rules.cluster_mode) return call.reply.error(errors::kClusterDisabled);
   const auto options = parse_scan_options(call, 2, ScanKind::kClusterKeys);
   if (!options) return;
-  if (options->type && !is_type_name(*options->type))
-    return call.reply.error(fmt::format("ERR unknown type name '{}'", errors::shown(*options->type, 128)));
   const std::optional<Slot> given = options->slot;
   const auto matched = options->pattern ? slot_of_pattern(*options->pattern) : std::nullopt;
   const std::optional<Slot> only = given ? given : matched;

@@ -111,8 +111,9 @@ std::optional<Wish> read_wish(Call& call) {
   while (given.next()) {
     switch (given.option()) {
       case kLposOptions["RANK"]: {
-        const auto rank = call.compat().refuses_minimum_lpos_rank ? read_signed_count(call, given.value())
-                                                                  : call.integer(given.value());
+        const auto rank = call.compat().refuses_minimum_in_lpos_and_lrem
+                              ? read_signed_count(call, given.value())
+                              : call.integer(given.value());
         if (!rank) return std::nullopt;
         if (*rank == 0) {
           call.reply.error(

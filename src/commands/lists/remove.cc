@@ -29,7 +29,8 @@ std::size_t remove_equal(ListEditor& list, std::string_view text, std::size_t co
 }
 
 void lrem(Call& call) {
-  const auto count = call.integer(2);
+  const auto count =
+      call.compat().refuses_minimum_in_lpos_and_lrem ? read_signed_count(call, 2) : call.integer(2);
   if (!count) return;
   const std::size_t most = *count == 0  ? SIZE_MAX
                            : *count < 0 ? -static_cast<std::size_t>(*count)

@@ -246,7 +246,7 @@ void deliver(Call& call, const ReadWish& wish, const Asked& asked, StreamConsume
   const std::string_view name = call.arg(wish.group_at);
   ToldClaims claims(call, asked.key, name, group);
   for (const Answer::Part& part : parts) {
-    asked.stream().advance(group, part.id);
+    asked.stream().advance(group, part.id, call.compat().recounts_entries_read);
     if (wish.acknowledges) continue;
     const PendingEntry fresh{.id = part.id, .consumer = &consumer, .delivered = call.now.wall};
     // The group may have been set back.

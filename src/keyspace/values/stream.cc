@@ -132,8 +132,10 @@ std::optional<std::uint64_t> Stream::count_up_to(StreamId id) const {
   return std::nullopt;
 }
 
-void Stream::advance(StreamGroup& group, StreamId id) const {
-  if (group.entries_read && !has_gap_from(id)) {
+void Stream::advance(StreamGroup& group, StreamId id, bool recounts) const {
+  const bool has_gap =
+      recounts ? group.last_id < first_id() || has_gap_from(group.last_id) : has_gap_from(id);
+  if (group.entries_read && !has_gap) {
     ++*group.entries_read;
   } else if (entries_added_ != 0) {
     group.entries_read = count_up_to(id);

@@ -58,16 +58,12 @@ class PrimaryWords : public TranscriptTest {
 
 TEST_F(PrimaryWords, ClientsHaveNoneOfThem) {
   EXPECT_EQ(
-      line("XNACK s"),
+      line("XCFGSET s"),
       error(
-          "ERR unknown command 'XNACK', with args beginning with: 's' (a command of Redis 8.8 that Skein does not have)"));
+          "ERR unknown command 'XCFGSET', with args beginning with: 's' (a command of Redis 8.6 that Skein does not have)"));
   play(R"(
-    COMMAND INFO xdelex xackdel xnack xcfgset xidmprecord -> [nil, nil, nil, nil, nil]
-    XADD s KEEPREF * f v -> -ERR Invalid stream ID specified as stream command argument
+    COMMAND INFO xcfgset xidmprecord -> [nil, nil]
     XADD s IDMPAUTO p * f v -> -ERR Invalid stream ID specified as stream command argument
-    XTRIM s MAXLEN 0 ACKED -> -ERR syntax error
-    BITOP ONE d a b -> -ERR syntax error
-    ZUNIONSTORE d 1 z AGGREGATE COUNT -> -ERR syntax error
     GEOSEARCHSTORE d g BYPOLYGON 3 0 0 0 5 5 0 -> -ERR syntax error
   )");
 }
@@ -120,7 +116,7 @@ TEST_F(PrimaryWords, AnEntryThatWasGivenBackIsTakenByTheNextClaim) {
   hear("XNACK s g FAIL IDS 2 2 5");
   hear("XNACK s g SILENT IDS 2 6 9 FORCE RETRYCOUNT 7");
   play(R"(
-    XPENDING s g -> [3, '2-0', '6-0', [['', '2'], ['ann', '1']]]
+    XPENDING s g -> [3, '2-0', '6-0', [['ann', '1']]]
     XAUTOCLAIM s g eve 100000 0 JUSTID -> ['0-0', ['2-0', '6-0'], []]
     XPENDING s g - + 9 eve -> [['2-0', 'eve', 0, 1], ['6-0', 'eve', 0, 7]]
   )");
@@ -162,7 +158,7 @@ TEST_F(PrimaryWords, WhatIsNotKnownOfThemFails) {
        {"XDELEX s SOMEREF IDS 1 1", "XDELEX s IDS 2 1", "XACKDEL s g IDS 1 2 LATER",
         "XNACK s g GENTLY IDS 1 2", "XNACK s g FAIL IDS 1 2 RETRYCOUNT", "XCFGSET s IDMP-SOON 1",
         "BITOP TWO d a b", "GEOSEARCHSTORE d g BYPOLYGON 4 0 0 0 5 5 0"})
-    EXPECT_EQ(failure_of(word), "ERR syntax error") << word;
+    EXPECT_EQ(verdict_on(word), FailureVerdict::kNotUnderstood) << word;
   EXPECT_EQ(entries_and_pending(), "123456 g:24 h:3");
 }
 

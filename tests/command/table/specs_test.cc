@@ -246,6 +246,11 @@ const std::multimap<std::string, std::string> kSamples = {
     {"zunion", "ZUNION 2 k1 k2"},
     {"zunionstore", "ZUNIONSTORE k1 2 k2 k3"},
     {"xack", "XACK k1 g 1-1"},
+    {"xackdel", "XACKDEL k1 g IDS 1 1-1"},
+    {"xdelex", "XDELEX k1 IDS 1 1-1"},
+    {"xnack", "XNACK k1 g FAIL IDS 1 1-1"},
+    {"increx", "INCREX k1 BYINT 2"},
+    {"clusterscan", "CLUSTERSCAN k1 COUNT 2"},
     {"xadd", "XADD k1 MAXLEN ~ 10 * f v"},
     {"xautoclaim", "XAUTOCLAIM k1 g c 0 0"},
     {"xclaim", "XCLAIM k1 g c 0 1-1 JUSTID"},
@@ -338,6 +343,7 @@ TEST_F(Specs, NoKeyIsUsedWithoutTheRightToIt) {
   int tried = 0;
   for (const auto& [name, sample] : kSamples) {
     if (name == "sunsubscribe") continue;  // leaving a channel takes no right
+    if (name == "clusterscan") continue;   // Its cursor is routed like a key, but it names none.
     const Command& command = *commands.find_full(name);
     const std::vector<std::string> words = *split_words(sample);
     ASSERT_EQ(line("ACL DRYRUN u " + sample), ok()) << sample;
@@ -392,6 +398,8 @@ TEST_F(Specs, NoCallWithKeysRunsUnrouted) {
       if (!command.takes(call.size())) continue;
       // It leaves all shard channels, wherever they are.
       if (command.name == "sunsubscribe" && call.size() == 1) continue;
+      // The first cursor belongs to no slot. Its reply has no keys, only the cursor of the first slot.
+      if (command.name == "clusterscan" && call[1] == "0") continue;
       // A script may name no key; each of its own calls is routed.
       if (command.traits.runs_script && call[2] == "0") continue;
       if (empty_node.refuse(command, call, stranger).has_value()) continue;

@@ -15,7 +15,7 @@ from .grammar import PerServer, key, pattern, value
 from .invalidations import Caches, CachingConnection
 from .malformed import cut_up, malformed
 from .may_differ import may_differ
-from .versions import goes_beyond
+from .versions import gets_no_reply_in_transaction, goes_beyond, only_encodings_differ
 
 CLIENTS = 4
 CLOSED = b"<closed>"
@@ -148,6 +148,8 @@ class Driver:
             return  # each would be left with other members
         if self.in_cluster and is_sort_within_slot(command) or goes_beyond(self.compat, command):
             return
+        if client.in_transaction and gets_no_reply_in_transaction(self.compat, command):
+            return
         self.command(client, command)
 
     def compare_events(self):
@@ -246,9 +248,13 @@ class Driver:
         if name == b"RANDOMKEY" and mine[1] is not None:
             return {mine[1], reference[1]} <= self.names
         if name == b"EXEC" and mine[0] == reference[0] == "*" and len(mine[1]) == len(reference[1]):
-            return all(one == other or may_differ(queued, one, other) or self._is_unspecified(queued)
+            return all(one == other or self._may_differ(queued, one, other)
                        for queued, one, other in zip(client.queued, mine[1], reference[1]))
-        return may_differ(command, mine, reference) or self._is_unspecified(command)
+        return self._may_differ(command, mine, reference)
+
+    def _may_differ(self, command, ours, theirs):
+        return (may_differ(command, ours, theirs) or only_encodings_differ(self.compat, command, ours, theirs)
+                or self._is_unspecified(command))
 
     def _is_unspecified(self, command):
         """Whether a range by name is asked for where scores differ: what redis's skip list finds then is chance."""

@@ -265,7 +265,7 @@ def command_rows(reply):
 # docs/reference/redis-versions.md lists them.
 ARITY, FLAGS, CATEGORIES, KEY_SPECS = 1, 2, 6, 8
 COLUMNS_OF_ONE_VERSION = {
-    **dict.fromkeys([b"zrank", b"zrevrank", b"command|getkeys", b"command|getkeysandflags"], {ARITY}),
+    **dict.fromkeys([b"zrank", b"zrevrank"], {ARITY}),
     **dict.fromkeys([b"blpop", b"brpop", b"blmove", b"brpoplpush", b"bzpopmin", b"bzpopmax", b"cluster|slots", b"cluster|shards"],
                     {FLAGS}),
     b"wait": {FLAGS, CATEGORIES},

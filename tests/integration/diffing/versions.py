@@ -28,10 +28,33 @@ def goes_beyond(version, command):
         # Skein takes the values of both versions, and its error texts list them all.
         return (b"MAXMEMORY-SAMPLES" if version == "7.4" else b"LOGLEVEL") in words
     if version == "7.4":
-        # COMMAND DOCS describes arguments in the form of 7.0 under both settings.
-        return words[:2] == [b"COMMAND", b"DOCS"]
+        # A low age would close the test's own connections, at moments that differ between the servers.
+        if words[:2] == [b"CLIENT", b"KILL"] and b"MAXAGE" in words:
+            return any(word.isdigit() and 0 < int(word) < 100000 for word in words)
+        # Redis 7.4.7 overflows at this TTL, and stores the key although the expiry time is in the past.
+        if words[0] == b"RESTORE":
+            return words[2:3] == [b"9223372036854775807"]
+        # Under both settings, COMMAND DOCS has the form of 7.0, and DEBUG PROTOCOL sends its push before its reply.
+        return words[:2] == [b"COMMAND", b"DOCS"] or words[:3] == [b"DEBUG", b"PROTOCOL", b"PUSH"]
     if words[:2] == [b"CLIENT", b"KILL"]:
         return b"MAXAGE" in words
     if words[0] in (b"ZRANK", b"ZREVRANK"):
         return len(words) > 3
     return words[0] in (b"XREAD", b"XREADGROUP") and any(word.split(b"\0")[0] == b"+" for word in words)
+
+
+def gets_no_reply_in_transaction(version, command):
+    """Redis 7.4.7 leaves a failed login out of the reply to EXEC."""
+    return version == "7.4" and command[0].upper() in (b"AUTH", b"HELLO")
+
+
+def only_encodings_differ(version, command, ours, theirs):
+    """In Redis 7.4 the encoding also depends on how a value was written, and in Skein only on its size."""
+    words = [word.upper() for word in command[:2] if isinstance(word, bytes)]
+    if version != "7.4" or words not in ([b"OBJECT", b"ENCODING"], [b"DEBUG", b"OBJECT"]) or "-" in (ours[0], theirs[0]):
+        return False
+
+    def encoding(reply):
+        return (reply[1] or b"").rpartition(b"encoding:")[2].partition(b" ")[0]
+
+    return (encoding(ours), encoding(theirs)) in [(b"listpack", b"skiplist"), (b"listpack", b"hashtable"), (b"quicklist", b"listpack")]

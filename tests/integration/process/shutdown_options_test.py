@@ -16,7 +16,7 @@ from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.sync import OK, pause, request, resume  # noqa: E402
 
-REFUSED = b"-ERR Errors trying to SHUTDOWN. Check logs.\r\n"
+REFUSED = rb"^-ERR Errors trying to SHUTDOWN\. Check logs\. SAFE was requested, and this primary still owns slots"
 REASON = "Refusing a SAFE shutdown"
 
 
@@ -53,7 +53,7 @@ class WithReplicas(MigrationTest):
 
     def test_failover_promotes_the_replica(self):
         first, second, third = self.primaries
-        self.assertEqual(REFUSED, request(first, "SHUTDOWN", "SAFE"))
+        self.assertRegex(request(first, "SHUTDOWN", "SAFE"), REFUSED)
         self.assert_hands_over(first, lambda server: shut_down(server, "SAFE", "FAILOVER"))
         second.ask("CONFIG", "SET", "shutdown-on-sigterm", "failover")
         self.assert_hands_over(second, lambda server: send_signal(server, signal.SIGTERM))
@@ -75,7 +75,7 @@ class WithReplicas(MigrationTest):
             primary.ask("CONFIG", "SET", "shutdown-timeout", 1)
             stop(replica)
             self.assert_serves(primary)
-            self.assertEqual(REFUSED, request(primary, "SHUTDOWN", "SAFE", "FAILOVER"))
+            self.assertRegex(request(primary, "SHUTDOWN", "SAFE", "FAILOVER"), REFUSED)
             self.assertIn(REASON, primary.log())
             self.assert_serves(primary)
         self.assertEqual(0, shut_down(first, "FAILOVER"))
@@ -89,7 +89,8 @@ class WithoutReplicas(unittest.TestCase):
             self.assertEqual(0, shut_down(server, "SAFE"))  # It has no slots yet.
             server.start().ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
             wait_until(lambda: info(server)["cluster_state"] == "ok")
-            self.assertEqual(REFUSED, request(server, "SHUTDOWN", "SAFE"))
+            self.assertRegex(request(server, "SHUTDOWN", "SAFE"), REFUSED + b". No replica can take over")
+            self.assertIn(b"a SAFE shutdown was refused", request(server, "CLUSTER", "DOCTOR"))
             for count, number in enumerate((signal.SIGTERM, signal.SIGINT, signal.SIGTERM), 2):
                 server.signal(number)
                 wait_until(lambda count=count: server.log().count(REASON) == count, 15, "the refusal in the log")

@@ -1,15 +1,11 @@
 """Which key is in which slot."""
 
+import binascii
 import functools
 
 
 def crc16(data):
-    crc = 0
-    for byte in data:
-        crc ^= byte << 8
-        for _ in range(8):
-            crc = (crc << 1 ^ 0x1021 if crc & 0x8000 else crc << 1) & 0xFFFF
-    return crc
+    return binascii.crc_hqx(data, 0)
 
 
 def slot_of(key):

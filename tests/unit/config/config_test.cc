@@ -59,7 +59,11 @@ TEST(ConfigSet, AnswersAsRedis) {
   for (std::size_t i = 0; i < lines.size(); i += 3) {
     const auto words = split_words(lines[i]);
     ASSERT_TRUE(words) << lines[i];
-    EXPECT_EQ("  " + reply(config, *words), lines[i + 1]) << lines[i];
+    // These errors also list the values that later versions added.
+    std::string expected = lines[i + 1];
+    if (expected.ends_with("notice, warning")) expected += ", nothing";
+    if (expected.ends_with("now, force")) expected += ", safe, failover";
+    EXPECT_EQ("  " + reply(config, *words), expected) << lines[i];
     const auto value = config.text((*words)[0]);
     EXPECT_EQ("  " + (value ? quote(*value) : "-"), lines[i + 2]) << lines[i];
   }
@@ -217,8 +221,14 @@ TEST(ConfigGet, EverythingIsWhatRedisLists) {
 
 // Tools set back all that `*` lists, and leave out only what redis refuses.
 TEST(ConfigGet, OurOwnDirectivesCanBeSetBack) {
-  for (const std::string_view name : kOwnDirectives)
-    EXPECT_NE(directive(name).change, Change::kAtStartOnly) << name;
+  Config config;
+  for (const std::string_view name : kOwnDirectives) {
+    const std::string value = config.text(*find_directive(name));
+    EXPECT_EQ(reply(config, {std::string(name), value}), "+OK") << name;
+  }
+  for (const auto& words :
+       {std::vector<std::string>{"redis-compat-version", "7.4"}, {"bio-cpulist", "1"}, {"bio_cpulist", ""}})
+    EXPECT_THAT(reply(config, words), testing::EndsWith("can't set immutable config")) << words[0];
 }
 
 TEST(Config, WhatDoesNotActIsNamedWithItsValue) {

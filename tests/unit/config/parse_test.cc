@@ -106,10 +106,10 @@ TEST(Parse, ManyHashesStayCheap) {
 }
 
 TEST(Parse, LaterDirectivesThatTuneArePassedOver) {
-  EXPECT_TRUE(parsed("locale-collate \"\"\nSet-Max-Listpack-Entries 128\n").warnings.empty());
-  const auto loaded = parsed("port 1\nset-max-listpack-entries 1\n");
+  EXPECT_TRUE(parsed("debug-context \"\"\nLookAhead 16\n").warnings.empty());
+  const auto loaded = parsed("port 1\ncluster-ping-interval 1\n");
   ASSERT_EQ(loaded.warnings.size(), 1U);
-  EXPECT_EQ(loaded.warnings[0].text, "set-max-listpack-entries has no effect here: a directive of Redis 7.2");
+  EXPECT_EQ(loaded.warnings[0].text, "cluster-ping-interval has no effect here: a directive of Redis 7.2");
   EXPECT_EQ(refusal("lookahead\n"), "a.conf:1: lookahead: wrong number of arguments");
 }
 
@@ -117,7 +117,6 @@ TEST(Parse, LaterDirectivesThatSomebodyDependsOnStopTheStart) {
   EXPECT_TRUE(parsed("import-mode no\ncluster-databases 1\n").warnings.empty());
   EXPECT_THAT(refusal("import-mode yes\n"),
               HasSubstr("a directive of Valkey 8.1; in Skein, a primary always"));
-  EXPECT_THAT(refusal("cluster-announce-client-ipv4 10.0.0.1\n"), HasSubstr("cluster-announce-ip"));
   EXPECT_THAT(refusal("cluster-databases 16\n"), HasSubstr("only database 0"));
 }
 

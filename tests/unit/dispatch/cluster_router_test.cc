@@ -37,6 +37,7 @@ constexpr CommandSpec kCounted{.name = "COUNTED",
                                .handler = nothing};
 constexpr CommandSpec kSay{.name = "SAY",
                            .arity = exactly(3),
+                           .flags = flag::kPubsub,
                            .keys = {key_at(1, key_use::kNotKey)},
                            .handler = nothing};
 constexpr CommandSpec kHello{.name = "HELLO", .arity = at_least(1), .handler = nothing};

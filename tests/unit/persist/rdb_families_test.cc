@@ -234,11 +234,11 @@ TEST(RdbNewerStreams, EntriesThatWereGivenBackStayPending) {
   const Outcome outcome =
       read_records("REDIS0014", "\x1b\1s" + stream_with("c", "\1" + raw_id(2), "\1\1p\1\2id\1\0"s));
   EXPECT_EQ(outcome.keys, (Content{{"s", "g/1=c g/2= "}}));
-  EXPECT_THAT(outcome.remarks, ElementsAre(HasSubstr("XADD IDMP"), HasSubstr("XNACK")));
+  EXPECT_THAT(outcome.remarks, ElementsAre(HasSubstr("XADD IDMP")));
   const Outcome unnamed =
       read_records("REDIS0014", "\x1b\1s" + stream_with("", "\1" + raw_id(2), byte_of(0)));
   EXPECT_EQ(unnamed.keys, (Content{{"s", "g/1= g/2= "}}));
-  EXPECT_THAT(unnamed.remarks, ElementsAre(HasSubstr("XNACK")));
+  EXPECT_THAT(unnamed.remarks, ElementsAre());
 }
 
 TEST(RdbNewerStreams, EachPendingEntryIsOwnedOrGivenBackOnce) {

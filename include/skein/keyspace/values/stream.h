@@ -84,7 +84,8 @@ class Stream final : public ValueObject {
   // How many entries there ever were up to this id, or nothing where that is not known.
   [[nodiscard]] std::optional<std::uint64_t> count_up_to(StreamId id) const;
   // The group has got an entry more, behind all that it had.
-  void advance(StreamGroup& group, StreamId id) const;
+  // With `recounts`, its count of entries read is recomputed if entries since its last ID have been removed.
+  void advance(StreamGroup& group, StreamId id, bool recounts = false) const;
   // How many entries the group has still to get. Counts the listpacks between it and the nearer end.
   [[nodiscard]] std::size_t lag_of(const StreamGroup& group) const;
 

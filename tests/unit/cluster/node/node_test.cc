@@ -283,7 +283,8 @@ TEST(ClusterNode, RefusesAsRedisDoes) {
   EXPECT_EQ(error_of(node.meet(words({"1.1.1", "77"}), now)), "ERR Invalid node address specified: 1.1.1:77");
   EXPECT_EQ(error_of(node.meet(words({"127.0.0.1", "60000"}), now)),
             "ERR Invalid node address specified: 127.0.0.1:60000");
-  EXPECT_EQ(error_of(node.meet(words({"127.0.0.1", "x"}), now)), "ERR Invalid TCP base port specified: x");
+  EXPECT_EQ(error_of(node.meet(words({"127.0.0.1", "x"}), now, "TCP ")),
+            "ERR Invalid TCP base port specified: x");
   EXPECT_EQ(error_of(node.set_slot(words({"1", "importing", net.id(1)}), now)),
             "ERR I'm already the owner of hash slot 1");
   EXPECT_EQ(error_of(node.set_slot(words({"1", "migrating", unknown}), now)),

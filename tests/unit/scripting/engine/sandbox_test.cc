@@ -13,14 +13,16 @@ using testing::StartsWith;
 class ASandbox : public testing::Test, public EngineBed {};
 
 TEST_F(ASandbox, HasNoWayToTheSystem) {  // CVE-2022-0543
-  for (const char* name : {"package", "require", "module", "os", "io", "debug", "dofile", "loadfile", "print",
+  for (const char* name : {"package", "require", "module", "io", "debug", "dofile", "loadfile", "print",
                            "getfenv", "setfenv", "newproxy"})
     EXPECT_THAT(eval(fmt::format("return {}", name)), HasSubstr("nonexistent global variable")) << name;
+  EXPECT_EQ(eval("local names = '' for name in pairs(os) do names = names .. name end return names"),
+            "$5\r\nclock\r\n");
 }
 
 TEST_F(ASandbox, KeepsWhatScriptsShareAsItIs) {  // CVE-2022-24735, CVE-2025-46818
   for (const char* table :
-       {"_G", "redis", "string", "table", "math", "coroutine", "cjson", "cmsgpack", "struct", "bit",
+       {"_G", "os", "redis", "string", "table", "math", "coroutine", "cjson", "cmsgpack", "struct", "bit",
         "getmetatable(_G)", "getmetatable('')", "getmetatable('').__index", "select(2, pairs(redis))",
         "rawget(_G, 'redis')", "table.foreach(_G, function(k, v) if k == 'bit' then return v end end)"}) {
     for (const char* change :

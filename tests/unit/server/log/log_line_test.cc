@@ -50,5 +50,12 @@ TEST(LogLine, IsCutAndSaysHowLongItWas) {
   }
 }
 
+TEST(LogLine, RedactionCoversQuotedTextAndClientNames) {
+  EXPECT_EQ(redact_quoted_text(R"(key "a\"b" can't load: "cut)"),
+            R"(key "*redacted*" can't load: "*redacted*")");
+  EXPECT_EQ(redact_quoted_text("id=1 name=secret db=0 name= user=ann"),
+            "id=1 name=*redacted* db=0 name=*redacted* user=*redacted*");
+}
+
 }  // namespace
 }  // namespace skein

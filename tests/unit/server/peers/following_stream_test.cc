@@ -169,7 +169,7 @@ TEST_F(FollowingAStream, WordsOfNewerPrimariesAreFollowedAndNoCommandsForClients
   EXPECT_EQ(run("XRANGE s - +"), "1-1 f v");
   EXPECT_TRUE(has_logged("drops their idempotency IDs"));
   EXPECT_TRUE(link_->is_quiet());
-  EXPECT_TRUE(run("XDELEX s IDS 1 1-1").starts_with("-ERR unknown command"));
+  EXPECT_TRUE(run("XCFGSET s IDMP-MAXSIZE 5").starts_with("-ERR unknown command"));
 }
 
 TEST_F(FollowingAStream, BytesThatAreNoCommandEndTheLinkAndTheHistory) {
