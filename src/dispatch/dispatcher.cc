@@ -166,20 +166,23 @@ void Dispatcher::apply(Session& primary, const Prepared& request) {
 Dispatched Dispatcher::run(Session& session, const Prepared& request, const Setting& setting) {
   const Command& command = *request.command;
   ReplyWriter& reply = setting.reply;
-  Call call{.arguments = request.arguments,
-            .command = command,
-            .session = session,
-            .reply = reply,
-            .keyspace = parts_.keyspace,
-            .node = *node_,
-            .now = setting.now,
-            .origin = setting.origin,
-            .caller = setting.caller,
-            .hinted_position = request.hinted ? command.first_key : std::uint16_t{0},
-            .hinted_slot = request.slot,
-            .hinted_hash = request.hash,
-            .ready_key = request.ready_key,
-            .effects = setting.effects};
+  // For a direct initialization, GCC first clears the whole object, which costs a GET 1 % more instructions.
+  Call call = [&] {
+    return Call{.arguments = request.arguments,
+                .command = command,
+                .session = session,
+                .reply = reply,
+                .keyspace = parts_.keyspace,
+                .node = *node_,
+                .now = setting.now,
+                .origin = setting.origin,
+                .caller = setting.caller,
+                .hinted_position = request.hinted ? command.first_key : std::uint16_t{0},
+                .hinted_slot = request.slot,
+                .hinted_hash = request.hash,
+                .ready_key = request.ready_key,
+                .effects = setting.effects};
+  }();
   const std::uint64_t errors_before = reply.errors();
   const std::uint64_t dirty_before = parts_.keyspace.context().unsaved.count();
   parts_.keyspace.context().caller = session.id();
