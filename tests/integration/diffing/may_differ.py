@@ -147,10 +147,12 @@ OWN_ADMIN_COMMANDS = {
     b"cluster|rebalance", b"cluster|drain", b"cluster|summary",
     b"commandlog|get", b"commandlog|len", b"commandlog|reset", b"hotkeys|get", b"hotkeys|reset", b"hotkeys|start", b"hotkeys|stop",
 }
+# These only hold subcommands, so ACL CAT does not list them.
+OWN_CONTAINERS = {b"commandlog", b"hotkeys"}
 # All commands that redis-server 7.0 lacks.
-OWN_COMMANDS = OWN_ADMIN_COMMANDS | {
-    b"waitaof", b"cluster|myshardid", b"cluster|slot-stats", b"clusterscan", b"commandlog", b"commandlog|help", b"hotkeys",
-    b"hotkeys|help", b"client|capa", b"script|show", b"increx", b"xackdel", b"xdelex", b"xnack",
+OWN_COMMANDS = OWN_ADMIN_COMMANDS | OWN_CONTAINERS | {
+    b"waitaof", b"cluster|myshardid", b"cluster|slot-stats", b"clusterscan", b"commandlog|help", b"hotkeys|help",
+    b"client|capa", b"script|show", b"increx", b"xackdel", b"xdelex", b"xnack",
     b"client|no-touch", b"client|setinfo", b"delex", b"delifeq", b"digest", b"msetex",
     b"hexpire", b"hpexpire", b"hexpireat", b"hpexpireat", b"hpersist", b"httl", b"hpttl", b"hexpiretime", b"hpexpiretime",
     b"hgetex", b"hgetdel", b"hsetex",

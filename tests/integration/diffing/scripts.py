@@ -19,6 +19,8 @@ JSON_PIECES = ['{', '}', '[', ']', ':', ',', '"a"', '"b"', '1', '-2.5', '1e3', '
 FORMAT_PIECES = [*"bBhHlLTiIfdxsc<> !", "i1", "i3", "I2", "i8", "I16", "i33", "c0", "c2", "!4", "!3", "q"]
 # Their replies depend on chance, on time or on the order of a table; or redis fails an assertion when a script calls them.
 UNCOMPARED = {name.encode() for name in MAY_DIFFER} | {b"XINFO", b"XCLAIM", b"XAUTOCLAIM", b"OBJECT"}
+# Scripts may use these commands and this option since Redis 7.2 and 7.4. Redis 7.0 refuses them.
+BLOCKING = {b"BLPOP", b"BRPOP", b"BRPOPLPUSH", b"BLMOVE", b"BZPOPMIN", b"BZPOPMAX", b"BLOCK"}
 
 # Any value as text, with the keys of tables in order.
 SHOW = """local function show(v, depth)
@@ -163,7 +165,8 @@ class Grammar:
         return self.pick([
             f"rawset({locked}, 'x', 1)", f"setmetatable({locked}, {{}})", f"table.insert({locked}, 1)", f"type(getmetatable({locked}))",
             f"(function() {locked}.x = 1 end)()", f"rawget({locked}, 'len'), #{locked}", "nosuch", "debug", "getfenv", "print",
-            f"(function() local t = {{}} for k, v in pairs({locked}) do t[k] = type(v) end return t end)()",
+            # Redis 7.0 has no `os` library.
+            f"(function() local t = {{}} for k, v in pairs({locked}) do t[k] = type(v) end t.os = nil return t end)()",
             f"pcall(error, {self.value(1)})", f"pcall(error, {{err = {self.value(0)}}})", f"xpcall(error, {self.pick(['show', 'type'])})",
             f"error({self.value(0)}, {self.pick('012')})", f"error({{err = {self.text()}}})", f"loadstring({self.text()})",
             f"loadstring('return ...')({self.value()})", "loadstring(string.dump(show))", "load(string.gmatch('return 1 + 2', '.'))()",
@@ -175,6 +178,8 @@ class Grammar:
         while True:
             words = random_command(self.pick([STRINGS, HASHES, SETS, LISTS, ZSETS, STREAMS]), self.random)
             is_by_time = any(word.upper() in (b"*", b"EX", b"PX", b"EXAT", b"PXAT") for word in words) or words[0].upper().endswith(b"ETEX")
+            if any(word.upper() in BLOCKING for word in words):
+                continue
             if words[0].upper() not in UNCOMPARED and not is_by_time and sum(map(len, words)) < 2000 and b"-0" not in words:
                 return f"redis.{self.pick(['call', 'pcall', 'pcall'])}({', '.join(map(quoted, words))})"
 

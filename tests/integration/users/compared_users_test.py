@@ -15,7 +15,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing import commands  # noqa: E402
 from diffing.grammar import expand  # noqa: E402
-from diffing.may_differ import OWN_ADMIN_COMMANDS, OWN_COMMANDS  # noqa: E402
+from diffing.may_differ import OWN_ADMIN_COMMANDS, OWN_COMMANDS, OWN_CONTAINERS  # noqa: E402
 from testbed import Server, parse_reply, reference_binary, request_bytes  # noqa: E402
 
 USERS = int(os.environ.get("SKEIN_USERS", "300"))
@@ -182,7 +182,7 @@ class Compared(unittest.TestCase):
         ours, theirs = ({name for category in self.categories for name in plain(parse_reply(admin.request("ACL", "CAT", category)))}
                         for admin in self.admins)
         dangerous = set(plain(parse_reply(self.admins[0].request("ACL", "CAT", "dangerous"))))
-        self.assertEqual(OWN_COMMANDS - OWN_ADMIN_COMMANDS, ours - theirs - dangerous)
+        self.assertEqual(OWN_COMMANDS - OWN_ADMIN_COMMANDS - OWN_CONTAINERS, ours - theirs - dangerous)
 
 
 if __name__ == "__main__":
