@@ -56,17 +56,26 @@ struct DenialTexts {
   std::string_view channel;
 };
 
-class Compat {
-  CompatVersion selected_;
+// This is a base class because clang 14 cannot call a member template of Compat itself in its initializers.
+class CompatChoice {
+ public:
+  explicit constexpr CompatChoice(CompatVersion selected) : selected_(selected) {}
 
+ protected:
   template <typename T = bool>
   [[nodiscard]] constexpr T pick(T in_70, T in_74) const {
     return selected_ == CompatVersion::kRedis70 ? in_70 : in_74;
   }
+
+ private:
+  CompatVersion selected_;
+};
+
+class Compat : private CompatChoice {
   using Text = std::string_view;
 
  public:
-  explicit constexpr Compat(CompatVersion selected) : selected_(selected) {}
+  explicit constexpr Compat(CompatVersion selected) : CompatChoice(selected) {}
 
   // The version in HELLO, INFO, LOLWUT and scripts. The number has one byte for each part.
   Text version = pick<Text>("7.0.15", "7.4.7");

@@ -4,6 +4,7 @@ from .collections import HASHES, LISTS, SETS, ZSETS
 from .commands import STRINGS, random_command
 from .may_differ import MAY_DIFFER
 from .streams import STREAMS
+from .versions import goes_beyond
 
 NUMBERS = ["0", "1", "2", "3", "-1", "-2", "5", "7", "10", "31", "32", "127", "128", "255", "256", "-33", "-129", "65535",
            "65536", "2^31", "-2^31", "2^32", "2^53", "1e15", "0.5", "-1.5", "3.99", "1e100", "0.1", "1/3", "2^40"]
@@ -178,7 +179,7 @@ class Grammar:
         while True:
             words = random_command(self.pick([STRINGS, HASHES, SETS, LISTS, ZSETS, STREAMS]), self.random)
             is_by_time = any(word.upper() in (b"*", b"EX", b"PX", b"EXAT", b"PXAT") for word in words) or words[0].upper().endswith(b"ETEX")
-            if any(word.upper() in BLOCKING for word in words):
+            if any(word.upper() in BLOCKING for word in words) or goes_beyond("7.0", words):
                 continue
             if words[0].upper() not in UNCOMPARED and not is_by_time and sum(map(len, words)) < 2000 and b"-0" not in words:
                 return f"redis.{self.pick(['call', 'pcall', 'pcall'])}({', '.join(map(quoted, words))})"
