@@ -76,6 +76,8 @@ void EntryRemoval::trim(const Stream::Trim& trim) {
   for (std::size_t node = 0; node < stream_.nodes() && !is_done && from <= end; ++node) {
     const auto [last, live] = stream_.summarize_node(node);
     if (trim.most != 0 && removed() + live > trim.most) break;
+    const std::size_t left = stream_.size() - removed();
+    const bool is_wholly_due = left - std::min(left, trim.length) >= live || last < trim.before;
     stream_.walk(from, std::min(last, end), [&](const Stream::Entry& entry) {
       is_done = stream_.size() - removed() <= trim.length && entry.id() >= trim.before;
       if (is_done) return false;
@@ -87,6 +89,8 @@ void EntryRemoval::trim(const Stream::Trim& trim) {
       }
       return true;
     });
+    // As in Redis 8, this is the last node even if it has kept referenced entries that were due.
+    if (!is_wholly_due) break;
     from = next_of(last).value_or(kLastStreamId);
   }
   stream_.trim({.length = stream_.size() - trimmed_});

@@ -57,6 +57,18 @@ TEST_F(StreamReferences, TrimmingRespectsTheSameOptions) {
   )");
 }
 
+TEST_F(StreamReferences, TrimmingStopsAtTheFirstNodeThatIsNotWhollyDue) {
+  play(R"(
+    CONFIG SET stream-node-max-entries 4
+    (1..9) XADD t # f v
+    XGROUP CREATE t g 0
+    XREADGROUP GROUP g ann STREAMS t >
+    XACK t g 5 9
+    XTRIM t MAXLEN 6 ACKED -> 0
+    XTRIM t MAXLEN 5 ACKED -> 2
+  )");
+}
+
 TEST_F(StreamReferences, ABadArgumentDeletesNothing) {
   play(R"(
     XDELEX s IDS 2 1 x => -ERR Invalid stream ID specified as stream command argument | nothing else
