@@ -1,5 +1,6 @@
 #include "cluster_cursor.h"
 
+#include <algorithm>
 #include <array>
 #include <vector>
 
