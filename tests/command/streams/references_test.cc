@@ -57,15 +57,15 @@ TEST_F(StreamReferences, TrimmingRespectsTheSameOptions) {
   )");
 }
 
+// A node holds 100 entries.
 TEST_F(StreamReferences, TrimmingStopsAtTheFirstNodeThatIsNotWhollyDue) {
   play(R"(
-    CONFIG SET stream-node-max-entries 4
-    (1..9) XADD t # f v
+    (1..201) XADD t # f v
     XGROUP CREATE t g 0
     XREADGROUP GROUP g ann STREAMS t >
-    XACK t g 5 9
-    XTRIM t MAXLEN 6 ACKED -> 0
-    XTRIM t MAXLEN 5 ACKED -> 2
+    XACK t g 101 201
+    XTRIM t MAXLEN 102 ACKED -> 0
+    XTRIM t MAXLEN 101 ACKED -> 2
   )");
 }
 
