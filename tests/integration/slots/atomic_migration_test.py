@@ -52,6 +52,8 @@ class Steps(MigrationTest):
     def hold_before_grant(self):
         """Continues a held job until the source waits for its own replica, which it does for up to five seconds."""
         wait_phase(self.replica_of[self.source], "exporting")
+        # The replica confirms the phase only after it has fsynced the directory of nodes.conf.
+        self.replica_of[self.source].ask("CLUSTER", "SAVECONFIG")
         self.source.ask("WAIT", 1, 0)
         pause(self.replica_of[self.source])
         resume(self.replica_of[self.target])
