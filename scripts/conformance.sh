@@ -180,11 +180,13 @@ adapt_suite "$work/suite"
 unshare_options=$(find_unshare_options)
 export -f run_file exec_isolated
 export folder limit lists tls unshare_options work
-if [ -n "$unshare_options" ]; then
-  run_files "$jobs" <<<"$files"
+if [ -z "$unshare_options" ]; then
+  one_at_a_time='^(cluster|sentinel)/'  # They all use the same ports.
+elif [ -n "$tls" ]; then
+  one_at_a_time='^cluster/'  # On two cores, several 20-node clusters cannot finish their TLS handshakes within the node timeout.
 else
-  # All cluster and Sentinel files use the same ports.
-  sed -E '/^(cluster|sentinel)\//d' <<<"$files" | run_files "$jobs"
-  sed -E '/^(cluster|sentinel)\//!d' <<<"$files" | run_files 1
+  one_at_a_time='^$'
 fi
+awk -v pattern="$one_at_a_time" '$0 !~ pattern' <<<"$files" | run_files "$jobs"
+awk -v pattern="$one_at_a_time" '$0 ~ pattern' <<<"$files" | run_files 1
 python3 "$lists/results.py" summary --record "$work/record" "$@"
