@@ -28,6 +28,9 @@ constexpr std::size_t kBytesForEmptyRecord = 1024 * 1024;
 
 // All connections of a thread share these buffers, so their contents are valid only within one call.
 struct Scratch {
+  // Growing later would evict keys from a server that is at maxmemory.
+  Scratch() { ciphertext.reserve(kEncryptBatch + kLongestRecord); }
+
   std::array<char, kLongestRecord + kReceivedAtOnce> received;
   std::array<char, kRecordContent> gathered;
   std::string ciphertext;
