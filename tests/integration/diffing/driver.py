@@ -15,7 +15,7 @@ from .grammar import PerServer, key, pattern, value
 from .invalidations import Caches, CachingConnection
 from .malformed import cut_up, malformed
 from .may_differ import may_differ
-from .versions import gets_no_reply_in_transaction, goes_beyond, only_encodings_differ
+from .versions import gets_no_reply_in_transaction, goes_beyond, only_encodings_differ, uses_slot_of_transaction
 
 CLIENTS = 4
 CLOSED = b"<closed>"
@@ -149,6 +149,8 @@ class Driver:
         if self.in_cluster and is_sort_within_slot(command) or goes_beyond(self.compat, command):
             return
         if client.in_transaction and gets_no_reply_in_transaction(self.compat, command):
+            return
+        if client.in_transaction and self.in_cluster and uses_slot_of_transaction(self.compat, command):
             return
         self.command(client, command)
 

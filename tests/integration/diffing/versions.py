@@ -48,6 +48,12 @@ def gets_no_reply_in_transaction(version, command):
     return version == "7.4" and command[0].upper() in (b"AUTH", b"HELLO")
 
 
+def uses_slot_of_transaction(version, command):
+    """In a cluster, Redis 7.4.7 looks for the keys of these commands in the slot of the transaction's other commands."""
+    words = [word.upper() for word in command[:2] if isinstance(word, bytes)]
+    return version == "7.4" and words in ([b"DEBUG", b"DIGEST-VALUE"], [b"DEBUG", b"OBJECT"], [b"DEBUG", b"POPULATE"])
+
+
 def only_encodings_differ(version, command, ours, theirs):
     """In Redis 7.4 the encoding also depends on how a value was written, and in Skein only on its size."""
     words = [word.upper() for word in command[:2] if isinstance(word, bytes)]
