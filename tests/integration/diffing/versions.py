@@ -51,7 +51,7 @@ def gets_no_reply_in_transaction(version, command):
 def uses_slot_of_transaction(version, command):
     """In a cluster, Redis 7.4.7 looks for the keys of these commands in the slot of the transaction's other commands."""
     words = [word.upper() for word in command[:2] if isinstance(word, bytes)]
-    return version == "7.4" and words in ([b"DEBUG", b"DIGEST-VALUE"], [b"DEBUG", b"OBJECT"], [b"DEBUG", b"POPULATE"])
+    return version == "7.4" and words in [[b"DEBUG", name] for name in (b"DIGEST", b"DIGEST-VALUE", b"OBJECT", b"POPULATE")]
 
 
 def only_encodings_differ(version, command, ours, theirs):
