@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 #ifdef SKEIN_SANITIZED
-constexpr std::uint64_t kLostDataSeeds = 8;
+constexpr std::uint64_t kLostDataSeeds = 20;  // Fewer seeds contain too few restarts without data.
 #else
 constexpr std::uint64_t kLostDataSeeds = 50;
 #endif
