@@ -93,7 +93,8 @@ class OneNode(WithScripts):
     def test_nobody_reads_its_write_before_the_file_has_it(self):
         self.server.ask("CONFIG", "SET", "appendfsync", "always", "auto-aof-rewrite-percentage", 0, "busy-reply-threshold", 0)
         # The first write has a sync under way while the script runs, and the large ones make the next sync take its time.
-        script = "redis.call('set', 'k', 1) " + UNTIL + "for i = 1, 100 do redis.call('set', 'large', ('x'):rep(2^20)) end"
+        megabytes = 5 if self.server.is_sanitized() else 100  # A sanitized server would exceed the AOF's timeout of 10 seconds.
+        script = "redis.call('set', 'k', 1) " + UNTIL + f"for i = 1, {megabytes} do redis.call('set', 'large', ('x'):rep(2^20)) end"
         self.begin(self.server, ("SET", "other", 1), ("EVAL", script, 0, time.time() + 1))
         self.assertEqual(b"1", self.server.ask("GET", "k"))
         self.server.kill()
