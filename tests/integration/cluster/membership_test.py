@@ -25,6 +25,19 @@ def replicate(replica, primary):
     wait_until(lambda: reply(replica, "CLUSTER", "REPLICATE", own_id(primary)) == b"+OK\r\n", 15, "REPLICATE")
 
 
+def meet(server, other):
+    """Repeats MEET if the handshake times out, which happens when a busy machine stalls a node for the node timeout."""
+    other_id = own_id(other)
+
+    def has_met():
+        known = nodes(server)
+        if len(known) == 1:
+            server.ask("CLUSTER", "MEET", other.host, other.port)
+        return other_id in known
+
+    wait_until(has_met, 30, "the handshake")
+
+
 def wait_synced(replica):
     wait_until(lambda: replica.info("replication").get("master_link_status") == "up", 15, "the full sync")
 
@@ -39,7 +52,7 @@ class Membership(unittest.TestCase):
         for server, slots in zip(servers, ranges):
             server.ask("CLUSTER", "ADDSLOTSRANGE", *slots)
         for server in servers[1:]:
-            server.ask("CLUSTER", "MEET", servers[0].host, servers[0].port)
+            meet(server, servers[0])
         self.cluster.wait_agreed()
         return list(servers)
 
