@@ -17,9 +17,6 @@ namespace skein {
 
 namespace {
 
-// A larger TLS buffer is freed after its batch, because the memory would count towards maxmemory.
-constexpr std::size_t kMaxKeptCiphertext = 2048;
-
 std::string_view unsent_of(const ClientNet::Owed& owed) {
   std::string_view piece;
   owed.output->for_each_piece(1, [&](std::string_view only) { piece = only; });
@@ -149,7 +146,6 @@ void ClientNet::send_in_batches(std::span<Item> owed) {
       if (!connection.is_plain()) [[unlikely]] {
         sent = connection.stream_.coding().on_sent(coded_[i], sent);
         connection.count_coding();
-        if (coded_[i].capacity() > kMaxKeptCiphertext) std::string().swap(coded_[i]);
       }
       if (sent == 0) continue;
       ++writes;
