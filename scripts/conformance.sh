@@ -9,7 +9,8 @@
 #
 #   SKEIN_SERVER                the server to test; without it the script installs the dependencies and builds the server
 #   SKEIN_CONFORMANCE_SECONDS   the time limit for each file (default 1800)
-#   SKEIN_CONFORMANCE_JOBS      how many files run at a time (default: one more than the number of cores, at most 4)
+#   SKEIN_CONFORMANCE_JOBS      how many files run at a time (default: one more than the number of cores, at most 4);
+#                               over TLS, the cluster files always run one at a time
 #
 # tests/conformance/results.py decides whether a file has passed.
 # shellcheck disable=SC2317  # Some functions are only called through xargs.
