@@ -83,12 +83,16 @@ class Holds(SyncTest):
             self.assertEqual(OK, client.read_reply())
             return client
 
-        self.send(("EVAL", "redis.log(redis.LOG_WARNING, ARGV[1]) while true do end", 0, self.id()))
+        runner = self.send()
+        runner_id = runner.ask("CLIENT", "ID")
+        runner.send(request_bytes("EVAL", "redis.log(redis.LOG_WARNING, ARGV[1]) while true do end", 0, self.id()))
         try:
             wait_log(self.primary, self.id())
             yield send_in_order
         finally:
             self.primary.ask("SCRIPT", "KILL")
+            # If a waiting write runs before the script's error reply is sent, that reply is held too.
+            self.primary.ask("CLIENT", "KILL", "ID", runner_id)
 
     def add_pending_entry(self):
         self.run_all("XADD stream 1-1 f v", "XGROUP CREATE stream group 0", "XREADGROUP GROUP group me STREAMS stream >")
