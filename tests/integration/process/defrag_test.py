@@ -41,7 +41,8 @@ end
 
 class Defrag(unittest.TestCase):
     def start(self, **options):
-        self.server = self.enterContext(Server(busy_reply_threshold=0, **EAGER | options))
+        # On a busy machine the script would fill the slow log, whose entries are never moved. They would keep 2 MB in use.
+        self.server = self.enterContext(Server(busy_reply_threshold=0, slowlog_log_slower_than=-1, **EAGER | options))
         with self.server.connect(timeout=300) as client:
             client.ask("EVAL", FRAGMENT, 0)
 
