@@ -61,7 +61,10 @@ class MixedCluster(Cluster):
         return self.at_port(replica.info("replication")["master_port"])
 
     def fail_over_to(self, replica):
-        old = self.primary_of(replica)
+        old, candidate = self.primary_of(replica), own_id(replica)
+        # Redis asks for votes only once, and a voter that has not reconnected since its restart cannot answer.
+        wait_until(lambda: all(nodes(server)[candidate]["link"] == "connected" for server in self.alive()), 20,
+                   "links to the replica")
         replica.ask("CLUSTER", "FAILOVER")
         try:
             wait_until(lambda: is_primary(replica) and not is_primary(old), 20, "CLUSTER FAILOVER to end")
