@@ -50,6 +50,12 @@ def count_exemptions(test: Test) -> list[str]:
     return [f"{count:7} x {test.name}: {cause}" for cause, count in totals.most_common()]
 
 
+def describe_failure(test: Test) -> str:
+    """Returns the name and the first Python exception or GoogleTest failure, for logs of which only the end is kept."""
+    cause = re.search(r"^([\w.]*(Error|Expired|Closed)\b.*|\S+:\d+: Failure\n.*)", test.output, re.MULTILINE)
+    return f"{test.name}: {' '.join(cause[0].split())[:200]}" if cause else test.name
+
+
 def print_section(title: str, lines: list[str]) -> None:
     if lines:
         print(f"\n{title}:", *lines, sep="\n  ")
@@ -64,7 +70,7 @@ def main() -> int:
     patterns = [line for line in ALLOWED_SKIPS.read_text().splitlines() if line and not line.startswith("#")]
     skips = [skip for test in tests for skip in find_skips(test)]
     unlisted = [skip for skip in skips if not any(fnmatch.fnmatchcase(skip, pattern) for pattern in patterns)]
-    failed = [test.name for test in tests if not test.passed]
+    failed = [describe_failure(test) for test in tests if not test.passed]
 
     slowest = sorted(tests, key=lambda test: -test.seconds)[:5]
     print_section("Slowest tests", [f"{test.seconds:4.0f} s  {test.name}" for test in slowest])

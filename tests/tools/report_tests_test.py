@@ -33,6 +33,11 @@ class Report(unittest.TestCase):
         self.assertEqual(0, self.report(unittest_file("pass"))[0])
         self.assertEqual(1, self.report(unittest_file("self.fail()"))[0])
 
+    def test_a_failure_is_listed_with_its_cause(self):
+        self.assertIn("release/unit_keyspace: AssertionError: no vote", self.report(unittest_file("self.fail('no vote')"))[1])
+        program = "print('bucket_test.cc:44: Failure\\nValue of: fits'); exit(1)"
+        self.assertIn("release/unit_keyspace: bucket_test.cc:44: Failure Value of: fits", self.report(program)[1])
+
     def test_an_unlisted_skip_after_long_output_is_printed_and_fails_only_in_ci(self):
         program = unittest_file("print('x' * 100000, flush=True); self.skipTest('no disk')")
         for ci, expected in (("true", 1), ("", 0)):
