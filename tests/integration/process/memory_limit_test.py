@@ -324,11 +324,13 @@ class Evictions(MemoryTest):
 
     def test_over_databases(self):
         server = self.start()
-        for number in (0, 3, 15):
-            with server.connect() as client:
-                client.ask("SELECT", number)
-                for key in range(2000):
-                    client.ask("SET", f"k:{key}", "x" * 1000)
+        clients = [self.enterContext(server.connect()) for _ in range(3)]
+        for client, number in zip(clients, (0, 3, 15)):
+            client.ask("SELECT", number)
+        # The databases are filled together, because LRU would rightly spare one that was filled a second later.
+        for key in range(2000):
+            for client in clients:
+                client.ask("SET", f"k:{key}", "x" * 1000)
         bound = limit(server, -3 * MIB, "allkeys-lru")
         wait_until(lambda: used(server) <= bound + SLACK, 10)
         sizes = [int(value.split("keys=")[1].split(",")[0]) for value in server.info("keyspace").values()]
@@ -495,6 +497,7 @@ class WithReplicas(MemoryTest):
                                 client.ask("SET", f"k:{number}", "x" * 1000, "PX", 10**9 + number)
                             client.ask("EXEC")
                     wait_until(lambda primary=primary: evicted(primary) > 2000, 10)
+                    primary.ask("CONFIG", "SET", "maxmemory", 0)  # Reading its data takes memory, which would evict more.
                     wait_same_data(primary, *replicas)
                     self.assertEqual([0, 0], [evicted(replica) for replica in replicas])
 
