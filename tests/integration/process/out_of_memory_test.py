@@ -96,6 +96,21 @@ class OutOfMemory(unittest.TestCase):
         self.assertIn("Out of memory while buffering replies. Disconnecting the client: ", server.log())
         self.assertTrue(server.running())
 
+    def test_io_threads_can_use_memory_that_the_main_thread_has_freed(self):
+        server = self.enterContext(Server(prefix=["env", "SKEIN_TEST_IO_THREADS=2"]))
+        server.ask("EVAL", "for i = 1, 20000 do redis.call('SET', i, string.rep('x', 10000)) end", 0)
+        server.ask("FLUSHALL", "SYNC")
+        server.ask("SET", "k", "x" * 10_000)
+        limit = virtual_size(server)
+        resource.prlimit(server.pid, resource.RLIMIT_AS, (limit, limit))
+        # The worker has to keep what the sockets do not accept.
+        clients = [self.enterContext(server.connect()) for _ in range(40)]
+        for client in clients:
+            client.ask("PING")
+            client.send(b"GET k\r\n" * 1000)
+        for client in clients:
+            self.assertEqual({10_010}, {len(client.read_reply()) for _ in range(1000)})
+
     def test_an_argument_that_there_is_no_memory_to_keep_is_refused(self):
         server = Server()
         self.addCleanup(server.stop)
