@@ -83,7 +83,7 @@ run_test() {
     in_chroot SKEIN_SERVER="$build/emulated-server" SKEIN_SLOWNESS=8 \
       timeout 1800 python3 -B tests/integration/failover/failover_test.py AmongSkeins.test_killed
   else
-    in_chroot env --chdir="$build/tests" timeout 1800 qemu-aarch64 "$build/bin/$1" --gtest_brief=1 --gtest_filter="-$excluded"
+    in_chroot env --chdir="$build/tests" timeout 7200 qemu-aarch64 "$build/bin/$1" --gtest_brief=1 --gtest_filter="-$excluded"
   fi
 }
 
