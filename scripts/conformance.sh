@@ -127,7 +127,7 @@ run_file() {
   if [ -n "$tls" ] || [ "$file" = unit/tls ]; then command+=(--tls); fi
   rm -rf "$copy" "$output.failed"
   cp -a "$work/suite" "$copy"
-  sed -n "s|^$file: ||p" "$lists/exclusions.txt" >"$copy/exclusions"
+  sed -n "s|^$file: ||p" "$lists/exclusions.txt" ${SKEIN_TEST_IO_THREADS:+"$lists/exclusions-with-threads.txt"} >"$copy/exclusions"
 
   (cd "$copy" && exec_isolated setsid timeout -k 5 "$limit" tclsh "${command[@]}" --dont-clean) >"$output.log" 2>&1 </dev/null &
   local session=$!

@@ -51,7 +51,7 @@ def parse_entries(text: str) -> dict[str, Entry]:
     return entries
 
 
-def parse_allowed_failures(text: str, file: str) -> set[str]:
+def parse_test_names(text: str, file: str) -> set[str]:
     prefix = f"{file}: "
     return {line.removeprefix(prefix) for line in text.splitlines() if line.startswith(prefix)}
 
@@ -149,12 +149,11 @@ def check(entries: Mapping[str, Entry], argv: Sequence[str]) -> int:
     args = parser.parse_args(argv)
 
     log = parse_log(args.log.read_text(errors="replace"))
-    allowed = parse_allowed_failures((LISTS / "failing.txt").read_text(), args.file)
+    allowed = parse_test_names((LISTS / "failing.txt").read_text(), args.file)
     entry = entries.get(args.file, Entry())
     if os.environ.get("SKEIN_TEST_IO_THREADS"):
-        racing = parse_allowed_failures((LISTS / "failing-with-threads.txt").read_text(), args.file)
-        allowed |= racing
-        entry = replace(entry, minimum=entry.minimum - len(racing.intersection(log.failed)))
+        racing = parse_test_names((LISTS / "exclusions-with-threads.txt").read_text(), args.file)
+        entry = replace(entry, minimum=entry.minimum - len(racing))
     problems = find_problems(log, args.status, entry, allowed)
     with args.record.open("a") as record:
         record.write(f"{args.file} {log.passed} {'failed' if problems else 'passed'}\n")

@@ -43,7 +43,7 @@ class FileTest(unittest.TestCase):
         self.assertEqual(problems(TWO_TESTS + FAILURE + END, 1, allowed={"third"}), [])
 
     def test_failure_is_allowed_in_one_file_only(self) -> None:
-        self.assertEqual(results.parse_allowed_failures("# a: w\na: x: y\na-2: z\n", "a"), {"x: y"})
+        self.assertEqual(results.parse_test_names("# a: w\na: x: y\na-2: z\n", "a"), {"x: y"})
 
     def test_exception(self) -> None:
         for line in ("[exception]: no reply", "[err]: broken pipe"):
