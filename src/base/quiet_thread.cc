@@ -15,7 +15,9 @@ std::thread start_quiet_thread(std::function<void()> work) {
   sigset_t before;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  std::thread thread([work = std::move(work)] {
+  // With its own arena, a thread could run out of address space although the main thread has freed memory.
+  std::thread thread([work = std::move(work), arena = current_arena()] {
+    use_arena(arena);
     count_this_thread();
     work();
   });

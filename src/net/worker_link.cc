@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/base/memory.h>
 #include <skein/base/quiet_thread.h>
 
 #include "io_worker.h"
@@ -31,9 +30,7 @@ void drop_message(const MessageRing<ToMain>::Message& message) {
 
 WorkerLink::WorkerLink(ClientNet& net, std::size_t number, std::size_t ring_bytes, Doorbell& main_doorbell)
     : channel_(ring_bytes, main_doorbell), net_(net) {
-  // With an arena of its own, a worker could run out of address space while the main thread has freed memory.
-  thread_ = start_quiet_thread([this, name = fmt::format("io_thd_{}", number), arena = current_arena()] {
-    use_arena(arena);
+  thread_ = start_quiet_thread([this, name = fmt::format("io_thd_{}", number)] {
     ::pthread_setname_np(::pthread_self(), name.c_str());
     run_io_worker(channel_);
   });

@@ -1,4 +1,4 @@
-// A thread where no signal is delivered, and whose memory is counted.
+// Starts a thread that receives no signals, whose memory is counted, and that shares its creator's arena.
 #pragma once
 
 #include <functional>

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include <skein/base/memory.h>
 #include <skein/base/quiet_thread.h>
 
 namespace skein::rdb {
@@ -50,7 +49,7 @@ void ValueMakers::begin(std::vector<KeyRecord>& records) {
   next_.store(0, std::memory_order_relaxed);
   has_help_ = may_have_help_ && records.size() >= kWorthHelp;
   if (!has_help_) return;
-  if (!helper_.joinable()) helper_ = start_quiet_thread([this, arena = current_arena()] { help(arena); });
+  if (!helper_.joinable()) helper_ = start_quiet_thread([this] { help(); });
   state_.store(kOffered);
   state_.notify_one();
 }
@@ -72,8 +71,7 @@ void ValueMakers::make_some(ValueMaker& maker) {
   }
 }
 
-void ValueMakers::help(unsigned arena) {
-  use_arena(arena);
+void ValueMakers::help() {
   pthread_setname_np(pthread_self(), "skein-loading");
   ValueMaker maker;
   for (;;) {

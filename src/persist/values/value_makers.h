@@ -68,7 +68,7 @@ class ValueMakers {
   enum State : std::uint32_t { kIdle, kOffered, kWorking, kEnding };
 
   void make_some(ValueMaker& maker);
-  void help(unsigned arena);
+  void help();
 
   ValueMaker own_;
   std::vector<KeyRecord>* records_ = nullptr;

@@ -62,7 +62,7 @@ class MixedCluster(Cluster):
 
     def fail_over_to(self, replica):
         old, candidate = self.primary_of(replica), own_id(replica)
-        # Redis asks for votes only once, and a voter that has not reconnected since its restart cannot answer.
+        # A Redis replica asks for votes only once. If it has just restarted, voters must first reconnect to it.
         wait_until(lambda: all(nodes(server)[candidate]["link"] == "connected" for server in self.alive()), 20,
                    "links to the replica")
         replica.ask("CLUSTER", "FAILOVER")
