@@ -153,6 +153,18 @@ plant(cluster/node/failover/lost_data/restart_guard.cc
 plant(cluster/node/failover/lost_data/restart_guard.cc
   [[.has_left = ]]
   [[.has_left = (sim::planted.ignore_sub_replicas && !node.primary.is_none() && was_heard(node.primary)) || ]])
+plant(cluster/node/failover/voting.cc
+  [[if (vote == nullptr || vote->candidate == primary]]
+  [[if (sim::planted.ignore_epoch_ties || vote == nullptr || vote->candidate == primary]])
+plant(cluster/node/failover/votes.cc
+  [[if (index == primary ||]]
+  [[if (sim::planted.ignore_epoch_ties || index == primary ||]])
+plant(cluster/node/slots/epochs.cc
+  [[return has_unaware_replica &&]]
+  [[return !sim::planted.bump_unknown_epoch && has_unaware_replica &&]])
+plant(cluster/node/packet_handlers.cc
+  [[claims.update_replaced_primary(]]
+  [[if (!sim::planted.pong_before_update) claims.update_replaced_primary(]])
 
 # The rules of synchronous replication.
 plant(cluster/node/sync/commit_tracker.cc
@@ -250,7 +262,7 @@ plant(cluster/node/slots/claims.cc
   [[uses_.marks.is_handing_over(slot) && !is_of_own_shard]]
   [[uses_.marks.is_handing_over(slot) && !is_of_own_shard && !(sim::planted.skipped_handover_rule == 9 && uses_.marks.marks().phase == MigrationPhase::kTaken)]])
 plant(cluster/node/migration/handover.cc
-  [[if (has_slots && self().config_epoch <= reports.epoch)]]
-  [[if (has_slots && self().config_epoch <= reports.epoch && sim::planted.skipped_handover_rule != 10)]])
+  [[if (has_slots && self().config_epoch <= reports.epoch]]
+  [[if (has_slots && self().config_epoch <= reports.epoch && sim::planted.skipped_handover_rule != 10]])
 
 write_planted()

@@ -42,6 +42,9 @@ struct PlantedBugs {
   bool update_keeps_old_slots = false;  // an UPDATE gives its epoch to slots that it does not name
   bool ignore_former_siblings = false;  // an empty primary does not wait for its predecessor's replicas
   bool ignore_sub_replicas = false;  // an empty primary assumes that its replica's replica has left the shard
+  bool ignore_epoch_ties = false;    // voters neither refuse nor report a claim in the epoch of its successor
+  bool pong_before_update = false;   // a replaced primary gets its UPDATE only on the voter's own link
+  bool bump_unknown_epoch = false;   // a primary takes an epoch above one that only a minority knows
 
   // Each of these leaves out one rule of docs/internals/sync-replication.md.
   bool commit_without_members = false;     // 1: commits without the members

@@ -112,6 +112,11 @@ constexpr Regression kRegressions[] = {
     {"update_replaces_old_slots", &PlantedBugs::update_keeps_old_slots, "for the owner of slot 0"},
     {"empty_primary_and_former_sibling", &PlantedBugs::ignore_former_siblings, "is emptied by"},
     {"empty_primary_and_sub_replica", &PlantedBugs::ignore_sub_replicas, "is emptied by"},
+    {"tied_epoch", &PlantedBugs::ignore_epoch_ties, "was elected with"},
+    {"tied_epoch_after_voters_restart", &PlantedBugs::ignore_epoch_ties, "was elected with"},
+    {"tied_epoch_known_to_sibling", &PlantedBugs::ignore_epoch_ties, "R is a replica of H"},
+    {"election_in_epoch_of_other_shard", &PlantedBugs::pong_before_update, "was elected with"},
+    {"two_epochs_in_minority", &PlantedBugs::bump_unknown_epoch, "A is a replica of H"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Each, PlantedInScenario, testing::ValuesIn(kRegressions),

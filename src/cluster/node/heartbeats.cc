@@ -233,14 +233,17 @@ void Heartbeats::send_bare(MessageType type, NodeIndex to, MonoTime deadline) {
   send(links(to).sending(), type, std::make_shared<const std::string>(std::move(bytes)), deadline);
 }
 
-void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now) {
-  if (!links(to).can_send()) return;
+void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now, bool wins_tie) {
+  if (links(to).can_send()) send_update(links(to).sending(), about, now, wins_tie);
+}
+
+void Heartbeats::send_update(LinkId link, NodeIndex about, MonoTime now, bool wins_tie) {
   const SlotBitmap slots = topology_.slots_of(about);
   const Node& node = topology_.node(about);
-  auto bytes = encode_update(own_header(MessageType::kUpdate), {node.id, node.config_epoch, slots.wire()},
-                             settings_.mark_packets);
-  send(links(to).sending(), MessageType::kUpdate, std::make_shared<const std::string>(std::move(bytes)),
-       send_deadline(now));
+  auto header = own_header(MessageType::kUpdate);
+  header.forced = wins_tie;
+  auto bytes = encode_update(header, {node.id, node.config_epoch, slots.wire()}, settings_.mark_packets);
+  send(link, MessageType::kUpdate, std::make_shared<const std::string>(std::move(bytes)), send_deadline(now));
 }
 
 void Heartbeats::broadcast_fail(NodeIndex failed, MonoTime now) {

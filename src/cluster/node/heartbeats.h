@@ -45,7 +45,9 @@ class Heartbeats final : public Part {
                       std::span<const ForgottenNode> forgotten, Now now, const Extras& extras = {});
   void send_gossip(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now);
   void send_bare(MessageType type, NodeIndex to, MonoTime deadline);
-  void send_update(NodeIndex to, NodeIndex about, MonoTime now);
+  // `wins_tie` says that this node elected `about` to replace the receiver, or the receiver's primary.
+  void send_update(NodeIndex to, NodeIndex about, MonoTime now, bool wins_tie = false);
+  void send_update(LinkId link, NodeIndex about, MonoTime now, bool wins_tie = false);
   void broadcast_fail(NodeIndex failed, MonoTime now);
   void broadcast_pong(Now now);
   void show_open_slots(Now now);  // Sends this node's migrating and importing slots to its replicas.

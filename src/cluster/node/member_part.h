@@ -100,6 +100,7 @@ struct Claim {
   NodeIndex former = kNoNode;  // the primary that the claimant has followed until now
   Now now;
   std::uint64_t stamp = 0;  // of its own header: the map's, before it changes anything
+  bool wins_tie = false;    // A voter reports that it elected the claimant to replace `former`.
 };
 
 // An heir has the place, and so the data, of this node's former primary, or of this node.

@@ -2,6 +2,7 @@
 #include <skein/cluster/node/node.h>
 
 #include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/node/failover/epochs.h>
 
 #include "member.h"
 
@@ -121,6 +122,9 @@ const NodeId& ClusterNode::shard_id() const { return member_->heartbeats.own_sha
 bool ClusterNode::is_yielding() const { return member_->mf_state.is_yielding(); }
 bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {
   return member_->write_lease.may_assign_slots(holds_lease, now);
+}
+bool ClusterNode::prepare_epoch_bump() {
+  return !needs_new_epoch(topology(), current_epoch()) || member_->epochs.prepare_unvoted_epoch();
 }
 MonoTime ClusterNode::write_lease_end() const { return member_->write_lease.write_lease_end(); }
 LeaseFigures ClusterNode::lease_figures() const { return member_->knowledge().lease.figures(); }

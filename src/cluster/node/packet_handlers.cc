@@ -94,6 +94,7 @@ void Member::answer_ping(Arrival& arrival) {
   if (arrival.origin.link.is_inbound()) own_address.learn_own_ip(arrival);
   if (type == MessageType::kMeet && arrival.sender.is_none()) discovery.start_handshake_with_sender(arrival);
   if (arrival.sender.is_none()) forgetting.rediscover(arrival);
+  claims.update_replaced_primary(arrival);
   heartbeats.send_heartbeat(MessageType::kPong, arrival.origin.link,
                             arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
                             {.answer = role_checker.answer_to(arrival),

@@ -54,9 +54,11 @@ inline void conclude(Call& call, const Result<void>& result) {
 
 // A call that claims slots, or claims them anew with a later epoch, waits as a write does while this primary
 // may have been replaced, and while a replica takes over: the epoch would win over that of the election.
-[[nodiscard]] inline bool waits_in_doubt(Call& call, const ClusterNode& member) {
+[[nodiscard]] inline bool waits_in_doubt(Call& call, ClusterNode& member, bool bumps_epoch) {
   const bool holds_lease = (call.node.facts.gates & gate::kLease) == 0;
-  if (call.origin != CallOrigin::kClient || member.may_assign_slots(holds_lease, call.now.mono)) return false;
+  if (call.origin != CallOrigin::kClient) return false;
+  if (member.may_assign_slots(holds_lease, call.now.mono) && (!bumps_epoch || member.prepare_epoch_bump()))
+    return false;
   call.suspend(member.is_yielding() ? SuspendReason::kPaused : SuspendReason::kNoLease);
   return true;
 }

@@ -9,7 +9,7 @@ namespace skein {
 namespace {
 
 void bumpepoch(Call& call, ClusterNode& member) {
-  if (waits_in_doubt(call, member)) return;
+  if (waits_in_doubt(call, member, true)) return;
   const auto bumped = member.bump_epoch(call.now);
   conclude(call, bumped, [&] { call.reply.status(*bumped); });
 }

@@ -54,7 +54,8 @@ void delslotsrange(Call& call, ClusterNode& member) {
 void flushslots(Call& call, ClusterNode& member) { conclude(call, member.flush_slots(call.now)); }
 
 void setslot(Call& call, ClusterNode& member) {
-  if (waits_in_doubt(call, member)) return;
+  const bool takes_slot = call.size() > 4 && call.is_word(3, "node") && call.arg(4) == member.id().view();
+  if (waits_in_doubt(call, member, takes_slot)) return;
   const auto done = member.set_slot(own_arguments(call), call.now);
   // Keys on their way were sent by what the slot's state was.
   const auto slot = parse_int64(call.arg(2));

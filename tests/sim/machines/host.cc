@@ -198,10 +198,11 @@ void Host::data_has_come() {
 }
 
 template <typename Command>
-bool Host::assign_slots(Command&& command) {
+bool Host::assign_slots(bool bumps_epoch, Command&& command) {
   if (!is_running()) return false;
   const bool holds_lease = now().mono < node_->write_lease_end();
   if (!node_->may_assign_slots(holds_lease, now().mono)) return false;
+  if (bumps_epoch && !node_->prepare_epoch_bump()) return false;
   const Epoch before = node_->topology().self().config_epoch;
   if (!operate(std::forward<Command>(command))) return false;
   if (!holds_lease && node_->topology().self().config_epoch > before)
@@ -213,14 +214,16 @@ bool Host::set_slot(Slot slot, std::string_view action, const NodeId& other) {
   const auto number = std::to_string(slot.value);
   std::vector<std::string_view> args{number, action};
   if (!other.is_none()) args.push_back(other.view());
-  if (!assign_slots([&](ClusterNode& node, Now now) { return node.set_slot(args, now); })) return false;
+  const bool takes_slot = action == "node" && other == node_id();
+  if (!assign_slots(takes_slot, [&](ClusterNode& node, Now now) { return node.set_slot(args, now); }))
+    return false;
   world_.data_witness.on_operated(slot);
   world_.data_witness.writes().on_set_slot(*this, slot, action);
   return true;
 }
 
 bool Host::bump_epoch() {
-  return assign_slots([](ClusterNode& node, Now now) { return node.bump_epoch(now); });
+  return assign_slots(true, [](ClusterNode& node, Now now) { return node.bump_epoch(now); });
 }
 
 bool Host::fail_over(std::string_view option) {

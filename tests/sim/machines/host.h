@@ -178,7 +178,7 @@ class Host final : public Peer {
   };
   [[nodiscard]] Journal& journal_() const { return world_.journal; }
   template <typename Command>
-  bool assign_slots(Command&& command);
+  bool assign_slots(bool bumps_epoch, Command&& command);
   void forget_process();
   void tick();
   void tick_later();

@@ -116,7 +116,10 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
   for (Promotion& later : promotions_) {
     if (later.winner == &host && later.epoch == first_epoch) later.has_acknowledged = true;
     // A confirmation may override a promotion only if the winner has acknowledged nothing.
-    if (later.winner == &host || later.epoch <= (later.has_acknowledged ? first_epoch : epoch)) continue;
+    const Epoch own = later.has_acknowledged ? first_epoch : epoch;
+    // A replica also replaces its primary if it is elected in the epoch that the primary took without votes.
+    const bool is_tied = later.epoch == own && later.replaced == host.node_id();
+    if (later.winner == &host || (later.epoch <= own && !is_tied)) continue;
     if (!later.slots.has(slot)) continue;
     // MigrationRules checks the writers of different shards.
     if (cluster_.migrations().is_in_use() && !cluster_.migrations().is_same_shard(host, *later.winner))
@@ -151,7 +154,10 @@ std::string_view WriteRules::explain_second_writer(const Host& host, Slot slot,
   if (later.kind == PromotionKind::kTakenOver) return exemption::kTakeover;
   if (voters_differ_by_takeover(host, later)) return exemption::kVotersDiffer;
   if (queue_.now() - later.at <= host.settings().node_timeout / kDriftDivisor) return exemption::kClockDrift;
-  if (!host.settings().mark_packets && (later.has_timed_out || !later.is_saved))
+  // Redis sends no UPDATE about a claim with the same epoch, so the primary resumes after the rejoin delay.
+  const bool is_hidden = later.epoch == host.node().topology().self().config_epoch &&
+                         queue_.now() - later.at >= rejoin_delay(host.settings().node_timeout);
+  if (!host.settings().mark_packets && (later.has_timed_out || !later.is_saved || is_hidden))
     return exemption::kRedisVoters;
   if (!later.is_saved) return exemption::kUnsavedPromotion;
   return {};

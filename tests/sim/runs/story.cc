@@ -287,6 +287,11 @@ const std::vector<Story::Step>& Story::steps() {
        [](Story& story, Words words) -> Outcome {
          return unless(story.named(words[1]).bump_epoch(), "it is refused");
        }},
+      {R"(an operator tries to bump the epoch of ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         story.named(words[1]).bump_epoch();
+         return std::nullopt;
+       }},
       {R"(an operator opens slot (\d+) on its way from ([A-Z]) to ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
          const Slot slot{static_cast<std::uint16_t>(parse_count(words[1]))};
@@ -363,6 +368,12 @@ const std::vector<Story::Step>& Story::steps() {
            return owner != kNobody && owner != before;
          };
          return unless(story.sim_.run_until(is_replaced, parse_span(words[1])), "it has not");
+       }},
+      {R"(within (\w+) ([A-Z]) is a primary)",
+       [](Story& story, Words words) -> Outcome {
+         const Host& host = story.named(words[2]);
+         const auto is_so = [&] { return host.node().topology().self().is_primary() && !host.is_saving(); };
+         return unless(story.sim_.run_until(is_so, parse_span(words[1])), "it is not");
        }},
       {R"(within (\w+) ([A-Z]) is a replica of ([A-Z]))",
        [](Story& story, Words words) -> Outcome {

@@ -139,6 +139,10 @@ class ClusterNode {
   // name would take back everything its successor has. Where the cluster is down otherwise it is the
   // operator's to repair. Nor while it yields, when a replica is being elected.
   [[nodiscard]] bool may_assign_slots(bool holds_lease, MonoTime now) const;
+  // Returns whether a command that may raise the config epoch can run now. If not, the node pings the voters
+  // by its next tick, and the command must be retried. The wait ends when they answer, or when the lease
+  // expires.
+  [[nodiscard]] bool prepare_epoch_bump();
   // A replica is taking over on request: until ResumeWriters, or it has ended.
   [[nodiscard]] bool is_yielding() const;
   // Grows whenever writes may go on that could not before.

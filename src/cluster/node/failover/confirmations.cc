@@ -81,6 +81,7 @@ void Confirmations::send_in_epoch(MessageType type, NodeIndex to, Epoch epoch, M
 void Confirmations::on_confirmation_request(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   const VoteRequest ask{arrival.sender, packet.current_epoch, packet.config_epoch, packet.slots};
+  uses_.votes.report_tied_owners(ask, arrival.sender, arrival.now.mono);
   const insync::Record* record = uses_.records.record_of(packet.sender);
   const VoteFacts facts{.now = arrival.now.mono,
                         .node_timeout = settings_.node_timeout,

@@ -195,8 +195,8 @@ MonoTime Lease::majority_answered(bool with_self) {
 bool Lease::claims_explain(const Topology& topology, Epoch current_epoch) const {
   if (current_epoch <= held_epoch_) return true;
   std::vector<Epoch> claimed;
-  topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (index == kSelf && unheard_epoch_ == node.config_epoch) return;  // somebody else's, too, perhaps
+  topology.for_each_node([&](NodeIndex, const Node& node) {
+    if (unheard_epoch_ == node.config_epoch) return;  // A replica may have been elected in it too.
     if (node.is_primary() && node.config_epoch > held_epoch_ && node.config_epoch <= current_epoch) {
       claimed.push_back(node.config_epoch);
     }

@@ -1,4 +1,7 @@
 #include "failover/votes.h"
+
+#include <skein/cluster/topology/slot_ranges.h>
+
 #include "failover/lost_data/guard_state.h"
 #include "failover/open_votes.h"
 #include "heartbeats.h"
@@ -16,6 +19,7 @@ void Votes::on_vote_request(const Arrival& arrival) {
                         packet.forced};
   const NodeIndex primary = topology_.node(arrival.sender).primary;
   tell_of_missing_slots(arrival);
+  report_tied_owners(ask, primary, arrival.now.mono);
   // During a manual failover, the replica may already have won without this node knowing, and be casting this
   // shard's vote itself.
   const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.mf_state.is_yielding();
@@ -56,6 +60,17 @@ void Votes::tell_of_missing_slots(const Arrival& arrival) {
   });
   if (known < topology_.node(primary).slot_count)
     uses_.heartbeats.send_update(arrival.sender, primary, arrival.now.mono);
+}
+
+// A voter that has restarted no longer knows who won, but a primary still recognizes its own replica.
+void Votes::report_tied_owners(const VoteRequest& ask, NodeIndex primary, MonoTime now) {
+  if (!settings_.mark_packets || !health(ask.candidate).marks_packets) return;
+  const NodeIndex winner = find_tie_winner(ask, primary, voter_, topology_);
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == primary || !node.is_voter() || node.config_epoch != ask.config_epoch) return;
+    if (!(topology_.slots_of(index) & SlotBitmap::from_wire(ask.slots)).empty())
+      uses_.heartbeats.send_update(ask.candidate, index, now, index == winner);
+  });
 }
 
 // Logs the decision on a vote request. Candidates retry their requests, so repeated decisions are not logged.

@@ -27,6 +27,9 @@ class Votes final : public Part {
   Votes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_vote_request(const Arrival& arrival);
+  // Sends the requester an UPDATE about each other node that owns requested slots in the same config epoch.
+  // `primary` is the node to replace or confirm. Call this before voting, so that the UPDATE arrives first.
+  void report_tied_owners(const VoteRequest& ask, NodeIndex primary, MonoTime now);
   void tell_vote(VoteVerdict verdict, const VoteRequest& ask, const VoteFacts& facts, Now now);
 
  private:

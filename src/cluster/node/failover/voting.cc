@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <optional>
 
+#include <skein/cluster/topology/slot_ranges.h>
+
 namespace skein {
 
 namespace {
@@ -90,6 +92,15 @@ std::string_view name_of(VoteVerdict verdict) {
   return "";
 }
 
+NodeIndex find_tie_winner(const VoteRequest& ask, NodeIndex primary, const Voter& us,
+                          const Topology& topology) {
+  const Voter::Vote* vote = us.last_vote_for(primary);
+  if (vote == nullptr || vote->candidate == primary || vote->epoch != ask.config_epoch) return kNoNode;
+  const bool has_won = topology.node(vote->candidate).config_epoch == vote->epoch &&
+                       !(topology.slots_of(vote->candidate) & SlotBitmap::from_wire(ask.slots)).empty();
+  return has_won ? vote->candidate : kNoNode;
+}
+
 VoteVerdict judge_vote(const VoteRequest& ask, const Voter& us, const Topology& topology,
                        const VoteFacts& facts) {
   if (!topology.self().is_voter()) return VoteVerdict::kNotAVoter;
@@ -125,7 +136,8 @@ VoteVerdict judge_vote(const VoteRequest& ask, const Voter& us, const Topology& 
     return VoteVerdict::kVotedTooRecently;
   }
 
-  if (find_newer_claim(ask, topology)) return VoteVerdict::kSlotsMovedOn;
+  if (find_newer_claim(ask, topology) || !find_tie_winner(ask, candidate.primary, us, topology).is_none())
+    return VoteVerdict::kSlotsMovedOn;
   return is_spent ? VoteVerdict::kGrantAgain : VoteVerdict::kGrant;
 }
 
@@ -145,7 +157,8 @@ VoteVerdict judge_confirmation(const VoteRequest& ask, const Voter& us, const To
   if (is_recent(facts.restarted)) return VoteVerdict::kJustRestarted;
   if (is_recent(facts.promoted)) return VoteVerdict::kJustPromoted;
   if (facts.without_lease) return VoteVerdict::kNoLease;
-  if (find_newer_claim(ask, topology)) return VoteVerdict::kSlotsMovedOn;
+  if (find_newer_claim(ask, topology) || !find_tie_winner(ask, ask.candidate, us, topology).is_none())
+    return VoteVerdict::kSlotsMovedOn;
   return is_again ? VoteVerdict::kGrantAgain : VoteVerdict::kGrant;
 }
 
@@ -193,7 +206,8 @@ std::string describe_vote(VoteVerdict verdict, const VoteRequest& ask, const Vot
         return denied(fmt::format("slot {} epoch ({}) > reqEpoch ({})", slot->value, owner.config_epoch.value,
                                   ask.config_epoch.value));
       }
-      return denied("its slots now belong to a node with a newer epoch");
+      return denied(fmt::format("its slots belong to the replica that was elected in epoch {}",
+                                ask.config_epoch.value));
     case VoteVerdict::kNotAVoter: return denied("this node has no vote");
     case VoteVerdict::kGrant:
     case VoteVerdict::kGrantAgain: break;

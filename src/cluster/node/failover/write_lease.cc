@@ -91,6 +91,18 @@ void WriteLease::update_lease(Now now) {
   if (verdict != before) log_lease(before, now);
   if (const bool has = sure_epoch().has_value(); std::exchange(had_sure_epoch_, has) && !has) save_lazily();
   if (lease_.is_needed() && verdict != LeaseVerdict::kHeld) ping_for_lease(now, milliseconds{0});
+  announce_awaited_epoch(now);
+}
+
+// One ping is enough, because the lease's own pings carry the epoch too if this one is lost.
+void WriteLease::announce_awaited_epoch(Now now) {
+  const Epoch epoch = uses_.epochs.awaited_epoch();
+  if (std::exchange(announced_epoch_, epoch) == epoch) return;
+  each_other([&](NodeIndex index) {
+    const bool counts = topology_.node(index).is_voter() || topology_.node(index).primary == kSelf;
+    if (counts && links(index).can_send() && health(index).current_epoch < epoch)
+      ping_without_gossip(index, now);
+  });
 }
 
 std::optional<Epoch> WriteLease::sure_epoch() const {

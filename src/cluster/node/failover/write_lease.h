@@ -52,11 +52,13 @@ class WriteLease final : public Part {
   void expire_given_up_lease(Now now);
   void ping_for_lease(Now now, milliseconds next_look);
   void ping_without_gossip(NodeIndex index, Now now);
+  void announce_awaited_epoch(Now now);
   void log_lease(LeaseVerdict before, Now now);
 
   const Uses uses_;
   // When the lease would have expired, if it was given up early after a manual failover.
   std::optional<MonoTime> given_up_end_;
+  Epoch announced_epoch_;
   bool had_sure_epoch_ = false;
   bool logged_block_ = false;  // The log has reported that writes are blocked.
 };

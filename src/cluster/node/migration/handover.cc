@@ -227,22 +227,25 @@ void Handover::continue_as_target(Now now) {
     });
   }
   // Rule 9: slots that a claim from the source's shard has taken back are claimed again.
-  if (!missing.empty()) claim(missing, now);
+  if (!missing.empty() && !claim(missing, now)) return;
   // Rule 8: the mark stays until the source has released the slots.
   if (!is_over) return;
   const bool has_slots = unowned_slots() != store.marks().slots;
   // Rule 10: no delayed claim of the source may be newer than this node's.
-  if (has_slots && self().config_epoch <= reports.epoch) claim({}, now);
+  if (has_slots && self().config_epoch <= reports.epoch && !claim({}, now)) return;
   end(has_slots ? "" : "the source kept the slots", now);
 }
 
-void Handover::claim(const SlotBitmap& slots, Now now) {
+// Returns false if the new epoch must wait for the voters.
+bool Handover::claim(const SlotBitmap& slots, Now now) {
+  if (!uses_.epochs.prepare_unvoted_epoch()) return false;
   may_undo_ = false;
   uses_.store.set_unclaimed(false);
   uses_.epochs.take_unvoted_epoch();
   slots.for_each([&](Slot slot) { uses_.owners.move_migrated_slot(slot, kSelf); });
   if (!slots.empty()) claim_barrier_ = outbox_.last_barrier();
   uses_.heartbeats.broadcast_pong(now);
+  return true;
 }
 
 void Handover::replicate_marks(std::vector<MigrationStep>& steps, MonoTime now) {

@@ -78,7 +78,7 @@ class Handover final : public Part {
   void continue_as_source(Now now);
   void release(Now now);
   void continue_as_target(Now now);
-  void claim(const SlotBitmap& slots, Now now);
+  [[nodiscard]] bool claim(const SlotBitmap& slots, Now now);
   void replicate_marks(std::vector<MigrationStep>& steps, MonoTime now);
   void send_to(NodeIndex index, MessageType type, Now now);
   void update_access(Now now);

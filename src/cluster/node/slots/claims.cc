@@ -120,9 +120,15 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
     return uses_.moves.claim_arrived(uses_.moves.lost_to_predecessor(arrival, body), arrival.now);
   const Node& known = topology_.node(about);
   if (known.config_epoch > body.config_epoch) return;
-  if (known.config_epoch == body.config_epoch) {
-    // An UPDATE with a known epoch matters only if a primary failed before it could announce its newest
-    // slots.
+  const NodeIndex own_primary = self().is_primary() ? kSelf : self().primary;
+  const bool wins_tie = arrival.packet.marked && arrival.packet.forced && !own_primary.is_none() &&
+                        about != own_primary && topology_.node(own_primary).config_epoch == body.config_epoch;
+  const NodeIndex former = wins_tie ? own_primary : known.primary;
+  // nodes.conf lists a replica with its primary's epoch, so after a restart the winner's epoch looks known.
+  const bool replaces_self = former == kSelf && uses_.epochs.unheard_epoch() == body.config_epoch;
+  if (known.config_epoch == body.config_epoch && !wins_tie && !replaces_self) {
+    // Otherwise, an UPDATE with a known epoch matters only if a primary failed before it could announce its
+    // newest slots.
     if (!arrival.packet.marked || !known.is_primary() || !known.has_failed()) return;
     const bool is_own = self().is_replica() && self().primary == about;
     SlotBitmap slots = SlotBitmap::from_wire(body.slots);
@@ -133,14 +139,29 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
     if (is_own) uses_.moves.take_arrived_slots(body.slots);
     return;
   }
-  const NodeIndex former = known.primary;
   uses_.roles.set_primary(about);
   // Unassign the slots that the UPDATE omits. Otherwise they would get the new epoch, and this node's own
   // UPDATEs would take them from their real owner.
   if (!was_just_assigned(about, arrival.now.mono)) drop_unclaimed(about, body.slots);
   uses_.epochs.assign_epoch(about, body.config_epoch);
-  take_claim({about, body.config_epoch, former, arrival.now}, body.slots);
+  take_claim({.claimant = about,
+              .epoch = body.config_epoch,
+              .former = former,
+              .now = arrival.now,
+              .wins_tie = wins_tie},
+             body.slots);
   note_successor(former, about, arrival.now.mono);
+}
+
+// The usual UPDATE travels on the other link, so the PONG could overtake it and renew the sender's write
+// lease.
+void Claims::update_replaced_primary(const Arrival& ping) {
+  if (!ping.sender_is_settled || !ping.packet.marked || !ping.packet.replica_of.is_none() ||
+      topology_.node(ping.sender).is_voter())
+    return;
+  const NodeIndex newer = find_newer_owner(ping);
+  if (!newer.is_none() && newer != kSelf)
+    uses_.heartbeats.send_update(ping.origin.link, newer, ping.now.mono);
 }
 
 NodeIndex Claims::find_newer_owner(const Arrival& arrival) const {
@@ -256,13 +277,22 @@ bool Claims::is_newer(const Claim& claim, Slot slot) const {
   const NodeIndex source = topology_.importing_from(slot);
   if (!source.is_none() && source != claim.claimant) return false;
   if (owner.is_none() || topology_.node(owner).config_epoch < claim.epoch) return true;
+  if (claim.former == owner && topology_.node(owner).config_epoch == claim.epoch &&
+      beats_former_primary(claim))
+    return true;
   if (owner != kSelf) return (self().is_primary() || owner != self().primary) && is_disowned(claim, slot);
-  // If this node's replica was elected in the same epoch that this node took without a vote, the replica wins
-  // the tie. This does not apply to an epoch that this node won by vote, where the claim can only be a
-  // delayed packet.
-  const bool is_elected = claim.former == kSelf && uses_.epochs.unheard_epoch() == claim.epoch &&
-                          self().config_epoch == claim.epoch;
-  return is_elected || uses_.moves.is_delivered(claim, slot);
+  return uses_.moves.is_delivered(claim, slot);
+}
+
+// A replica that was elected in an epoch that its primary took without a vote wins the tie. The same claim
+// can also be a delayed packet from the loser of such a tie, which has since become a replica. A node
+// therefore does not apply it against an epoch that it won by vote, or against another primary that it can
+// reach.
+bool Claims::beats_former_primary(const Claim& claim) const {
+  if (claim.wins_tie) return true;
+  if (claim.former == kSelf) return uses_.epochs.unheard_epoch() == claim.epoch;
+  const Node& former = topology_.node(claim.former);
+  return former.is_suspected() || former.has_failed();
 }
 
 // Unassigns this node's remaining slots after it was replaced while unreachable. The new primary does not

@@ -39,6 +39,9 @@ class Claims final : public Part {
   // Moves the slots of a primary to its replica if the heartbeat shows that the two have swapped roles.
   void learn_role_swap(const Arrival& arrival);
   void on_update(const Arrival& arrival, const UpdateBody& body);
+  // If a replaced primary still claims its slots, sends an UPDATE on the link of its PING. Call this before
+  // sending the PONG.
+  void update_replaced_primary(const Arrival& ping);
   // Handles a possible failover from `former` to `successor`. Called after the latter's claim is applied.
   void note_successor(NodeIndex former, NodeIndex successor, MonoTime now);
 
@@ -51,6 +54,7 @@ class Claims final : public Part {
   void announce_winner(NodeIndex winner, MonoTime now);
   bool follow_above(const Claim& claim, bool is_successor);
   [[nodiscard]] bool is_newer(const Claim& claim, Slot slot) const;
+  [[nodiscard]] bool beats_former_primary(const Claim& claim) const;
   [[nodiscard]] bool is_disowned(const Claim& claim, Slot slot) const;
   void release_all_slots();
   [[nodiscard]] NodeIndex find_newer_owner(const Arrival& arrival) const;

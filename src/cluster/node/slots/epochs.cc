@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include <skein/cluster/node/failover/epochs.h>
 
@@ -13,10 +14,11 @@ void Epochs::restore(const SavedState& saved) {
   edited_voter_.current_epoch = saved.current_epoch;
   edited_voter_.last_vote_epoch = saved.last_vote_epoch;
   // If this primary has the newest epoch and took it without a vote, assume after a restart that its replicas
-  // have not seen it.
+  // have not seen it. Assume the same if it has not been sure of its role since before that epoch.
   const Epoch own = self().config_epoch;
   const bool was_voted_for = voter_.last_vote_epoch >= own;
-  if (self().is_primary() && own == voter_.current_epoch && own.value > 0 && !was_voted_for) note_own_epoch();
+  const bool is_newest = own == voter_.current_epoch && own.value > 0 && !was_voted_for;
+  if (self().is_primary() && (is_newest || saved.sure_epoch.value_or(own) < own)) note_own_epoch();
 }
 
 void Epochs::reset() {
@@ -60,6 +62,7 @@ void Epochs::resolve_collision(NodeIndex other, Epoch others_epoch) {
   if (!must_leave_epoch(topology_, other, others_epoch)) return;
   // A primary that may have been replaced must not win its slots back by a new epoch.
   if (uses_.mf_state.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
+  if (could_overtake_election()) return;
   take_unvoted_epoch();
   log(EventLevel::kVerbose, fmt::format("WARNING: configEpoch collision with node {}. configEpoch set to {}",
                                         topology_.node(other).id.view(), voter_.current_epoch.value));
@@ -79,6 +82,33 @@ void Epochs::take_unvoted_epoch() {
   set_config_epoch_of(kSelf, voter_.current_epoch);
   note_own_epoch();
   save_first();
+}
+
+// The lease outlasts the start of a partition. If only the minority knows the current epoch, the next one is
+// above the epoch in which the majority will elect a replica, and this node would win its slots back when the
+// partition heals. Once all replicas or half of the voters know the current epoch, the election at least
+// ties.
+bool Epochs::could_overtake_election() const {
+  if (lease_.verdict() != LeaseVerdict::kHeld) return false;
+  bool has_unaware_replica = false;
+  std::size_t aware_voters = 0;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const bool is_aware = index == kSelf || health_.at(index).current_epoch >= voter_.current_epoch;
+    has_unaware_replica = has_unaware_replica || (node.primary == kSelf && !is_aware);
+    aware_voters += node.is_voter() && is_aware ? 1 : 0;
+  });
+  return has_unaware_replica && 2 * aware_voters < topology_.voter_count();
+}
+
+bool Epochs::prepare_unvoted_epoch() {
+  if (!could_overtake_election()) return true;
+  if (std::exchange(awaited_epoch_, voter_.current_epoch) != voter_.current_epoch) {
+    log(EventLevel::kNotice,
+        fmt::format(
+            "Waiting for this node's replicas or the other primaries to acknowledge epoch {} before taking a new config epoch",
+            awaited_epoch_.value));
+  }
+  return false;
 }
 
 // Remembers an epoch taken without a vote, because a replica that has not seen it may run an election in it.

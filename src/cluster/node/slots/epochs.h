@@ -29,6 +29,10 @@ class Epochs final : public Editor {
   void resolve_collision(NodeIndex other, Epoch others_epoch);
   Result<Epoch> take_new_epoch();
   void take_unvoted_epoch();
+  // Returns whether this node may take an epoch without an election now. If not, the caller must retry, and
+  // WriteLease sends the voters and replicas the current epoch, which `awaited_epoch()` then returns.
+  [[nodiscard]] bool prepare_unvoted_epoch();
+  [[nodiscard]] Epoch awaited_epoch() const { return awaited_epoch_; }
   // Returns the config epoch that this node took without an election, while a replica may not have seen it
   // yet.
   [[nodiscard]] const std::optional<Epoch>& unheard_epoch() const { return unheard_epoch_; }
@@ -45,11 +49,13 @@ class Epochs final : public Editor {
 
  private:
   void set_config_epoch_of(NodeIndex index, Epoch epoch);
+  [[nodiscard]] bool could_overtake_election() const;
   void note_own_epoch();
   void forget_own_epoch();
 
   const Uses uses_;
   std::optional<Epoch> unheard_epoch_;
+  Epoch awaited_epoch_;
 };
 
 }  // namespace skein::member

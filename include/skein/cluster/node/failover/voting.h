@@ -85,6 +85,12 @@ enum class VoteVerdict {
   return verdict == VoteVerdict::kGrant || verdict == VoteVerdict::kGrantAgain;
 }
 
+// Returns the replica that this node elected to replace `primary` in the config epoch of `ask`, if that
+// replica owns some of the requested slots. `primary` has then taken the same epoch without votes, and its
+// claim loses.
+[[nodiscard]] NodeIndex find_tie_winner(const VoteRequest& ask, NodeIndex primary, const Voter& us,
+                                        const Topology& topology);
+
 // `us` has already caught up with a newer epoch in `ask`, so here it can only be equal or ahead.
 //
 // Beyond redis's rules an unforced vote is withheld for a node timeout after the primary was
