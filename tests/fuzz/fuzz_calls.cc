@@ -5,6 +5,7 @@
 #include <skein/command/table/spec.h>
 #include <skein/dispatch/stream_calls.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -123,6 +124,23 @@ class Crowd {
 // By a client of its own, as the others may wait or have begun a transaction.
 std::string digest(CommandBed& bed) { return bed.connect().run("DEBUG", "DIGEST"); }
 
+// Returns the IDs and names in every stream's XINFO, because DEBUG DIGEST ignores consumer groups. Times and
+// counters are left out: as in Redis, reading a pending entry again updates them only on the primary.
+std::vector<std::string> stream_states(CommandBed& bed) {
+  BedClient& client = bed.connect();
+  std::vector<std::string> states;
+  for (int db = 0; db < bed.keyspace.count(); ++db) {
+    if (bed.keyspace.db(db).size() == 0) continue;
+    client.run("SELECT", std::to_string(db));
+    for (const std::string& key : texts_of(client.run("KEYS", "*"))) {
+      const auto texts = texts_of(client.run("XINFO", "STREAM", key, "FULL", "COUNT", "0"));
+      if (!texts.empty()) states.push_back(fmt::format("{} {} {}", db, key, fmt::join(texts, " ")));
+    }
+  }
+  std::ranges::sort(states);
+  return states;
+}
+
 // Every value goes through its form on disk, and nothing has changed.
 void dump_and_restore(CommandBed& bed) {
   // Fields that have expired would go at the first lookup, and KEYS names a hash that has no others.
@@ -167,13 +185,19 @@ void fuzz_calls(Input input) {
   Follower follower;
   CommandBed bed;
   for (CommandBed* each : {&bed, &follower.bed}) set_up(*each, small);
+  if (rest.find("#7.4") != std::string_view::npos) (void)bed.config.set("redis-compat-version", "7.4");
   bed.dispatcher.set_effects(&follower);
   Crowd crowd(bed);
   each_call(rest, [&](std::span<const std::string_view> words) {
     if (is_on_data(bed.commands.resolve(words))) crowd.say(words);
   });
   bed.dispatcher.set_effects(nullptr);
+  (void)bed.config.set("redis-compat-version", "7.0");  // Digests and XINFO depend on the version.
   expect(digest(bed) == digest(follower.bed), "a replica holds the same");
+  if (const auto own = stream_states(bed), copy = stream_states(follower.bed); own != copy) {
+    throw Finding(fmt::format("the streams differ:\nprimary: {}\nreplica: {}", fmt::join(own, "; "),
+                              fmt::join(copy, "; ")));
+  }
   dump_and_restore(follower.bed);
 }
 

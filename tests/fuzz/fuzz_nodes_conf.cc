@@ -82,6 +82,10 @@ void fuzz_nodes_conf(Input input) {
   expect(before.current_epoch == again->current_epoch, "the current epoch");
   expect(before.last_vote_epoch == again->last_vote_epoch, "the vote given");
   expect(before.forming == again->forming, "the promise given and the plan");
+  // The node resumes a saved migration or shard record on its first ticks.
+  member.tick();
+  member.tick();
+  member.check_views();
   if (has_chain(before.topology)) return;
   Member second(std::move(again).value());
   expect(second.saved_text() == written, "written again it is the same");

@@ -141,7 +141,25 @@ def keys():
 
 # --- Calls on data: each family's commands, in an order in which they find something.
 
+# A stream of eight entries, of which five are pending in group g and two in group h.
+PENDING_ENTRIES = ("".join(f"XADD s {number} f v\n" for number in range(1, 9)) + "XGROUP CREATE s g 0\nXGROUP CREATE s h 0\n" +
+                   "XREADGROUP GROUP g a COUNT 5 STREAMS s >\nXREADGROUP GROUP h b COUNT 2 STREAMS s >\n")
+
 CALLS = {
+    "increx": "INCREX n\nINCREX n BYINT -9 LBOUND 0 UBOUND 5 SATURATE EX 10 ENX\nINCREX n BYINT 9223372036854775807 PERSIST\n"
+              "INCREX f BYFLOAT 0.1 UBOUND 1e308 PXAT 9000000000000\nINCREX f BYFLOAT -1 EXAT 1\n",
+    "newer_operators": "MSET a abcdefghijk b 12 c xyz\nBITOP DIFF d a b c\nBITOP DIFF1 e b a\nBITOP ANDOR d d a none\nBITOP ONE a a b c\n"
+                       "ZADD y 0.1 a 5 c\nSADD z a b\nZUNIONSTORE u 2 z y WEIGHTS 0.1 inf AGGREGATE COUNT\n"
+                       "ZINTERSTORE y 2 u y AGGREGATE COUNT\nZRANK u a WITHSCORE\nZSCAN u 0 NOSCORES\n",
+    "field_ttls": "HSETEX h FNX PX 5000 FIELDS 3 a 1 b 2 c 3\nHEXPIRE h 100 GT FIELDS 2 a d\nHINCRBYFLOAT h a 0.1\nHSET h d 4 e 5\n"
+                  "HGETEX h PERSIST FIELDS 1 b\nHPEXPIREAT h 1 FIELDS 1 c\nHGETDEL h FIELDS 1 d\nHTTL h FIELDS 1 a\nHSCAN h 0 NOVALUES\n",
+    "stream_deletions": PENDING_ENTRIES + "XDELEX s IDS 1 3\nXDELEX s DELREF IDS 2 1 9\nXACKDEL s g ACKED IDS 3 2 3 4\n"
+                        "XACKDEL s h KEEPREF IDS 1 2\nXREAD STREAMS s +\n",
+    "stream_trims": PENDING_ENTRIES + "XACK s g 2\nXACK s h 2\nXTRIM s ACKED MAXLEN 2\nXADD s DELREF MINID ~ 4 LIMIT 10 9 f v\n"
+                    "XTRIM s MAXLEN = 5 KEEPREF\n",
+    "stream_releases": PENDING_ENTRIES + "XNACK s g SILENT IDS 2 1 9\nXNACK s h FATAL IDS 1 7 FORCE\n"
+                       "XREADGROUP GROUP g c CLAIM 50 STREAMS s >\nXREADGROUP GROUP g d BLOCK 0 CLAIM 50 STREAMS s >\nXDEL s 3\n"
+                       "XNACK s g FAIL IDS 2 2 3 RETRYCOUNT 7\nXAUTOCLAIM s h e 50 0\n",
     "conditions": "SET a 3 IFNE 1 EX 100\nDIGEST a\nSET a 4 IFDEQ 7324dc1e7e9474f0 GET KEEPTTL\nMSETEX 2 a 1 b 2 PX 5000\n"
                   "MSETEX 1 b 3 XX KEEPTTL\nDELEX a IFEQ 1\nDELIFEQ b 3\n",
     "strings": """SET a 1
@@ -308,6 +326,8 @@ def calls():
     for name, lines in CALLS.items():
         write("calls", name, lines)
         write("calls", name + "_usual", "#\n" + lines)
+    for name in ("newer_operators", "sets", "streams", "stream_releases", "waits"):
+        write("calls", name + "_7_4", CALLS[name] + "\n#7.4\n")
 
 
 def primary_words():
@@ -345,6 +365,7 @@ def crc32c(data):
 
 PING, PONG, MEET, FAIL, PUBLISH, AUTH_REQUEST, AUTH_ACK, UPDATE, MFSTART, MODULE, SPUBLISH = range(11)
 PRIMARY, REPLICA_FLAG, PFAIL, FAILED, NOADDR = 1, 2, 4, 8, 64
+VALKEY_FLAG = 1 << 11
 
 
 def slots(*ranges):
@@ -489,6 +510,33 @@ def bus():
     put("empty", b"")
 
 
+def sync_record(shard: int, number: int, *members: str) -> str:
+    """Returns a shard record of synchronous replication whose acceptors are the two primaries."""
+    return f"{shard},2,1,7,{number},9,1,{len(members)}," + "".join(f"{each},7," for each in members) + f"2,{OWN},{KNOWN},"
+
+
+def bus_extensions() -> None:
+    """Writes heartbeats with the extensions that docs/internals/cluster.md lists under "Bus extensions"."""
+    identity = {1: b"node-b\0", 3: KNOWN.encode(), 4: b"127.0.0.9\0", 5: b"::1\0", 6: b"\0\7", 7: b"\0\11", 8: b"zone-a\0"}
+    status = "7,1,0,5,2,1,7,0,6,2,1,7,0,"
+    records = f"1,{sync_record(5, 0, KNOWN, REPLICA)}1,{sync_record(6, 0, OWN)}"
+    job = "e" * 40
+    for name, values in {
+        "identity": identity,
+        "role_check": {0x5302: struct.pack(">QQ", 1, 2), 0x5303: struct.pack(">QB", 1, 3),
+                       0x5306: struct.pack(">B3xI", 1, 1) + OWN.encode()},
+        "lost_data": {0x5304: struct.pack(">B7xQ", 1, 10), 0x5305: job.encode() + struct.pack(">QQ", 100, 5000)},
+        "placement": {0x5308: b"\2\6zone-a"},
+        "sync_prepare": {0x5309: f"{status}1,64,1,0,1,1,0,1,{job},32,{records}1,1,7,0,1,0,".encode()},
+        "sync_accept": {0x5309: f"{status}0,{records}1,0,7,1,{sync_record(5, 1, KNOWN)}0,1,1,7,1,7,1,{sync_record(6, 1, OWN)}".encode()},
+        "migration": {0x530a: f"1;{job};{UNKNOWN};{OWN};granted;5;{job};taken;5;".encode()},
+    }.items():
+        body = b"".join(extension(*each) for each in values.items())
+        write("bus", "ping_" + name, packet(body=body, extensions=len(values), mark=True))
+    body = b"".join(extension(*each) for each in identity.items())
+    write("bus", "ping_identity_valkey", packet(body=body, extensions=len(identity), flags=PRIMARY | VALKEY_FLAG))
+
+
 # --- nodes.conf.
 
 def nodes_conf():
@@ -556,6 +604,13 @@ def nodes_conf():
     put("forming", f"{a} :0@0 myself,master - 0 0 0 connected",
         f"vars currentEpoch 0 lastVoteEpoch 0 formStage joining formPromised 3,{a} formAccepted 2,{b} formPlan {plan} "
         f"asker {a} ballot 3,{a} plan {plan} news 1 members 2 cluster {b} seeds 2")
+    nodes = own + " 0-8000", other + " 8001-16383", replica
+    put("handover", *nodes, f"{variables} sureEpoch 1 handedOverTo {KNOWN} shardId {UNKNOWN}")
+    put("sync_records", *nodes, f"{variables} syncRecords 2,{sync_record(6, 0, OWN)}0,0,0,0,0,{sync_record(5, 0, KNOWN, REPLICA)}"
+        f"1,7,1,7,1,{sync_record(5, 1, REPLICA)}3,{OWN},6,{KNOWN},5,{REPLICA},5,1,{UNKNOWN},0,")
+    for phase, moving in ("granted", "0-9"), ("taken", "9000-9009"):
+        put("migration_" + phase, *nodes,
+            f"{variables} slotMigration {UNKNOWN};{'e' * 40};{phase};{moving};{'f' * 40};{KNOWN},{REPLICA};16000; slotMigrationUnclaimed 1")
     write("nodes_conf", "not_ended", own)
     write("nodes_conf", "empty", "")
     write("nodes_conf", "carriage_returns", own + "\r\n")
@@ -596,6 +651,9 @@ def config():
     put("modules", "loadmodule /x.so a b", "sentinel monitor a 127.0.0.1 6379 2")
     put("cluster", "cluster-enabled yes", "cluster-config-file nodes.conf", "cluster-node-timeout 5000",
         "cluster-announce-hostname host-a", "cluster-preferred-endpoint-type hostname", "replicaof 127.0.0.1 1")
+    put("newer_directives", "redis-compat-version 7.4", "log-format json", "shutdown-on-sigterm nosave safe failover",
+        "cluster-slot-stats-enabled cpu net", "cluster-announce-client-ipv6 ::1", "cluster-announce-human-nodename node-a",
+        "availability-zone zone-a", "server-cpulist 0-7:2", "commandlog-execution-slower-than 5", "tls-auth-clients-user CN")
     put("tls", "tls-port 6380", "tls-cert-file x")
     put("title", 'proc-title-template "{title} {listen-addr} {server-mode}"', "proc-title-template {nope}")
     put("dir", "dir /tmp", "dbfilename dump.rdb", "dbfilename a/b", "unixsocketperm 777", "unixsocketperm 8")
@@ -944,6 +1002,6 @@ def sentinel():
 
 
 if __name__ == "__main__":
-    for corpus in (resp, keys, calls, primary_words, bus, signed_link, nodes_conf, config, text, rdb, restore, newer_versions,
-                   psync, append_only, sentinel, scripts):
+    for corpus in (resp, keys, calls, primary_words, bus, bus_extensions, signed_link, nodes_conf, config, text, rdb, restore,
+                   newer_versions, psync, append_only, sentinel, scripts):
         corpus()

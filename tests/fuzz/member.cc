@@ -79,7 +79,7 @@ bool Member::carry_out() {
       } else if (const auto* send = std::get_if<SendPacket>(&effect)) {
         expect(std::holds_alternative<Packet>(decode_packet(*send->bytes)), "what is sent is a packet");
       } else if (const auto* open = std::get_if<OpenLink>(&effect)) {
-        expect(is_ip_address(open->ip) && open->bus_port != 0, "a link leads somewhere");
+        expect(is_host(open->ip) && open->bus_port != 0, "a link leads somewhere");
         if (open->node.view() == kKnownId) link_to_known_ = open->link;
         node_.on_link_up(open->link, now_);
       } else if (const auto* close = std::get_if<CloseLink>(&effect)) {
