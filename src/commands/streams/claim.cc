@@ -310,7 +310,9 @@ std::optional<ClaimWish> read_claim(Call& call) {
       if (given.option() == kClaimOptions["RETRYCOUNT"]) {
         wish.deliveries = *number >= 0 ? std::optional(static_cast<std::uint64_t>(*number)) : std::nullopt;
       } else {
-        wish.delivered = given.option() == kClaimOptions["IDLE"] ? call.now.wall.value - *number : *number;
+        wish.delivered = given.option() == kClaimOptions["IDLE"]
+                             ? call.now.wall.value - std::max<std::int64_t>(*number, 0)
+                             : *number;
       }
     }
   }
