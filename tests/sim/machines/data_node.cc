@@ -97,10 +97,8 @@ void DataNode::end() {
 DataStatus DataNode::facts() const {
   DataStatus facts;
   facts.offset = data_.offset();
-  if (host_.is_up() && host_.node().uses_sync_replication()) {
-    facts.replication_id = replication_id_of(data_.history());
-    facts.former_replication_id = replication_id_of(data_.former_history());
-  }
+  facts.replication_id = replication_id_of(data_.history());
+  facts.former_replication_id = replication_id_of(data_.former_history());
   if (!source_) return facts;
   facts.primary_link_up = is_in_sync_;
   if (has_had_data_) {

@@ -35,12 +35,15 @@ std::set<NodeId> voters_seen_by(const Host& host) {
   return voters;
 }
 
+bool has_only_its_file(const Host& replica) {
+  return replica.starts() > 1 && replica.data().facts().primary_silence == milliseconds::max();
+}
+
 // A data file holds only one replication ID. If a replica has restarted too and loaded another ID than its
 // primary, neither can tell which dataset is newer.
 bool has_unrelated_file(const Host& replica, const Host& primary) {
   const Dataset& loaded = primary.data().data();
-  return replica.starts() > 1 && replica.data().facts().primary_silence == milliseconds::max() &&
-         !loaded.includes(replica.data().data().history(), loaded.offset());
+  return has_only_its_file(replica) && !loaded.includes(replica.data().data().history(), loaded.offset());
 }
 
 // A host that is down claims the slots in its nodes.conf.
@@ -81,7 +84,9 @@ void WriteRules::on_promoted(const Host& host, PromotionKind kind) {
   // Redis does not tell replicas about open slots, so there any failover interrupts a migration.
   if (kind != PromotionKind::kCoordinated || !host.settings().mark_packets) interrupt_migrations(host);
   if (kind == PromotionKind::kCoordinated) {
-    review_restart(*cluster_.hosts().at(host.followed()), host);
+    const Host& former = *cluster_.hosts().at(host.followed());
+    review_restart(former, host);
+    if (former.is_up() && former.node().is_holding_back()) exempt_diverged_writes(former, host);
   } else {
     exempt_missing_writes(host, exemption::kNotReplicated);
   }
@@ -215,9 +220,15 @@ void WriteRules::on_restart(const Host& host, const Dataset& loaded) {
   if (host.followed().is_none()) interrupt_migrations(host);
   const WriteLedger::Set before = ledger_.held_in(host.data().data());
   const WriteLedger::Set after = ledger_.held_in(loaded);
+  WriteLedger::Set elsewhere = ledger_.empty_set();
+  for (const auto& [id, other] : cluster_.hosts()) {
+    if (other != &host) ledger_.collect(other->data().data(), elsewhere);
+  }
   Restart& restart = restarts_[&host];
   for (KeyValue value = 1; value <= ledger_.last(); ++value) {
-    if (before[value] && !after[value]) restart.dropped.insert(value);
+    if (!before[value] || after[value]) continue;
+    restart.dropped.insert(value);
+    if (!elsewhere[value]) restart.unreplicated.insert(value);
   }
   restart.is_empty = loaded.total_keys() == 0;
   restart.last_pong.clear();
@@ -253,6 +264,8 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
   WriteLedger::Set anywhere = ledger_.empty_set();
   WriteLedger::Set available = ledger_.empty_set();
   WriteLedger::Set comparable = ledger_.empty_set();
+  WriteLedger::Set eligible = ledger_.empty_set();
+  const bool has_synced_successor = &successor != &restarted && !has_only_its_file(successor);
   for (const auto& [id, other] : cluster_.hosts()) {
     if (shard_of(*other) != shard_of(successor)) continue;
     ledger_.collect(other->data().data(), anywhere);
@@ -261,6 +274,7 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
         pong != restart.last_pong.end() && queue_.now() - pong->second < restarted.settings().node_timeout;
     if (!answers && has_waited) continue;
     ledger_.collect(other->data().data(), available);
+    if (!has_synced_successor || !has_only_its_file(*other)) ledger_.collect(other->data().data(), eligible);
     if (restart.is_empty || !has_unrelated_file(*other, restarted))
       ledger_.collect(other->data().data(), comparable);
   }
@@ -268,11 +282,12 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
   std::size_t unexplained = 0;
   for (const KeyValue value : restart.dropped) {
     if (held[value]) continue;
-    if (!anywhere[value]) ledger_.exempt(value, exemption::kOnlyCopy);
+    if (!anywhere[value] || restart.unreplicated.contains(value)) ledger_.exempt(value, exemption::kOnlyCopy);
     if (!restarted.settings().mark_packets && !restart.is_empty)
       ledger_.exempt(value, exemption::kRedisPeers);
     if (!available[value]) ledger_.exempt(value, exemption::kReplicaSilent);
     if (!comparable[value]) ledger_.exempt(value, exemption::kUnrelatedFiles);
+    if (!eligible[value]) ledger_.exempt(value, exemption::kRestartedReplica);
     if (!may_be_lost(value)) ++unexplained;
   }
   if (unexplained > 0) {
@@ -282,6 +297,20 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
   // A successor can crash before it saves its promotion, so the writes that it has may need another review.
   std::erase_if(restart.dropped, [&](KeyValue value) { return !held[value]; });
   if (&successor == &restarted) restarts_.erase(entry);
+}
+
+// If the primary has served without the writes of a silent replica, each has writes that the other lacks.
+// After another restart, the dataset with the higher offset is kept.
+void WriteRules::exempt_diverged_writes(const Host& primary, const Host& replica) {
+  if (replica.data().data().offset() <= primary.data().data().offset()) return;
+  const WriteLedger::Set own = ledger_.held_in(primary.data().data());
+  const WriteLedger::Set kept = ledger_.held_in(replica.data().data());
+  bool has_diverged = false;
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (kept[value] && !own[value] && ledger_.at(value).exemption == exemption::kReplicaSilent)
+      has_diverged = true;
+    if (has_diverged && own[value] && !kept[value]) ledger_.exempt(value, exemption::kDiverged);
+  }
 }
 
 void WriteRules::on_set_slot(const Host& host, Slot slot, std::string_view action) {

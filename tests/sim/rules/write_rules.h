@@ -77,6 +77,7 @@ class WriteRules {
   // Lasts from a restart that dropped writes until the node serves, hands over or syncs as a replica.
   struct Restart {
     std::set<KeyValue> dropped;
+    std::set<KeyValue> unreplicated;  // The dropped writes that no other node had received at the restart.
     bool is_empty = false;
     std::map<NodeId, WorldTime> last_pong;  // of its replicas
   };
@@ -95,6 +96,7 @@ class WriteRules {
   void exempt_missing_writes(const Host& host, std::string_view reason);
   void exempt_if_contested(const Host& host, KeyValue value);
   void review_restart(const Host& restarted, const Host& successor);
+  void exempt_diverged_writes(const Host& primary, const Host& replica);
 
   void exempt_if_duplicated(const Host& host, KeyValue value);
   [[nodiscard]] bool is_migration_complete(Slot slot) const;

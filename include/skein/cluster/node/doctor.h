@@ -108,7 +108,8 @@ struct Patient {
   MonoTime write_lease_end = MonoTime::max();
   std::span<const NodeIndex> voted_out = {};  // failover/lease.h
   bool holding_back = false;
-  bool has_old_data = false;  // and not none at all
+  bool has_old_data = false;   // and not none at all
+  bool compares_data = false;  // The node has restarted, and asks whether its replicas have newer data.
   std::function<LinkFacts(NodeIndex)> links;
   std::span<const LostHandshake> lost_handshakes;
   std::span<const TwinSighting> twins;

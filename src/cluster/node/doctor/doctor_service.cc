@@ -35,6 +35,12 @@ Findings state_fail(const Patient& p) {
   }
   const bool lacks_slots_only = why.size() == 1 && (unowned > 0 || failed_slots > 0) && !p.holding_back;
   if (p.holding_back) why.push_back("this primary restarted with missing data and refuses clients");
+  if (why.empty() && p.compares_data) {
+    return {
+        {Ailment::kStateFail,
+         "cluster_state is fail: this primary has restarted, and is checking whether a replica has newer data",
+         "none: service resumes when the replicas answer or time out. If that takes over 2 s, check the network and the disks"}};
+  }
   if (why.empty()) {
     return {
         {Ailment::kStateFail,

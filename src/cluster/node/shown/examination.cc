@@ -34,6 +34,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .voted_out = lease_.voted_out(),
                       .holding_back = uses_.guard_state.is_active(),
                       .has_old_data = uses_.guard_state.has_old_data(),
+                      .compares_data = uses_.guard_state.has_position(),
                       .links = [this](NodeIndex index) { return link_facts(index); },
                       .lost_handshakes = uses_.decisions.lost_handshakes(),
                       .twins = uses_.decisions.twins(),

@@ -57,6 +57,7 @@ void SyncSource::note_data(MonoTime now) {
   }
   const bool is_synced = !source_is_pending_ && data_.primary_link_up && data_.is_whole &&
                          data_.primary_silence != milliseconds::max();
+  uses_.guard_state.on_data(is_synced);
   uses_.records.on_data(replicating_ && is_synced ? std::optional(replicating_->token) : std::nullopt);
   if (!data_.is_whole) {
     data_age_.on_lost();

@@ -17,7 +17,7 @@ class SyncSource final : public Part {
  public:
   struct Uses {
     const RestartGuard& guard;
-    const GuardState& guard_state;
+    GuardState& guard_state;
     const ManualFailoverState& mf_state;
     const Views& views;
     const WriteLease& write_lease;

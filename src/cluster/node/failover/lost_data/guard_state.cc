@@ -8,6 +8,7 @@ namespace {
 
 // A primary that is down for the node timeout plus this long has normally been replaced.
 constexpr seconds kLongestAbsence{10};
+constexpr std::size_t kMaxKnownIds = 16;
 
 }  // namespace
 
@@ -54,10 +55,24 @@ std::optional<DataPlace> GuardState::position_for(NodeIndex to) const {
   return place;
 }
 
+void GuardState::on_data(bool is_synced) {
+  if (is_synced) synced_id_ = data_.replication_id;
+  for (const ReplicationId& id : {data_.former_replication_id, data_.replication_id}) {
+    if (id.is_none() || std::ranges::find(known_ids_, id) != known_ids_.end()) continue;
+    if (known_ids_.size() == kMaxKnownIds) known_ids_.erase(known_ids_.begin());
+    known_ids_.push_back(id);
+  }
+}
+
+bool GuardState::predates_last_sync(const ReplicationId& id) const {
+  return synced_id_ == data_.replication_id && id != synced_id_ &&
+         std::ranges::find(known_ids_, id) != known_ids_.end();
+}
+
 // Builds this replica's answer to a restarted primary that asks whether the replica has newer data.
 // Replication IDs alone cannot tell, because only one previous ID is kept and several promotions may have
 // followed the primary's last save. So a replica with a higher offset also counts as ahead if it was
-// replicating until the primary went down.
+// replicating until the primary went down, or if it had the loaded ID itself before its last sync.
 std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) const {
   const auto& place = arrival.packet.data_place;
   if (!arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
@@ -68,10 +83,11 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
   // different writes.
   const std::optional<ReplOffset> promoted_at = links(arrival.sender).offset_as_replica;
   const bool has_diverged = promoted_at && place->offset >= *promoted_at;
-  const bool followed_to_the_end = !has_diverged && silence != milliseconds::max() &&
-                                   data_.last_write.value_or(data_.offset) > place->offset &&
-                                   silence - place->running <= settings_.node_timeout + kLongestAbsence;
-  held.is_ahead = held.is_whole && held.keys > 0 && (followed_to_the_end || keys_.is_ahead_of(*place));
+  const bool followed_to_the_end = silence - place->running <= settings_.node_timeout + kLongestAbsence;
+  const bool has_later_writes = !has_diverged && silence != milliseconds::max() &&
+                                data_.last_write.value_or(data_.offset) > place->offset &&
+                                (followed_to_the_end || predates_last_sync(place->history));
+  held.is_ahead = held.is_whole && held.keys > 0 && (has_later_writes || keys_.is_ahead_of(*place));
   return held;
 }
 

@@ -25,6 +25,8 @@ class GuardState final : public Part {
   [[nodiscard]] std::optional<HeldData> held_data_for(NodeIndex to) const;
   [[nodiscard]] std::optional<DataPlace> position_for(NodeIndex to) const;
   [[nodiscard]] std::optional<HeldData> answer_about_data(const Arrival& arrival) const;
+  // Remembers the replication IDs that the server has reported.
+  void on_data(bool is_synced);
   // Records whether this replica's primary reports in its heartbeat that it has lost data.
   void learn_loss(const Arrival& arrival);
   // Returns whether this replica has a complete dataset with keys in its primary's slots.
@@ -37,12 +39,15 @@ class GuardState final : public Part {
     return !self().primary.is_none() && topology_.node(self().primary).id == lost_primary_;
   }
   [[nodiscard]] HeldData own_held_data() const;
+  [[nodiscard]] bool predates_last_sync(const ReplicationId& id) const;
 
   CautiousStart start_;
   // The replication position of the data that this primary loaded from disk. Cleared once it serves clients.
   std::optional<DataPlace> position_;
   // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
+  std::vector<ReplicationId> known_ids_;  // The newest IDs that this node's data has had since it started.
+  ReplicationId synced_id_;               // The ID with which it was last in sync with a primary.
 };
 
 }  // namespace skein::member

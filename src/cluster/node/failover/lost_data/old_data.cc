@@ -54,16 +54,22 @@ bool RestartGuard::waits_for_unheard() const {
   return waits;
 }
 
+// A replica that is known to be running gets longer than kAnswerLimit, because a slow disk or a stall at
+// either end can delay the question or the answer. That ends when it is silent for a node timeout, or when it
+// answers a later ping without describing its data, as older versions do.
 bool RestartGuard::waits_for_answers(MonoTime now) const {
-  if (now - compared_at_ >= kAnswerLimit) return false;
-  if (waits_for_unheard()) return true;
-  const auto replicas = topology_.replicas_of(kSelf);
-  return std::any_of(replicas.begin(), replicas.end(), [&](NodeIndex replica) {
+  const MonoTime limit = compared_at_ + kAnswerLimit;
+  if (now < limit && waits_for_unheard()) return true;
+  const bool may_extend = shared_.state != ClusterState::kOk &&
+                          now - compared_at_ < CautiousStart::longest_wait(settings_.node_timeout);
+  return std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
+    const Node& node = topology_.node(replica);
+    const bool was_heard = health_.at(replica).data_received > shared_.started;
     // Do not wait for a Redis replica, which does not understand the question.
-    const NodeHealth& heard = health_.at(replica);
-    if (heard.data_received > shared_.started && !heard.marks_packets) return false;
-    return std::none_of(reports_.begin(), reports_.end(),
-                        [&](const Report& report) { return report.replica == topology_.node(replica).id; });
+    if (was_heard && !health_.at(replica).marks_packets) return false;
+    if (std::ranges::find(reports_, node.id, &Report::replica) != reports_.end()) return false;
+    const bool is_running = was_heard && now - health_.at(replica).data_received <= settings_.node_timeout;
+    return now < limit || (may_extend && is_running && lease_.answered(replica) < limit);
   });
 }
 
@@ -80,6 +86,13 @@ void RestartGuard::update_comparison(Now now) {
   if (!uses_.guard_state.has_position()) return;
   const bool waits = waits_for_answers(now.mono);
   if (self().is_voter() && !waits && is_replica_ahead()) return on_old_data(now);
+  if (waits && now.mono - compared_at_ >= kAnswerLimit && logged_at_ <= compared_at_) {
+    logged_at_ = now.mono;
+    uses_.decisions.decide(
+        EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
+        "A running replica has not yet reported whether it has newer data. Refusing clients until it does, or is silent for the node timeout. Check the network and the disks of both nodes",
+        now);
+  }
   // Stop comparing once this node serves clients, because it then has writes that no replica has.
   if (!self().is_voter() || (!waits && shared_.state == ClusterState::kOk)) {
     uses_.guard_state.set_position(std::nullopt);
