@@ -89,6 +89,7 @@ enum class SuspendReason : std::uint8_t {
   kReplicas,      // WAIT
   kDisks,         // WAITAOF
   kNoLease,       // a write, while this primary may have been replaced
+  kEpoch,         // a command that raises the config epoch, until other nodes know the current one
   kKeysInFlight,  // a key of the call is on its way to another node
   kMigrating,     // MIGRATE itself
   kSlotHandover,  // the outcome of an atomic slot migration

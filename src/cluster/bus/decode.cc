@@ -365,6 +365,7 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
   packet.has_functions = (own_flags & wire::kHasFunctions) != 0;
   packet.migrates_slots = (own_flags & wire::kMigratesSlots) != 0;
+  packet.reports_tie = (own_flags & wire::kReportsTie) != 0;
   packet.port_is_tls = (own_flags & wire::kPortIsTls) != 0;
   packet.answers_ping = (own_flags & wire::kAnswersPing) != 0;
   packet.disk_fails = (own_flags & wire::kDiskFails) != 0;

@@ -52,7 +52,8 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   header.own_flags[0] = static_cast<char>(
       (from.hears_key_events ? wire::kHearsKeyEvents : 0) | (from.disk_fails ? wire::kDiskFails : 0) |
       (from.port_is_tls ? wire::kPortIsTls : 0) | (from.answers_ping ? wire::kAnswersPing : 0) |
-      (from.has_functions ? wire::kHasFunctions : 0) | (from.migrates_slots ? wire::kMigratesSlots : 0));
+      (from.has_functions ? wire::kHasFunctions : 0) | (from.migrates_slots ? wire::kMigratesSlots : 0) |
+      (from.reports_tie ? wire::kReportsTie : 0));
   return bytes;
 }
 

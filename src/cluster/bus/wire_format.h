@@ -231,6 +231,7 @@ inline constexpr std::uint8_t kOffersToSign = 8;  // link_guard.h
 inline constexpr std::uint8_t kAnswersPing = 16;
 inline constexpr std::uint8_t kHasFunctions = 32;
 inline constexpr std::uint8_t kMigratesSlots = 64;
+inline constexpr std::uint8_t kReportsTie = 128;
 
 // Bits of Seal's flags.
 inline constexpr std::uint8_t kIsSigned = 1;

@@ -233,15 +233,16 @@ void Heartbeats::send_bare(MessageType type, NodeIndex to, MonoTime deadline) {
   send(links(to).sending(), type, std::make_shared<const std::string>(std::move(bytes)), deadline);
 }
 
-void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now, bool wins_tie) {
-  if (links(to).can_send()) send_update(links(to).sending(), about, now, wins_tie);
+void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now, Tie tie) {
+  if (links(to).can_send()) send_update(links(to).sending(), about, now, tie);
 }
 
-void Heartbeats::send_update(LinkId link, NodeIndex about, MonoTime now, bool wins_tie) {
+void Heartbeats::send_update(LinkId link, NodeIndex about, MonoTime now, Tie tie) {
   const SlotBitmap slots = topology_.slots_of(about);
   const Node& node = topology_.node(about);
   auto header = own_header(MessageType::kUpdate);
-  header.forced = wins_tie;
+  header.reports_tie = tie != Tie::kNone;
+  header.forced = tie == Tie::kElected;
   auto bytes = encode_update(header, {node.id, node.config_epoch, slots.wire()}, settings_.mark_packets);
   send(link, MessageType::kUpdate, std::make_shared<const std::string>(std::move(bytes)), send_deadline(now));
 }

@@ -45,9 +45,10 @@ class Heartbeats final : public Part {
                       std::span<const ForgottenNode> forgotten, Now now, const Extras& extras = {});
   void send_gossip(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now);
   void send_bare(MessageType type, NodeIndex to, MonoTime deadline);
-  // `wins_tie` says that this node elected `about` to replace the receiver, or the receiver's primary.
-  void send_update(NodeIndex to, NodeIndex about, MonoTime now, bool wins_tie = false);
-  void send_update(LinkId link, NodeIndex about, MonoTime now, bool wins_tie = false);
+  // Why an UPDATE is sent about a claim with the receiver's own config epoch.
+  enum class Tie : std::uint8_t { kNone, kWinnerUnknown, kElected };
+  void send_update(NodeIndex to, NodeIndex about, MonoTime now, Tie tie = Tie::kNone);
+  void send_update(LinkId link, NodeIndex about, MonoTime now, Tie tie = Tie::kNone);
   void broadcast_fail(NodeIndex failed, MonoTime now);
   void broadcast_pong(Now now);
   void show_open_slots(Now now);  // Sends this node's migrating and importing slots to its replicas.

@@ -57,9 +57,12 @@ inline void conclude(Call& call, const Result<void>& result) {
 [[nodiscard]] inline bool waits_in_doubt(Call& call, ClusterNode& member, bool bumps_epoch) {
   const bool holds_lease = (call.node.facts.gates & gate::kLease) == 0;
   if (call.origin != CallOrigin::kClient) return false;
-  if (member.may_assign_slots(holds_lease, call.now.mono) && (!bumps_epoch || member.prepare_epoch_bump()))
-    return false;
-  call.suspend(member.is_yielding() ? SuspendReason::kPaused : SuspendReason::kNoLease);
+  if (!member.may_assign_slots(holds_lease, call.now.mono)) {
+    call.suspend(member.is_yielding() ? SuspendReason::kPaused : SuspendReason::kNoLease);
+    return true;
+  }
+  if (!bumps_epoch || member.prepare_epoch_bump()) return false;
+  call.suspend(SuspendReason::kEpoch);
   return true;
 }
 

@@ -1,6 +1,7 @@
 #include "lease_watch.h"
 
 #include <skein/base/clock.h>
+#include <skein/resp/reply_errors.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gate_mask.h>
 #include <skein/server/cluster/cluster_runner.h>
@@ -41,6 +42,13 @@ void LeaseWatch::update_clients() {
     parts_.turns.resume_later(SuspendReason::kNoLease);
   }
   slots_seen_ = topology.slots_revision();
+
+  if (!parts_.waiting.has(SuspendReason::kEpoch)) return;
+  if (held) return parts_.turns.resume_later(SuspendReason::kEpoch);
+  // Once the cluster is down, such a command would count as a repair and run without the lease.
+  parts_.waiting.each(SuspendReason::kEpoch, [](SuspendedCall& call) {
+    WaitingRoom::answer(call, [](ReplyWriter& reply) { reply.error(errors::kEpochNotRaised); });
+  });
 }
 
 }  // namespace skein

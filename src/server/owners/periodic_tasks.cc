@@ -47,7 +47,7 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime) { shutdown.update(); });
   cron.add(kEveryTick, [this](MonoTime) { role_changes.update_write_fence(); });
   cron.add(kEveryTick, [this](MonoTime) {
-    if (waiting.has(SuspendReason::kNoLease)) lease.update_clients();
+    if (waiting.has(SuspendReason::kNoLease) || waiting.has(SuspendReason::kEpoch)) lease.update_clients();
     if (waiting.has(SuspendReason::kSeeds)) turns.resume_later(SuspendReason::kSeeds);
   });
   // The gates and the systemd status are updated last, because the tasks above change their inputs.

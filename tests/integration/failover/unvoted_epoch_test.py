@@ -68,13 +68,17 @@ class UnvotedEpochs(unittest.TestCase):
         self.cluster.wait_agreed()
         self.assertEqual("new", self.cluster.cli("-c", "-p", self.other.port, "GET", self.key).strip())
 
+    def send_after_unknown_epoch(self, client, command):
+        epoch = self.other.ask_text("CLUSTER", "BUMPEPOCH").split()[1]
+        wait_until(lambda: info(self.primary)["cluster_current_epoch"] == epoch, 30, "the new epoch to arrive")
+        client.send(request_bytes(*command))
+        wait_until(lambda: f"to acknowledge epoch {epoch} " in self.primary.log(), 10, "the command to wait")
+        return epoch
+
     def assert_waits_for_voters(self, *command):
         with self.primary.connect() as client:
             with frozen(self.cluster.servers[2:]):
-                epoch = self.other.ask_text("CLUSTER", "BUMPEPOCH").split()[1]
-                wait_until(lambda: info(self.primary)["cluster_current_epoch"] == epoch, 30, "the new epoch to arrive")
-                client.send(request_bytes(*command))
-                wait_until(lambda: f"to acknowledge epoch {epoch} " in self.primary.log(), 10, "the command to wait")
+                epoch = self.send_after_unknown_epoch(client, command)
                 self.primary.ask("SET", self.key, "writes continue")
                 self.assertLess(int(info(self.primary)["cluster_my_epoch"]), int(epoch))
             self.assertRegex(client.read_reply(), rb"^\+(OK|BUMPED)")
@@ -87,6 +91,18 @@ class UnvotedEpochs(unittest.TestCase):
         self.cluster.wait_agreed()
         self.primary.ask("CLUSTER", "SETSLOT", 4000, "IMPORTING", own_id(self.other))
         self.assert_waits_for_voters("CLUSTER", "SETSLOT", 4000, "NODE", own_id(self.primary))
+
+    @beyond_redis
+    def test_a_waiting_command_fails_when_the_lease_expires(self):
+        self.start_cluster(5, 30000)
+        before = info(self.primary)["cluster_my_epoch"]
+        with self.primary.connect() as client, frozen(self.cluster.servers[2:]):
+            self.send_after_unknown_epoch(client, ("CLUSTER", "BUMPEPOCH"))
+            self.primary.ask("CONFIG", "SET", "cluster-node-timeout", 1000)
+            self.assertRegex(client.read_reply(), rb"^-CLUSTERDOWN The command was not executed")
+            self.assertEqual(before, info(self.primary)["cluster_my_epoch"])
+            # An operator can still repair a cluster that is down.
+            self.assertRegex(client.request("CLUSTER", "BUMPEPOCH"), rb"^\+BUMPED")
 
 
 if __name__ == "__main__":

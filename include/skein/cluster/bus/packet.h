@@ -178,6 +178,9 @@ struct PacketHeader {
   bool understands_extensions = false;
   bool has_functions = false;   // The sender has function libraries. Only in marked packets.
   bool migrates_slots = false;  // The sender supports atomic slot migration. Only in marked packets.
+  // This UPDATE answers a vote request whose config epoch it shares. With `forced`, the sender has elected
+  // its node.
+  bool reports_tie = false;
   // Clients of the sender listen to what happens to keys. Of marked packets alone.
   bool hears_key_events = false;
   bool port_is_tls = false;  // and `other_port` is without TLS. Of marked packets alone

@@ -69,7 +69,9 @@ void Votes::report_tied_owners(const VoteRequest& ask, NodeIndex primary, MonoTi
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == primary || !node.is_voter() || node.config_epoch != ask.config_epoch) return;
     if (!(topology_.slots_of(index) & SlotBitmap::from_wire(ask.slots)).empty())
-      uses_.heartbeats.send_update(ask.candidate, index, now, index == winner);
+      uses_.heartbeats.send_update(ask.candidate, index, now,
+                                   index == winner ? Heartbeats::Tie::kElected
+                                                   : Heartbeats::Tie::kWinnerUnknown);
   });
 }
 

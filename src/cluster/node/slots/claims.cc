@@ -121,11 +121,12 @@ void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
   const Node& known = topology_.node(about);
   if (known.config_epoch > body.config_epoch) return;
   const NodeIndex own_primary = self().is_primary() ? kSelf : self().primary;
-  const bool wins_tie = arrival.packet.marked && arrival.packet.forced && !own_primary.is_none() &&
+  const bool wins_tie = arrival.packet.reports_tie && arrival.packet.forced && !own_primary.is_none() &&
                         about != own_primary && topology_.node(own_primary).config_epoch == body.config_epoch;
   const NodeIndex former = wins_tie ? own_primary : known.primary;
   // nodes.conf lists a replica with its primary's epoch, so after a restart the winner's epoch looks known.
-  const bool replaces_self = former == kSelf && uses_.epochs.unheard_epoch() == body.config_epoch;
+  const bool replaces_self = former == kSelf && uses_.epochs.unheard_epoch() == body.config_epoch &&
+                             arrival.packet.reports_tie && health(about).current_epoch < body.config_epoch;
   if (known.config_epoch == body.config_epoch && !wins_tie && !replaces_self) {
     // Otherwise, an UPDATE with a known epoch matters only if a primary failed before it could announce its
     // newest slots.
@@ -263,6 +264,12 @@ bool Claims::follow_above(const Claim& claim, bool is_successor) {
   const NodeIndex primary = self().is_replica() ? self().primary : kNoNode;
   const NodeIndex above = primary.is_none() ? kNoNode : topology_.node(primary).primary;
   if (above.is_none() || above == kSelf || !topology_.node(primary).is_replica()) return false;
+  // Delayed heartbeats can show a cycle of replicas. Following it would never end, and each step is
+  // broadcast.
+  NodeIndex top = above;
+  for (std::size_t steps = 0; !top.is_none() && top != kSelf; top = topology_.node(top).primary) {
+    if (++steps > topology_.index_limit()) return false;
+  }
   log(EventLevel::kNotice, fmt::format("I'm a sub-replica! Reconfiguring myself from {} to {}",
                                        topology_.node(primary).id.view(), topology_.node(above).id.view()));
   const bool same_shard = (is_successor && claim.claimant == above) || uses_.roles.find_successor() == above;

@@ -163,6 +163,49 @@ TEST(ClusterNode, AFormerReplicaHasItsOwnEpochAndNotThatOfWhomItFollowed) {
   EXPECT_NE(net.view(0, 2).config_epoch, net.view(0, 1).config_epoch);
 }
 
+TEST(ClusterNode, AReplicaDoesNotFollowACycleOfReplicas) {
+  Loopback net(4);
+  net.form(1);
+  ASSERT_TRUE(net.node(1).replicate(net.id(2), net.now()));
+  net.run_for(3000ms);
+  net.cut(2);
+  net.cut(3);
+  std::string& saved = net.host(1).saved;
+  for (const std::size_t i : {2U, 3U}) {
+    const std::size_t line = saved.find(net.id(i) + " 127.");
+    saved.replace(saved.find("master -", line), 8, "slave " + net.id(5 - i));
+  }
+  net.crash(1);
+  net.restart(1);
+  for (int tick = 0; tick < 30; ++tick) {
+    net.run_for(100ms);
+    const Topology& topology = net.node(1).topology();
+    ASSERT_EQ(topology.node(topology.self().primary).id.str(), net.id(2));
+  }
+}
+
+// A node that sees a primary become a replica sends its successor such an UPDATE, in the successor's epoch.
+TEST(ClusterNode, AnOrdinaryUpdateAboutItsReplicaDoesNotDemoteAPrimary) {
+  Loopback net(4);
+  net.form(3);
+  ASSERT_TRUE(net.node(3).replicate(net.id(0), net.now()));
+  net.run_for(3000ms);
+  net.cut(3);
+  ASSERT_TRUE(net.node(0).bump_epoch(net.now()));
+  net.run_for(100ms);
+  net.crash(0);
+  net.restart(0);
+  net.run_for(500ms);
+  const SlotBitmap slots = net.node(0).topology().slots_of(kSelf);
+  const UpdateBody body{net.node(3).id(), net.node(0).topology().self().config_epoch, slots.wire()};
+  PacketHeader header = net.header_of(1, MessageType::kUpdate);
+  net.tell(1, 0, encode_update(header, body, true));
+  EXPECT_TRUE(net.node(0).topology().self().is_primary());
+  header.reports_tie = true;
+  net.tell(1, 0, encode_update(header, body, true));
+  EXPECT_TRUE(net.node(0).topology().self().is_replica());
+}
+
 TEST(ClusterNode, OneThatStayedBehindIsToldByUpdate) {
   Loopback net(3);
   net.form(2);
