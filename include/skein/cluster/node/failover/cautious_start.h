@@ -90,6 +90,8 @@ class CautiousStart {
   // `replicas`: those whom nodes.conf names.
   void begin(std::vector<NodeId> replicas, MonoTime now);
   void speak_again() { is_silent_ = false; }
+  // Excludes a time in which this process did not run from the wait for the replicas.
+  void on_stall(nanoseconds length) { hopeless_since_ += length; }
   void end() { begun_.reset(); }
   [[nodiscard]] bool is_holding_back() const { return begun_.has_value(); }
   [[nodiscard]] bool is_silent() const { return begun_.has_value() && is_silent_; }

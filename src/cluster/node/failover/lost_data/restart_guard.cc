@@ -132,7 +132,12 @@ CautiousStart::Situation RestartGuard::situation(std::span<const FormerReplica> 
 }
 
 void RestartGuard::update(Now now) {
+  const MonoTime previous = std::exchange(updated_at_, now.mono);
   if (!uses_.guard_state.is_active()) return update_comparison(now);
+  // After a stall, the replicas look silent only because their packets have not been read yet.
+  constexpr seconds kStall{1};
+  const nanoseconds gap = now.mono - std::max(previous, uses_.guard_state.start().begun_at());
+  if (gap > kStall) uses_.guard_state.start().on_stall(gap - kStall);
   const std::vector<FormerReplica> known = former_replicas(now);
   const CautionVerdict verdict = uses_.guard_state.start().judge(situation(known, now), known);
   switch (verdict) {

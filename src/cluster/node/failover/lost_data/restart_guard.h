@@ -88,6 +88,7 @@ class RestartGuard final : public Part {
   NodeId offered_to_;
   NodeId copies_from_;
   MonoTime logged_at_{};
+  MonoTime updated_at_{};
 };
 
 }  // namespace skein::member
