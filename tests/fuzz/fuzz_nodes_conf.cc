@@ -1,5 +1,7 @@
 // A nodes.conf that is read gives a member that writes the same again; one that is refused
 // says where and why.
+#include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/failover/epochs.h>
 #include <skein/cluster/node/saved_state.h>
 
 #include <algorithm>
@@ -82,9 +84,12 @@ void fuzz_nodes_conf(Input input) {
   expect(before.current_epoch == again->current_epoch, "the current epoch");
   expect(before.last_vote_epoch == again->last_vote_epoch, "the vote given");
   expect(before.forming == again->forming, "the promise given and the plan");
-  // The node resumes a saved migration or shard record on its first ticks.
-  member.tick();
-  member.tick();
+  // The node resumes a saved migration or shard record on its first ticks. The file may hold epochs that the
+  // cluster bus does not carry.
+  if (max_epoch(before.topology, before.current_epoch).value < kMaxEpoch) {
+    member.tick();
+    member.tick();
+  }
   member.check_views();
   if (has_chain(before.topology)) return;
   Member second(std::move(again).value());
