@@ -56,7 +56,10 @@ std::optional<DataPlace> GuardState::position_for(NodeIndex to) const {
 }
 
 void GuardState::on_data(bool is_synced) {
-  if (is_synced) synced_id_ = data_.replication_id;
+  if (is_synced && !self().primary.is_none()) {
+    synced_id_ = data_.replication_id;
+    synced_primary_ = topology_.node(self().primary).id;
+  }
   for (const ReplicationId& id : {data_.former_replication_id, data_.replication_id}) {
     if (id.is_none() || std::ranges::find(known_ids_, id) != known_ids_.end()) continue;
     if (known_ids_.size() == kMaxKnownIds) known_ids_.erase(known_ids_.begin());
@@ -83,7 +86,13 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
   // different writes.
   const std::optional<ReplOffset> promoted_at = links(arrival.sender).offset_as_replica;
   const bool has_diverged = promoted_at && place->offset >= *promoted_at;
-  const bool followed_to_the_end = silence - place->running <= settings_.node_timeout + kLongestAbsence;
+  // A replica that has restarted does not know that point, and may have synced from the previous primary
+  // since.
+  const bool has_other_source = !promoted_at && !synced_primary_.is_none() &&
+                                synced_primary_ != arrival.packet.sender &&
+                                data_.primary_silence == milliseconds::max();
+  const bool followed_to_the_end =
+      !has_other_source && silence - place->running <= settings_.node_timeout + kLongestAbsence;
   const bool has_later_writes = !has_diverged && silence != milliseconds::max() &&
                                 data_.last_write.value_or(data_.offset) > place->offset &&
                                 (followed_to_the_end || predates_last_sync(place->history));

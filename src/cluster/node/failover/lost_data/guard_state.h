@@ -48,6 +48,7 @@ class GuardState final : public Part {
   NodeId lost_primary_;
   std::vector<ReplicationId> known_ids_;  // The newest IDs that this node's data has had since it started.
   ReplicationId synced_id_;               // The ID with which it was last in sync with a primary.
+  NodeId synced_primary_;
 };
 
 }  // namespace skein::member
