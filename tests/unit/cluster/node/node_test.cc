@@ -177,10 +177,12 @@ TEST(ClusterNode, AReplicaDoesNotFollowACycleOfReplicas) {
   }
   net.crash(1);
   net.restart(1);
-  for (int tick = 0; tick < 30; ++tick) {
-    net.run_for(100ms);
-    const Topology& topology = net.node(1).topology();
-    ASSERT_EQ(topology.node(topology.self().primary).id.str(), net.id(2));
+  net.run_for(3000ms);
+  ASSERT_TRUE(net.view(1, 2).is_replica() && net.view(1, 3).is_replica());
+  for (const Effect& effect : net.host(1).seen) {
+    if (const auto* source = std::get_if<ReplicateFrom>(&effect)) {
+      ASSERT_EQ(source->primary.str(), net.id(2));
+    }
   }
 }
 
