@@ -73,6 +73,7 @@ class UnvotedEpochs(unittest.TestCase):
         wait_until(lambda: info(self.primary)["cluster_current_epoch"] == epoch, 30, "the new epoch to arrive")
         client.send(request_bytes(*command))
         wait_until(lambda: f"to acknowledge epoch {epoch} " in self.primary.log(), 10, "the command to wait")
+        self.assertIn(f"to acknowledge epoch {epoch} ", self.primary.ask_text("CLUSTER", "DOCTOR"))
         return epoch
 
     def assert_waits_for_voters(self, *command):

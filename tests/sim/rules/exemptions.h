@@ -13,7 +13,6 @@ inline constexpr std::string_view kOnlyCopy = "lost: a restart dropped the only 
 inline constexpr std::string_view kReplicaSilent = "lost: the replica did not answer after a restart";
 inline constexpr std::string_view kUnrelatedFiles = "lost: data files with different replication IDs";
 inline constexpr std::string_view kRestartedReplica = "lost: only in the file of a restarted replica";
-inline constexpr std::string_view kDiverged = "lost: the silent replica took over after a second restart";
 inline constexpr std::string_view kRedisPeers = "lost: the other nodes are Redis";
 inline constexpr std::string_view kTwoPrimaries = "lost: two primaries after FORCE or TAKEOVER";
 inline constexpr std::string_view kEpochBump = "lost: epoch raised without a lease";

@@ -84,9 +84,7 @@ void WriteRules::on_promoted(const Host& host, PromotionKind kind) {
   // Redis does not tell replicas about open slots, so there any failover interrupts a migration.
   if (kind != PromotionKind::kCoordinated || !host.settings().mark_packets) interrupt_migrations(host);
   if (kind == PromotionKind::kCoordinated) {
-    const Host& former = *cluster_.hosts().at(host.followed());
-    review_restart(former, host);
-    if (former.is_up() && former.node().is_holding_back()) exempt_diverged_writes(former, host);
+    review_restart(*cluster_.hosts().at(host.followed()), host);
   } else {
     exempt_missing_writes(host, exemption::kNotReplicated);
   }
@@ -297,20 +295,6 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
   // A successor can crash before it saves its promotion, so the writes that it has may need another review.
   std::erase_if(restart.dropped, [&](KeyValue value) { return !held[value]; });
   if (&successor == &restarted) restarts_.erase(entry);
-}
-
-// If the primary has served without the writes of a silent replica, each has writes that the other lacks.
-// After another restart, the dataset with the higher offset is kept.
-void WriteRules::exempt_diverged_writes(const Host& primary, const Host& replica) {
-  if (replica.data().data().offset() <= primary.data().data().offset()) return;
-  const WriteLedger::Set own = ledger_.held_in(primary.data().data());
-  const WriteLedger::Set kept = ledger_.held_in(replica.data().data());
-  bool has_diverged = false;
-  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
-    if (kept[value] && !own[value] && ledger_.at(value).exemption == exemption::kReplicaSilent)
-      has_diverged = true;
-    if (has_diverged && own[value] && !kept[value]) ledger_.exempt(value, exemption::kDiverged);
-  }
 }
 
 void WriteRules::on_set_slot(const Host& host, Slot slot, std::string_view action) {

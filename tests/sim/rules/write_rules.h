@@ -96,7 +96,6 @@ class WriteRules {
   void exempt_missing_writes(const Host& host, std::string_view reason);
   void exempt_if_contested(const Host& host, KeyValue value);
   void review_restart(const Host& restarted, const Host& successor);
-  void exempt_diverged_writes(const Host& primary, const Host& replica);
 
   void exempt_if_duplicated(const Host& host, KeyValue value);
   [[nodiscard]] bool is_migration_complete(Slot slot) const;

@@ -98,6 +98,12 @@ void WriteLease::update_lease(Now now) {
 void WriteLease::announce_awaited_epoch(Now now) {
   const Epoch epoch = uses_.epochs.awaited_epoch();
   if (std::exchange(announced_epoch_, epoch) == epoch) return;
+  uses_.decisions.decide(
+      EventLevel::kNotice, "kAwaitEpoch",
+      fmt::format(
+          "Waiting for this node's replicas or the other primaries to acknowledge epoch {} before taking a new config epoch. If this takes over a second, check those nodes and the network",
+          epoch.value),
+      now);
   each_other([&](NodeIndex index) {
     const bool counts = topology_.node(index).is_voter() || topology_.node(index).primary == kSelf;
     if (counts && links(index).can_send() && health(index).current_epoch < epoch)

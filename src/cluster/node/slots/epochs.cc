@@ -1,7 +1,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <utility>
 
 #include <skein/cluster/node/failover/epochs.h>
 
@@ -102,12 +101,7 @@ bool Epochs::could_overtake_election() const {
 
 bool Epochs::prepare_unvoted_epoch() {
   if (!could_overtake_election()) return true;
-  if (std::exchange(awaited_epoch_, voter_.current_epoch) != voter_.current_epoch) {
-    log(EventLevel::kNotice,
-        fmt::format(
-            "Waiting for this node's replicas or the other primaries to acknowledge epoch {} before taking a new config epoch",
-            awaited_epoch_.value));
-  }
+  awaited_epoch_ = voter_.current_epoch;
   return false;
 }
 

@@ -208,6 +208,20 @@ TEST(Confirming, UndoesAnElectionThatNobodyHasHeardOf) {
   EXPECT_EQ(e.confirmed(), VoteVerdict::kEpochSpent);
 }
 
+TEST(Voting, RefusesAClaimThatTiesWithTheElectedReplica) {
+  Election e;
+  e.topology.edit(e.rival, [](Node& node) {
+    node.flags.clear(NodeFlag::kReplica).set(NodeFlag::kPrimary);
+    node.config_epoch = {4};
+  });
+  e.topology.set_owner({1}, e.rival);
+  EXPECT_EQ(e.verdict(), VoteVerdict::kGrant) << "a tie with another shard must not block the failover";
+  e.us.last_votes = {{e.primary, e.rival, {4}, kNow - 3 * kTimeout}};
+  EXPECT_EQ(e.verdict(), VoteVerdict::kSlotsMovedOn);
+  e.ask.candidate = e.primary;
+  EXPECT_EQ(judge_confirmation(e.ask, e.us, e.topology, e.facts), VoteVerdict::kSlotsMovedOn);
+}
+
 TEST(Confirming, IsRefusedWhereTheElectedOneIsKnownOrMayBe) {
   Confirmation e;
   e.topology.set_owner({1}, e.candidate);
