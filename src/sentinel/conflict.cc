@@ -48,7 +48,7 @@ bool promoted_manually(const Instance& replica, const Instance& primary) {
 // that yet.
 Conflict check_without_primary(const Instance& replica) {
   const RoleHistory& past = replica.past;
-  if (replica.conflict == Conflict::kDiverged) return Conflict::kDiverged;
+  if (replica.conflict == Conflict::kDiverged && past.promoted_manually) return Conflict::kDiverged;
   if (past.was_replaced || !past.followed_until || !replica.history->has_grown()) return Conflict::kNone;
   return has_all_of_others(replica) ? Conflict::kHasAll : Conflict::kDiverged;
 }

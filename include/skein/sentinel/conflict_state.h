@@ -22,6 +22,9 @@ enum class Conflict : std::uint8_t {
 struct RoleHistory {
   std::optional<MonoTime> followed_until;  // When the current process last reported the replica role.
   bool was_replaced = false;  // The server was the primary until a Sentinel failover replaced it.
+  // Its replication ID as a replaced primary. A restarted Sentinel restores `was_replaced` only if the server
+  // still reports this ID, because it may have been demoted and promoted manually in the meantime.
+  std::string replaced_id;
   // The server was promoted manually and has not been a replica since.
   bool promoted_manually = false;
 };

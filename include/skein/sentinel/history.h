@@ -21,8 +21,9 @@ struct History {
   [[nodiscard]] bool has_grown() const {
     return previous_id.empty() || (!is_untouched && (!has_backlog || end > previous_end));
   }
-  // Returns whether the server started empty and still has no keys.
-  [[nodiscard]] bool is_blank() const { return !has_keys && previous_id.empty(); }
+  // Returns whether the server started empty, or from a snapshot taken before its first write, and has no
+  // keys.
+  [[nodiscard]] bool is_blank() const { return !has_keys && (previous_id.empty() || previous_end == 0); }
   // Returns whether this server has every write that `other` has.
   [[nodiscard]] bool holds(const History& other) const;
 

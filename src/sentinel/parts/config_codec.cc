@@ -21,6 +21,8 @@ constexpr std::string_view kPromotedByHand = "#skein:promoted-by-hand";
 constexpr std::string_view kUndecided = "undecided";
 // This marker is followed by <name> <host> <port>, and persists Membership::is_vacated.
 constexpr std::string_view kVacated = "#skein:vacated";
+// This marker is followed by <name> <host> <port> <replication ID>, and persists RoleHistory::replaced_id.
+constexpr std::string_view kReplaced = "#skein:replaced";
 constexpr std::string_view kNoSuchShard = "No such master with specified name.";
 
 constexpr std::array<std::string_view, 9> kGlobal{
@@ -193,6 +195,7 @@ void ConfigCodec::read_marker(const Words& words) {
   const auto replica = members_.find_replica(*shard, *address);
   if (replica == nullptr) return;
   if (words[0] == kVacated) replica->membership.is_vacated = true;
+  if (words[0] == kReplaced && words.size() > 4) replica->past.replaced_id = words[4];
   if (words[0] != kPromotedByHand) return;
   replica->past.promoted_manually = true;
   if (words.back() == kUndecided) replica->conflict = Conflict::kDiverged;
@@ -245,13 +248,20 @@ void ConfigCodec::write_shard(const Shard& shard, std::vector<Words>& lines) con
     const Address& address =
         replica->address.is_same_endpoint(primary) ? shard.primary->address : replica->address;
     lines.push_back({"known-replica", shard.name, state_.shown(address), fmt::format("{}", address.port)});
-    if (&address != &replica->address) continue;
-    if (replica->membership.is_vacated) lines.emplace_back(lines.back()).front() = kVacated;
+    const auto add_marker = [&, known = lines.back()](std::string_view marker) -> Words& {
+      lines.emplace_back(known).front() = marker;
+      return lines.back();
+    };
+    if (&address != &replica->address) {
+      if (const auto& history = shard.primary->history) add_marker(kReplaced).push_back(history->id);
+      continue;
+    }
+    if (!replica->past.replaced_id.empty()) add_marker(kReplaced).push_back(replica->past.replaced_id);
+    if (replica->membership.is_vacated) add_marker(kVacated);
     // Save a marker for a manually promoted replica. Once both it and this Sentinel have restarted, it would
     // otherwise be indistinguishable from a returning former primary.
     if (!replica->past.promoted_manually) continue;
-    Words& remark = lines.emplace_back(lines.back());
-    remark.front() = kPromotedByHand;
+    Words& remark = add_marker(kPromotedByHand);
     if (replica->conflict == Conflict::kDiverged) remark.emplace_back(kUndecided);
   }
   for (const auto& sentinel : shard.sentinels) {

@@ -38,9 +38,12 @@ void ConflictResolver::update(Instance& replica) {
   const Instance& primary = *replica.shard.primary;
   // Keep the state from the configuration file until the replica has replied to INFO.
   if (!replica.info_at) return;
+  if (replica.is_promoted && replica.shard.step >= FailoverStep::kReconfigureReplicas) return;
   if (!primary.is_down && !primary.has_info() && replica.role == Role::kPrimary) return;
   const Conflict before = std::exchange(replica.conflict, check_conflict(replica));
   if (replica.conflict == before) return;
+  // A replaced primary is protected only while the current primary is empty.
+  if (replica.past.was_replaced && !replica.past.promoted_manually) return;
   replica.past.promoted_manually = replica.conflict != Conflict::kNone;
   state_.save_soon();
   if (replica.conflict != Conflict::kDiverged || primary.is_down) return;
@@ -114,9 +117,13 @@ void ConflictResolver::note(Instance& server, const InfoReport& report) {
   RoleHistory& past = server.past;
   if (!server.run_id.empty() && server.run_id != report.run_id) past.followed_until.reset();
   if (report.role == Role::kReplica) {
-    if (past.promoted_manually) state_.save_soon();
+    if (past.promoted_manually || !past.replaced_id.empty()) state_.save_soon();
     past = {};
     past.followed_until = state_.now.mono;
+  } else if (report.history && !report.history->id.empty()) {
+    past.was_replaced = past.was_replaced || past.replaced_id == report.history->id;
+    const std::string id = past.was_replaced ? report.history->id : "";
+    if (std::exchange(past.replaced_id, id) != id) state_.save_soon();
   }
   server.history = report.history;
   server.started = state_.now.mono - report.uptime;

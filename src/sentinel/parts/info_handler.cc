@@ -202,6 +202,10 @@ void InfoHandler::note_sync(Instance& server, const InfoReport& report) {
         (!*report.link_is_up && lacks_data(server, report)) || was_emptied_by_another(server.shard, report);
   }
   if (lacked_data && !server.lacks_data) server.got_data = state_.now.mono;
+  // A primary that restarted with missing data stops counting as down once no replica has that data either.
+  const auto has_data = [](const auto& replica) { return !replica->is_down && !replica->lacks_data; };
+  if (!lacked_data && server.lacks_data && std::ranges::none_of(server.shard.replicas, has_data))
+    server.shard.primary->lost_data.reset();
 }
 
 // Detects a primary that restarted with less data than its replicas. It counts as down until a replica is

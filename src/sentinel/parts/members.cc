@@ -197,7 +197,10 @@ void Members::reset(Shard& shard, bool also_sentinels) {
 }
 
 void Members::switch_primary(Shard& shard, Address to) {
-  const Address before = shard.primary->address;
+  // A leader that is still reconfiguring replicas can be overtaken by the next failover, which replaces the
+  // server that it has promoted.
+  Shard::Members replaced{shard.primary};
+  if (shard.step >= FailoverStep::kReconfigureReplicas) replaced.push_back(shard.promoted);
   const Shard::Members known = shard.replicas;
   std::vector<Address> replicas;
   const std::string run_id = run_id_at(shard, to);
@@ -224,7 +227,13 @@ void Members::switch_primary(Shard& shard, Address to) {
       if (one->membership.is_excluded()) replica->run_id = one->run_id;
     }
   }
-  if (const auto former = find_replica(shard, before); former != nullptr) former->past.was_replaced = true;
+  for (const auto& one : replaced) {
+    const auto former = one == nullptr ? nullptr : find_replica(shard, one->address);
+    if (former == nullptr) continue;
+    former->past = {};
+    former->past.was_replaced = true;
+    if (one->history) former->past.replaced_id = one->history->id;
+  }
   state_.save();
 }
 

@@ -1,0 +1,127 @@
+// Sentinels tell a primary that they replaced from a manually promoted replica, and an empty server from one
+// with data.
+#include <gtest/gtest.h>
+
+#include "world.h"
+
+namespace skein::sim {
+namespace {
+
+void isolate(SentinelWorld& world, std::size_t server) {
+  for (std::size_t other = 0; other < world.machines(); ++other) world.cut(server, other, true);
+}
+
+void expect_primary(SentinelWorld& world, std::size_t server) {
+  EXPECT_EQ(world.run_until_agreed(seconds{120}), std::nullopt) << world.last_lines();
+  EXPECT_EQ(world.primary(), server) << world.last_lines();
+}
+
+TEST(ReplacedPrimary, IsDemotedByRestartedSentinels) {
+  SentinelWorld world(1, {.servers = 2});
+  world.run_for(seconds{90});
+  isolate(world, 0);
+  world.run_for(seconds{20});
+  ASSERT_EQ(world.primary(), 1U);
+  // After its restart, the new primary reports no replication ID that the old one has.
+  for (std::size_t machine = 1; machine < world.machines(); ++machine) {
+    world.kill(machine);
+    world.start(machine);
+  }
+  world.mend_all();
+  expect_primary(world, 1);
+}
+
+TEST(ReplacedPrimary, IsProtectedIfItWasPromotedManuallyWhileTheSentinelsWereDown) {
+  SentinelWorld world(1, {.servers = 2});
+  world.run_for(seconds{30});
+  isolate(world, 0);
+  world.run_for(seconds{20});
+  for (std::size_t machine = world.servers(); machine < world.machines(); ++machine) world.kill(machine);
+  world.mend_all();
+  world.decide(0, 1);
+  world.run_for(seconds{10});
+  world.kill(1);
+  world.promote_by_hand(0);
+  world.run_for(seconds{10});
+  for (std::size_t machine = 1; machine < world.machines(); ++machine) world.start(machine);
+  world.run_for(seconds{60});
+  EXPECT_EQ(world.broken(), "");
+  EXPECT_TRUE(world.server(0).is_primary());
+}
+
+TEST(ReplacedPrimary, IsRecognizedByTheLeaderThatHadJustPromotedIt) {
+  SentinelWorld world(1, {.failover_timeout = seconds{60}});
+  world.run_for(seconds{30});
+  // The other replica cannot sync, so the first leader keeps waiting for it.
+  world.cut(1, 2, true);
+  world.kill(0);
+  const auto leader = world.run_until_step(sentinel::FailoverStep::kReconfigureReplicas, seconds{30});
+  ASSERT_TRUE(leader);
+  world.run_for(seconds{6});  // The voters refuse other candidates for 5 s.
+  const std::size_t first = world.primary();
+  const std::size_t second = 3 - first;
+  isolate(world, first);
+  ASSERT_TRUE(world.run_until([&] { return world.primary() == second; }, seconds{50})) << world.last_lines();
+  world.run_for(seconds{5});
+  for (std::size_t machine = world.servers(); machine < world.machines(); ++machine) {
+    if (machine != leader) world.kill(machine);
+  }
+  world.mend_all();
+  expect_primary(world, second);
+}
+
+// Server 0 has the data and is down. Its successor has restarted empty, and the Sentinels have seen that.
+void empty_the_successor(SentinelWorld& world) {
+  world.run_for(seconds{30});
+  world.kill(0);
+  world.run_for(seconds{20});
+  world.kill(1);
+  world.server(1).has_clients = false;
+  world.start(1, Server::Left::kNothing);
+  world.run_for(seconds{3});
+}
+
+TEST(ReplacedPrimary, ReturnsToItsRoleIfItsSuccessorIsEmpty) {
+  SentinelWorld world(1, {.servers = 2});
+  empty_the_successor(world);
+  world.start(0);
+  expect_primary(world, 0);
+}
+
+TEST(ReplacedPrimary, IsDemotedOnceItsEmptySuccessorHasAcceptedWrites) {
+  SentinelWorld world(1, {.servers = 2});
+  empty_the_successor(world);
+  world.server(1).has_clients = true;
+  world.start(0);
+  expect_primary(world, 1);
+}
+
+TEST(EmptyPrimary, YieldsToAManualPromotionAfterLoadingAnEmptySnapshot) {
+  SentinelWorld world(1, {.servers = 2});
+  world.run_for(seconds{30});
+  for (const std::size_t lost : {0U, 2U, 3U}) world.kill(lost);
+  world.run_for(seconds{10});
+  world.promote_by_hand(1);
+  world.run_for(seconds{5});
+  world.server(0).has_clients = false;
+  world.start(0, Server::Left::kNothing);
+  world.kill(0);
+  for (const std::size_t lost : {0U, 2U, 3U}) world.start(lost);
+  expect_primary(world, 1);
+}
+
+TEST(EmptyPrimary, StopsCountingAsDownWhenItsReplicaLosesTheDataToo) {
+  SentinelWorld world(1, {.servers = 2, .quorum = 3});
+  world.run_for(seconds{30});
+  world.kill(4);
+  world.kill(0);
+  world.start(0, Server::Left::kNothing);
+  const auto is_down = [&] { return world.shard(2).primary->is_down; };
+  ASSERT_TRUE(world.run_until(is_down, seconds{3}));
+  world.kill(1);
+  world.start(1, Server::Left::kNothing);
+  EXPECT_TRUE(world.run_until([&] { return !is_down(); }, seconds{3})) << world.last_lines();
+}
+
+}  // namespace
+}  // namespace skein::sim
