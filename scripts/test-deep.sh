@@ -96,8 +96,11 @@ deep_sim() {
   for ((core = 0; core < cores; ++core)); do
     # shellcheck disable=SC2016  # expanded by the inner shell
     SKEIN_SIM_SEEDS=$share SKEIN_SIM_FIRST_SEED=$((first + core * share)) bash -c '
-      build/release/bin/sim_tests && SKEIN_SIM_SEEDS=$((10 * SKEIN_SIM_SEEDS)) build/release/bin/sentinel_sim_tests &&
-      build/release/bin/sim_rewrite' \
+      status=0
+      build/release/bin/sim_tests || status=1
+      SKEIN_SIM_SEEDS=$((10 * SKEIN_SIM_SEEDS)) SKEIN_SIM_FIRST_SEED=$1 build/release/bin/sentinel_sim_tests || status=1
+      build/release/bin/sim_rewrite || status=1
+      exit $status' bash $((first + 10 * core * share)) \
       >"build/release/sim-$core.log" 2>&1 &
     runs+=($!)
   done
