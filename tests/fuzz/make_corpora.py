@@ -606,6 +606,7 @@ def nodes_conf():
         f"asker {a} ballot 3,{a} plan {plan} news 1 members 2 cluster {b} seeds 2")
     nodes = own + " 0-8000", other + " 8001-16383", replica
     put("handover", *nodes, f"{variables} sureEpoch 1 handedOverTo {KNOWN} shardId {UNKNOWN}")
+    put("votes_and_ids", *nodes, f"{variables} lastVote {KNOWN},{REPLICA},1 servedId {UNKNOWN},100")
     put("sync_records", *nodes, f"{variables} syncRecords 2,{sync_record(6, 0, OWN)}0,0,0,0,0,{sync_record(5, 0, KNOWN, REPLICA)}"
         f"1,7,1,7,1,{sync_record(5, 1, REPLICA)}3,{OWN},6,{KNOWN},5,{REPLICA},5,1,{UNKNOWN},0,")
     for phase, moving in ("granted", "0-9"), ("taken", "9000-9009"):

@@ -60,6 +60,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   epochs.restore(saved);
   records.restore(saved.sync);
   marks.restore(saved);
+  guard.restore(saved.served_ids);
   failback.restore(saved.handed_over_to);
   forming.restore(saved.forming, now);
   rows.resume(now);
@@ -180,6 +181,7 @@ void Member::settle_input(Now now) {
   write_lease.update_lease(now);
   open_votes.log_wait(now);
   service.refresh_state(now.mono);
+  guard.update_served_ids();
   following.refresh_replication();
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
   decisions.tell_decisions(now);
@@ -193,7 +195,8 @@ void Member::settle_input(Now now) {
 UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
                         write_lease.sure_epoch(), forming.memory(), failback.handed_over_to(),
-                        records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id},
+                        records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id,
+                        epochs.votes_to_save(), guard.served_ids()},
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

@@ -137,6 +137,11 @@ std::uint64_t ClusterNode::lease_renewals() const { return member_->knowledge().
 bool ClusterNode::is_holding_back() const {
   return member_->guard_state.is_active() || member_->in_sync.refuses_clients(member_->knowledge().last_tick);
 }
+std::string_view ClusterNode::restart_guard_state() const {
+  if (member_->guard_state.is_active()) return "waiting-for-replica";
+  return member_->guard.refuses_replicas() ? "comparing" : "off";
+}
+bool ClusterNode::awaits_epoch() const { return member_->epochs.awaits_epoch(); }
 bool ClusterNode::gives_data_to_primary() const {
   return member_->guard_state.gives_data_to_primary() || member_->succession.gives_data_to_primary();
 }

@@ -188,6 +188,8 @@ struct Vars {
   MigrationMarks migration;
   bool is_migration_unclaimed = false;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
+  std::vector<SavedVote> last_votes;
+  ServedIds served_ids;
 };
 
 std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) {
@@ -197,6 +199,24 @@ std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) 
   const auto candidate = NodeId::parse(text.substr(comma + 1));
   if (!primary || !candidate) return std::nullopt;
   return std::pair{*primary, *candidate};
+}
+
+std::optional<SavedVote> parse_last_vote(std::string_view text) {
+  const auto comma = text.rfind(',');
+  const auto nodes = parse_open_vote(text.substr(0, comma));
+  if (!nodes) return std::nullopt;
+  const auto epoch = parse_epoch(text.substr(comma + 1));
+  if (!epoch) return std::nullopt;
+  return SavedVote{nodes->first, nodes->second, *epoch};
+}
+
+std::optional<ServedIds::Entry> parse_served_id(std::string_view text) {
+  const auto comma = text.find(',');
+  if (comma == std::string_view::npos) return std::nullopt;
+  const auto id = ReplicationId::parse(text.substr(0, comma));
+  const auto offset = parse_int64(text.substr(comma + 1));
+  if (!id || !offset) return std::nullopt;
+  return ServedIds::Entry{*id, ReplOffset{*offset}};
 }
 
 Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
@@ -211,6 +231,18 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       const auto vote = parse_open_vote(fields[i + 1]);
       if (!vote) return Error(fmt::format("malformed open vote '{}'", fields[i + 1]));
       vars.open_votes.push_back(*vote);
+      continue;
+    }
+    if (fields[i] == "lastVote") {
+      const auto vote = parse_last_vote(fields[i + 1]);
+      if (!vote) return Error(fmt::format("malformed lastVote '{}'", fields[i + 1]));
+      vars.last_votes.push_back(*vote);
+      continue;
+    }
+    if (fields[i] == "servedId") {
+      const auto entry = parse_served_id(fields[i + 1]);
+      if (!entry) return Error(fmt::format("malformed servedId '{}'", fields[i + 1]));
+      vars.served_ids.add(*entry);
       continue;
     }
     if (fields[i] == "syncRecords") {
@@ -355,6 +387,8 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.forming = vars.forming;
   state.handed_over_to = vars.handed_over_to;
   state.shard_id = vars.shard_id.is_none() ? lines.front().shard_id : vars.shard_id;
+  state.last_votes = vars.last_votes;
+  state.served_ids = vars.served_ids;
   state.sync = vars.sync;
   state.migration = vars.migration;
   state.is_migration_unclaimed = vars.is_migration_unclaimed;

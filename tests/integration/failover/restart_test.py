@@ -12,7 +12,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, Server, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, Server, beyond_redis, server_binary, wait_until  # noqa: E402
 from testbed.clusters import info, own_id  # noqa: E402
 from testbed.replication import digest, follow, wait_caught_up, wait_link_up  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
@@ -111,6 +111,42 @@ class KilledPrimary(unittest.TestCase):
             wait_until(lambda: has_slot_of(replica, "a"), 10, "the replica to take over")
             self.assertEqual(b"kept", replica.ask("GET", "a"))
             self.assertIn("loaded older data than its replica", primary.log())
+
+    @beyond_redis
+    def test_a_replica_that_missed_a_restart_does_not_take_over_at_the_next(self):
+        with Cluster(**OPTIONS | {"cluster-node-timeout": 60000}) as cluster:
+            cluster.create(replicas=1)
+            cluster.wait_replicated()
+            primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
+            replica = next(server for server in cluster.servers if info_of_primary(server) == str(primary.port))
+            nodes_conf = primary.folder / "nodes.conf"
+            wait_until(lambda: f"slave {own_id(primary)}" in nodes_conf.read_text(), 10, "the replica to be saved")
+            primary.ask("SET", "a", "saved")
+            primary.ask("SAVE")
+            primary.ask("SET", "a", "a higher offset" * 100)
+            wait_caught_up(primary, replica)
+            replica.signal(signal.SIGSTOP)
+            primary.kill()
+            primary.start()
+            wait_until(lambda: has_slot_of(primary, "a"), 20, "the primary to serve without its replica")
+            self.assertEqual("off", primary.info("everything")["cluster_restart_guard"])
+            primary.ask("SET", "a", "newest")
+            primary.ask("SAVE")
+            primary.ask("CLUSTER", "SAVECONFIG")
+            primary.kill()
+            replica.signal(signal.SIGCONT)
+            primary.start()
+            wait_until(lambda: has_slot_of(primary, "a") or has_slot_of(replica, "a"), 20, "the shard to serve")
+            self.assertEqual("newest", cluster.cli("-c", "-p", primary.port, "GET", "a").strip())
+
+            # Once it has resynced, the replica protects the shard's writes again.
+            primary.ask("SET", "a", "unsaved")
+            wait_caught_up(primary, replica)
+            primary.kill()
+            primary.start()
+            wait_until(lambda: has_slot_of(replica, "a"), 20, "the replica to take over")
+            self.assertEqual(b"unsaved", replica.ask("GET", "a"))
+            wait_until(lambda: "servedId" not in nodes_conf.read_text(), 10, "the old primary to drop its list")
 
     def test_one_that_has_saved_all_goes_on(self):
         with Server(server_binary(), **OPTIONS) as primary, Server(server_binary(), **OPTIONS) as replica:

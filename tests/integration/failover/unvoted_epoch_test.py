@@ -74,6 +74,7 @@ class UnvotedEpochs(unittest.TestCase):
         client.send(request_bytes(*command))
         wait_until(lambda: f"to acknowledge epoch {epoch} " in self.primary.log(), 10, "the command to wait")
         self.assertIn(f"to acknowledge epoch {epoch} ", self.primary.ask_text("CLUSTER", "DOCTOR"))
+        self.assertEqual("1", self.primary.info("everything")["cluster_epoch_wait"])
         return epoch
 
     def assert_waits_for_voters(self, *command):
@@ -83,6 +84,7 @@ class UnvotedEpochs(unittest.TestCase):
                 self.primary.ask("SET", self.key, "writes continue")
                 self.assertLess(int(info(self.primary)["cluster_my_epoch"]), int(epoch))
             self.assertRegex(client.read_reply(), rb"^\+(OK|BUMPED)")
+        self.assertEqual("0", self.primary.info("everything")["cluster_epoch_wait"])
         self.assertGreater(int(info(self.primary)["cluster_my_epoch"]), int(epoch))
 
     @beyond_redis

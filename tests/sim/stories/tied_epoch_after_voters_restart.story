@@ -20,8 +20,8 @@ H is elected in an epoch that A took without votes and never announced.
     an operator bumps the epoch of B
     1s passes
 
-The whole cluster restarts, and H is the last to return. The voters no longer remember whom they
-elected. A restarts twice, so its nodes.conf has a later epoch than its own.
+The whole cluster restarts, and H is the last to return.
+A restarts twice, so its nodes.conf has a later epoch than its own.
 
     kill H
     kill B

@@ -178,8 +178,8 @@ struct PacketHeader {
   bool understands_extensions = false;
   bool has_functions = false;   // The sender has function libraries. Only in marked packets.
   bool migrates_slots = false;  // The sender supports atomic slot migration. Only in marked packets.
-  // This UPDATE answers a vote request whose config epoch it shares. With `forced`, the sender has elected
-  // its node.
+  // Set in an UPDATE that tells a candidate of another owner with the same config epoch. If `forced` is set
+  // too, the sender voted for that owner.
   bool reports_tie = false;
   // Clients of the sender listen to what happens to keys. Of marked packets alone.
   bool hears_key_events = false;

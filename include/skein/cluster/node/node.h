@@ -157,6 +157,9 @@ class ClusterNode {
   [[nodiscard]] bool refuses_replicas() const;
   // This node holds back now: no replica is served, no client's keys.
   [[nodiscard]] bool is_holding_back() const;
+  [[nodiscard]] std::string_view restart_guard_state() const;
+  // Returns whether a new config epoch has to wait until other nodes acknowledge the current epoch.
+  [[nodiscard]] bool awaits_epoch() const;
   // A replica's primary has lost the data that this node has, and may copy them from it.
   [[nodiscard]] bool gives_data_to_primary() const;
 

@@ -14,6 +14,7 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/forming/protocol.h>
+#include <skein/cluster/node/failover/served_ids.h>
 #include <skein/cluster/node/migration/marks.h>
 #include <skein/cluster/node/sync/record.h>
 #include <skein/cluster/topology/topology.h>
@@ -25,6 +26,13 @@ struct OpenVote {
   NodeIndex primary;
   NodeIndex candidate;
   friend bool operator==(const OpenVote&, const OpenVote&) = default;
+};
+
+// This node's last vote to replace `primary`, which decides a tie between their epochs.
+struct SavedVote {
+  NodeId primary;
+  NodeId candidate;
+  Epoch epoch;
 };
 
 struct SavedState {
@@ -41,6 +49,8 @@ struct SavedState {
   MigrationMarks migration{};
   bool is_migration_unclaimed = false;  // See MarkStore::set_unclaimed.
   NodeId shard_id{};                    // It is empty while the shard's ID is this node's ID.
+  std::vector<SavedVote> last_votes{};
+  ServedIds served_ids{};
 };
 
 // What a node's line shows that the topology does not hold.

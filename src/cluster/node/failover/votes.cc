@@ -62,7 +62,7 @@ void Votes::tell_of_missing_slots(const Arrival& arrival) {
     uses_.heartbeats.send_update(arrival.sender, primary, arrival.now.mono);
 }
 
-// A voter that has restarted no longer knows who won, but a primary still recognizes its own replica.
+// A voter that missed the election does not know who won, but a primary still recognizes its own replica.
 void Votes::report_tied_owners(const VoteRequest& ask, NodeIndex primary, MonoTime now) {
   if (!settings_.mark_packets || !health(ask.candidate).marks_packets) return;
   const NodeIndex winner = find_tie_winner(ask, primary, voter_, topology_);

@@ -131,7 +131,8 @@ VoteVerdict judge_vote(const VoteRequest& ask, const Voter& us, const Topology& 
 
   // Not needed for safety, the epoch check is; this spaces out rival elections. One that was
   // given a vote and asks in a newer epoch is no rival, nor is the primary itself.
-  const bool has_rival = last != nullptr && !same_candidate && last->candidate != last->primary;
+  const bool has_rival =
+      last != nullptr && !same_candidate && last->candidate != last->primary && last->at != MonoTime{};
   if (has_rival && !facts.is_chosen.has_value() && facts.now - last->at < kVoteSpacing * facts.node_timeout) {
     return VoteVerdict::kVotedTooRecently;
   }

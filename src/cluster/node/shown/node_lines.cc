@@ -107,6 +107,10 @@ std::string UnsavedState::text() const {
     text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
                         state.topology.node(vote.candidate).id.view());
   }
+  for (const SavedVote& vote : state.last_votes)
+    text += fmt::format(" lastVote {},{},{}", vote.primary.view(), vote.candidate.view(), vote.epoch.value);
+  for (const ServedIds::Entry& entry : state.served_ids.entries())
+    text += fmt::format(" servedId {},{}", entry.id.view(), entry.from.value);
   text += forming::encode(state.forming) + '\n';
   return text;
 }

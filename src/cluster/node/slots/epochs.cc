@@ -12,12 +12,32 @@ namespace skein::member {
 void Epochs::restore(const SavedState& saved) {
   edited_voter_.current_epoch = saved.current_epoch;
   edited_voter_.last_vote_epoch = saved.last_vote_epoch;
+  for (const SavedVote& vote : saved.last_votes) {
+    const NodeIndex primary = topology_.find(vote.primary);
+    const NodeIndex candidate = topology_.find(vote.candidate);
+    if (!primary.is_none() && !candidate.is_none() && voter_.last_vote_for(primary) == nullptr)
+      edited_voter_.last_votes.push_back({primary, candidate, vote.epoch, MonoTime{}});
+  }
   // If this primary has the newest epoch and took it without a vote, assume after a restart that its replicas
   // have not seen it. Assume the same if it has not been sure of its role since before that epoch.
   const Epoch own = self().config_epoch;
   const bool was_voted_for = voter_.last_vote_epoch >= own;
   const bool is_newest = own == voter_.current_epoch && own.value > 0 && !was_voted_for;
   if (self().is_primary() && (is_newest || saved.sure_epoch.value_or(own) < own)) note_own_epoch();
+}
+
+// A tie is possible until the winner takes a later epoch, or the old primary and its replicas have all
+// rejoined.
+std::vector<SavedVote> Epochs::votes_to_save() const {
+  std::vector<SavedVote> votes;
+  for (const Voter::Vote& vote : voter_.last_votes) {
+    const Node& primary = topology_.node(vote.primary);
+    const Node& candidate = topology_.node(vote.candidate);
+    if (vote.primary == vote.candidate || candidate.config_epoch > vote.epoch) continue;
+    if (primary.is_primary() || !topology_.replicas_of(vote.primary).empty())
+      votes.push_back({primary.id, candidate.id, vote.epoch});
+  }
+  return votes;
 }
 
 void Epochs::reset() {

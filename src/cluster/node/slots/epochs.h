@@ -33,6 +33,10 @@ class Epochs final : public Editor {
   // WriteLease sends the voters and replicas the current epoch, which `awaited_epoch()` then returns.
   [[nodiscard]] bool prepare_unvoted_epoch();
   [[nodiscard]] Epoch awaited_epoch() const { return awaited_epoch_; }
+  [[nodiscard]] bool awaits_epoch() const {
+    return awaited_epoch_ == voter_.current_epoch && could_overtake_election();
+  }
+  [[nodiscard]] std::vector<SavedVote> votes_to_save() const;
   // Returns the config epoch that this node took without an election, while a replica may not have seen it
   // yet.
   [[nodiscard]] const std::optional<Epoch>& unheard_epoch() const { return unheard_epoch_; }

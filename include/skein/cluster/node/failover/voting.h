@@ -20,14 +20,14 @@ struct VoteRequest {
   bool forced = false;     // although the primary is up: a manual failover
 };
 
-// What a voter remembers. `last_vote_epoch` is saved before the answer leaves; the rest spaces
-// out rival elections, and a restart may forget it.
+// What a voter remembers. `last_vote_epoch` and the votes that can decide a tie are saved before the answer
+// is sent. The rest spaces out competing elections, and a restart may forget it.
 struct Voter {
   struct Vote {
     NodeIndex primary;    // that was to be replaced
     NodeIndex candidate;  // who was given the vote: a replica of its, or itself when it was confirmed
     Epoch epoch;
-    MonoTime at;
+    MonoTime at;  // MonoTime{} for a vote from before the restart.
   };
   Epoch current_epoch;
   Epoch last_vote_epoch;

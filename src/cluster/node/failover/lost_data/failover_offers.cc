@@ -46,7 +46,12 @@ void RestartGuard::learn_held_data(const Arrival& arrival) {
   if (!uses_.guard_state.is_active() && arrival.packet.type != MessageType::kPong) return;
   Report& report = report_of(sender);
   report.held = held;
-  report.is_ahead = report.is_ahead || held->is_ahead;
+  report.has_compared = report.has_compared || arrival.packet.type == MessageType::kPong;
+  const std::optional<DataPlace>& loaded = uses_.guard_state.position();
+  const std::optional<DataPlace>& theirs = arrival.packet.data_place;
+  const bool has_diverged =
+      loaded && theirs && served_ids_.has_writes_after(theirs->history, loaded->history, loaded->offset);
+  report.is_ahead = report.is_ahead || (held->is_ahead && !has_diverged);
 }
 
 RestartGuard::Report& RestartGuard::report_of(const NodeId& replica) {
@@ -59,7 +64,9 @@ void RestartGuard::ask_replicas(Now now) {
   if (now.mono - asked_at_ < kReportInterval) return;
   asked_at_ = now.mono;
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
-    if (links(index).can_send()) uses_.heartbeats.ping(index, now);
+    if (!links(index).can_send()) continue;
+    if (uses_.guard_state.position_for(index)) first_asked_.try_emplace(topology_.node(index).id, now.mono);
+    uses_.heartbeats.ping(index, now);
   }
 }
 
@@ -116,6 +123,8 @@ void RestartGuard::offer_failover(std::span<const FormerReplica> known, Now now)
   if (uses_.mf_state.is_yielding()) return;
   note_refusal(now);
   if (now.mono < next_offer_ || !lease_.is_good(now.mono)) return;
+  // A replica that has appeared since the comparison may have more than those that answered.
+  if (uses_.guard_state.has_old_data() && waits_for_answers(now.mono)) return;
   const FormerReplica* best = choose_heir(known);
   if (best == nullptr || !links(best->index).can_send()) return;
   const bool reported = best->held.has_value();

@@ -100,4 +100,13 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
   return held;
 }
 
+std::optional<DataPlace> GuardState::unrelated_position(const Arrival& arrival) const {
+  const auto& place = arrival.packet.data_place;
+  if (!place || self().primary != arrival.sender || data_.replication_id.is_none() ||
+      data_.offset == DataStatus::kUnknownOffset ||
+      std::ranges::find(known_ids_, place->history) != known_ids_.end())
+    return std::nullopt;
+  return DataPlace{data_.replication_id, data_.offset};
+}
+
 }  // namespace skein::member

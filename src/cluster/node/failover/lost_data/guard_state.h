@@ -14,6 +14,7 @@ class GuardState final : public Part {
 
   [[nodiscard]] CautiousStart& start() { return start_; }
   [[nodiscard]] bool has_position() const { return position_.has_value(); }
+  [[nodiscard]] const std::optional<DataPlace>& position() const { return position_; }
   void set_position(const std::optional<DataPlace>& place) { position_ = place; }
 
   [[nodiscard]] bool is_active() const { return start_.is_holding_back(); }
@@ -25,6 +26,8 @@ class GuardState final : public Part {
   [[nodiscard]] std::optional<HeldData> held_data_for(NodeIndex to) const;
   [[nodiscard]] std::optional<DataPlace> position_for(NodeIndex to) const;
   [[nodiscard]] std::optional<HeldData> answer_about_data(const Arrival& arrival) const;
+  // Returns this replica's position if its primary asks about data with a replication ID that it never had.
+  [[nodiscard]] std::optional<DataPlace> unrelated_position(const Arrival& arrival) const;
   // Remembers the replication IDs that the server has reported.
   void on_data(bool is_synced);
   // Records whether this replica's primary reports in its heartbeat that it has lost data.

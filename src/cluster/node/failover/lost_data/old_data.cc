@@ -24,6 +24,7 @@ constexpr milliseconds kAnswerLimit{2000};
 }  // namespace
 
 void RestartGuard::compare_data(const DataPlace& place, Now now) {
+  has_loaded_ = true;
   if (self().is_primary()) uses_.records.set_loaded_position(place);
   is_deferred_ = uses_.records.is_on();
   if (is_deferred_) return;
@@ -32,6 +33,7 @@ void RestartGuard::compare_data(const DataPlace& place, Now now) {
   uses_.guard_state.set_position(place);
   compared_at_ = now.mono;
   asked_at_ = {};
+  first_asked_.clear();
   reports_.clear();
 }
 
@@ -54,6 +56,11 @@ bool RestartGuard::waits_for_unheard() const {
   return waits;
 }
 
+bool RestartGuard::has_compared(NodeIndex replica) const {
+  const auto report = std::ranges::find(reports_, topology_.node(replica).id, &Report::replica);
+  return report != reports_.end() && report->has_compared;
+}
+
 // A replica that is known to be running gets longer than kAnswerLimit, because a slow disk or a stall at
 // either end can delay the question or the answer. That ends when it is silent for a node timeout, or when it
 // answers a later ping without describing its data, as older versions do.
@@ -67,9 +74,13 @@ bool RestartGuard::waits_for_answers(MonoTime now) const {
     const bool was_heard = health_.at(replica).data_received > shared_.started;
     // Do not wait for a Redis replica, which does not understand the question.
     if (was_heard && !health_.at(replica).marks_packets) return false;
-    if (std::ranges::find(reports_, node.id, &Report::replica) != reports_.end()) return false;
+    if (has_compared(replica)) return false;
+    const auto asked = first_asked_.find(node.id);
+    const bool ignores_question =
+        !settings_.mark_packets ||
+        (asked != first_asked_.end() && lease_.answered(replica) >= std::max(limit, asked->second));
     const bool is_running = was_heard && now - health_.at(replica).data_received <= settings_.node_timeout;
-    return now < limit || (may_extend && is_running && lease_.answered(replica) < limit);
+    return now < limit || (may_extend && is_running && !ignores_question);
   });
 }
 
@@ -100,6 +111,24 @@ void RestartGuard::update_comparison(Now now) {
   } else {
     ask_replicas(now);
   }
+}
+
+bool RestartGuard::has_missed_replica() const {
+  if (!uses_.guard_state.has_position() || !self().is_voter() || !settings_.mark_packets) return false;
+  return waits_for_unheard() || !std::ranges::all_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
+           return has_compared(replica);
+         });
+}
+
+// Once the list exists, it must have every later ID, or a replica that is up to date would count as diverged.
+void RestartGuard::update_served_ids() {
+  if (served_ids_.entries().empty() && !has_missed_replica()) return;
+  if (!self().is_primary()) {
+    served_ids_ = {};
+    return save_lazily();
+  }
+  const bool serves = has_loaded_ && shared_.state == ClusterState::kOk;
+  if (serves && served_ids_.add({data_.replication_id, data_.offset})) save_lazily();
 }
 
 void RestartGuard::on_old_data(Now now) {

@@ -34,6 +34,7 @@ void RestartGuard::follow_record(Now now) {
 }
 
 void RestartGuard::on_empty_start(Now now) {
+  has_loaded_ = true;
   is_deferred_ = uses_.records.is_on();
   if (is_deferred_) return;
   const bool has_something_to_lose = self().is_voter() || uses_.moves.has_only_arrived_keys();

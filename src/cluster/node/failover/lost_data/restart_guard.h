@@ -2,7 +2,10 @@
 // refuses clients and full syncs so that a replica with the data can take over.
 #pragma once
 
+#include <map>
+
 #include <skein/cluster/node/failover/cautious_start.h>
+#include <skein/cluster/node/failover/served_ids.h>
 
 #include "member_part.h"
 
@@ -29,6 +32,10 @@ class RestartGuard final : public Part {
   };
   RestartGuard(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
+  void restore(const ServedIds& saved) { served_ids_ = saved; }
+  [[nodiscard]] const ServedIds& served_ids() const { return served_ids_; }
+  void update_served_ids();  // Call it after the cluster state is updated, before any client can write.
+
   void on_empty_start(Now now);
   // A shard record replaces the guard. If the record turns out to be off before this node has served, the
   // guard starts after all.
@@ -52,7 +59,8 @@ class RestartGuard final : public Part {
   struct Report {
     NodeId replica;
     std::optional<HeldData> held;
-    bool is_ahead = false;  // The replica has newer data than this primary loaded from disk.
+    bool is_ahead = false;      // The replica has newer data than this primary loaded from disk.
+    bool has_compared = false;  // It has answered a ping that carried the loaded position.
     int refusals = 0;
   };
 
@@ -64,6 +72,8 @@ class RestartGuard final : public Part {
   void end_guard(CautionVerdict verdict, Now now);
   [[nodiscard]] std::string old_data_warning() const;
   void update_comparison(Now now);
+  [[nodiscard]] bool has_missed_replica() const;
+  [[nodiscard]] bool has_compared(NodeIndex replica) const;
   void on_old_data(Now now);
   [[nodiscard]] bool is_replica_ahead() const;
   [[nodiscard]] bool waits_for_unheard() const;
@@ -80,7 +90,10 @@ class RestartGuard final : public Part {
 
   const Uses uses_;
   bool is_deferred_ = false;
+  bool has_loaded_ = false;
+  ServedIds served_ids_;
   MonoTime compared_at_{};
+  std::map<NodeId, MonoTime> first_asked_;  // When each replica was first sent the loaded position.
   std::vector<Report> reports_;
   MonoTime rejoined_at_{};
   MonoTime asked_at_{};

@@ -362,6 +362,7 @@ TEST_F(Caution, OffersItsPlaceToAReplicaWithNewerData) {
   net.restart(kPrimary);
   net.node(kPrimary).compare_data(data_up_to(50), net.now());
   EXPECT_TRUE(net.node(kPrimary).refuses_replicas()) << "they have not told yet";
+  EXPECT_EQ(net.node(kPrimary).restart_guard_state(), "comparing");
   EXPECT_TRUE(net.run_finely(3000ms, [&] { return net.node(kPrimary).topology().self().is_replica(); }));
   EXPECT_TRUE(net.node(kReplica).topology().self().is_voter());
 }
