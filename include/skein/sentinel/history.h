@@ -23,7 +23,9 @@ struct History {
   }
   // Returns whether the server started empty, or from a snapshot taken before its first write, and has no
   // keys.
-  [[nodiscard]] bool is_blank() const { return !has_keys && (previous_id.empty() || previous_end == 0); }
+  [[nodiscard]] bool is_blank() const {
+    return !has_keys && (previous_id.empty() || (previous_end == 0 && !has_grown()));
+  }
   // Returns whether this server has every write that `other` has.
   [[nodiscard]] bool holds(const History& other) const;
 

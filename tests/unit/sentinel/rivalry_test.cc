@@ -157,6 +157,13 @@ TEST_F(PromotedByHand, IsNoneAnyMoreOnceThePrimaryFollowsIt) {
   EXPECT_EQ(Conflict::kNone, check_conflict(*replica_));
 }
 
+TEST_F(PromotedByHand, DoesNotReplaceAPrimaryThatClientsHaveEmptied) {
+  replica_->past.was_replaced = true;
+  EXPECT_EQ(Conflict::kNone,
+            judge({.id = kOldHistory, .end = 14},
+                  {.id = kNewHistory, .end = 50, .former = kOldHistory, .second = 1, .has_keys = false}));
+}
+
 TEST_F(PromotedByHand, IsOneOfTwo) {
   const auto other = add();
   say(*other, {.id = kNewHistory, .end = 900, .former = kOldHistory, .second = 501, .uptime = 9000});
