@@ -148,6 +148,7 @@ void EffectEncoder::end_unit() {
 void EffectEncoder::add_bare(std::span<const std::string_view> arguments) {
   const ReplOffset begin = log_.end();
   log_.append(as_request(names_.of(arguments[0]), arguments));
+  log_.note_no_writes(begin, log_.end());
   if (log_.asides() != nullptr) log_.asides()->add(begin, log_.end());
 }
 

@@ -177,6 +177,7 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
                                 .is_whole = (flags & wire::kDataIsWhole) != 0,
                                 .is_current = (flags & wire::kDataIsCurrent) != 0,
                                 .is_ahead = (flags & wire::kDataIsAhead) != 0,
+                                .is_loading = (flags & wire::kDataIsLoading) != 0,
                                 .keys = wire::number(held.keys)};
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kDataPlace)) {
     if (value.size() < sizeof(wire::DataPlace)) return false;

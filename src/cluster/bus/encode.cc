@@ -234,7 +234,8 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     wire::HeldData value{};
     const unsigned flags =
         (held.is_lost ? wire::kDataIsLost : 0u) | (held.is_whole ? wire::kDataIsWhole : 0u) |
-        (held.is_current ? wire::kDataIsCurrent : 0u) | (held.is_ahead ? wire::kDataIsAhead : 0u);
+        (held.is_current ? wire::kDataIsCurrent : 0u) | (held.is_ahead ? wire::kDataIsAhead : 0u) |
+        (held.is_loading ? wire::kDataIsLoading : 0U);
     wire::set_number(value.flags, flags);
     wire::set_number(value.keys, held.keys);
     append_extension(bytes, wire::Extension::kHeldData,

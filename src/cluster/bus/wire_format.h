@@ -242,6 +242,7 @@ inline constexpr std::uint8_t kDataIsLost = 1;
 inline constexpr std::uint8_t kDataIsWhole = 2;
 inline constexpr std::uint8_t kDataIsCurrent = 4;
 inline constexpr std::uint8_t kDataIsAhead = 8;
+inline constexpr std::uint8_t kDataIsLoading = 16;
 // Bits of an answer about heirs.
 inline constexpr std::uint8_t kKnowsHeir = 1;
 inline constexpr std::uint8_t kStands = 2;

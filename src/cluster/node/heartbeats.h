@@ -19,7 +19,6 @@ struct Extras {
   std::optional<HeirQuestion> question{};  // A primary asks with this whether it has been replaced.
   std::optional<HeirAnswer> answer{};
   std::optional<HeldData> held{};  // A replica's answer to a restarted primary that asked about its data.
-  std::optional<DataPlace> position{};  // Accompanies `held` if the primary has to check the replication ID.
   std::string forming{};  // The answer to a node that is querying its seeds to create or join a cluster.
   bool answers_ping = false;
   bool answers_sync = false;  // The ping had the extension of synchronous replication.

@@ -99,7 +99,6 @@ void Member::answer_ping(Arrival& arrival) {
                             arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
                             {.answer = role_checker.answer_to(arrival),
                              .held = guard_state.answer_about_data(arrival),
-                             .position = guard_state.unrelated_position(arrival),
                              .forming = forming.answer_to(arrival),
                              .answers_ping = true,
                              .answers_sync = !arrival.packet.sync.empty()});

@@ -212,10 +212,11 @@ std::optional<SavedVote> parse_last_vote(std::string_view text) {
 
 std::optional<ServedIds::Entry> parse_served_id(std::string_view text) {
   const auto comma = text.find(',');
-  if (comma == std::string_view::npos) return std::nullopt;
   const auto id = ReplicationId::parse(text.substr(0, comma));
+  if (!id) return std::nullopt;
+  if (comma == std::string_view::npos) return ServedIds::Entry{*id};
   const auto offset = parse_int64(text.substr(comma + 1));
-  if (!id || !offset) return std::nullopt;
+  if (!offset || *offset < 0) return std::nullopt;
   return ServedIds::Entry{*id, ReplOffset{*offset}};
 }
 

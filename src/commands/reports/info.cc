@@ -35,7 +35,7 @@ void write_lease(const InfoSource& from, InfoText& to) {
   to.field("cluster_epoch_wait", from.services.cluster->awaits_epoch() ? 1 : 0,
            gauge("skein_cluster_epoch_wait"));
   to.state("cluster_restart_guard", from.services.cluster->restart_guard_state(),
-           gauge("skein_restart_guard_state"));
+           gauge("skein_cluster_restart_guard_state"));
 }
 
 void write_sync_replication(const InfoSource& from, InfoText& to) {

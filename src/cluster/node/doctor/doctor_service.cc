@@ -39,7 +39,7 @@ Findings state_fail(const Patient& p) {
     return {
         {Ailment::kStateFail,
          "cluster_state is fail: this primary has restarted, and is checking whether a replica has newer data",
-         "none: service resumes when the replicas answer or time out. If that takes over 2 s, check the network and the disks"}};
+         "none: service resumes when the replicas answer or time out. If that takes over 2 s, check whether a replica is still loading its data, and check the network and the disks"}};
   }
   if (why.empty()) {
     return {
@@ -164,7 +164,7 @@ Findings holding_back(const Patient& p) {
       {Ailment::kHoldingBack,
        fmt::format("{}, so that a replica with the data can take over: {}", head, list_nodes(p, with_data)),
        fmt::format(
-           "the failover is automatic once most primaries are reachable. If they are stopped for good, and "
+           "the failover is automatic once the replicas have loaded their data and most primaries are reachable. If those are stopped for good, and "
            "no other replica has taken over: {} CLUSTER FAILOVER TAKEOVER",
            there)}};
 }

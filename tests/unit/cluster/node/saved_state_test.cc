@@ -178,13 +178,15 @@ TEST(NodesConf, ReadsLastVotesAndServedIds) {
   EXPECT_EQ(voted.last_votes[0].epoch, Epoch{5});
   EXPECT_EQ(error_of(before + " lastVote x\n"), "line 2: malformed lastVote 'x'");
   EXPECT_EQ(error_of(before + " servedId x,1\n"), "line 2: malformed servedId 'x,1'");
+  EXPECT_FALSE(parse_nodes_conf(before + " servedId " + kB + ",-5\n"));
+  EXPECT_TRUE(parse_nodes_conf(before + " servedId " + kB + "\n"));
 
   std::string many = before;
   for (const char digit : std::string_view("123456789"))
     many += " servedId " + std::string(40, digit) + "," + digit;
   const ServedIds served = parse_nodes_conf(many + "\n").value().served_ids;
   ASSERT_EQ(served.entries().size(), ServedIds::kMaxEntries);
-  EXPECT_EQ(served.entries().front().from, ReplOffset{2});
+  EXPECT_EQ(served.entries().front().idle_until, ReplOffset{2});
 }
 
 TEST(NodesConf, NoDamageCrashesOrLosesSlotsSilently) {

@@ -1,11 +1,13 @@
-// The replication IDs under which a primary has served clients since it first gave up waiting for a replica
-// after a restart. Offsets alone would make that replica look newer after the next restart, although it lacks
-// the writes in between. nodes.conf keeps the list until the node becomes a replica.
+// The replication IDs that a primary has had since it first gave up waiting for a replica after a restart.
+// Offsets alone would make that replica look newer after the next restart, although it lacks the writes in
+// between. nodes.conf keeps the list until the node becomes a replica.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include <skein/base/ids.h>
@@ -17,7 +19,8 @@ class ServedIds {
   static constexpr std::size_t kMaxEntries = 8;
   struct Entry {
     ReplicationId id;
-    ReplOffset from;  // The offset at which the primary began to serve.
+    // The stream has no writes under this ID up to here. Unset if the node never served under it.
+    std::optional<ReplOffset> idle_until{};
   };
 
   [[nodiscard]] const std::vector<Entry>& entries() const { return entries_; }  // Oldest first.
@@ -31,14 +34,24 @@ class ServedIds {
     return true;
   }
 
-  // Returns whether the loaded data has writes from a later run than the one that used `replica_id`. An ID
-  // that is not listed is older than all that are.
-  [[nodiscard]] bool has_writes_after(const ReplicationId& replica_id, const ReplicationId& loaded_id,
-                                      ReplOffset loaded_offset) const {
-    const auto loaded = std::ranges::find(entries_, loaded_id, &Entry::id);
-    const auto synced = std::ranges::find(entries_, replica_id, &Entry::id);
-    const auto first_missed = synced == entries_.end() ? entries_.begin() : std::next(synced);
-    return loaded != entries_.end() && first_missed <= loaded && loaded_offset > first_missed->from;
+  // Advances `idle_until` past replication PINGs. Anything beyond the saved offset counts as a write, so a
+  // crash cannot hide one. Returns whether the list has changed.
+  bool on_serving(const ReplicationId& id, ReplOffset offset, ReplOffset last_write) {
+    const auto run = std::ranges::find(entries_, id, &Entry::id);
+    if (run == entries_.end() || (run->idle_until && last_write > *run->idle_until)) return false;
+    return std::exchange(run->idle_until, offset) != offset;
+  }
+
+  // Returns whether the dataset at `id` and `offset` has writes from a later run than the one that used
+  // `older_id`. An ID that is not listed is older than all that are.
+  [[nodiscard]] bool has_writes_after(const ReplicationId& older_id, const ReplicationId& id,
+                                      ReplOffset offset) const {
+    const auto last = std::ranges::find(entries_, id, &Entry::id);
+    const auto older = std::ranges::find(entries_, older_id, &Entry::id);
+    const auto first = older == entries_.end() ? entries_.begin() : std::next(older);
+    if (last == entries_.end() || first > last) return false;
+    return std::any_of(first, std::next(last),
+                       [&](const Entry& run) { return run.idle_until && offset > *run.idle_until; });
   }
 
  private:

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include <skein/cluster/node/doctor.h>
 
@@ -46,12 +47,40 @@ void RestartGuard::learn_held_data(const Arrival& arrival) {
   if (!uses_.guard_state.is_active() && arrival.packet.type != MessageType::kPong) return;
   Report& report = report_of(sender);
   report.held = held;
-  report.has_compared = report.has_compared || arrival.packet.type == MessageType::kPong;
-  const std::optional<DataPlace>& loaded = uses_.guard_state.position();
-  const std::optional<DataPlace>& theirs = arrival.packet.data_place;
-  const bool has_diverged =
-      loaded && theirs && served_ids_.has_writes_after(theirs->history, loaded->history, loaded->offset);
-  report.is_ahead = report.is_ahead || (held->is_ahead && !has_diverged);
+  if (arrival.packet.type != MessageType::kPong) return;
+  const bool had_compared = std::exchange(report.has_compared, !held->is_loading);
+  report.position = arrival.packet.data_place;
+  if (!held->is_ahead) return;
+  if (!lacks_writes_of(report.position, uses_.guard_state.position())) {
+    report.is_ahead = true;
+  } else if (!had_compared) {
+    log(EventLevel::kWarning,
+        fmt::format(
+            "Replica {} has a higher replication offset, but lacks writes that this node accepted after an earlier restart. It will resync and lose the writes that only it has",
+            name_node(topology_.node(arrival.sender))));
+  }
+}
+
+bool RestartGuard::lacks_writes_of(const std::optional<DataPlace>& position,
+                                   const std::optional<DataPlace>& other) const {
+  return position && other && served_ids_.has_writes_after(position->history, other->history, other->offset);
+}
+
+// Leaves out the replicas that missed an earlier restart, if another one has the writes made since.
+std::vector<FormerReplica> RestartGuard::without_diverged(std::span<const FormerReplica> known) const {
+  const auto position_of = [&](const FormerReplica& replica) {
+    const auto report = std::ranges::find(reports_, topology_.node(replica.index).id, &Report::replica);
+    return report != reports_.end() && report->held && report->held->is_whole ? report->position
+                                                                              : std::nullopt;
+  };
+  std::vector<FormerReplica> candidates(known.begin(), known.end());
+  std::erase_if(candidates, [&](const FormerReplica& replica) {
+    return std::ranges::any_of(known, [&](const FormerReplica& other) {
+      return has_data(other) && other.refusals == 0 &&
+             lacks_writes_of(position_of(replica), position_of(other));
+    });
+  });
+  return candidates;
 }
 
 RestartGuard::Report& RestartGuard::report_of(const NodeId& replica) {
@@ -124,8 +153,9 @@ void RestartGuard::offer_failover(std::span<const FormerReplica> known, Now now)
   note_refusal(now);
   if (now.mono < next_offer_ || !lease_.is_good(now.mono)) return;
   // A replica that has appeared since the comparison may have more than those that answered.
-  if (uses_.guard_state.has_old_data() && waits_for_answers(now.mono)) return;
-  const FormerReplica* best = choose_heir(known);
+  if (uses_.guard_state.has_old_data() ? waits_for_answers(now.mono) : waits_for_load(now.mono)) return;
+  const std::vector<FormerReplica> candidates = without_diverged(known);
+  const FormerReplica* best = choose_heir(candidates);
   if (best == nullptr || !links(best->index).can_send()) return;
   const bool reported = best->held.has_value();
   if (!reported && now.mono - rejoined_at_ < kReportTimeout) return;

@@ -29,6 +29,7 @@ HeldData GuardState::own_held_data() const {
   }
   return {.is_whole = data_.is_whole,
           .is_current = data_age_.at(shared_.last_tick) != milliseconds::max(),
+          .is_loading = data_.is_loading && !data_.is_whole,
           .keys = keys};
 }
 
@@ -100,12 +101,8 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
   return held;
 }
 
-std::optional<DataPlace> GuardState::unrelated_position(const Arrival& arrival) const {
-  const auto& place = arrival.packet.data_place;
-  if (!place || self().primary != arrival.sender || data_.replication_id.is_none() ||
-      data_.offset == DataStatus::kUnknownOffset ||
-      std::ranges::find(known_ids_, place->history) != known_ids_.end())
-    return std::nullopt;
+std::optional<DataPlace> GuardState::own_position() const {
+  if (data_.replication_id.is_none() || data_.offset == DataStatus::kUnknownOffset) return std::nullopt;
   return DataPlace{data_.replication_id, data_.offset};
 }
 

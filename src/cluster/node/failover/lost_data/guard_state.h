@@ -26,8 +26,7 @@ class GuardState final : public Part {
   [[nodiscard]] std::optional<HeldData> held_data_for(NodeIndex to) const;
   [[nodiscard]] std::optional<DataPlace> position_for(NodeIndex to) const;
   [[nodiscard]] std::optional<HeldData> answer_about_data(const Arrival& arrival) const;
-  // Returns this replica's position if its primary asks about data with a replication ID that it never had.
-  [[nodiscard]] std::optional<DataPlace> unrelated_position(const Arrival& arrival) const;
+  [[nodiscard]] std::optional<DataPlace> own_position() const;
   // Remembers the replication IDs that the server has reported.
   void on_data(bool is_synced);
   // Records whether this replica's primary reports in its heartbeat that it has lost data.

@@ -61,12 +61,32 @@ bool RestartGuard::has_compared(NodeIndex replica) const {
   return report != reports_.end() && report->has_compared;
 }
 
+// Returns whether a replica is loading a file that may be the newest of the shard. After the usual time
+// limit, that wait goes on only if the replica has already loaded more keys than any other node has.
+bool RestartGuard::waits_for_load(MonoTime now) const {
+  if (shared_.state == ClusterState::kOk) return false;
+  std::uint64_t most_keys = keys_.total_keys();
+  std::optional<std::uint64_t> loading_keys;
+  for (const Report& report : reports_) {
+    const NodeIndex index = topology_.find(report.replica);
+    if (!report.held || index.is_none() || topology_.node(index).primary != kSelf ||
+        now - health_.at(index).data_received > settings_.node_timeout)
+      continue;
+    // A replica that kept running is preferred to any file.
+    if (report.held->is_whole && report.held->is_current) return false;
+    if (report.held->is_whole) most_keys = std::max(most_keys, report.held->keys);
+    if (report.held->is_loading) loading_keys = std::max(loading_keys.value_or(0), report.held->keys);
+  }
+  return loading_keys && (*loading_keys > most_keys ||
+                          now - compared_at_ < CautiousStart::longest_wait(settings_.node_timeout));
+}
+
 // A replica that is known to be running gets longer than kAnswerLimit, because a slow disk or a stall at
 // either end can delay the question or the answer. That ends when it is silent for a node timeout, or when it
 // answers a later ping without describing its data, as older versions do.
 bool RestartGuard::waits_for_answers(MonoTime now) const {
   const MonoTime limit = compared_at_ + kAnswerLimit;
-  if (now < limit && waits_for_unheard()) return true;
+  if ((now < limit && waits_for_unheard()) || waits_for_load(now)) return true;
   const bool may_extend = shared_.state != ClusterState::kOk &&
                           now - compared_at_ < CautiousStart::longest_wait(settings_.node_timeout);
   return std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
@@ -101,7 +121,9 @@ void RestartGuard::update_comparison(Now now) {
     logged_at_ = now.mono;
     uses_.decisions.decide(
         EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
-        "A running replica has not yet reported whether it has newer data. Refusing clients until it does, or is silent for the node timeout. Check the network and the disks of both nodes",
+        waits_for_load(now.mono)
+            ? "A replica is still loading data that may be newer than this node's. Refusing clients until it has finished. To serve without that data, stop the replica"
+            : "A running replica has not yet reported whether it has newer data. Refusing clients until it does, or is silent for the node timeout. Check the network and the disks of both nodes",
         now);
   }
   // Stop comparing once this node serves clients, because it then has writes that no replica has.
@@ -122,13 +144,17 @@ bool RestartGuard::has_missed_replica() const {
 
 // Once the list exists, it must have every later ID, or a replica that is up to date would count as diverged.
 void RestartGuard::update_served_ids() {
-  if (served_ids_.entries().empty() && !has_missed_replica()) return;
+  const bool serves = shared_.state == ClusterState::kOk;
+  if (served_ids_.entries().empty() && !(serves && has_missed_replica())) return;
   if (!self().is_primary()) {
     served_ids_ = {};
     return save_lazily();
   }
-  const bool serves = has_loaded_ && shared_.state == ClusterState::kOk;
-  if (serves && served_ids_.add({data_.replication_id, data_.offset})) save_lazily();
+  if (!has_loaded_ || data_.is_loading) return;
+  if (served_ids_.add({data_.replication_id})) save_lazily();
+  if (serves &&
+      served_ids_.on_serving(data_.replication_id, data_.offset, data_.last_write.value_or(data_.offset)))
+    save_lazily();
 }
 
 void RestartGuard::on_old_data(Now now) {

@@ -54,7 +54,7 @@ void RestartGuard::on_empty_start(Now now) {
   reports_.clear();
   offered_to_ = {};
   copies_from_ = {};
-  logged_at_ = now.mono;
+  compared_at_ = logged_at_ = now.mono;
 }
 
 // Returns whether the node may be the primary that this node replaced just before restarting. That node has

@@ -61,6 +61,7 @@ class RestartGuard final : public Part {
     std::optional<HeldData> held;
     bool is_ahead = false;      // The replica has newer data than this primary loaded from disk.
     bool has_compared = false;  // It has answered a ping that carried the loaded position.
+    std::optional<DataPlace> position{};
     int refusals = 0;
   };
 
@@ -79,6 +80,10 @@ class RestartGuard final : public Part {
   [[nodiscard]] bool waits_for_unheard() const;
   [[nodiscard]] bool waits_for_answers(MonoTime now) const;
 
+  [[nodiscard]] bool waits_for_load(MonoTime now) const;
+  [[nodiscard]] bool lacks_writes_of(const std::optional<DataPlace>& position,
+                                     const std::optional<DataPlace>& other) const;
+  [[nodiscard]] std::vector<FormerReplica> without_diverged(std::span<const FormerReplica> known) const;
   Report& report_of(const NodeId& replica);
   void ask_replicas(Now now);
   void offer_failover(std::span<const FormerReplica> known, Now now);

@@ -367,6 +367,22 @@ TEST_F(Caution, OffersItsPlaceToAReplicaWithNewerData) {
   EXPECT_TRUE(net.node(kReplica).topology().self().is_voter());
 }
 
+TEST_F(Caution, WaitsForALoadingReplicaWithMoreKeysUntilItStops) {
+  net.crash(kPrimary);
+  net.crash(kReplica);
+  net.host(kReplica).keys.counts[0] = 5000;
+  net.host(kReplica).data =
+      DataStatus{.offset = DataStatus::kUnknownOffset, .is_whole = false, .is_loading = true};
+  net.restart(kReplica);
+  net.restart(kPrimary);
+  net.node(kPrimary).compare_data(data_up_to(50), net.now());
+  const auto serves = [&] { return net.node(kPrimary).state() == ClusterState::kOk; };
+  net.run_for(60'000ms);
+  EXPECT_FALSE(serves());
+  net.crash(kReplica);
+  EXPECT_TRUE(net.run_finely(20'000ms, serves));
+}
+
 TEST_F(Caution, StaysWhereNoReplicaHasNewerData) {
   net.host(kReplica).keys.counts[0] = 5;
   net.host(kReplica).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
