@@ -139,7 +139,7 @@ bool ClusterNode::is_holding_back() const {
 }
 std::string_view ClusterNode::restart_guard_state() const {
   if (member_->guard_state.is_active()) return "waiting-for-replica";
-  return state() != ClusterState::kOk && member_->guard.refuses_replicas() ? "comparing" : "off";
+  return state() != ClusterState::kOk && member_->guard.refuses_replicas() ? "comparing" : "inactive";
 }
 bool ClusterNode::awaits_epoch() const { return member_->epochs.awaits_epoch(); }
 bool ClusterNode::gives_data_to_primary() const {

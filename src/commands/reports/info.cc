@@ -33,7 +33,7 @@ void write_lease(const InfoSource& from, InfoText& to) {
            gauge("skein_write_lease_left_seconds", Metric::Unit::kMilliseconds));
   to.field("cluster_write_lease_lapses", lease.lapses, counter("redis_cluster_write_lease_lapses"));
   to.field("cluster_epoch_wait", from.services.cluster->awaits_epoch() ? 1 : 0,
-           gauge("skein_cluster_epoch_wait"));
+           gauge("redis_cluster_epoch_wait"));
   to.state("cluster_restart_guard", from.services.cluster->restart_guard_state(),
            gauge("skein_cluster_restart_guard_state"));
 }
