@@ -34,8 +34,8 @@ void write_lease(const InfoSource& from, InfoText& to) {
   to.field("cluster_write_lease_lapses", lease.lapses, counter("redis_cluster_write_lease_lapses"));
   to.field("cluster_epoch_wait", from.services.cluster->awaits_epoch() ? 1 : 0,
            gauge("redis_cluster_epoch_wait"));
-  to.state("cluster_restart_guard", from.services.cluster->restart_guard_state(),
-           gauge("skein_cluster_restart_guard_state"));
+  to.state("restart_guard_state", from.services.cluster->restart_guard_state(),
+           gauge("skein_restart_guard_state"));
 }
 
 void write_sync_replication(const InfoSource& from, InfoText& to) {

@@ -129,7 +129,7 @@ class KilledPrimary(unittest.TestCase):
             primary.kill()
             primary.start()
             wait_until(lambda: has_slot_of(primary, "a"), 20, "the primary to serve without its replica")
-            self.assertEqual("inactive", primary.info("everything")["cluster_restart_guard"])
+            self.assertEqual("inactive", primary.info("everything")["restart_guard_state"])
             primary.ask("SET", "a", "newest")
             primary.ask("SAVE")
             primary.ask("CLUSTER", "SAVECONFIG")

@@ -62,7 +62,7 @@ class StalePrimary(unittest.TestCase):
 
     def wait_for_warning(self):
         wait_until(lambda: "A replica is still loading" in self.primary.log(), 20, "the primary to wait for the load")
-        self.assertEqual("comparing", self.primary.info("everything")["cluster_restart_guard"])
+        self.assertEqual("comparing", self.primary.info("everything")["restart_guard_state"])
         self.assertIn("still loading", self.primary.ask_text("CLUSTER", "DOCTOR"))
 
     @beyond_redis
