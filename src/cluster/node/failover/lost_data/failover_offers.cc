@@ -160,13 +160,23 @@ void RestartGuard::offer_failover(std::span<const FormerReplica> known, Now now)
   const bool reported = best->held.has_value();
   if (!reported && now.mono - rejoined_at_ < kReportTimeout) return;
   // If the candidate loaded its data from disk, wait for replicas that are still starting: theirs may be
-  // newer.
-  const bool is_certain =
-      !reported || best->held->is_current ||
-      std::all_of(known.begin(), known.end(), [](const FormerReplica& replica) { return replica.was_heard; });
+  // newer. With stale data, `known` has only those that have answered.
+  const bool misses_replica =
+      uses_.guard_state.has_old_data() &&
+      std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
+        return health_.at(replica).data_received <= shared_.started && !topology_.node(replica).has_failed();
+      });
+  const bool is_certain = !reported || best->held->is_current ||
+                          (!misses_replica && std::ranges::all_of(known, &FormerReplica::was_heard));
   if (!is_certain &&
-      now.mono - uses_.guard_state.start().begun_at() < CautiousStart::longest_wait(settings_.node_timeout))
-    return;
+      now.mono - uses_.guard_state.start().begun_at() < CautiousStart::longest_wait(settings_.node_timeout)) {
+    if (logged_at_ > rejoined_at_) return;
+    logged_at_ = now.mono;
+    return uses_.decisions.decide(
+        EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
+        "Delaying the handover, because a replica that has not responded may have the newest data file. Start that replica, or wait for it to time out",
+        now);
+  }
   if (!best->may_stand) {
     // Redis and older Skein replicas refuse a full sync while the link to their primary is down.
     if (reported) copy_from(*best, now);
