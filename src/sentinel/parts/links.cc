@@ -211,8 +211,9 @@ void Links::close_if_silent(Instance& instance) {
   if (link.requests.is_active && state_.since(link.requests.since) > periods.min_reconnect &&
       link.ping_since && state_.since(*link.ping_since) > timeout && state_.since(link.last_answer) > timeout)
     close(link, Channel::kRequests);
-  // A working Pub/Sub connection receives at least this Sentinel's own hello messages.
-  if (link.messages.is_active && state_.since(link.messages.since) > periods.min_reconnect &&
+  // A working Pub/Sub connection receives at least this Sentinel's own hello messages, if it sends any there.
+  if (may_relay_hellos(instance) && link.messages.is_active &&
+      state_.since(link.messages.since) > periods.min_reconnect &&
       state_.since(link.last_message) > 3 * periods.publish)
     close(link, Channel::kMessages);
 }

@@ -110,6 +110,21 @@ TEST(EmptyPrimary, YieldsToAManualPromotionAfterLoadingAnEmptySnapshot) {
   expect_primary(world, 1);
 }
 
+// The promoted replica shares no replication ID with the primary, so no hello messages pass through it.
+TEST(EmptyPrimary, LeavesAManuallyPromotedReplicaConnected) {
+  SentinelWorld world(1, {.servers = 2});
+  world.run_for(seconds{30});
+  for (const std::size_t lost : {0U, 2U, 3U, 4U}) world.kill(lost);
+  world.promote_by_hand(1);
+  world.run_for(seconds{90});
+  world.start(0, Server::Left::kNothing);
+  world.start(2);
+  world.run_for(seconds{5});
+  const auto is_disconnected = [&] { return !world.shard(2).replicas.at(0)->link->is_open(); };
+  EXPECT_FALSE(world.run_until(is_disconnected, seconds{60}));
+  EXPECT_TRUE(world.fail_over(0));
+}
+
 TEST(EmptyPrimary, StopsCountingAsDownWhenItsReplicaLosesTheDataToo) {
   SentinelWorld world(1, {.servers = 2, .quorum = 3});
   world.run_for(seconds{30});
