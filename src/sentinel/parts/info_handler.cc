@@ -34,6 +34,9 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
 bool was_emptied_by_another(const Shard& shard, const InfoReport& report) {
   if (!report.history || report.history->has_keys || !shard.primary->has_keys || shard.histories.empty())
     return false;
+  // That server's ID becomes known if one of its replicas is promoted, but offset 0 still means no data.
+  const auto& current = shard.primary->history;
+  if (report.history->end == 0 && current && current->id != report.history->id) return true;
   return std::ranges::none_of(shard.histories, [&](const std::string& id) {
     return id == report.history->id || id == report.history->previous_id;
   });

@@ -125,6 +125,26 @@ TEST(EmptyPrimary, LeavesAManuallyPromotedReplicaConnected) {
   EXPECT_TRUE(world.fail_over(0));
 }
 
+TEST(EmptyPrimary, DoesNotMakeItsEmptyReplicaEligibleUnderTheNextPrimary) {
+  SentinelWorld world(1, {});
+  world.kill(0);
+  world.server(0).has_clients = false;
+  world.start(0, Server::Left::kNothing);
+  world.run_for(seconds{30});
+  world.cut(1, 2, true);
+  world.kill(0);
+  world.run_for(seconds{14});
+  const std::size_t with_data = world.primary();
+  ASSERT_FALSE(world.server(with_data).data().is_empty());
+  world.kill(with_data);
+  world.run_for(seconds{10});
+  EXPECT_EQ(world.broken(), "");
+  EXPECT_EQ(world.primary(), with_data);
+  world.start(with_data);
+  world.mend_all();
+  expect_primary(world, with_data);
+}
+
 TEST(EmptyPrimary, StopsCountingAsDownWhenItsReplicaLosesTheDataToo) {
   SentinelWorld world(1, {.servers = 2, .quorum = 3});
   world.run_for(seconds{30});
