@@ -60,10 +60,10 @@ class StalePrimary(unittest.TestCase):
             return None
         return wait_until(read, 60, "the shard to serve")
 
-    def wait_for_warning(self):
+    def wait_for_warning(self, state="comparing"):
         wait_until(lambda: "A replica is still loading" in self.primary.log(), 20, "the primary to wait for the load")
-        self.assertEqual("comparing", self.primary.info("everything")["restart_guard_state"])
-        self.assertIn("still loading", self.primary.ask_text("CLUSTER", "DOCTOR"))
+        self.assertEqual(state, self.primary.info("everything")["restart_guard_state"])
+        self.assertIn("stop the replica", self.primary.ask_text("CLUSTER", "DOCTOR"))
 
     @beyond_redis
     def test_the_newest_file_wins_although_it_loads_last(self):
@@ -77,6 +77,7 @@ class StalePrimary(unittest.TestCase):
     def test_an_empty_primary_waits_for_the_load_too(self):
         self.start_shard(2, node_timeout=15000)
         self.restart_shard(empty=True)
+        self.wait_for_warning("waiting-for-replica")
         self.replicas[-1].ask("CONFIG", "SET", "key-load-delay", 6_000_000 // KEYS)
         self.assertEqual("2", self.served_value())
 

@@ -113,13 +113,17 @@ SentinelRun run_failure_after_aborted_attempt(std::uint64_t seed) {
   return heal_and_finish(world);
 }
 
-SentinelRun run_stalled_comparison(std::uint64_t seed) {
-  SentinelWorld world(seed, {.servers = 2});
-  world.run_for(seconds{20});
+void promote_after_site_loss(SentinelWorld& world) {
   for (const std::size_t lost : {0U, 2U, 3U}) world.kill(lost);
   world.run_for(seconds{10});
   world.promote_by_hand(1);
   world.run_for(seconds{5});
+}
+
+SentinelRun run_stalled_comparison(std::uint64_t seed) {
+  SentinelWorld world(seed, {.servers = 2});
+  world.run_for(seconds{20});
+  promote_after_site_loss(world);
   world.server(0).has_clients = false;
   for (const std::size_t lost : {0U, 2U, 3U}) world.start(lost);
   const std::size_t leader = await_step(world, FailoverStep::kDemotePrimary);

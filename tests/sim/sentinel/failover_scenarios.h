@@ -8,6 +8,9 @@
 
 namespace skein::sim {
 
+// In a world with two servers, kills the primary and two Sentinels, and promotes the replica manually.
+void promote_after_site_loss(SentinelWorld& world);
+
 // The leader stalls and is partitioned with one replica. The other Sentinels promote the other replica.
 [[nodiscard]] SentinelRun run_stalled_leader(std::uint64_t seed);
 // The selected replica restarts without its data before the leader has promoted it.

@@ -2,6 +2,7 @@
 // with data.
 #include <gtest/gtest.h>
 
+#include "failover_scenarios.h"
 #include "world.h"
 
 namespace skein::sim {
@@ -99,10 +100,7 @@ TEST(ReplacedPrimary, IsDemotedOnceItsEmptySuccessorHasAcceptedWrites) {
 TEST(EmptyPrimary, YieldsToAManualPromotionAfterLoadingAnEmptySnapshot) {
   SentinelWorld world(1, {.servers = 2});
   world.run_for(seconds{30});
-  for (const std::size_t lost : {0U, 2U, 3U}) world.kill(lost);
-  world.run_for(seconds{10});
-  world.promote_by_hand(1);
-  world.run_for(seconds{5});
+  promote_after_site_loss(world);
   world.server(0).has_clients = false;
   world.start(0, Server::Left::kNothing);
   world.kill(0);

@@ -377,10 +377,7 @@ TEST(Sentinels, ComeToOneViewAfterFaults) {
 TEST(Sentinels, LeaveBothAsTheyAreWhereWritersCannotBePaused) {
   SentinelWorld world(8, {.servers = 2});
   world.run_for(seconds{30});
-  for (const std::size_t lost : {0U, 2U, 3U}) world.kill(lost);
-  world.run_for(seconds{10});
-  world.promote_by_hand(1);
-  world.run_for(seconds{5});
+  promote_after_site_loss(world);
   world.server(0).has_clients = world.server(0).may_be_paused = false;
   for (const std::size_t lost : {0U, 2U, 3U}) world.start(lost);
   world.run_for(seconds{120});

@@ -197,8 +197,13 @@ void RestartGuard::offer_failover(std::span<const FormerReplica> known, Now now)
 // Periodically logs why clients are still refused and what the operator can do about it.
 void RestartGuard::log_waiting(std::span<const FormerReplica> known, Now now) {
   const milliseconds longest = CautiousStart::longest_wait(settings_.node_timeout);
-  if (now.mono - logged_at_ < std::max<nanoseconds>(longest, kWaitLogInterval)) return;
+  const bool is_loading = waits_for_load(now.mono);
+  const bool is_new_cause = is_loading && logged_at_ <= rejoined_at_;
+  if (!is_new_cause && now.mono - logged_at_ < std::max<nanoseconds>(longest, kWaitLogInterval)) return;
   logged_at_ = now.mono;
+  if (is_loading)
+    return uses_.decisions.decide(EventLevel::kWarning, name_of(CautionVerdict::kHoldBack), kLoadWarning,
+                                  now);
   const auto with_data = std::find_if(known.begin(), known.end(), has_data);
   uses_.decisions.decide(
       EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),

@@ -122,7 +122,7 @@ void RestartGuard::update_comparison(Now now) {
     uses_.decisions.decide(
         EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
         waits_for_load(now.mono)
-            ? "A replica is still loading data that may be newer than this node's. Refusing clients until it has finished. To serve without that data, stop the replica"
+            ? kLoadWarning
             : "A running replica has not yet reported whether it has newer data. Refusing clients until it does, or is silent for the node timeout. Check the network and the disks of both nodes",
         now);
   }

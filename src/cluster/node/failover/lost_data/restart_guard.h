@@ -55,6 +55,9 @@ class RestartGuard final : public Part {
   [[nodiscard]] NodeIndex copies_from() const;
 
  private:
+  static constexpr const char* kLoadWarning =
+      "A replica is still loading data that may be newer than this node's. Refusing clients until it has finished. To serve without that data, stop the replica";
+
   // What a replica reported about its data, and how many failover offers it has ignored.
   struct Report {
     NodeId replica;
