@@ -20,8 +20,8 @@ struct VoteRequest {
   bool forced = false;     // although the primary is up: a manual failover
 };
 
-// What a voter remembers. `last_vote_epoch` and the votes that can decide a tie are saved before the answer
-// is sent. The rest spaces out competing elections, and a restart may forget it.
+// A primary's voting state. Before it sends a vote, the primary saves both epochs in nodes.conf, along with
+// the votes that can break a tie between config epochs. The other state is lost at a restart.
 struct Voter {
   struct Vote {
     NodeIndex primary;    // that was to be replaced
