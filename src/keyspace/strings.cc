@@ -9,8 +9,8 @@ Entry* set_string(Database& db, const KeyRef& key, std::string_view value, OldEx
                   OwnedBytes&& own) {
   return db.overwrite(key, event, [&](Entry* before) {
     if (before == nullptr) return create_string(key.bytes, value, std::nullopt, std::move(own));
-    const bool keep = expiry == OldExpiry::kKeep && !before->expired_at(db.now());
-    return assign_string(before, value, keep, std::move(own));
+    // If `before` has expired, this is a replay of a write that found it alive, so its TTL is kept too.
+    return assign_string(before, value, expiry == OldExpiry::kKeep, std::move(own));
   });
 }
 
