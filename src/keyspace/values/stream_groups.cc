@@ -1,5 +1,6 @@
 #include <skein/keyspace/values/stream_groups.h>
 
+#include <algorithm>
 #include <vector>
 
 namespace skein {
@@ -15,6 +16,8 @@ StreamGroup::StreamGroup(const StreamGroup& other)
     : last_id(other.last_id),
       entries_read(other.entries_read),
       pending_(other.pending_),
+      releases_(other.releases_),
+      next_rank_(other.next_rank_),
       consumers_(other.consumers_) {
   pending_.each(
       [&](PendingEntry& entry) { entry.consumer = &consumers_.find(entry.consumer->name)->second; });
@@ -41,7 +44,7 @@ StreamConsumer* StreamGroup::add_consumer(std::string_view name, UnixMillis now)
 
 void StreamGroup::remove_consumer(StreamConsumer& consumer) {
   consumer.pending.walk({}, [&](const StreamConsumer::Own& own) {
-    if (by_delivery_ != nullptr) by_delivery_->erase({pending_.find(own.id)->delivered.value, own.id});
+    remove_from_claim_order(*pending_.find(own.id));
     return pending_.erase(own.id);
   });
   consumers_.erase(consumer.name);
@@ -49,7 +52,7 @@ void StreamGroup::remove_consumer(StreamConsumer& consumer) {
 
 void StreamGroup::add_pending(const PendingEntry& entry) {
   pending_.insert(entry);
-  if (by_delivery_ != nullptr) by_delivery_->emplace(entry.delivered.value, entry.id);
+  add_to_claim_order(entry);
   entry.consumer->pending.insert({entry.id});
 }
 
@@ -61,20 +64,48 @@ void StreamGroup::hand_over(PendingEntry& entry, StreamConsumer& to) {
 }
 
 void StreamGroup::set_delivered(PendingEntry& entry, UnixMillis time) {
-  if (by_delivery_ != nullptr) {
-    by_delivery_->erase({entry.delivered.value, entry.id});
-    by_delivery_->emplace(time.value, entry.id);
-  }
+  remove_from_claim_order(entry);
   entry.delivered = time;
+  add_to_claim_order(entry);
+}
+
+std::pair<std::int64_t, StreamId> StreamGroup::index_key(const PendingEntry& entry) const {
+  const Release* const release = releases_.find(entry.id);
+  return {release != nullptr ? release->rank : entry.delivered.value, entry.id};
+}
+
+void StreamGroup::add_to_claim_order(const PendingEntry& entry) {
+  if (entry.is_released()) releases_.insert({entry.id, next_rank_++});
+  if (by_delivery_ != nullptr) by_delivery_->insert(index_key(entry));
+}
+
+void StreamGroup::remove_from_claim_order(const PendingEntry& entry) {
+  if (by_delivery_ != nullptr) by_delivery_->erase(index_key(entry));
+  if (!releases_.empty()) releases_.erase(entry.id);
+}
+
+void StreamGroup::walk_in_restore_order(const std::function<bool(const PendingEntry&)>& visit) const {
+  std::vector<std::pair<std::int64_t, const PendingEntry*>> released;
+  bool continues = true;
+  pending_.walk({}, [&](const PendingEntry& entry) {
+    if (entry.is_released()) {
+      released.emplace_back(index_key(entry).first, &entry);
+    } else {
+      continues = visit(entry);
+    }
+    return continues;
+  });
+  std::ranges::sort(released);
+  for (const auto& [rank, entry] : released) continues = continues && visit(*entry);
 }
 
 std::vector<StreamId> StreamGroup::find_idle(UnixMillis time, std::size_t most,
                                              const std::function<bool(StreamId)>& exists) {
+  if (time.value < 0) return {};
   if (by_delivery_ == nullptr) {
     by_delivery_ = std::make_unique<DeliveryIndex>();
-    pending_.each([&](const PendingEntry& entry) {
-      by_delivery_->emplace_hint(by_delivery_->end(), entry.delivered.value, entry.id);
-    });
+    pending_.each(
+        [&](const PendingEntry& entry) { by_delivery_->insert(by_delivery_->end(), index_key(entry)); });
   }
   std::vector<StreamId> ids;
   for (auto at = by_delivery_->begin();
@@ -92,12 +123,12 @@ bool StreamGroup::acknowledge(StreamId id) {
   const PendingEntry* entry = pending_.find(id);
   if (entry == nullptr) return false;
   entry->consumer->pending.erase(id);
-  if (by_delivery_ != nullptr) by_delivery_->erase({entry->delivered.value, id});
+  remove_from_claim_order(*entry);
   return pending_.erase(id);
 }
 
 std::size_t StreamGroup::memory() const {
-  std::size_t bytes = pending_.memory();
+  std::size_t bytes = pending_.memory() + releases_.memory();
   if (by_delivery_ != nullptr)
     bytes += by_delivery_->size() * allocation_size(kMapNode + sizeof(DeliveryIndex::value_type));
   for (const auto& [name, consumer] : consumers_)
@@ -106,7 +137,8 @@ std::size_t StreamGroup::memory() const {
 }
 
 std::size_t StreamGroup::allocations() const {
-  std::size_t count = pending_.allocations() + (by_delivery_ != nullptr ? by_delivery_->size() : 0);
+  std::size_t count =
+      pending_.allocations() + releases_.allocations() + (by_delivery_ != nullptr ? by_delivery_->size() : 0);
   for (const auto& [name, consumer] : consumers_) count += 1 + consumer.pending.allocations();
   return count;
 }

@@ -56,6 +56,8 @@ constexpr OtherWay kListElementwise{1, write_plain_list};
 constexpr OtherWay kHashElementwise{4, write_hash};
 constexpr OtherWay kZsetElementwise{5, write_zset};
 constexpr OtherWay kStreamOf62{kStreamByteBefore7, write_stream_before_7};
+// This type adds the time of each consumer's last successful read.
+constexpr OtherWay kStreamOf72{kStreamByteSince72, write_stream_since_72};
 
 bool is_ambiguous_listpack(const Entry& entry) {
   return (entry.encoding() == Encoding::kPackedHash || entry.encoding() == Encoding::kPackedZset) &&
@@ -68,6 +70,7 @@ const OtherWay* other_way(Form form, const Entry& entry) {
     SKEIN_ASSERT(form > Form::kRedis70);
     return form == Form::kValkey9 ? &kExpiringOfValkey : &kExpiringOfRedis;
   }
+  if (form > Form::kRedis70 && entry.type() == ValueType::kStream) return &kStreamOf72;
   if (form != Form::kRedis62 && !is_ambiguous_listpack(entry)) return nullptr;
   switch (entry.type()) {
     case ValueType::kList: return &kListElementwise;

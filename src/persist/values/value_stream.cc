@@ -152,11 +152,26 @@ class StreamBuilder final : public ValueBuilder {
   Losses losses_;
 };
 
-void write_group(Encoder& encoder, std::string_view name, const StreamGroup& group, bool with_counters) {
+// Every server loads these IDs in any order, so their order can record the order of release.
+void write_owned_ids(Encoder& encoder, const StreamGroup& group, const StreamConsumer& consumer) {
+  encoder.length(consumer.pending.size());
+  const auto write = [&](const auto& entry) {
+    encoder.raw(id_bytes(entry.id));
+    return true;
+  };
+  if (consumer.name.empty()) {
+    group.walk_in_restore_order(
+        [&](const PendingEntry& entry) { return entry.consumer != &consumer || write(entry); });
+  } else {
+    consumer.pending.walk({}, write);
+  }
+}
+
+void write_group(Encoder& encoder, std::string_view name, const StreamGroup& group, std::uint8_t type) {
   encoder.string(name);
   encoder.length(group.last_id.ms);
   encoder.length(group.last_id.seq);
-  if (with_counters) encoder.length(group.entries_read.value_or(kUnknown));
+  if (type >= kStreamByte) encoder.length(group.entries_read.value_or(kUnknown));
   encoder.length(group.pending().size());
   group.pending().walk({}, [&](const PendingEntry& entry) {
     encoder.raw(id_bytes(entry.id));
@@ -168,16 +183,12 @@ void write_group(Encoder& encoder, std::string_view name, const StreamGroup& gro
   for (const auto& [consumer_name, consumer] : group.consumers()) {
     encoder.string(consumer_name);
     encoder.little_endian(consumer.seen.value);
-    encoder.length(consumer.pending.size());
-    consumer.pending.walk({}, [&](const StreamConsumer::Own& own) {
-      encoder.raw(id_bytes(own.id));
-      return true;
-    });
+    if (type >= kStreamByteSince72) encoder.little_endian(consumer.active.value);
+    write_owned_ids(encoder, group, consumer);
   }
 }
 
-// The counters came with Redis 7.0.
-void write_parts(Encoder& encoder, const Stream& stream, bool with_counters) {
+void write_parts(Encoder& encoder, const Stream& stream, std::uint8_t type) {
   encoder.length(stream.nodes());
   std::string storage;
   stream.each_node([&](StreamId first, std::string_view bytes) {
@@ -187,14 +198,14 @@ void write_parts(Encoder& encoder, const Stream& stream, bool with_counters) {
   });
   for (const std::uint64_t number : {std::uint64_t{stream.size()}, stream.last_id().ms, stream.last_id().seq})
     encoder.length(number);
-  if (with_counters) {
+  if (type >= kStreamByte) {
     const StreamId first = stream.first_id();
     const StreamId deleted = stream.max_deleted_id();
     for (const std::uint64_t number : {first.ms, first.seq, deleted.ms, deleted.seq, stream.entries_added()})
       encoder.length(number);
   }
   encoder.length(stream.groups().size());
-  for (const auto& [name, group] : stream.groups()) write_group(encoder, name, group, with_counters);
+  for (const auto& [name, group] : stream.groups()) write_group(encoder, name, group, type);
 }
 
 }  // namespace
@@ -209,9 +220,14 @@ template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince72>()
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince86>();
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince88>();
 
-void write_stream(Encoder& encoder, const Entry& entry) { write_parts(encoder, stream_of(entry), true); }
+void write_stream(Encoder& encoder, const Entry& entry) {
+  write_parts(encoder, stream_of(entry), kStreamByte);
+}
+void write_stream_since_72(Encoder& encoder, const Entry& entry) {
+  write_parts(encoder, stream_of(entry), kStreamByteSince72);
+}
 void write_stream_before_7(Encoder& encoder, const Entry& entry) {
-  write_parts(encoder, stream_of(entry), false);
+  write_parts(encoder, stream_of(entry), kStreamByteBefore7);
 }
 
 }  // namespace skein::rdb

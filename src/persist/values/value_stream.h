@@ -124,6 +124,7 @@ struct StreamShape {
 template <std::uint8_t kType>
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_stream_builder();
 void write_stream(Encoder& encoder, const Entry& entry);
+void write_stream_since_72(Encoder& encoder, const Entry& entry);
 void write_stream_before_7(Encoder& encoder, const Entry& entry);
 
 }  // namespace skein::rdb

@@ -27,22 +27,18 @@ def is_comparable_in(contents, command):
         existing = {entry_id for entry_id, _ in contents.get((command[1], b"entries"), [])}
         pending = contents.get((command[1], (command[2], "pending")), [])
         return not any(entry_id not in existing and names_id(command, entry_id) for entry_id, _, _ in pending)
-    if name == b"XREADGROUP" and {b"CLAIM", b"COUNT"} <= {word.upper() for word in command}:
-        # Skein delivers released entries in ID order, and Redis in the order of release, so COUNT selects different ones.
-        return all(sum(owner == b"" for _, owner, _ in entries) < 2 for (key, part), entries in contents.items()
-                   if key in command and part[1:] == ("pending",) and part[0] in command)
     return True
 
 
-def with_sorted_claims(reply, sorts_all):
-    """Sorts the released entries in a reply to XREADGROUP CLAIM, which come first. Their idle time is the Unix time."""
+def with_sorted_claims(reply):
+    """Sorts the entries in a reply to XREADGROUP CLAIM that follow the released ones, whose idle time is the Unix time."""
     kind, items = reply
     if not isinstance(items, list):
         return reply
     if items and all(isinstance(entry, list) and len(entry) == 4 for _, entry in items):
-        count = len(items) if sorts_all else next((at for at, entry in enumerate(items) if not is_released(entry)), len(items))
-        return kind, sorted(items[:count], key=lambda entry: (bare(entry)[0], bare(entry)[3], bare(entry)[2])) + items[count:]
-    return kind, [with_sorted_claims(item, sorts_all) for item in items]
+        count = next((at for at, entry in enumerate(items) if not is_released(entry)), len(items))
+        return kind, items[:count] + sorted(items[count:], key=lambda entry: (bare(entry)[0], bare(entry)[3], bare(entry)[2]))
+    return kind, [with_sorted_claims(item) for item in items]
 
 
 def is_released(entry):
@@ -63,10 +59,9 @@ def same_but_for_idle_times(ours, theirs):
 def same_reply(command, ours, theirs):
     """Returns whether two parsed replies with different bytes mean the same."""
     upper = [word.upper() for word in command]
-    if upper[0] == b"XREADGROUP" and b"CLAIM" in upper:
+    if upper[0] == b"XREADGROUP" and (b"CLAIM", b"0") in zip(upper, upper[1:]):
         # With CLAIM 0, the order depends on which deliveries fell into the same millisecond.
-        sorts_all = (b"CLAIM", b"0") in zip(upper, upper[1:])
-        ours, theirs = with_sorted_claims(ours, sorts_all), with_sorted_claims(theirs, sorts_all)
+        ours, theirs = with_sorted_claims(ours), with_sorted_claims(theirs)
     return upper[0] in (b"XREADGROUP", b"XPENDING") and same_but_for_idle_times(ours, theirs)
 
 

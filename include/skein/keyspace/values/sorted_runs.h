@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <utility>
 #include <vector>
 
 #include <skein/base/memory.h>
@@ -29,10 +30,11 @@ class SortedRuns {
     const auto run = run_of(id);
     return run == runs_.end() ? nullptr : &*place_in(*run, id);
   }
-  [[nodiscard]] Item* find(StreamId id) {
+  [[nodiscard]] const Item* find(StreamId id) const {
     const Item* item = at_or_after(id);
-    return item != nullptr && item->id == id ? const_cast<Item*>(item) : nullptr;
+    return item != nullptr && item->id == id ? item : nullptr;
   }
+  [[nodiscard]] Item* find(StreamId id) { return const_cast<Item*>(std::as_const(*this).find(id)); }
 
   // One that is not there yet.
   void insert(const Item& item) {

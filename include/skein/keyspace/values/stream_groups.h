@@ -40,6 +40,9 @@ struct PendingEntry {
   UnixMillis delivered{};  // The last delivery. In a group, change it only with `set_delivered`.
   std::uint64_t deliveries = 1;
 
+  // XNACK leaves an entry in this state, and so does the XCLAIM that it is propagated as.
+  [[nodiscard]] bool is_released() const { return delivered == UnixMillis{} && consumer->name.empty(); }
+
   // An entry that XNACK released counts as idle for any length of time.
   [[nodiscard]] bool has_idled(std::int64_t millis, UnixMillis now) const {
     return millis == 0 || now.value - delivered.value >= millis || consumer->is_placeholder();
@@ -75,11 +78,18 @@ class StreamGroup {
   void add_pending(const PendingEntry& entry);
   // The entry is another consumer's from now on.
   void hand_over(PendingEntry& entry, StreamConsumer& to);
+  // If the entry is released afterwards, it becomes the last in the order of release.
   void set_delivered(PendingEntry& entry, UnixMillis time);
   // False when it was not there.
   bool acknowledge(StreamId id);
 
-  // Returns up to `most` pending IDs that were last delivered at or before `time`, the longest idle first.
+  // Visits the pending entries until `visit` returns false: the released ones last and in the order of their
+  // release, and the others in ID order. Code that recreates the group must add them in this order, because
+  // neither files nor commands record the order of release in any other way.
+  void walk_in_restore_order(const std::function<bool(const PendingEntry&)>& visit) const;
+
+  // Returns up to `most` pending IDs that were last delivered at or before `time`: first the released entries
+  // in the order of their release, and then the longest idle.
   // IDs for which `exists` returns false are left out, now and in later calls. The first call builds an
   // index, so that only groups that use XREADGROUP CLAIM pay for it.
   [[nodiscard]] std::vector<StreamId> find_idle(UnixMillis time, std::size_t most,
@@ -89,7 +99,18 @@ class StreamGroup {
   [[nodiscard]] std::size_t allocations() const;
 
  private:
+  struct Release {
+    StreamId id;
+    std::int64_t rank = 0;  // Replaces the delivery time in `by_delivery_`, and sorts before all real times.
+  };
+
+  [[nodiscard]] std::pair<std::int64_t, StreamId> index_key(const PendingEntry& entry) const;
+  void add_to_claim_order(const PendingEntry& entry);
+  void remove_from_claim_order(const PendingEntry& entry);
+
   SortedRuns<PendingEntry> pending_;
+  SortedRuns<Release> releases_;
+  std::int64_t next_rank_ = INT64_MIN;
   Consumers consumers_;
   using DeliveryIndex = std::set<std::pair<std::int64_t, StreamId>>;
   std::unique_ptr<DeliveryIndex> by_delivery_;
