@@ -3,6 +3,7 @@
 #include <skein/base/host_text.h>
 #include <skein/base/relocator.h>
 #include <skein/base/text.h>
+#include <skein/config/settings.h>
 #include <skein/config/title.h>
 
 #include <algorithm>
@@ -89,6 +90,20 @@ Result<void> check_hostname(std::string_view text) {
 Result<void> check_host(std::string_view text) {
   if (text.empty() || is_host_text(text)) return {};
   return Error("argument must be an address or a host name");
+}
+
+bool has_unauthenticated_bus(const Settings& settings) {
+  const bool has_secret = !settings.cluster_secret.empty() || !settings.cluster_secret_file.empty();
+  const bool requires_secret = has_secret && settings.cluster_secret_mode == ClusterSecretMode::kRequire;
+  const bool requires_tls = settings.tls_cluster && !settings.tls_cluster_accept_plain;
+  return settings.cluster_enabled && !requires_secret && !requires_tls;
+}
+
+Result<void> check_bus_protection(const Settings& settings) {
+  if (!settings.cluster_bus_port_protected_mode || !has_unauthenticated_bus(settings)) return {};
+  return Error(
+      "the cluster bus would accept unauthenticated peers. Use tls-cluster without tls-cluster-accept-plain, or "
+      "cluster-secret with cluster-secret-mode require, or set cluster-bus-port-protected-mode no");
 }
 
 }  // namespace skein

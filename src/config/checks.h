@@ -7,6 +7,8 @@
 
 namespace skein {
 
+struct Settings;
+
 Result<void> check_title(std::string_view text);
 Result<void> check_shutdown_words(std::string_view text);
 Result<void> check_activedefrag(std::string_view text);
@@ -19,5 +21,10 @@ Result<void> check_ipv6(std::string_view text);
 Result<void> check_hostname(std::string_view text);
 // An address or a name that others are told; empty: none.
 Result<void> check_host(std::string_view text);
+
+// Returns whether the cluster bus accepts peers that have neither a certificate nor the secret.
+[[nodiscard]] bool has_unauthenticated_bus(const Settings& settings);
+// Fails if `cluster-bus-port-protected-mode` forbids these settings.
+Result<void> check_bus_protection(const Settings& settings);
 
 }  // namespace skein

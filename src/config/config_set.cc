@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "checks.h"
+
 namespace skein {
 
 namespace {
@@ -79,6 +81,10 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
     if (auto result = config.set(*item.row, item.value); !result)
       return refuse(item, result.error().message());
     if (item.row->is(kNamesFile) || config.text(*item.row) != before) change.add(item.row);
+  }
+  if (auto result = check_bus_protection(config.settings()); !result) {
+    undo(config, change);
+    return invalid("cluster-bus-port-protected-mode", result.error().message());
   }
   return change;
 }

@@ -2,14 +2,17 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include <skein/base/text.h>
 
 namespace skein {
 
 namespace {
 
-constexpr LaterDirective tuning(std::string_view name, std::string_view seen_in, std::string_view usual) {
-  return {.name = name, .seen_in = seen_in, .usual = usual};
+constexpr LaterDirective tuning(std::string_view name, std::string_view seen_in, std::string_view usual,
+                                std::string_view instead = {}) {
+  return {.name = name, .seen_in = seen_in, .usual = usual, .instead = instead};
 }
 constexpr LaterDirective new_name(std::string_view name, std::string_view seen_in, std::string_view same_as) {
   return {.name = name, .seen_in = seen_in, .same_as = same_as};
@@ -19,6 +22,15 @@ constexpr LaterDirective feature(std::string_view name, std::string_view seen_in
   return {.name = name, .seen_in = seen_in, .lacking = lacking, .usual = usual};
 }
 
+constexpr std::string_view kAlwaysForks =
+    "Skein forks for every background save, so leave memory for copy-on-write";
+constexpr std::string_view kNoTemplates = "Skein stores the field names in each hash";
+constexpr std::string_view kOwnBackups = "Skein makes backups with skein-server --backup";
+constexpr std::string_view kPlainReplication = "Skein does not compress the replication stream";
+constexpr std::string_view kNoReservedClients = "Skein applies maxclients to all addresses alike";
+constexpr std::string_view kHotkeysOnRequest = "Skein tracks hot keys after HOTKEYS START";
+
+// If Skein implements a `tuning` directive, its name must move to kFormerlyIgnored.
 constexpr LaterDirective kLater[] = {
     tuning("cluster-ping-interval", "Redis 7.2", "0"),
     tuning("cluster-compatibility-sample-ratio", "Redis 8.0", "0"),
@@ -40,6 +52,19 @@ constexpr LaterDirective kLater[] = {
     tuning("array-sparse-kmin", "Redis 8.8", "5"),
     tuning("slowlog-entry-max-argc", "Redis 8.8", "32"),
     tuning("slowlog-entry-max-string-len", "Redis 8.8", "128"),
+    tuning("backupdirname", "Redis 8.10", "backupdir", kOwnBackups),
+    tuning("backup-sealed-ttl", "Redis 8.10", "0", kOwnBackups),
+    tuning("hash-min-template-entries", "Redis 8.10", "0", kNoTemplates),
+    tuning("hash-max-template-entries", "Redis 8.10", "0", kNoTemplates),
+    tuning("hash-rdb-load-min-template-entries", "Redis 8.10", "0", kNoTemplates),
+    tuning("hash-rdb-load-max-template-entries", "Redis 8.10", "0", kNoTemplates),
+    tuning("hash-rdb-load-template-disassembly-threshold", "Redis 8.10", "0", kNoTemplates),
+    feature("preload-file", "Redis 8.10", "", "the data is loaded only from dbfilename or appenddirname"),
+    tuning("repl-compression", "Redis 8.10 and Valkey 9.2", "no", kPlainReplication),
+    tuning("repl-compression-max-latency", "Redis 8.10", "100", kPlainReplication),
+    feature("tls-expected-peer-name", "Redis 8.10", "", "only tls-verify-host checks a certificate's name"),
+    tuning("bitmap-default-roaring", "Redis 8.12", "no", "Skein stores bitmaps as strings"),
+    feature("tls-groups", "Redis 8.12", "", "TLS uses OpenSSL's default key exchange groups"),
     tuning("cluster-blacklist-ttl", "Valkey 8.1", "60"),
     tuning("debug-context", "Valkey 8.1", ""),
     tuning("enable-debug-assert", "Valkey 8.1", "no"),
@@ -69,6 +94,56 @@ constexpr LaterDirective kLater[] = {
     tuning("cluster-message-gossip-perc", "Valkey 9.1", "10"),
     tuning("io-threads-always-active", "Valkey 9.1", "no"),
     tuning("hash-seed", "Valkey 9.1", ""),
+    tuning("forkless-infrastructure-enabled", "Valkey 9.2", "no", kAlwaysForks),
+    tuning("forkless-policy", "Valkey 9.2", "require-fork", kAlwaysForks),
+    // This was the name of forkless-policy before the final release.
+    tuning("bgsave-default-method", "Valkey 9.2", "fork", kAlwaysForks),
+    tuning("cluster-replica-priority", "Valkey 9.2", "0", "Skein ranks replicas by replication offset"),
+    tuning("hotkeys-sampling-percentage", "Valkey 9.2", "1", kHotkeysOnRequest),
+    tuning("hotkeys-top-k", "Valkey 9.2", "0", kHotkeysOnRequest),
+    tuning("hotkeys-window-seconds", "Valkey 9.2", "1", kHotkeysOnRequest),
+    tuning("maxclients-reserved", "Valkey 9.2", "0", kNoReservedClients),
+    tuning("priority-subnets", "Valkey 9.2", "", kNoReservedClients),
+    tuning("priority-preemptive-poll-interval-us", "Valkey 9.2", "2000",
+           "Skein serves the cluster bus first in each event loop iteration"),
+    tuning("maxmemory-scripts", "Valkey 9.2", "0", "Skein limits cached scripts with lua-eval-cache-limit"),
+    tuning("repl-throttling-enabled", "Valkey 9.2", "no",
+           "Skein disconnects a replica that exceeds client-output-buffer-limit"),
+    feature("tls-alt-cert-file", "Valkey 9.2", "", "all clients get the certificate in tls-cert-file"),
+    tuning("tls-alt-key-file", "Valkey 9.2", ""),
+    tuning("tls-alt-key-file-pass", "Valkey 9.2", ""),
+};
+
+constexpr std::string_view kOnlyLzf =
+    "Skein compresses strings with LZF, and cannot load a file that Valkey compressed with LZ4 or Zstandard";
+
+constexpr LaterValue kLaterValues[] = {
+    {"rdbcompression", "lzf", "yes", "Skein compresses strings with LZF"},
+    {"rdbcompression", "lz4", "yes", kOnlyLzf},
+    {"rdbcompression", "zstd", "yes", kOnlyLzf},
+    {"cluster-replica-no-failover", "if-empty", "no",
+     "A replica that has never synced starts no election, unless cluster-replica-validity-factor is 0"},
+};
+
+constexpr std::string_view kFormerlyIgnored[] = {
+    "availability-zone",
+    "cluster-announce-human-nodename",
+    "cluster-slot-migration-log-max-len",
+    "cluster-slot-stats-enabled",
+    "commandlog-large-reply-max-len",
+    "commandlog-large-request-max-len",
+    "commandlog-reply-larger-than",
+    "commandlog-request-larger-than",
+    "hide-user-data-from-log",
+    "locale-collate",
+    "log-format",
+    "log-timestamp-format",
+    "max-new-connections-per-cycle",
+    "max-new-tls-connections-per-cycle",
+    "prefetch-batch-max-size",
+    "set-max-listpack-entries",
+    "set-max-listpack-value",
+    "slot-migration-max-failover-repl-bytes",
 };
 
 }  // namespace
@@ -85,6 +160,21 @@ const LaterDirective* find_later_directive(std::string_view name) {
 LaterVerdict judge_later_line(const LaterDirective& directive, std::span<const std::string> values) {
   if (values.size() == 1 && equals_ignore_case(values[0], directive.usual)) return LaterVerdict::kUsual;
   return directive.lacking.empty() ? LaterVerdict::kPassedOver : LaterVerdict::kRefused;
+}
+
+std::string LaterValue::warning() const {
+  return fmt::format("{} {} is read as '{}'. {}", name, value, read_as, instead);
+}
+
+const LaterValue* find_later_value(std::string_view name, std::span<const std::string> values) {
+  const auto* const found = std::ranges::find_if(kLaterValues, [&](const LaterValue& later) {
+    return later.name == name && values.size() == 1 && equals_ignore_case(later.value, values[0]);
+  });
+  return found == std::end(kLaterValues) ? nullptr : found;
+}
+
+bool tolerates_invalid_value(std::string_view name) {
+  return std::ranges::find(kFormerlyIgnored, name) != std::end(kFormerlyIgnored);
 }
 
 }  // namespace skein

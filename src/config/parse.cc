@@ -9,6 +9,7 @@
 #include <array>
 #include <unordered_map>
 
+#include "checks.h"
 #include "lines.h"
 #include "overrides.h"
 #include "values.h"
@@ -78,6 +79,7 @@ class Loader {
     }
     if (!loaded_.config->cluster_enabled && loaded_.config->sync_replication)
       return config_error(set_at_[&directive("sync-replication")], "sync-replication", kSyncNeedsCluster);
+    if (auto result = read_bus_protection(); !result) return result.error();
     if (!loaded_.config->cluster_enabled && !loaded_.config->cluster_seeds.empty())
       loaded_.warnings.push_back(
           {set_at_[&directive("cluster-seeds")], "cluster-seeds has no effect without cluster-enabled yes"});
@@ -133,9 +135,18 @@ class Loader {
   }
 
   Result<void> set_value(const Directive& row, std::span<const std::string> values, const Origin& origin) {
+    if (const LaterValue* later = find_later_value(row.name, values)) {
+      loaded_.warnings.push_back({origin, later->warning()});
+      return set_value(row, std::array{std::string(later->read_as)}, origin);
+    }
     const bool adding = set_at_.contains(&row);
-    if (auto result = loaded_.config.set(row, values, adding); !result)
-      return show_value(result.error(), row, values);
+    if (auto result = loaded_.config.set(row, values, adding); !result) {
+      Error error = show_value(result.error(), row, values);
+      if (values.empty() || !tolerates_invalid_value(row.name)) return error;
+      loaded_.warnings.push_back(
+          {origin, "Ignoring this invalid " + std::string(row.name) + " line: " + error.message()});
+      return {};
+    }
     set_at_[&row] = origin;
     if (row.name != "dir") return {};
     if (auto result = files_.enter_directory(loaded_.config->dir); !result)
@@ -172,6 +183,18 @@ class Loader {
     if (row.name == "user")
       loaded_.user_lines.push_back({{values.begin(), values.end()}, origin, depth_ > 0 || reads_options_});
     set_at_[&row] = origin;
+    return {};
+  }
+
+  Result<void> read_bus_protection() {
+    const auto line = set_at_.find(&directive("cluster-bus-port-protected-mode"));
+    if (line == set_at_.end() || !has_unauthenticated_bus(loaded_.config.settings())) return {};
+    if (auto result = check_bus_protection(loaded_.config.settings()); !result)
+      return config_error(line->second, line->first->name, result.error().message());
+    loaded_.notices.push_back(
+        {line->second,
+         "cluster-bus-port-protected-mode is off, and the cluster bus accepts unauthenticated "
+         "peers. Use cluster-secret or tls-cluster if untrusted hosts can reach it"});
     return {};
   }
 
@@ -244,7 +267,9 @@ class Loader {
     switch (judge_later_line(later, values)) {
       case LaterVerdict::kUsual: break;
       case LaterVerdict::kPassedOver:
-        loaded_.warnings.push_back({origin, std::string(later.name) + " has no effect here: " + whose});
+        loaded_.warnings.push_back({origin, std::string(later.name) + " has no effect here: " + whose +
+                                                (later.instead.empty() ? "" : ". ") +
+                                                std::string(later.instead)});
         break;
       case LaterVerdict::kRefused:
         return config_error(origin, later.name,

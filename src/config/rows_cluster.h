@@ -189,6 +189,10 @@ inline constexpr std::array kClusterRows{
     /// With `accept`, the node also accepts unsigned packets, so that a running cluster can adopt a secret.
     /// Skein only.
     choice<&S::cluster_secret_mode>("cluster-secret-mode", "require", kSecretModeWords),
+    /// Rejects a configuration in which neither `tls-cluster` nor `cluster-secret` authenticates every peer
+    /// on
+    /// the cluster bus. From Redis 8.
+    boolean<&S::cluster_bus_port_protected_mode>("cluster-bus-port-protected-mode", "no"),
 };
 
 // The words after "sentinel" are counted from the second part of the name on.

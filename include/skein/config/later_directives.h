@@ -10,13 +10,15 @@ namespace skein {
 struct LaterDirective {
   std::string_view name;
   // The oldest of the releases that are tested against which has it: "Redis 7.2". An earlier one may, too.
+  // The rows for Redis after 8.8 and Valkey after 9.1 are taken from their documentation.
   std::string_view seen_in;
   // The directive of 7.0 that it is another name for.
   std::string_view same_as = {};
   // Of one that clients, other users of the machine or the data depend on: what is missing here. Only `usual`
   // may stand behind it then. All other directives tune what is not here, and are passed over.
   std::string_view lacking = {};
-  std::string_view usual = {};  // its default
+  std::string_view usual = {};    // its default
+  std::string_view instead = {};  // What Skein does, for the warning about an ignored line.
 };
 
 [[nodiscard]] std::span<const LaterDirective> later_directives();
@@ -30,5 +32,21 @@ enum class LaterVerdict {
 };
 [[nodiscard]] LaterVerdict judge_later_line(const LaterDirective& directive,
                                             std::span<const std::string> values);
+
+// A value that a later version added to one of Skein's directives.
+struct LaterValue {
+  std::string_view name;
+  std::string_view value;
+  std::string_view read_as;
+  std::string_view instead;  // What Skein does.
+
+  [[nodiscard]] std::string warning() const;
+};
+// `name` is the directive's main name. Returns null for any other value.
+[[nodiscard]] const LaterValue* find_later_value(std::string_view name, std::span<const std::string> values);
+
+// Returns whether an earlier release of Skein ignored this directive, and so started with any value. An
+// invalid value in a file is then ignored with a warning.
+[[nodiscard]] bool tolerates_invalid_value(std::string_view name);
 
 }  // namespace skein

@@ -361,6 +361,7 @@ struct ClusterSettings {
   std::vector<std::string> cluster_secret;
   std::string cluster_secret_file;
   ClusterSecretMode cluster_secret_mode{};
+  bool cluster_bus_port_protected_mode{};
 };
 
 struct TlsSettings {

@@ -130,10 +130,13 @@ class TakeoverCheck {
       const LaterDirective* const later = find_later_directive(name);
       if (value.empty() || (row != nullptr && (!row->has_value() || row->alias == name))) continue;
       if (row != nullptr) {
-        if (auto set = config_.set(*row, value); !set) {
-          found_.obstacles.push_back(fmt::format("setting {}{}: {}", name,
-                                                 row->is(kSensitive) ? "" : " " + shown_word(value),
-                                                 set.error().message()));
+        if (const LaterValue* newer = find_later_value(row->name, std::span(&value, 1))) {
+          found_.notes.push_back("setting " + newer->warning());
+        } else if (auto set = config_.set(*row, value); !set) {
+          (tolerates_invalid_value(row->name) ? found_.notes : found_.obstacles)
+              .push_back(fmt::format("setting {}{}: {}", name,
+                                     row->is(kSensitive) ? "" : " " + shown_word(value),
+                                     set.error().message()));
         }
       } else if (later == nullptr) {
         unknown.push_back(shown_word(name));

@@ -16,6 +16,8 @@ from testbed.servers import REPOSITORY  # noqa: E402
 
 # Of a shipped file, the lines about the machine that it is meant for.
 PLACES = ("daemonize", "pidfile", "logfile", "dir", "bind", "port", "supervised")
+# The tests have no server of these versions.
+ONLY_DOCUMENTED = {"redis-8.10", "redis-8.12", "valkey-9.2"}
 
 
 def settings(server):
@@ -43,7 +45,7 @@ class Configuration:
     def test_it_has_the_directives_that_are_said_to_be_its(self):
         rows = re.findall(r'\("([a-z0-9-]+)", "([^"]+)"', (REPOSITORY / "src/config/later_directives.cc").read_text())
         releases = {name: seen_in.lower().replace(" and ", ",").replace(" ", "-").split(",") for name, seen_in in rows}
-        self.assertLessEqual(set(sum(releases.values(), [])), {each.name for each in newer_than_reference()})
+        self.assertLessEqual(set(sum(releases.values(), [])), {each.name for each in newer_than_reference()} | ONLY_DOCUMENTED)
         with self.release.server() as theirs:
             self.assertEqual([], [name for name, seen_in in releases.items()
                                   if self.release.name in seen_in and not theirs.ask("CONFIG", "GET", name)])
