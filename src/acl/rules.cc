@@ -33,8 +33,7 @@ RuleFault add_selector(User& user, std::string_view inside, const RuleContext& c
   if (!rules || inside.find('\0') != std::string_view::npos) return RuleFault::kSyntax;
   Selector selector = new_selector(context);
   for (const std::string& rule : *rules) {
-    if (const RuleFault fault = apply_selector_rule(selector, rule, context.commands);
-        fault != RuleFault::kNone)
+    if (const RuleFault fault = apply_selector_rule(selector, rule, context); fault != RuleFault::kNone)
       return fault;
   }
   user.selectors.push_back(std::move(selector));
@@ -44,7 +43,8 @@ RuleFault add_selector(User& user, std::string_view inside, const RuleContext& c
 }  // namespace
 
 RuleContext rule_context(const Settings& settings, const CommandTable& commands) {
-  return {commands, settings.acl_pubsub_default == PubsubDefault::kAllChannels};
+  return {commands, settings.acl_pubsub_default == PubsubDefault::kAllChannels,
+          settings.compat().keeps_redundant_acl_rules};
 }
 
 std::string_view text_of(RuleFault fault) {
@@ -102,7 +102,7 @@ RuleFault apply_rule(User& user, std::string_view rule, const RuleContext& conte
   } else if (rule.starts_with('(') && rule.ends_with(')')) {
     return add_selector(user, rule.substr(1, rule.size() - 2), context);
   } else {
-    return apply_selector_rule(user.selectors.front(), rule, context.commands);
+    return apply_selector_rule(user.selectors.front(), rule, context);
   }
   return RuleFault::kNone;
 }

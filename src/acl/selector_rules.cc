@@ -1,8 +1,11 @@
 #include "selector_rules.h"
 
+#include <utility>
+
 #include <skein/base/text.h>
 #include <skein/command/table/command.h>
 #include <skein/command/table/later_commands.h>
+#include <skein/command/table/overlaps.h>
 #include <skein/command/table/spec_words.h>
 
 namespace skein {
@@ -58,6 +61,7 @@ RuleFault add_channel_pattern(Selector& selector, std::string_view text) {
 
 void set_all_commands(Selector& selector, bool allowed) {
   allowed ? selector.commands.set() : selector.commands.reset();
+  selector.inherited_denials.reset();
   selector.first_arguments.clear();
   selector.begins_with_all_commands = allowed;
   selector.command_rules.clear();
@@ -93,16 +97,8 @@ RuleFault set_category(Selector& selector, std::string_view name, bool allowed,
   return RuleFault::kNone;
 }
 
-// Rules know a command by its original name, whatever clients have to call it.
-const Command* find_by_original_name(const CommandTable& commands, std::string_view name) {
-  const auto all = commands.all();
-  const auto found = std::ranges::find_if(all, [&](const auto& command) {
-    return command->is_listed() && equals_ignore_case(command->name, name);
-  });
-  return found == all.end() ? nullptr : found->get();
-}
-
-RuleFault allow_first_argument(Selector& selector, const Command& command, std::string_view word) {
+RuleFault allow_first_argument(Selector& selector, const Command& command, std::string_view word,
+                               const RuleContext& context) {
   if (command.container != nullptr) return RuleFault::kArgumentOfSubcommand;
   if (word.empty()) return RuleFault::kSyntax;
   if (!command.subcommands.empty()) return RuleFault::kUnknownName;
@@ -110,9 +106,13 @@ RuleFault allow_first_argument(Selector& selector, const Command& command, std::
   const bool is_known = std::ranges::any_of(selector.first_arguments, [&](const FirstArgument& first) {
     return first.command == command.index && equals_ignore_case(first.word, word);
   });
-  if (is_known || selector.commands[command.index]) return RuleFault::kNone;
-  selector.first_arguments.push_back({command.index, std::string(word)});
-  note_rule(selector, true, command.name + "|" + std::string(word));
+  const bool is_redundant = is_known || selector.commands[command.index];
+  if (!is_redundant) selector.first_arguments.push_back({command.index, std::string(word)});
+  if (context.keeps_redundant_rules) {
+    note_rule(selector, true, command.name + "|" + to_lower(word));
+  } else if (!is_redundant) {
+    note_rule(selector, true, command.name + "|" + std::string(word));
+  }
   return RuleFault::kNone;
 }
 
@@ -130,11 +130,12 @@ bool has_rule_for_later_subcommand(const Selector& selector, const Command& cont
 }
 
 // The text behind the sign: a category, a command, a subcommand, or a command with its first argument.
-RuleFault set_commands(Selector& selector, std::string_view name, bool allowed,
-                       const CommandTable& commands) {
+RuleFault set_commands(Selector& selector, std::string_view name, bool allowed, const RuleContext& context) {
+  const CommandTable& commands = context.commands;
   if (name.starts_with('@')) return set_category(selector, name.substr(1), allowed, commands);
   if (const Command* command = find_by_original_name(commands, name)) {
-    if (set_command(selector, *command, allowed) || has_rule_for_later_subcommand(selector, *command))
+    if (set_command(selector, *command, allowed) || context.keeps_redundant_rules ||
+        is_overlapping_command(command->name) || has_rule_for_later_subcommand(selector, *command))
       note_rule(selector, allowed, command->name);
     return RuleFault::kNone;
   }
@@ -147,10 +148,18 @@ RuleFault set_commands(Selector& selector, std::string_view name, bool allowed,
   if (!allowed || bar == std::string_view::npos) return RuleFault::kUnknownName;
   const Command* command = find_by_original_name(commands, name.substr(0, bar));
   return command == nullptr ? RuleFault::kUnknownName
-                            : allow_first_argument(selector, *command, name.substr(bar + 1));
+                            : allow_first_argument(selector, *command, name.substr(bar + 1), context);
 }
 
 }  // namespace
+
+const Command* find_by_original_name(const CommandTable& commands, std::string_view name) {
+  const auto all = commands.all();
+  const auto found = std::ranges::find_if(all, [&](const auto& command) {
+    return command->is_listed() && equals_ignore_case(command->name, name);
+  });
+  return found == all.end() ? nullptr : found->get();
+}
 
 Selector new_selector(const RuleContext& context) {
   Selector selector;
@@ -158,7 +167,7 @@ Selector new_selector(const RuleContext& context) {
   return selector;
 }
 
-RuleFault apply_selector_rule(Selector& selector, std::string_view rule, const CommandTable& commands) {
+RuleFault apply_selector_rule(Selector& selector, std::string_view rule, const RuleContext& context) {
   const auto is = [&](std::string_view word) { return equals_ignore_case(rule, word); };
   if (is("allkeys") || is("~*") || is("resetkeys")) {
     selector.has_all_keys = !is("resetkeys");
@@ -175,7 +184,10 @@ RuleFault apply_selector_rule(Selector& selector, std::string_view rule, const C
   } else if (rule.starts_with('&')) {
     return add_channel_pattern(selector, rule.substr(1));
   } else if (rule.starts_with('+') || rule.starts_with('-')) {
-    return set_commands(selector, rule.substr(1), rule[0] == '+', commands);
+    selector.commands |= std::exchange(selector.inherited_denials, {});
+    const RuleFault fault = set_commands(selector, rule.substr(1), rule[0] == '+', context);
+    inherit_denials(selector, context.commands);
+    return fault;
   } else if (!is("alldbs")) {  // Valkey 9.1 writes it for each user who is not confined to some databases
     return RuleFault::kSyntax;
   }

@@ -17,6 +17,7 @@ struct Settings;
 struct RuleContext {
   const CommandTable& commands;
   bool grants_channels = false;  // acl-pubsub-default allchannels
+  bool keeps_redundant_rules = false;
 };
 [[nodiscard]] RuleContext rule_context(const Settings& settings, const CommandTable& commands);
 
@@ -58,5 +59,10 @@ struct JoinedRules {
 [[nodiscard]] std::vector<std::string> rules_of(const User& user);
 // "user <name> <rules>": a line of ACL LIST and of the ACL file.
 [[nodiscard]] std::string describe_user(const User& user);
+
+// Returns one warning for each pair in command/table/overlaps.h of which some user's rules name only the
+// older command.
+[[nodiscard]] std::vector<std::string> describe_overlapping_rules(std::span<const User> users,
+                                                                  const CommandTable& commands);
 
 }  // namespace skein

@@ -38,6 +38,8 @@ struct FirstArgument {
 // channels.
 struct Selector {
   std::bitset<kMostCommands> commands;  // by Command::index
+  // The commands that are missing from `commands` only because of command/table/overlaps.h.
+  std::bitset<kMostCommands> inherited_denials;
   bool has_all_keys = false;
   bool has_all_channels = false;
   std::vector<KeyPattern> keys;

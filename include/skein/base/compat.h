@@ -92,6 +92,8 @@ class Compat : private CompatChoice {
   bool shows_table_memory_stats = pick(false, true);
   bool shows_default_sanitize_flag = pick(false, true);
   bool shows_listpack_lists_and_sets = pick(false, true);
+  // Whether a user's description includes command rules that changed no permission, all in lowercase.
+  bool keeps_redundant_acl_rules = pick(false, true);
 
   // The format of scores, and of the Lua numbers that a script passes to a command.
   DoubleFormat doubles = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShort);
@@ -99,6 +101,8 @@ class Compat : private CompatChoice {
   DoubleFormat doubles_in_digest = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShortWithoutIntegers);
   // Whether TIME and TTLs stand still during a script or transaction.
   bool freezes_time_in_scripts = pick(false, true);
+  // Whether client tracking covers all declared keys of a script that reads any key.
+  bool tracks_declared_keys = pick(true, false);
   // The number of cached scripts that came from EVAL; 0 means that only their size is limited.
   std::size_t max_eval_scripts = pick<std::size_t>(0, 500);
 

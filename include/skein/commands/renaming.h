@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/base/result.h>
 #include <skein/config/parse.h>
@@ -27,7 +28,9 @@ class Renaming {
   std::set<std::string> without_command_;  // names in use, lower case
 };
 
-// All of them, in order; the error says which line.
-Result<void> rename_commands(CommandTable& commands, std::span<const RenamedCommand> renamed);
+// All of them, in order; the error says which line. Also disables the commands that inherit a restriction
+// (command/table/overlaps.h), and returns a warning for each newer command that the lines overlook.
+Result<std::vector<ConfigNotice>> rename_commands(CommandTable& commands,
+                                                  std::span<const RenamedCommand> renamed);
 
 }  // namespace skein

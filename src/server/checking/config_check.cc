@@ -1,6 +1,7 @@
 #include <skein/server/checking/config_check.h>
 
 #include <skein/acl/declarations.h>
+#include <skein/acl/rules.h>
 #include <skein/base/text.h>
 #include <skein/command/table/command.h>
 #include <skein/commands/renaming.h>
@@ -29,11 +30,17 @@ std::span<const CommandSpec* const> commands_of(const CommandLine& command_line)
   return command_line.sentinel ? all_sentinel_specs() : all_command_specs();
 }
 
-Result<void> check_with_commands(const LoadedConfig& loaded, const CommandLine& command_line) {
+Result<void> check_with_commands(LoadedConfig& loaded, const CommandLine& command_line) {
   CommandTable commands(commands_of(command_line));
-  if (auto renamed = rename_commands(commands, loaded.renamed_commands); !renamed) return renamed;
+  const auto warnings = rename_commands(commands, loaded.renamed_commands);
+  if (!warnings) return warnings.error();
+  loaded.warnings.insert(loaded.warnings.end(), warnings->begin(), warnings->end());
   const auto users = users_at_start(loaded, commands);
-  return users ? Result<void>{} : users.error();
+  if (!users) return users.error();
+  const Origin origin{loaded.user_lines.empty() ? loaded.config->aclfile : "user"};
+  for (std::string& text : describe_overlapping_rules(users->users, commands))
+    loaded.warnings.push_back({origin, std::move(text)});
+  return {};
 }
 
 CheckedConfig check_config(const CommandLine& command_line, const std::optional<std::string>& standard_input,
