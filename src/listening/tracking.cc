@@ -75,8 +75,7 @@ void Tracking::on_called(const Call& call) {
   if (tracking == nullptr) return;
   if (call.command.is(flag::kReadOnly) && !call.command.traits.runs_script && tracking->remembers()) {
     remember_keys(call);
-    // As in redis, the keys that a script has named count as read once it reads any.
-    if (call.is_of_script()) remember_keys(*call.caller);
+    if (call.is_of_script() && call.compat().tracks_declared_keys) remember_keys(*call.caller);
   }
   // CLIENT CACHING, said of the next call, holds for a whole transaction.
   if (call.origin == CallOrigin::kClient && call.session.transaction == nullptr)

@@ -27,6 +27,11 @@ struct FilterValue {
 };
 
 ClientFilter::Test filter_by_id(const FilterValue& value) {
+  // As in Valkey, the list after NOT-ID may be empty, so a word that is not a number starts the next filter.
+  if (value.is_negated() && !parse_int64(value.text())) {
+    --value.at;
+    return [](const Session&) { return false; };
+  }
   std::set<std::uint64_t> ids;
   for (;; ++value.at) {
     const auto id = parse_int64(value.text());

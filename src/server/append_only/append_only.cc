@@ -43,7 +43,11 @@ class AppendOnly::State final : private AofWriter::Owner {
 
  private:
   void on_error_changed() override { changed(); }
-  void on_fsynced(std::optional<ReplOffset> until) override { parts.replication.on_file_kept(until); }
+  // The last fsync of an AOF that is being turned off does not count for WAITAOF, because the file is
+  // abandoned.
+  void on_fsynced(std::optional<ReplOffset> until) override {
+    parts.replication.on_file_kept(parts.config->appendonly ? until : std::nullopt);
+  }
   void on_sync_failed() override { rewriting.run(machine().schedule_restart()); }
   [[nodiscard]] bool follows_primary() const override { return parts.replication.follows_primary(); }
 };

@@ -125,7 +125,7 @@ CLIENT_FILTERS = [
 def follows_redis(command):
     """Returns whether Redis 7.0 and Valkey read the ID filter of a command differently. Skein then follows Redis."""
     upper = [word.upper() for word in command]
-    first_values = [after for word, after in zip(upper, upper[1:]) if word in (b"ID", b"NOT-ID")]
+    first_values = [after for word, after in zip(upper, upper[1:]) if word == b"ID"]
     # In Redis the last ID filter wins, and a value that is not a number has another error text.
     if upper.count(b"ID") > 1 or not all(word.startswith(b"ID:") for word in first_values):
         return True
