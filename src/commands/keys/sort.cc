@@ -79,6 +79,7 @@ struct SortElements {
   Texts texts;
   std::vector<SortElement> all;
   std::vector<std::optional<std::string>> words;  // what BY led to, with ALPHA, by place
+  bool is_set = false;
   bool has_odd_weights = false;
 };
 
@@ -290,6 +291,8 @@ void reply_sorted(Call& call, const SortWish& wish, const std::vector<SortElemen
 // removed yet.
 bool is_told_as_list(const Call& call, const SortWish& wish, const SortElements& elements) {
   if (call.effects == nullptr) return false;
+  // Ties keep the order of the set's hash table, which differs between servers.
+  if (elements.is_set && wish.by_text && wish.by) return true;
   return elements.has_odd_weights || (wish.has_patterns && (call.keyspace.context().rules.cluster_mode ||
                                                             call.db().expiring_hashes() > 0));
 }
@@ -338,6 +341,7 @@ void sort(Call& call, bool may_store) {
     const ValueType type = entry->type();
     if (type != ValueType::kList && type != ValueType::kSet && type != ValueType::kZset)
       return call.reply.error(errors::kWrongType);
+    elements.is_set = type == ValueType::kSet;
     // A set has no order of its own that every server would know.
     if (wish->keeps_order && type == ValueType::kSet && (wish->target_at != 0 || call.is_of_script())) {
       wish->keeps_order = false;

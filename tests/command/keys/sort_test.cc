@@ -191,6 +191,13 @@ TEST_F(SortCalls, AnExpiredWeightIsAMissingOne) {
   )");
 }
 
+TEST_F(SortCalls, TiesInASetArePropagatedAsTheStoredList) {
+  run("SADD", "ties", "a", "b");
+  take_effects();
+  run("SORT", "ties", "ALPHA", "BY", "missing*", "STORE", "d");
+  EXPECT_THAT(take_effects(), testing::Contains("0 RPUSH d a b"));
+}
+
 TEST_F(SortCalls, BadOptionsAreRefused) {
   play(R"(
     SORT l LIMIT 0 -> -ERR syntax error
