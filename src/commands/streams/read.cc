@@ -197,7 +197,7 @@ std::vector<Answer::Part> read_new(const ReadWish& wish, const Asked& asked) {
 }
 
 // The entries that the consumer has not acknowledged, once more.
-std::vector<Answer::Part> read_history(const Call& call, const ReadWish& wish, const Asked& asked,
+std::vector<Answer::Part> read_history(Call& call, const ReadWish& wish, const Asked& asked,
                                        const StreamConsumer& consumer) {
   std::vector<Answer::Part> parts;
   const auto from = next_of(asked.after);
@@ -206,6 +206,7 @@ std::vector<Answer::Part> read_history(const Call& call, const ReadWish& wish, c
     parts.push_back({own.id, std::nullopt});
     return parts.size() != wish.count;
   });
+  ToldClaims claims(call, asked.key, call.arg(wish.group_at), *asked.group);
   for (Answer::Part& part : parts) {
     asked.stream().walk(part.id, part.id, [&](const Stream::Entry& entry) {
       part.entry = entry;
@@ -215,7 +216,9 @@ std::vector<Answer::Part> read_history(const Call& call, const ReadWish& wish, c
     PendingEntry& pending = *asked.group->find_pending(part.id);
     asked.group->set_delivered(pending, call.now.wall);
     pending.deliveries = one_more_delivery(pending);
+    claims.add(pending);
   }
+  claims.finish();
   return parts;
 }
 

@@ -7,7 +7,6 @@ namespace {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
-using testing::IsEmpty;
 
 class Streams : public CommandTest {};
 
@@ -30,7 +29,7 @@ TEST_F(Streams, WhatAGroupGetsIsToldInOneCall) {
   EXPECT_THAT(told[0], testing::EndsWith(" RETRYCOUNT 1 FORCE JUSTID LASTID 3-0"));
   EXPECT_EQ(told[1], "0 XGROUP SETID s g 3-0 ENTRIESREAD 3");
   run("XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", "0");
-  EXPECT_THAT(take_effects(), IsEmpty()) << "what was read once more changes nothing that others need";
+  EXPECT_THAT(take_effects(), ElementsAre(testing::EndsWith(" RETRYCOUNT 2 FORCE JUSTID LASTID 3-0")));
 }
 
 TEST_F(Streams, AGroupDoesNotBreakWatch) {

@@ -134,12 +134,3 @@ VERSION_DEPENDENT_ROWS = {
         (4, "XSETID", stream, one(recent_id, next_id), maybe(0.3, "MAXDELETEDID", recent_id)),
     ],
 }
-
-
-def reads_history(command):
-    """Returns whether the command may read a consumer's history. As in Redis, its new delivery counts are not propagated."""
-    upper = [word.upper() for word in command]
-    if upper[0] != b"XREADGROUP" or b"STREAMS" not in upper:
-        return False
-    streams = command[upper.index(b"STREAMS") + 1:]
-    return any(word != b">" for word in streams[len(streams) // 2:])

@@ -12,7 +12,6 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
-from diffing.newer_writes import reads_history  # noqa: E402
 from diffing.redis8 import DATA_ROWS  # noqa: E402
 from testbed import wait_until  # noqa: E402
 from testbed.common_data import read_all  # noqa: E402
@@ -74,7 +73,6 @@ class EachWrite:
                         if number % 300 == 0:
                             client.ask("FLUSHALL")
                         commands = [random_command(GROUPS[name] + DATA_ROWS.get(name, []), chance) for _ in range(COMPARED_EVERY)]
-                        commands = [words for words in commands if not reads_history(words)]
                         done = [words for words in commands if not makes_minus_zero(words) and client.request(*words)[:1] != b"-"]
                         client.ask("WAIT", 1, 0)
                         self.assert_same_data(primary, replica, done)

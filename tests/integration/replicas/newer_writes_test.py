@@ -16,7 +16,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import random_command  # noqa: E402
 from diffing.contents import ask_all, bare, differences, read_contents, replies_to  # noqa: E402
-from diffing.newer_writes import VERSION_DEPENDENT_ROWS, reads_history  # noqa: E402
+from diffing.newer_writes import VERSION_DEPENDENT_ROWS  # noqa: E402
 from diffing.redis8 import DATA_ROWS  # noqa: E402
 from testbed import Cluster, Server, parse_reply, request_bytes, wait_until  # noqa: E402
 from testbed.replication import OPTIONS, follow, server_of, syncs, wait_caught_up  # noqa: E402
@@ -74,7 +74,7 @@ def random_batches(name, rows):
     """Yields pipelines in which some commands run in scripts, and some pipelines are transactions."""
     chance = random.Random(f"{name} {SEED}")
     for _ in range(0, COUNT, BATCH):
-        commands = [each for each in (random_command(rows, chance) for _ in range(BATCH)) if not reads_history(each)]
+        commands = [random_command(rows, chance) for _ in range(BATCH)]
         commands = [in_script(each)[0] if chance.random() < 0.1 else each for each in commands]
         yield [["MULTI"], *commands, ["EXEC"]] if chance.random() < 0.1 else commands
 
