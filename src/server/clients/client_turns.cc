@@ -310,7 +310,8 @@ void ClientTurns::check_limits(MonoTime now) {
     Client& client = Client::of(*session);
     const bool waits = session->suspended != nullptr || session->subscriptions != nullptr ||
                        session->is_monitor || client.holds.is_waiting();
-    if (idle.count() > 0 && !waits && now - session->last_active > idle) {
+    // The link of a slot migration has repl-timeout instead.
+    if (idle.count() > 0 && !waits && !session->shuts(gate::kImport) && now - session->last_active > idle) {
       parts_.log("idle clients", LogLevel::kVerbose, "Closing idle client");
       clients_.close(client, false);
     } else {
