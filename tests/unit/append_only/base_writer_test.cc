@@ -115,7 +115,8 @@ TEST_F(Data, AStreamWithItsGroups) {
     fill(editor);
     editor.stream()->erase({5, 1});
   });
-  EXPECT_THAT(commands(), ElementsAre("SELECT 0", StartsWith("RESTORE x 0 ")));
+  EXPECT_THAT(commands(), ElementsAre("SELECT 0", StartsWith("RESTORE x 0 "), "XADD x 6-0 f v",
+                                      "XSETID x 6-0 ENTRIESADDED 2 MAXDELETEDID 5-1"));
   make<StreamEditor>("x", [](StreamEditor& editor) { editor.make(); });
   EXPECT_THAT(commands(), ElementsAre("SELECT 0", "XADD x MAXLEN 0 0-1 - -",
                                       "XSETID x 0-0 ENTRIESADDED 0 MAXDELETEDID 0-0"));

@@ -1,0 +1,36 @@
+// Turns a key into the commands that recreate it. A collection is split into small commands, so that none of
+// them blocks the receiver or exceeds its limits. AOF rewrites, atomic slot migration and --restore use this.
+#pragma once
+
+#include <initializer_list>
+#include <span>
+#include <string_view>
+
+#include <skein/base/redis_version.h>
+#include <skein/keyspace/entry.h>
+
+namespace skein::append_only {
+
+class CommandSink {
+ public:
+  virtual ~CommandSink() = default;
+  // The arguments are valid only during the call.
+  virtual void write_command(std::span<const std::string_view> arguments) = 0;
+
+  void add(std::initializer_list<std::string_view> arguments) {
+    write_command({arguments.begin(), arguments.size()});
+  }
+};
+
+struct KeyCommandOptions {
+  RdbAudience audience{};
+  // Creates consumer groups with XGROUP, as Redis does in an AOF, if that loses no pending entry. Otherwise a
+  // small RESTORE creates them, which also preserves the consumers' idle times.
+  bool avoids_restore = false;
+};
+
+// The receiver must not have the key. Expiry times come after all elements, so a key or field that expires
+// midway is not recreated by a later command.
+void write_key_commands(const Entry& entry, const KeyCommandOptions& options, CommandSink& out);
+
+}  // namespace skein::append_only

@@ -1,0 +1,170 @@
+// Stream commands cannot set all the state of a consumer group, so a stream is written in four steps:
+// 1. RESTORE creates a skeleton: an empty stream with the groups, their consumers and some pending entries.
+// 2. XCLAIM adds the other pending entries that were trimmed or deleted.
+// 3. XADD and XSETID add the entries and set the counters.
+// 4. XCLAIM adds the remaining pending entries.
+#include "stream_commands.h"
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include <skein/base/text.h>
+#include <skein/keyspace/stream_entry.h>
+#include <skein/persist/dump_payload.h>
+
+namespace skein::append_only {
+
+namespace {
+
+// This many pending entries take less than 1 MB, the lowest possible proto-max-bulk-len.
+constexpr std::size_t kPendingInSkeleton = 16384;
+
+// XSETID refuses counters that contradict each other, which a stream can have after another XSETID.
+bool can_set_counters(const Stream& stream) {
+  return stream.max_deleted_id() <= stream.last_id() && stream.size() <= stream.entries_added() &&
+         stream.entries_added() <= INT64_MAX;
+}
+
+bool has_deleted_pending(const Stream& stream) {
+  return std::ranges::any_of(stream.groups(), [&](const auto& group) {
+    bool is_deleted = false;
+    group.second.pending().walk({}, [&](const PendingEntry& entry) {
+      is_deleted = !stream.has(entry.id);
+      return !is_deleted;
+    });
+    return is_deleted;
+  });
+}
+
+// The last ID and the highest deleted ID stay 0-0, so that XADD and XSETID accept any ID.
+OwnedEntry make_skeleton(const Stream& stream) {
+  auto skeleton = std::make_unique<Stream>();
+  skeleton->set_entries_added(stream.entries_added());
+  std::size_t pending = 0;
+  for (const auto& [name, group] : stream.groups()) {
+    StreamGroup& copy = skeleton->groups()[name];
+    copy.last_id = group.last_id;
+    copy.entries_read = group.entries_read;
+    for (const auto& [consumer_name, consumer] : group.consumers())
+      copy.add_consumer(consumer_name, consumer.seen)->active = consumer.active;
+    group.pending().walk({}, [&](PendingEntry entry) {
+      // A client's XCLAIM cannot create an entry that XNACK has released.
+      if (++pending > kPendingInSkeleton && !entry.consumer->is_placeholder()) return true;
+      entry.consumer = copy.find_consumer(entry.consumer->name);
+      copy.add_pending(entry);
+      return true;
+    });
+  }
+  return OwnedEntry(Entry::create_object({}, Encoding::kStream, std::move(skeleton), std::nullopt));
+}
+
+class StreamWriter {
+ public:
+  StreamWriter(const Entry& entry, RdbAudience audience, CommandSink& out)
+      : key_(entry.key()), stream_(stream_of(entry)), audience_(audience), out_(out) {}
+
+  void write_restore(const Entry& value) {
+    out_.add({"RESTORE", key_, "0", ValueDumper(false, audience_).dump(value)});
+  }
+
+  void write_with_skeleton() {
+    const OwnedEntry skeleton = make_skeleton(stream_);
+    StreamGroups& written = stream_of(*skeleton).groups();
+    write_restore(*skeleton);
+    for (const auto& [name, group] : stream_.groups()) claim_deleted(name, group, written[name]);
+    write_entries();
+    for (const auto& [name, group] : stream_.groups()) claim_existing(name, group, written[name]);
+  }
+
+  // Requires that all pending entries exist.
+  void write_without_skeleton() {
+    // Create an empty stream by adding an entry that MAXLEN 0 trims immediately.
+    if (stream_.size() == 0)
+      out_.add(
+          {"XADD", key_, "MAXLEN", "0", StreamIdText(std::max(stream_.last_id(), StreamId{0, 1})), "-", "-"});
+    write_entries();
+    StreamGroup none;
+    for (const auto& [name, group] : stream_.groups()) {
+      const std::int64_t read = group.entries_read ? static_cast<std::int64_t>(*group.entries_read) : -1;
+      out_.add({"XGROUP", "CREATE", key_, name, StreamIdText(group.last_id), "ENTRIESREAD", Digits(read)});
+      for (const auto& consumer : group.consumers()) {
+        if (!consumer.second.is_placeholder())
+          out_.add({"XGROUP", "CREATECONSUMER", key_, name, consumer.first});
+      }
+      claim_existing(name, group, none);
+    }
+  }
+
+ private:
+  void write_entries() {
+    std::vector<std::string_view> command;
+    std::vector<packed::Element::Scratch> digits;
+    stream_.walk({}, kLastStreamId, [&](const Stream::Entry& entry) {
+      const StreamIdText id(entry.id());
+      command.clear();
+      for (const std::string_view argument : {std::string_view("XADD"), key_, std::string_view(id)})
+        command.push_back(argument);
+      digits.resize(2 * entry.pairs());
+      auto scratch = digits.begin();
+      entry.each([&](const packed::Element& field, const packed::Element& value) {
+        command.push_back(field.bytes(*scratch++));
+        command.push_back(value.bytes(*scratch++));
+      });
+      out_.write_command(command);
+      return true;
+    });
+    out_.add({"XSETID", key_, StreamIdText(stream_.last_id()), "ENTRIESADDED",
+              Digits(static_cast<std::int64_t>(stream_.entries_added())), "MAXDELETEDID",
+              StreamIdText(stream_.max_deleted_id())});
+  }
+
+  void claim(std::string_view group, const PendingEntry& entry) {
+    out_.add({"XCLAIM", key_, group, entry.consumer->name, "0", StreamIdText(entry.id), "TIME",
+              Digits(entry.delivered.value), "RETRYCOUNT",
+              Digits(static_cast<std::int64_t>(entry.deliveries)), "JUSTID", "FORCE"});
+  }
+
+  void claim_existing(std::string_view name, const StreamGroup& group, StreamGroup& written) {
+    group.pending().walk({}, [&](const PendingEntry& entry) {
+      if (written.find_pending(entry.id) == nullptr && stream_.has(entry.id)) claim(name, entry);
+      return true;
+    });
+  }
+
+  // XCLAIM ignores an ID that is not in the stream, so each one gets a temporary entry. Trimming removes it
+  // again, and changes neither the groups nor the highest deleted ID. The stream is empty before and after.
+  void claim_deleted(std::string_view name, const StreamGroup& group, StreamGroup& written) {
+    bool has_added = false;
+    group.pending().walk({}, [&](const PendingEntry& entry) {
+      if (written.find_pending(entry.id) != nullptr || stream_.has(entry.id)) return true;
+      out_.add({"XADD", key_, "MAXLEN", "1", StreamIdText(entry.id), "-", "-"});
+      claim(name, entry);
+      has_added = true;
+      return true;
+    });
+    if (!has_added) return;
+    out_.add({"XTRIM", key_, "MAXLEN", "0"});
+    out_.add({"XSETID", key_, "0-0"});
+  }
+
+  std::string_view key_;
+  const Stream& stream_;
+  RdbAudience audience_;
+  CommandSink& out_;
+};
+
+}  // namespace
+
+void write_stream_commands(const Entry& entry, const KeyCommandOptions& options, CommandSink& out) {
+  const Stream& stream = stream_of(entry);
+  StreamWriter writer(entry, options.audience, out);
+  // Redis 6.2 lacks the options that set a stream's counters.
+  if (options.audience.age == PeerAge::kRedis62 || !can_set_counters(stream))
+    return writer.write_restore(entry);
+  if (stream.groups().empty() || (options.avoids_restore && !has_deleted_pending(stream)))
+    return writer.write_without_skeleton();
+  writer.write_with_skeleton();
+}
+
+}  // namespace skein::append_only
