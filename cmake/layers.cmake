@@ -19,6 +19,7 @@ skein_layer(cluster/forming SELDOM SEES base cluster/topology)
 skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
             FOLDERS members failover failover/lost_data migration sync slots shown doctor)
 skein_layer(cluster/router SEES base cluster/topology)
+skein_layer(backup SELDOM SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
 
 # Commands and their callers. A spec stores pointers to its handler functions, so command/table/flags.h forward-declares their
 # parameter types, Call and NodeView. This is the only place where a layer may name a type of a higher layer.
@@ -83,6 +84,7 @@ skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bu
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command listening dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
+                        append_only backup
             FOLDERS node life owners reports resharding backup monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
 skein_embed_files(skein_server ${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 # Boost has its own copy of asio, so the HTTP parser is compiled apart from everything that uses the standalone one.

@@ -23,7 +23,7 @@ struct FixedOptions {
     app.add_option("--backup", "Write an RDB file for each shard of a cluster, and a manifest")
         ->type_name("<[user@]host:port> <directory>");
     app.add_option("--restore",
-                   "Load a backup or an RDB file into an empty cluster with any number of shards")
+                   "Load a backup, an RDB file or an AOF into an empty cluster with any number of shards")
         ->type_name("<[user@]host:port> <path>");
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
         ->type_name("<megabytes>");
@@ -118,6 +118,7 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
   FixedOptions fixed(words[0]);
   const std::string first = words.size() > 1 ? words[1] : "";
   out.sentinel = asks_for_sentinel(words);
+  std::vector<std::string> without_flags;
   // Behind a check stand the words of a start.
   if (first == "--check-config") {
     out.task = CommandLine::Task::kCheckConfig;
@@ -130,6 +131,12 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
     words = words.subspan(2);
   } else if (const std::string name = first.substr(0, first.find('='));
              name == "--backup" || name == "--restore") {
+    without_flags.assign(words.begin(), words.end());
+    out.allow_incomplete = std::erase(without_flags, "--allow-incomplete") > 0;
+    out.before_last_flush = std::erase(without_flags, "--before-last-flush") > 0;
+    words = without_flags;
+    if (out.before_last_flush && name != "--restore")
+      return Error("--before-last-flush is an option of --restore");
     if (words.size() < 4 || first != name || words[3].empty() || words[3].starts_with("--"))
       return Error(name + " needs the host:port of any node, and then the path of the backup");
     out.task = name == "--backup" ? CommandLine::Task::kBackup : CommandLine::Task::kRestore;
@@ -171,6 +178,10 @@ std::string help_text(std::string_view program) {
     left.resize(std::max<std::size_t>(left.size() + 1, 32), ' ');
     text += left + option->get_description() + "\n";
   }
+  text += "\nOptions of --backup and --restore:\n";
+  text +=
+      "  --allow-incomplete            Continue if a shard or other data is missing, and then exit with 2\n";
+  text += "  --before-last-flush           Restore an AOF up to its last FLUSHALL or FLUSHDB\n";
   text += "\nExamples:\n";
   text += "  " + name + "\n";
   text += "  " + name + " /etc/skein/6379.conf\n";

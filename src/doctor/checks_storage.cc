@@ -43,6 +43,14 @@ std::optional<Problem> last_snapshot_failed(const NodeCondition& node) {
                  free_space_advice(node) + " or fix the error in the log, then run BGSAVE"};
 }
 
+std::optional<Problem> restore_is_unfinished(const NodeCondition& node) {
+  if (node.restore_marker.empty()) return std::nullopt;
+  return Problem{
+      "a restore is still running or was interrupted, so keys may be missing or incomplete",
+      fmt::format("let skein-server --restore finish, or run it again. To keep the data as it is, run DEL {}",
+                  node.restore_marker)};
+}
+
 std::optional<Problem> memory_is_full(const NodeCondition& node) {
   if (!node.memory_shortage) return std::nullopt;
   const auto& memory = *node.memory_shortage;
@@ -91,6 +99,7 @@ constexpr Check kStorageChecks[] = {
     {"kSnapshotsFail", Severity::kCritical, snapshots_fail},
     {"kMemoryFull", Severity::kCritical, memory_is_full},
     {"kClusterStateUnsaved", Severity::kCritical, cluster_state_unsaved},
+    {"kRestoreUnfinished", Severity::kWarning, restore_is_unfinished},
     {"kLastSnapshotFailed", Severity::kWarning, last_snapshot_failed},
     {"kMemoryFragmented", Severity::kNotice, memory_is_fragmented},
     {"kKeptCopies", Severity::kNotice, copies_are_kept},

@@ -9,7 +9,7 @@
 
 namespace skein::rdb {
 
-KeyIntake::KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(const Entry&)> on_entry)
+KeyIntake::KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(int, const Entry&)> on_entry)
     : on_entry_(std::move(on_entry)) {
   if (into != nullptr) {
     batch_.emplace(*into);
@@ -20,7 +20,7 @@ KeyIntake::KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(cons
 
 void KeyIntake::select(int db) {
   db_ = db;
-  if (!batch_) return;
+  if (!batch_ || on_entry_) return;
   refuse_twice(batch_->flush());
   if (!refusal_) batch_->select(db);
 }
@@ -93,7 +93,7 @@ void KeyIntake::take(KeyRecord& record) {
   if (record.losses.any() && !record.is_gone && (record.target.keep || !batch_)) [[unlikely]]
     losses_.add(record.losses, record.target.keep ? record.entry->key() : record.target.key);
   if (record.target.keep && on_entry_) {
-    on_entry_(*record.entry);
+    on_entry_(db_, *record.entry);
   } else if (record.target.keep) {
     record.entry->set_access_clock(batch_->db().access_clock(record.use));
     refuse_twice(batch_->add(std::move(record.entry), record.at));

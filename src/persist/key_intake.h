@@ -24,7 +24,7 @@ namespace skein::rdb {
 class KeyIntake {
  public:
   // Null: a dry run. `seed` is for its hashes. See RdbLoadOptions for `on_entry`.
-  KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(const Entry&)> on_entry = {});
+  KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(int, const Entry&)> on_entry = {});
 
   // From here on keys go there; so many are announced.
   void select(int db);
@@ -61,7 +61,7 @@ class KeyIntake {
   void refuse_twice(const std::optional<Batch::Duplicate>& duplicate);
   void refuse_twice(std::optional<std::uint64_t> offset);
 
-  std::function<void(const Entry&)> on_entry_;
+  std::function<void(int, const Entry&)> on_entry_;
   std::optional<Batch> batch_;
   std::optional<SeenKeys> seen_;  // of a dry run
   int db_ = 0;

@@ -329,7 +329,8 @@ class RdbLoader::State {
   }
 
   [[nodiscard]] std::uint64_t database_limit() const {
-    return static_cast<std::uint64_t>(keyspace_ != nullptr ? keyspace_->count() : options_.databases);
+    return static_cast<std::uint64_t>(keyspace_ != nullptr && !options_.on_entry ? keyspace_->count()
+                                                                                 : options_.databases);
   }
 
   void on_select(std::optional<std::uint64_t> db) {

@@ -9,6 +9,7 @@
 
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
+#include <skein/replication/valkey_version.h>
 #include <skein/resp/missing_right.h>
 #include <skein/resp/request_text.h>
 
@@ -22,10 +23,6 @@ using namespace link_effect;
 constexpr std::size_t kMaxLine = 4096;
 // No stream has been that long, and sums with it do not overflow.
 constexpr std::int64_t kMaxOffset = std::int64_t{1} << 62;
-// Valkey chooses by it what it sends: snapshots of format 80, which can hold the expiries of hash fields, and
-// CLUSTER SETSLOT and SYNCSLOTS in the stream. A later version would bring formats with types that are not
-// here.
-constexpr std::string_view kVersionForValkey = "9.0.0";
 
 bool starts_with_any(std::string_view line, std::initializer_list<std::string_view> beginnings) {
   return std::any_of(beginnings.begin(), beginnings.end(),

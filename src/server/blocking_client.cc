@@ -14,14 +14,6 @@
 
 namespace skein {
 
-namespace {
-
-Error lost_connection() {
-  return Error("the connection was lost or timed out; check whether that port requires TLS");
-}
-
-}  // namespace
-
 Result<Login> parse_login(const std::string& named, const Settings& settings) {
   // Only an @ before the first colon ends a user name. A later one introduces the cluster bus port.
   const std::size_t at = std::string_view(named).substr(0, named.find(':')).find('@');
@@ -69,6 +61,11 @@ Result<void> BlockingClient::connect(const Login& login, const ServerAddress& ad
   return Error("AUTH failed with " + quote(reply.text));
 }
 
+Error BlockingClient::lost_connection() const {
+  return Error(has_replied_ ? "the connection was lost or timed out. See that server's log"
+                            : "the connection was lost or timed out; check whether that port requires TLS");
+}
+
 Result<void> BlockingClient::send(std::string_view bytes) {
   if (!client_.send_blocking(bytes, {}, read_boot_clock() + timeout_)) return lost_connection();
   return {};
@@ -88,6 +85,7 @@ Result<std::vector<Reply>> BlockingClient::receive(std::size_t count) {
     if (input.empty()) return lost_connection();
     const auto parsed = reader_.read(input, [&](const Reply& reply) { replies.push_back(reply); });
     if (!parsed) return parsed.error().within("the server sent an invalid reply");
+    has_replied_ = true;
   }
   return replies;
 }

@@ -52,7 +52,10 @@ class BlockingClient {
   static constexpr std::size_t kMostReplyParts = std::size_t{1} << 20;
   static constexpr std::size_t kReadSize = std::size_t{256} << 10;
 
+  [[nodiscard]] Error lost_connection() const;
+
   seconds timeout_;
+  bool has_replied_ = false;
   asio::io_context loop_;
   RespClient client_{loop_.get_executor()};
   ReplyReader reader_{kLargestReply, kMostReplyParts};

@@ -93,15 +93,21 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
   const std::filesystem::path path =
       std::filesystem::path(DiskConfigFiles().directory()) / command_line.backup_path;
   const bool is_backup = command_line.task == CommandLine::Task::kBackup;
+  Completeness completeness(command_line.allow_incomplete);
   const auto outcome = [&]() -> Result<void> {
     DiskConfigFiles files;
     const auto loaded = load_config(command_line, standard_input, files);
     if (!loaded) return loaded.error();
     const auto login = parse_login(command_line.checked_server, loaded->config.settings());
     if (!login) return login.error();
-    return is_backup ? back_up(*login, path) : restore(*login, path);
+    if (is_backup) return back_up(*login, path, completeness);
+    return restore(*login, path, {*loaded, command_line.before_last_flush, completeness});
   }();
-  if (outcome) return 0;
+  if (outcome && completeness.is_complete()) return 0;
+  if (outcome) {
+    fmt::print(stderr, "The {} is incomplete. See the warnings above\n", is_backup ? "backup" : "restore");
+    return 2;
+  }
   const std::string& why = outcome.error().message();
   fmt::print(stderr, "The {} failed: {}{}\n", is_backup ? "backup" : "restore", why,
              why.find("NOAUTH") == std::string::npos

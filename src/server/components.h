@@ -180,7 +180,7 @@ struct Components final : private ClosingListener {
                       loading, replication, stopping}};
   ConditionSource condition{{config, role, acceptor, facts, gates, access, loading, snapshots, replication,
                              append_only, memory_limit, sentinels, stopping, long_call, certificates, defrag,
-                             process}};
+                             process, keyspace}};
   NodeHistory history{stats};
   Dashboard dashboard{{loop, services, keyspace, history, status}};
   HttpEndpoints endpoints{{services, keyspace, access, status, dashboard}};

@@ -1,6 +1,6 @@
 # Every target's corpus, driven by GoogleTest; with SKEIN_FUZZ (clang) also one libFuzzer
 # program per target. SKEIN_FUZZ_ROUNDS=n makes a longer run of the corpora.
-set(fuzz_targets resp keys calls bus signed_link nodes_conf config text rdb restore psync append_only sentinel script)
+set(fuzz_targets resp keys calls bus signed_link nodes_conf config text rdb restore psync append_only backup_manifest sentinel script)
 list(TRANSFORM fuzz_targets REPLACE "(.+)" "fuzz_\\1.cc" OUTPUT_VARIABLE fuzz_sources)
 list(APPEND fuzz_targets script_codecs libraries)  # in fuzz_script.cc
 list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc
@@ -9,7 +9,7 @@ list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc
 add_library(fuzz_targets STATIC ${fuzz_sources} member.cc ${CMAKE_SOURCE_DIR}/tests/command/fixture.cc)
 # They read specs, as their neighbours do not.
 set_source_files_properties(fuzz_keys.cc fuzz_calls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_link_libraries(fuzz_targets PUBLIC skein_commands skein_replication skein_append_only skein_sentinel GTest::gmock GTest::gtest)
+target_link_libraries(fuzz_targets PUBLIC skein_commands skein_replication skein_append_only skein_backup skein_sentinel GTest::gmock GTest::gtest)
 if(SKEIN_FUZZ)
   target_precompile_headers(fuzz_targets REUSE_FROM skein_test_pch)
 else()

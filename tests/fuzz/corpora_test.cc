@@ -56,6 +56,7 @@ constexpr std::array kTargets{
     Target{"restore", fuzz_restore},
     Target{"psync", fuzz_psync},
     Target{"append_only", fuzz_append_only},
+    Target{"backup_manifest", fuzz_backup_manifest},
     Target{"sentinel", fuzz_sentinel},
     Target{"script", fuzz_script},
     Target{"script_codecs", fuzz_script_codecs},

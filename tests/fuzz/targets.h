@@ -34,6 +34,9 @@ void fuzz_script(Input input);         // a script's source
 void fuzz_script_codecs(Input input);  // what scripts decode
 void fuzz_libraries(Input input);      // a payload of FUNCTION RESTORE
 
+// The input is the manifest.json or nodes.json of a backup.
+void fuzz_backup_manifest(Input input);
+
 // What a target throws when something did not hold. Nothing else is thrown on purpose.
 class Finding : public std::runtime_error {
  public:

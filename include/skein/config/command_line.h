@@ -32,6 +32,8 @@ struct CommandLine {
   std::size_t test_megabytes = 0;  // of --test-memory
   std::string checked_server;      // of --check-takeover, --backup and --restore
   std::string backup_path;         // of --backup and --restore
+  bool allow_incomplete = false;   // --allow-incomplete
+  bool before_last_flush = false;  // --before-last-flush
 };
 
 // `words[0]` is the program as it was started. Refuses only what names no task: a

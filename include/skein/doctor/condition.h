@@ -33,6 +33,8 @@ struct NodeCondition {
 
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
 
+  std::string restore_marker;  // The key that an unfinished --restore has written, if this node has it.
+
   // Set while commands are refused with an OOM error.
   struct MemoryShortage {
     std::uint64_t used = 0;

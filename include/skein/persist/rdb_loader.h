@@ -43,7 +43,8 @@ struct RdbLoadOptions {
   static constexpr std::uint64_t kFewScraps = 64;
   // Keys and records that cannot be held are left out, as far as their layout is known.
   bool skips_unsupported = false;
-  // How many databases there are, for a dry run; otherwise the keyspace knows. A cluster's node has one.
+  // How many databases there are, for a dry run or `on_entry`; otherwise the keyspace knows. A cluster's node
+  // has one.
   int databases = INT32_MAX;
   // Of the hashes by which a dry run knows a key again. Nobody outside may know it: two keys made for a seed
   // look like one, and the whole set like damage.
@@ -52,7 +53,7 @@ struct RdbLoadOptions {
   std::function<void(std::uint64_t offset, std::string_view what)> tell;
   // If this is set, it gets each key instead of the keyspace, which then only supplies the rules for values.
   // Memory use does not grow with the number of keys, and duplicate keys are not detected.
-  std::function<void(const Entry&)> on_entry{};
+  std::function<void(int db, const Entry&)> on_entry{};
 };
 
 // Whether a file begins as a snapshot does, also as one of a version or a server that is not supported.

@@ -12,8 +12,8 @@
 namespace skein {
 
 Result<std::unique_ptr<AofReplay>> AofReplay::open(Parts parts, const std::string& path, std::uint64_t at,
-                                                   append_only::Edits edits) {
-  auto file = CommandFile::open(path, at, UINT64_MAX, std::move(edits));
+                                                   append_only::Edits edits, std::uint64_t until) {
+  auto file = CommandFile::open(path, at, until, std::move(edits));
   if (!file) return file.error();
   return std::unique_ptr<AofReplay>(new AofReplay(parts, std::move(*file)));
 }

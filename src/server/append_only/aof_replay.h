@@ -22,7 +22,7 @@ class AofReplay final : public Peer {
   // Opens the file for replay from offset `at`. `edits` describes the manual edits found in the preceding
   // files.
   static Result<std::unique_ptr<AofReplay>> open(Parts parts, const std::string& path, std::uint64_t at,
-                                                 append_only::Edits edits);
+                                                 append_only::Edits edits, std::uint64_t until = UINT64_MAX);
 
   // Replays about one megabyte, and returns true at the end of the file. An error includes the file offset.
   Result<bool> step();

@@ -8,10 +8,12 @@
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
 #include <skein/disk/new_file.h>
+#include <skein/replication/valkey_version.h>
 
+#include "backup_directory.h"
 #include "dump_scanner.h"
 #include "layout.h"
-#include "manifest.h"
+#include "libraries.h"
 #include "progress.h"
 
 namespace skein {
@@ -29,20 +31,19 @@ class Download {
   Download(const LiveShard& shard, std::atomic<std::uint64_t>& progress)
       : shard_(shard), progress_(progress), scanner_(shard.slots, {}) {}
 
-  Result<BackupFile> run(const Login& login, const std::filesystem::path& path) {
-    auto file = NewFile::create(path.string() + ".tmp", true);
+  Result<DumpSummary> run(const Login& login, const std::filesystem::path& path) {
+    auto file = NewFile::create(path.string(), true);
     if (!file) return file.error();
     if (auto requested = request(login); !requested) return requested.error();
     if (auto received = receive(*file); !received) return received.error();
     if (auto complete = scanner_.finish(); !complete) return complete.error();
     if (auto committed = file->commit(path.string()); !committed) return committed.error();
-    return BackupFile{
-        path, shard_.slots, name_of(shard_), scanner_.keys(), scanner_.bytes(), scanner_.checksum()};
+    return scanner_.summary();
   }
 
  private:
   Result<void> read_more() {
-    const auto bytes = client_.read();
+    const auto bytes = client_->read();
     if (!bytes)
       return Error("the connection was lost or timed out during the transfer. See that server's log");
     input_ += *bytes;
@@ -51,9 +52,13 @@ class Download {
 
   Result<void> request(const Login& login) {
     constexpr std::size_t kLongestHeader = 1024;
-    if (auto connected = client_.connect(login, shard_.address); !connected) return connected;
-    if (auto set = client_.call({"REPLCONF", "capa", "eof", "rdb-only", "1"}); !set) return set.error();
-    if (auto sent = client_.send("SYNC\r\n"); !sent) return sent;
+    auto primary = connect_to_primary(login, shard_, kDownloadTimeout);
+    if (!primary) return primary.error();
+    client_ = std::move(primary->client);
+    // Redis replies with an error, which does not matter.
+    if (auto told = client_->ask({{"REPLCONF", "version", kVersionForValkey}}); !told) return told.error();
+    if (auto set = client_->call({"REPLCONF", "capa", "eof", "rdb-only", "1"}); !set) return set.error();
+    if (auto sent = client_->send("SYNC\r\n"); !sent) return sent;
     while (input_.find("\r\n") == std::string::npos && input_.size() < kLongestHeader) {
       if (auto more = read_more(); !more) return more;
       input_.erase(0, input_.find_first_not_of('\n'));
@@ -68,36 +73,36 @@ class Download {
 
   Result<void> receive(NewFile& file) {
     for (;;) {
-      const std::size_t usable = mark_.empty()
-                                     ? std::min<std::uint64_t>(input_.size(), length_ - scanner_.bytes())
-                                     : input_.size() - std::min(input_.size(), mark_.size());
+      const std::size_t usable =
+          mark_.empty() ? std::min<std::uint64_t>(input_.size(), length_ - scanner_.summary().bytes)
+                        : input_.size() - std::min(input_.size(), mark_.size());
       const std::string_view data(input_.data(), usable);
       if (auto valid = scanner_.feed(data); !valid) return valid;
       if (auto written = file.write(data); !written) return written;
       progress_ += usable;
       input_.erase(0, usable);
-      if (mark_.empty() ? scanner_.bytes() == length_ : input_ == mark_) return {};
+      if (mark_.empty() ? scanner_.summary().bytes == length_ : input_ == mark_) return {};
       if (auto more = read_more(); !more) return more;
     }
   }
 
   const LiveShard& shard_;
   std::atomic<std::uint64_t>& progress_;
-  BlockingClient client_{kDownloadTimeout};
+  std::unique_ptr<BlockingClient> client_;
   DumpScanner scanner_;
   std::string input_;
   std::string mark_;
   std::uint64_t length_ = 0;
 };
 
-Result<std::vector<BackupFile>> download_all(const Login& login, const std::vector<LiveShard>& shards,
-                                             const std::filesystem::path& directory) {
-  std::vector<Result<BackupFile>> outcomes(shards.size(), BackupFile{});
+Result<std::vector<DumpSummary>> download_all(const Login& login, const std::vector<LiveShard>& shards,
+                                              const BackupDirectory& directory) {
+  std::vector<Result<DumpSummary>> outcomes(shards.size(), DumpSummary{});
   std::atomic<std::size_t> next = 0;
   std::atomic<std::uint64_t> bytes = 0;
   const auto work = [&] {
     for (std::size_t i = next++; i < shards.size(); i = next++) {
-      outcomes[i] = Download(shards[i], bytes).run(login, directory / name_of_shard_file(i));
+      outcomes[i] = Download(shards[i], bytes).run(login, directory.download_path(i));
       if (!outcomes[i]) next = shards.size();
     }
   };
@@ -108,7 +113,7 @@ Result<std::vector<BackupFile>> download_all(const Login& login, const std::vect
   for (const std::future<void>& worker : workers) {
     while (worker.wait_for(milliseconds{100}) != std::future_status::ready) progress.update(bytes);
   }
-  std::vector<BackupFile> files;
+  std::vector<DumpSummary> files;
   for (std::size_t i = 0; i < shards.size(); ++i) {
     if (!outcomes[i]) return outcomes[i].error().within(name_of(shards[i]));
     files.push_back(*outcomes[i]);
@@ -116,48 +121,48 @@ Result<std::vector<BackupFile>> download_all(const Login& login, const std::vect
   return files;
 }
 
-Result<void> write_backup(const Login& login, const std::vector<LiveShard>& shards,
-                          const std::filesystem::path& directory) {
-  const UnixMillis created = read_wall_clock();
-  fmt::print(stderr, "Waiting for {}, which can take repl-diskless-sync-delay to start\n",
-             counted(shards.size(), "snapshot", "snapshots"));
-  const auto files = download_all(login, shards, directory);
-  if (!files) return files.error();
-  const auto now = read_layout(login);
-  if (!now) return now.error().within("slots may have moved during the backup");
-  if (!is_same_layout(shards, *now))
-    return Error("slots moved during the backup, through resharding or a failover. Run it again");
-  if (auto written = write_manifest(directory, *files, created); !written) return written;
-  std::uint64_t keys = 0;
-  for (const BackupFile& file : *files) {
-    fmt::print("{}: {} keys, {} bytes, from {}\n", file.path.filename().string(), file.keys,
-               file.bytes.value_or(0), file.node);
-    keys += file.keys;
-  }
-  fmt::print("Backed up {} from {} to {}\n", counted(keys, "key", "keys"),
-             counted(files->size(), "shard", "shards"), directory.string());
-  return {};
-}
-
 }  // namespace
 
-Result<void> back_up(const Login& login, const std::filesystem::path& directory) {
-  const auto shards = read_layout(login);
+Result<void> back_up(const Login& login, const std::filesystem::path& path, Completeness& completeness) {
+  const auto shards = read_layout(login, &completeness);
   if (!shards) return shards.error();
-  std::error_code error;
-  // The files hold all data, so other users must not read them.
-  if (std::filesystem::create_directories(directory, error))
-    std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
-  // These are left behind if the command is interrupted.
-  for (std::size_t i = 0; !error && i < shards->size(); ++i)
-    std::filesystem::remove(directory / (name_of_shard_file(i) + ".tmp"), error);
-  if (!error && !std::filesystem::is_empty(directory, error) && !error)
-    return Error(directory.string() + " is not empty. Name a new directory");
-  if (error) return Error(fmt::format("cannot use {}: {}", directory.string(), error.message()));
-  auto written = write_backup(login, *shards, directory);
-  for (std::size_t i = 0; !written && i < shards->size(); ++i)
-    std::filesystem::remove(directory / name_of_shard_file(i), error);
-  return written;
+  BackupDirectory directory(path);
+  if (auto opened = directory.open(); !opened) return opened;
+  const UnixMillis created = read_wall_clock();
+  fmt::print(stderr, "Waiting for {}, which can take repl-diskless-sync-delay to start\n",
+             counted(shards->size(), "snapshot", "snapshots"));
+  const auto dumps = download_all(login, *shards, directory);
+  if (!dumps) return dumps.error();
+  const auto unchanged = is_layout_unchanged(login, *shards);
+  if (!unchanged) return unchanged.error().within("slots may have moved during the backup");
+  if (!*unchanged)
+    return Error("slots moved during the backup, through resharding or a failover. Run it again");
+
+  backup::Manifest manifest;
+  LibraryVersions libraries;
+  for (std::size_t i = 0; i < shards->size(); ++i) {
+    const LiveShard& shard = (*shards)[i];
+    const DumpSummary& dump = (*dumps)[i];
+    manifest.push_back({.name = backup::name_of_shard_file(i),
+                        .slots = shard.slots,
+                        .node = name_of(shard),
+                        .keys = dump.keys - dump.expired_keys,
+                        .foreign_keys = dump.foreign_keys,
+                        .bytes = dump.bytes,
+                        .crc32c = dump.crc32c});
+    libraries.add(name_of(shard), dump.libraries);
+    warn_of_unfinished_restore(name_of(shard), dump);
+  }
+  libraries.warn_of_differences();
+  if (auto committed = directory.commit(manifest, created); !committed) return committed;
+  std::uint64_t keys = 0;
+  for (const backup::ShardFile& file : manifest) {
+    fmt::print("{}: {} keys, {} bytes, from {}\n", file.name, *file.keys, *file.bytes, file.node);
+    keys += *file.keys;
+  }
+  fmt::print("Backed up {} from {} to {}\n", counted(keys, "key", "keys"),
+             counted(manifest.size(), "shard", "shards"), path.string());
+  return {};
 }
 
 }  // namespace skein

@@ -4,10 +4,11 @@
 #include <filesystem>
 
 #include "blocking_client.h"
+#include "completeness.h"
 
 namespace skein {
 
-// `directory` must be empty or missing. After a failure it is empty.
-Result<void> back_up(const Login& login, const std::filesystem::path& directory);
+// See BackupDirectory for what the directory at `path` may contain.
+Result<void> back_up(const Login& login, const std::filesystem::path& path, Completeness& completeness);
 
 }  // namespace skein

@@ -1,38 +1,67 @@
 #include "dump_scanner.h"
 
+#include <fmt/format.h>
+
+#include <skein/backup/restore_marker.h>
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/persist/rdb_writer.h>
 
+#include "progress.h"
+
 namespace skein {
 
-DumpScanner::DumpScanner(const SlotBitmap& slots, std::function<void(const Entry&, Slot)> on_key)
+void DumpSummary::count_bytes(std::string_view more) {
+  bytes += more.size();
+  crc32c = skein::crc32c(crc32c, more);
+}
+
+void DumpSummary::count_key(int db, const Entry& entry, UnixMillis now) {
+  ++keys;
+  if (entry.expired_at(now)) {
+    ++expired_keys;
+    return;
+  }
+  databases.insert(db);
+  if (db == 0 && entry.key() == backup::kRestoreMarker) has_restore_marker = true;
+}
+
+void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summary) {
+  if (summary.has_restore_marker)
+    print_warning(
+        fmt::format("{} has the key {}, so its data comes from an unfinished restore and may lack keys",
+                    origin, backup::kRestoreMarker));
+}
+
+DumpScanner::DumpScanner(const SlotBitmap& slots, std::function<void(int, const Entry&)> on_key)
     : slots_(slots),
       on_key_(std::move(on_key)),
-      loader_(&rules_, {.now = read_wall_clock(),
+      now_(read_wall_clock()),
+      loader_(&rules_, {.now = now_,
+                        .drop_expired = false,
                         .allows_scraps = true,
                         .tell = {},
-                        .on_entry = [this](const Entry& entry) { on_entry(entry); }}) {}
+                        .on_entry = [this](int db, const Entry& entry) { on_entry(db, entry); }}) {}
 
-void DumpScanner::on_entry(const Entry& entry) {
-  const Slot slot = slot_of_key(entry.key());
-  ++(slots_.has(slot) ? keys_ : foreign_keys_);
-  if (slots_.has(slot) && on_key_) on_key_(entry, slot);
+void DumpScanner::on_entry(int db, const Entry& entry) {
+  if (!slots_.has(slot_of_key(entry.key()))) {
+    ++summary_.foreign_keys;
+    return;
+  }
+  summary_.count_key(db, entry, now_);
+  if (on_key_) on_key_(db, entry);
 }
 
 Result<void> DumpScanner::feed(std::string_view bytes) {
-  bytes_ += bytes.size();
-  checksum_ = crc32c(checksum_, bytes);
-  return explain(loader_.feed(bytes));
+  summary_.count_bytes(bytes);
+  return loader_.feed(bytes);
 }
 
-Result<void> DumpScanner::explain(Result<void> outcome) {
-  if (!outcome && outcome.error().message().ends_with("but 'databases' is 1"))
-    return Error(
-        "it has keys outside database 0, which a cluster cannot hold. MOVE them to database 0, or delete them");
-  return outcome;
+Result<void> DumpScanner::finish() {
+  if (auto complete = loader_.finish(); !complete) return complete;
+  summary_.libraries = loader_.facts().functions;
+  if (const auto& replication = loader_.facts().replication) summary_.replication_id = replication->id;
+  return {};
 }
-
-const std::vector<std::string>& DumpScanner::libraries() const { return loader_.facts().functions; }
 
 }  // namespace skein

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,35 +13,46 @@
 
 namespace skein {
 
+// Describes the content of one shard's RDB file or AOF.
+struct DumpSummary {
+  std::uint64_t bytes = 0;
+  std::uint32_t crc32c = 0;
+  std::uint64_t keys = 0;  // The keys in the shard's slots, including the expired ones.
+  std::uint64_t expired_keys = 0;
+  std::uint64_t foreign_keys = 0;  // The keys in other slots, which a slot migration can leave behind.
+  std::set<int> databases;         // Those with keys that have not expired.
+  std::vector<std::string> libraries;
+  std::optional<ReplicationId> replication_id;
+  bool has_restore_marker = false;
+
+  void count_bytes(std::string_view more);
+  void count_key(int db, const Entry& entry, UnixMillis now);
+};
+
+void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summary);
+
 class DumpScanner {
  public:
-  // `on_key` gets the keys that are in `slots` and have not expired. A shard's file can hold other keys,
-  // which a slot migration has left behind.
-  DumpScanner(const SlotBitmap& slots, std::function<void(const Entry&, Slot)> on_key);
+  // `on_key` gets the keys that are in `slots`, even if they have expired.
+  DumpScanner(const SlotBitmap& slots, std::function<void(int db, const Entry&)> on_key);
 
   Result<void> feed(std::string_view bytes);
-  // Fails if the file is incomplete.
-  Result<void> finish() { return explain(loader_.finish()); }
+  // Completes the summary. Fails if the file is incomplete.
+  Result<void> finish();
 
-  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-  [[nodiscard]] std::uint32_t checksum() const { return checksum_; }
-  [[nodiscard]] std::uint64_t keys() const { return keys_; }
-  [[nodiscard]] std::uint64_t foreign_keys() const { return foreign_keys_; }
-  [[nodiscard]] std::uint64_t expired_keys() const { return loader_.expired(); }
-  [[nodiscard]] const std::vector<std::string>& libraries() const;
+  [[nodiscard]] const DumpSummary& summary() const { return summary_; }
+  // Returns the number of bytes after the end of the snapshot.
+  [[nodiscard]] std::uint64_t trailing_bytes() const { return loader_.scraps(); }
 
  private:
-  [[nodiscard]] static Result<void> explain(Result<void> outcome);
-  void on_entry(const Entry& entry);
+  void on_entry(int db, const Entry& entry);
 
   SlotBitmap slots_;
-  std::function<void(const Entry&, Slot)> on_key_;
+  std::function<void(int, const Entry&)> on_key_;
+  UnixMillis now_;
+  DumpSummary summary_;
   Keyspace rules_{1, false, Random::from_system().next()};
   RdbLoader loader_;
-  std::uint64_t bytes_ = 0;
-  std::uint32_t checksum_ = 0;
-  std::uint64_t keys_ = 0;
-  std::uint64_t foreign_keys_ = 0;
 };
 
 }  // namespace skein

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/backup/manifest.h>
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
@@ -15,7 +16,6 @@ struct NodesLine {
   LiveShard shard;
   std::string flags;
   std::string primary;
-  bool has_open_slots = false;
 };
 
 Result<std::vector<NodesLine>> parse_cluster_nodes(std::string_view text) {
@@ -37,7 +37,7 @@ Result<std::vector<NodesLine>> parse_cluster_nodes(std::string_view text) {
     take_until(' ', line);  // The pong time.
     node.shard.config_epoch = take_until(' ', line);
     take_until(' ', line);  // The link state.
-    node.has_open_slots = line.find('[') != std::string_view::npos;
+    node.shard.has_open_slots = line.find('[') != std::string_view::npos;
     const auto slots = parse_slot_ranges(take_until('[', line), ' ');
     if (!slots) return Error("the reply to CLUSTER NODES is invalid");
     node.shard.slots = *slots;
@@ -54,25 +54,40 @@ bool has_running_migration(BlockingClient& client) {
          });
 }
 
-Result<LiveShard> read_own_slots(const Login& login, const LiveShard& expected) {
-  BlockingClient client;
-  if (auto connected = client.connect(login, expected.address); !connected) return connected.error();
+// A standalone server is described as one node that has all slots and no ID.
+Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, const Login& login,
+                                                      const ServerAddress& address) {
+  if (auto connected = client.connect(login, address); !connected) return connected.error();
   const auto reply = client.call({"CLUSTER", "NODES"});
-  if (!reply) return reply.error();
-  const auto lines = parse_cluster_nodes(reply->text);
+  if (reply) return parse_cluster_nodes(reply->text);
+  if (reply.error().message().find("cluster support disabled") == std::string::npos) return reply.error();
+  return std::vector{NodesLine{{.address = address, .slots = backup::every_slot()}, "myself", ""}};
+}
+
+bool is_myself(const NodesLine& line) { return line.flags.starts_with("myself"); }
+
+Result<ShardConnection> connect_at(const Login& login, const ServerAddress& address,
+                                   const LiveShard& expected, seconds timeout) {
+  auto client = std::make_unique<BlockingClient>(timeout);
+  const auto lines = connect_and_list_nodes(*client, login, address);
   if (!lines) return lines.error();
-  const auto own =
-      std::ranges::find_if(*lines, [](const NodesLine& line) { return line.flags.starts_with("myself"); });
-  if (own == lines->end() || own->shard.node_id != expected.node_id || own->shard.slots.empty())
+  const auto own = std::ranges::find_if(*lines, is_myself);
+  if (own == lines->end() || own->shard.node_id != expected.node_id)
+    return Error("another node answers at that address. Each primary needs an address of its own");
+  if (own->shard.slots.empty())
     return Error("it is no longer a primary with slots. Try again when the cluster has settled");
-  if (own->has_open_slots || has_running_migration(client))
-    return Error("it is migrating slots. Wait for the resharding to finish");
   LiveShard shard = own->shard;
   shard.address = expected.address;
+  shard.is_named = expected.is_named;
   shard.replicas = static_cast<std::size_t>(std::ranges::count_if(*lines, [&](const NodesLine& line) {
-    return line.primary == shard.node_id && line.flags.find("fail") == std::string::npos;
+    return !is_myself(line) && line.primary == shard.node_id && line.flags.find("fail") == std::string::npos;
   }));
-  return shard;
+  return ShardConnection{std::move(client), std::move(shard)};
+}
+
+Result<void> check_not_migrating(const ShardConnection& primary) {
+  if (!primary.shard.has_open_slots && !has_running_migration(*primary.client)) return {};
+  return Error("it is migrating slots. Wait for the resharding to finish").within(name_of(primary.shard));
 }
 
 }  // namespace
@@ -81,41 +96,62 @@ std::string name_of(const LiveShard& shard) {
   return fmt::format("{}:{}", shard.address.host, shard.address.port);
 }
 
-Result<std::vector<LiveShard>> read_layout(const Login& login) {
-  LiveShard first{.address = login.address};
-  BlockingClient client;
-  if (auto connected = client.connect(login, login.address); !connected)
-    return connected.error().within(name_of(first));
-  const auto reply = client.call({"CLUSTER", "NODES"});
-  if (!reply && reply.error().message().find("cluster support disabled") != std::string::npos) {
-    for (Slot slot{0}; slot.value < kSlotCount; ++slot.value) first.slots.set(slot);
-    return std::vector{first};
+// The address on the command line comes first, because it may be a tunnel, and so the only way to that node.
+// If it is a service name or a load balancer, it can lead to another node each time.
+Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard, seconds timeout) {
+  if (shard.is_named &&
+      (login.address.host != shard.address.host || login.address.port != shard.address.port)) {
+    if (auto primary = connect_at(login, login.address, shard, timeout)) return primary;
   }
-  auto lines = reply ? parse_cluster_nodes(reply->text) : reply.error();
-  if (!lines) return lines.error().within(name_of(first));
+  return connect_at(login, shard.address, shard, timeout);
+}
 
+Result<std::vector<LiveShard>> read_layout(const Login& login, Completeness* completeness) {
+  BlockingClient client;
+  auto lines = connect_and_list_nodes(client, login, login.address);
+  if (!lines) return lines.error().within(name_of(LiveShard{.address = login.address}));
+  const auto note_missing = [&](const std::string& what) -> Result<void> {
+    if (completeness == nullptr) return Error(what);
+    return completeness->note_missing(what);
+  };
   std::vector<LiveShard> shards;
   SlotBitmap covered;
   for (NodesLine& line : *lines) {
     if (line.shard.slots.empty()) continue;
-    if (line.flags.starts_with("myself")) line.shard.address = login.address;
-    const auto shard = read_own_slots(login, line.shard);
-    if (!shard) return shard.error().within(name_of(line.shard));
-    if (const SlotBitmap twice = covered & shard->slots; !twice.empty())
+    line.shard.is_named = is_myself(line);
+    // A node that has no peers does not know its IP address.
+    if (line.shard.is_named && line.shard.address.host.empty()) line.shard.address = login.address;
+    const auto primary = connect_to_primary(login, line.shard);
+    if (!primary) {
+      if (auto allowed = note_missing(primary.error().within(name_of(line.shard)).message()); !allowed)
+        return allowed.error();
+      continue;
+    }
+    if (auto settled = check_not_migrating(*primary); !settled) return settled.error();
+    if (const SlotBitmap twice = covered & primary->shard.slots; !twice.empty())
       return Error(fmt::format("two primaries claim slot {}. See CLUSTER DOCTOR", first_slot(twice).value));
-    covered = covered | shard->slots;
-    shards.push_back(*shard);
+    covered = covered | primary->shard.slots;
+    shards.push_back(primary->shard);
   }
-  if (covered.count() != kSlotCount)
-    return Error(fmt::format("{} slots have no owner. See CLUSTER DOCTOR", kSlotCount - covered.count()));
+  if (covered.count() != kSlotCount) {
+    const std::string what = fmt::format("{} slots have no owner that can be reached. See CLUSTER DOCTOR",
+                                         kSlotCount - covered.count());
+    if (shards.empty()) return Error(what);
+    if (auto allowed = note_missing(what); !allowed) return allowed.error();
+  }
   std::ranges::sort(shards, {}, [](const LiveShard& shard) { return first_slot(shard.slots); });
   return shards;
 }
 
-bool is_same_layout(const std::vector<LiveShard>& a, const std::vector<LiveShard>& b) {
-  return std::ranges::equal(a, b, [](const LiveShard& one, const LiveShard& other) {
-    return one.node_id == other.node_id && one.config_epoch == other.config_epoch && one.slots == other.slots;
-  });
+Result<bool> is_layout_unchanged(const Login& login, const std::vector<LiveShard>& shards) {
+  for (const LiveShard& shard : shards) {
+    const auto primary = connect_to_primary(login, shard);
+    if (!primary) return primary.error().within(name_of(shard));
+    if (auto settled = check_not_migrating(*primary); !settled) return settled.error();
+    if (primary->shard.config_epoch != shard.config_epoch || primary->shard.slots != shard.slots)
+      return false;
+  }
+  return true;
 }
 
 }  // namespace skein

@@ -1,29 +1,43 @@
 // Finds the shards of a running cluster. A standalone server counts as one shard with all slots.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include <skein/cluster/topology/slot_bitmap.h>
 
 #include "blocking_client.h"
+#include "completeness.h"
 
 namespace skein {
 
 struct LiveShard {
-  ServerAddress address;  // The primary's client address.
+  ServerAddress address;  // The client address that the primary announces.
   std::string node_id{};
   std::string config_epoch{};
   SlotBitmap slots{};
   std::size_t replicas = 0;  // Those that are not marked as failing.
+  bool has_open_slots = false;
+  bool is_named = false;  // This primary has answered at the address on the command line.
 };
 
-// Asks each primary for its own slots. Fails if one is unreachable, a slot has no owner or two, or slots are
-// being migrated. The shards are sorted by their lowest slot.
-[[nodiscard]] Result<std::vector<LiveShard>> read_layout(const Login& login);
+struct ShardConnection {
+  std::unique_ptr<BlockingClient> client;
+  LiveShard shard;  // The primary's current view of its shard.
+};
 
-// Returns whether the same primaries own the same slots in the same config epochs.
-[[nodiscard]] bool is_same_layout(const std::vector<LiveShard>& a, const std::vector<LiveShard>& b);
+// Connects to the shard's primary, and verifies its node ID on that connection.
+[[nodiscard]] Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard,
+                                                         seconds timeout = seconds{10});
+
+// Asks each primary for its own slots, and sorts the shards by their lowest slot. Fails if a slot has two
+// owners or is being migrated. A slot without a reachable owner is an error unless `completeness` allows it.
+[[nodiscard]] Result<std::vector<LiveShard>> read_layout(const Login& login,
+                                                         Completeness* completeness = nullptr);
+
+// Returns whether these primaries still own the same slots in the same config epochs.
+[[nodiscard]] Result<bool> is_layout_unchanged(const Login& login, const std::vector<LiveShard>& shards);
 
 // Returns host:port.
 [[nodiscard]] std::string name_of(const LiveShard& shard);

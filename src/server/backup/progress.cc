@@ -30,11 +30,15 @@ void ProgressLine::update(std::uint64_t bytes) {
   const double elapsed = std::chrono::duration<double>(now - began_at_).count();
   const double megabytes = static_cast<double>(bytes) / 1e6;
   std::string text = fmt::format("{}: {:.0f} MB, {:.1f} MB/s", action_, megabytes, megabytes / elapsed);
-  if (total_bytes_ > 0 && bytes > 0) {
+  if (bytes > 0 && bytes <= total_bytes_) {
     const double share = static_cast<double>(bytes) / static_cast<double>(total_bytes_);
     text += fmt::format(", {:.0f}%, about {:.0f} s left", 100 * share, elapsed * (1 / share - 1));
   }
   is_terminal_ ? fmt::print(stderr, "{}{}", kClearLine, text) : fmt::print(stderr, "{}\n", text);
+}
+
+void print_warning(std::string_view text) {
+  fmt::print(stderr, "{}warning: {}\n", ::isatty(STDERR_FILENO) != 0 ? kClearLine : "", text);
 }
 
 }  // namespace skein

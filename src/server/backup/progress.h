@@ -27,6 +27,8 @@ class ProgressLine {
   MonoTime shown_at_;
 };
 
+void print_warning(std::string_view text);
+
 [[nodiscard]] inline std::string counted(std::uint64_t count, std::string_view one, std::string_view many) {
   return std::to_string(count) + " " + std::string(count == 1 ? one : many);
 }

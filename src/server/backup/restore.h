@@ -4,10 +4,11 @@
 #include <filesystem>
 
 #include "blocking_client.h"
+#include "source.h"
 
 namespace skein {
 
-// See find_backup_files for what `path` can be.
-Result<void> restore(const Login& login, const std::filesystem::path& path);
+// See find_sources for what `path` can be.
+Result<void> restore(const Login& login, const std::filesystem::path& path, const RestoreOptions& options);
 
 }  // namespace skein

@@ -4,10 +4,12 @@
 
 #include <fmt/format.h>
 
+#include <skein/backup/restore_marker.h>
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
+#include <skein/keyspace/keyspace.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/clients/gate_mask.h>
 #include <skein/server/cluster/cluster_runner.h>
@@ -59,6 +61,8 @@ void ConditionSource::fill_persistence(NodeCondition& node) {
   node.aof_unwritten_bytes = append_only.unwritten_told;
   node.kept_copies = files.kept;
   node.kept_copies.insert(node.kept_copies.end(), append_only.kept.begin(), append_only.kept.end());
+  if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(backup::kRestoreMarker)) != nullptr)
+    node.restore_marker = backup::kRestoreMarker;
   node.last_snapshot_failed = !files.last_background_ok;
   node.refuses_for_snapshots = parts_.snapshots.refuses_writes();
   node.cluster_state_unsaved = parts_.role.is_in_cluster() && !parts_.role.cluster().is_saved();

@@ -13,6 +13,7 @@ class Certificates;
 class Config;
 class ClientAcceptor;
 class GateMask;
+class Keyspace;
 class Loading;
 class LongCalls;
 class MemoryLimit;
@@ -44,6 +45,7 @@ class ConditionSource {
     const Certificates& certificates;
     const ActiveDefrag& defrag;
     const ProcessInfo& process;
+    const Keyspace& keyspace;
   };
   explicit ConditionSource(Parts parts) : parts_(parts) {}
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """skein-server --backup and --restore. SKEIN_BACKUP_KEYS_PER_SLOT (10) sets the size of the largest test."""
 
+import itertools
 import json
 import os
 import pathlib
@@ -14,8 +15,10 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.backups import encode_commands, fill_stream, load_balancer, run_tool, stream_state  # noqa: E402
 from testbed.common_data import LIBRARY, fill_common, read_key  # noqa: E402
 from testbed.migration import MigrationTest, Router, digest, fill  # noqa: E402
+from testbed.ports import deaf_port  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.tls import TlsCluster, usual  # noqa: E402
 
@@ -122,6 +125,53 @@ class RoundTrips(Backups):
             self.run_tool("--restore", path=standalone.folder / "dump.rdb")
             self.assertEqual(before, {name: read_key(router.ask, name) for name in before})
 
+    def test_an_address_that_leads_to_any_node(self):
+        self.start()
+        before = self.fill_all()
+        for run, order in enumerate((self.servers, self.servers[::-1], [self.source, self.source, self.target])):
+            with self.subTest(run=run), load_balancer(itertools.cycle(order)) as address:
+                run_tool("--backup", address, self.backup / str(run))
+                self.flush_all()
+                run_tool("--restore", address, self.backup / str(run))
+                self.assertEqual(before, digest(self.primaries))
+
+    def test_a_node_that_only_a_tunnel_reaches(self):
+        with Server(cluster_enabled="yes", cluster_announce_ip="127.0.0.1", cluster_announce_port=deaf_port(), repl_diskless_sync_delay=0) as node:
+            node.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+            wait_until(lambda: "cluster_state:ok" in node.ask_text("CLUSTER", "INFO"), 30, "the cluster")
+            node.ask("SET", "key", 1)
+            self.run_tool("--backup", server=node)
+            node.ask("FLUSHALL")
+            self.run_tool("--restore", server=node)
+            self.assertEqual(b"1", node.ask("GET", "key"))
+
+    def test_an_aof_with_commands_that_span_slots(self):
+        self.start(replicas=0)
+        self.backup.write_bytes(encode_commands("MSET a 1 b 2", "RENAME b c"))
+        self.run_tool("--restore")
+        with Router(self.servers) as router:
+            self.assertEqual([b"1", None, b"2"], [router.ask("GET", key) for key in "abc"])
+
+    def test_trimmed_streams_migrate_and_restore_in_pieces(self):
+        def state(server):
+            return stream_state(server, "{b}short"), stream_state(server, "{b}long", "seen-time")
+
+        self.start(proto_max_bulk_len="1mb", cluster_node_timeout=60_000)
+        fill_stream(self.source, "{b}short", 100)
+        fill_stream(self.source, "{b}long", 30_000)
+        self.source.ask("XTRIM", "{b}long", "MAXLEN", 1000)  # Its trimmed pending entries alone exceed 1 MB.
+        before = state(self.source)
+        self.migrate(3300, 3300)
+        self.wait_settled()
+        self.assertTrue(before == state(self.target))
+        with self.replica_of[self.target].connect() as replica:
+            replica.ask("READONLY")
+            self.assertTrue(before == state(replica))
+        self.run_tool("--backup")
+        self.flush_all()
+        self.run_tool("--restore")
+        self.assertTrue(before == state(self.target))
+
 
 class Problems(Backups):
     def test_a_bad_backup_or_target_is_refused_before_any_write(self):
@@ -177,6 +227,64 @@ class Problems(Backups):
         self.assertIn("moved during the backup", self.finish(tool, 1))
         self.assertEqual([], list(self.backup.iterdir()))
         self.run_tool("--backup")
+
+    def test_the_directory_of_an_interrupted_backup_is_reused(self):
+        self.source = self.enterContext(Server(repl_diskless_sync_delay=600))
+        self.primaries = [self.source]
+        (self.backup / "lost+found").mkdir(parents=True)
+        (self.backup / "shard-0.rdb.old").touch()
+        self.assert_refused("is not empty", "--backup")
+        (self.backup / "shard-0.rdb.old").rename(self.backup / "shard-1.rdb")
+        with self.launch_tool("--backup") as tool:
+            try:
+                wait_until(lambda: self.source.info()["connected_slaves"] == "1", 30, "the download to be requested")
+                self.assert_refused("another backup", "--backup")
+            finally:
+                tool.kill()
+        self.assertEqual(["lost+found", "shard-0.rdb.tmp", "shard-1.rdb"], sorted(os.listdir(self.backup)))
+        self.source.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        self.run_tool("--backup")
+        self.assertEqual(["lost+found", "manifest.json", "shard-0.rdb"], sorted(os.listdir(self.backup)))
+
+    def test_a_shard_that_is_down_is_left_out_only_on_request(self):
+        self.start(replicas=0)
+        self.fill_all()
+        self.primaries.pop().kill()
+        self.assert_refused("--allow-incomplete", "--backup")
+        self.assertIn("from 2 shards", self.finish(self.launch_tool("--backup", "--allow-incomplete"), 2))
+        with Server() as server:
+            self.assertIn("incomplete", run_tool("--restore", server.address, self.backup, status=1))
+            run_tool("--restore", server.address, self.backup, "--allow-incomplete", status=2)
+            self.assertEqual(sum(primary.ask("DBSIZE") for primary in self.primaries), server.ask("DBSIZE"))
+
+    def test_connections_that_were_closed_as_idle_are_reopened(self):
+        self.start(replicas=0)
+        before = self.fill_all()
+        self.run_tool("--backup")
+        self.flush_all()
+        self.target.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        tool = self.launch_tool("--restore")
+        self.addCleanup(tool.kill)
+        wait_until(lambda: self.target.info()["blocked_clients"] == "1", 30, "the restore to wait")
+        for other in self.primaries[::2]:
+            other.ask("CONFIG", "SET", "timeout", 1)
+            wait_until(lambda: other.info()["connected_clients"] == "1", 30, "the idle connection to be closed")
+            other.ask("CONFIG", "SET", "timeout", 0)
+        self.target.ask("CLIENT", "UNPAUSE")
+        self.finish(tool)
+        self.assertEqual(before, digest(self.primaries))
+
+    def test_the_libraries_of_most_shards_win(self):
+        self.start(replicas=0)
+        other = LIBRARY.replace("answer", "other")
+        for primary, answer, name in zip(self.primaries, ("42", "42", "41"), ("new", "new", "before")):
+            primary.ask("FUNCTION", "LOAD", LIBRARY.replace("42", answer))
+            primary.ask("FUNCTION", "LOAD", other.replace("42", answer).replace("common", name))
+        self.assertIn('2 versions of the function library "common"', self.run_tool("--backup"))
+        for primary in self.primaries:
+            primary.ask("FUNCTION", "FLUSH")
+        self.assertRegex(self.run_tool("--restore"), '(?s)"common".*"before" .* is left out.*2 function libraries')
+        self.assertEqual([42] * 6, [primary.ask("FCALL", name, 0) for primary in self.primaries for name in ("answer", "other")])
 
 
 if __name__ == "__main__":

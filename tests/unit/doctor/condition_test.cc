@@ -29,6 +29,7 @@ const std::vector<Sick>& all_that_is_known() {
       {"kAppendOnlyFails", [](NodeCondition& node) { node.aof_error = "No space left on device"; }},
       {"kSnapshotsFail",
        [](NodeCondition& node) { node.last_snapshot_failed = node.refuses_for_snapshots = true; }},
+      {"kRestoreUnfinished", [](NodeCondition& node) { node.restore_marker = "skein:restore-in-progress"; }},
       {"kLastSnapshotFailed", [](NodeCondition& node) { node.last_snapshot_failed = true; }},
       {"kKeptCopies",
        [](NodeCondition& node) { node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"}; }},

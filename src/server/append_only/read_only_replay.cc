@@ -1,0 +1,152 @@
+#include <skein/server/append_only/read_only_replay.h>
+
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/persist/rdb_loader.h>
+#include <skein/server/snapshots/loading.h>
+
+#include "aof_replay.h"
+
+namespace skein {
+
+namespace {
+
+class ReadOnlyLoader {
+ public:
+  explicit ReadOnlyLoader(const ReadOnlyReplay& request) : request_(request) {}
+
+  Result<std::vector<std::string>> run() {
+    for (const std::string& path : request_.paths) {
+      const auto file = FileReader::open(path);
+      if (!file) return file.error();
+      parts_.push_back({.path = path, .end = file->size()});
+    }
+    // A crash can truncate only the last file with data, and not a base file that other files follow.
+    while (parts_.size() > 2 && parts_.back().end == 0) parts_.pop_back();
+    if (auto loaded = load_snapshot(parts_.front()); !loaded) return loaded.error();
+    if (request_.before_last_flush) {
+      if (auto found = stop_at_last_flush(); !found) return found.error();
+    }
+    request_.loading.begin_foreign(false, 0);  // This suspends expiry.
+    for (const Part& part : parts_) {
+      if (auto replayed = replay(part); !replayed) return replayed.error().within(part.path);
+    }
+    return std::move(warnings_);
+  }
+
+ private:
+  // The byte range of a file that holds commands.
+  struct Part {
+    std::string path;
+    std::uint64_t begin = 0;
+    std::uint64_t end = 0;
+  };
+
+  static Error corrupt_at(std::uint64_t offset) {
+    return Error(
+        fmt::format("it is corrupt or truncated after offset {}. Check it with skein-check-aof", offset));
+  }
+
+  Result<void> load_snapshot(Part& part) {
+    if (!part.path.ends_with(".base.rdb") && !begins_with_snapshot(part.path)) return {};
+    const auto loaded = request_.loading.load_file_now(
+        part.path, {.now = read_wall_clock(), .drop_expired = false, .may_go_on = true, .tell = {}});
+    if (!loaded.outcome) return loaded.outcome.error().within(part.path);
+    part.begin = loaded.end;
+    request_.progress(loaded.end);
+    return {};
+  }
+
+  // Removes the last flush and everything after it from `parts_`. A transaction with that flush is removed
+  // whole.
+  Result<void> stop_at_last_flush() {
+    std::optional<std::size_t> flush_part;
+    std::uint64_t flush_offset = 0;
+    std::uint64_t later_writes = 0;
+    for (std::size_t i = 0; i < parts_.size(); ++i) {
+      auto file = CommandFile::open(parts_[i].path, parts_[i].begin, parts_[i].end);
+      if (!file) return file.error();
+      const auto inspect = [&](const Arguments& arguments) {
+        Prepared call{.arguments = arguments};
+        request_.dispatcher.prepare_original(call, 0);
+        if (call.command == nullptr || !call.command->is(flag::kWrite)) return;
+        ++later_writes;
+        if (call.command->name != "flushall" && call.command->name != "flushdb") return;
+        flush_part = i;
+        flush_offset = file->valid_until();
+        later_writes = 0;
+      };
+      for (bool at_end = false; !at_end && !file->reader().is_broken();) {
+        const auto stepped = file->step(inspect);
+        if (!stepped) return stepped.error().within(parts_[i].path);
+        at_end = *stepped;
+      }
+      // Damage after the flush matters too, because it may hide a later one.
+      if (is_corrupt(parts_[i], *file)) return corrupt_at(file->valid_until()).within(parts_[i].path);
+    }
+    if (!flush_part)
+      return Error(
+          parts_.back().path +
+          ": the AOF has no FLUSHALL or FLUSHDB. If it was rewritten since the flush, it no longer has the earlier data");
+    parts_.resize(*flush_part + 1);
+    parts_.back().end = flush_offset;
+    warnings_.push_back(
+        fmt::format("{}: stopping before the flush at offset {}. Later writes that are left out: {}",
+                    parts_.back().path, flush_offset, later_writes));
+    return {};
+  }
+
+  static bool ends_early(const Part& part, const CommandFile& file) {
+    return file.valid_until() < part.end && !file.ends_blank();
+  }
+
+  // Returns whether a file that has been read has more damage than an acceptable incomplete last command.
+  [[nodiscard]] bool is_corrupt(const Part& part, const CommandFile& file) const {
+    if (file.reader().is_broken()) return true;
+    const bool lost_exec_in_edit = file.reader().edits().are_new() && file.offset() > file.valid_until();
+    return ends_early(part, file) &&
+           (file.is_damaged() || lost_exec_in_edit || &part != &parts_.back() || !request_.allows_truncation);
+  }
+
+  Result<void> replay(const Part& part) {
+    auto opened = AofReplay::open({request_.keyspace, request_.dispatcher, request_.facts}, part.path,
+                                  part.begin, edits_, part.end);
+    if (!opened) return opened.error();
+    AofReplay& commands = **opened;
+    const CommandFile& file = commands.file();
+    for (bool at_end = false; !at_end;) {
+      const std::uint64_t before = file.read();
+      const auto stepped = commands.step();
+      if (!stepped) return stepped.error();
+      at_end = *stepped;
+      request_.progress(file.read() - before);
+    }
+    if (is_corrupt(part, file)) return corrupt_at(file.valid_until());
+    if (ends_early(part, file))
+      warnings_.push_back(
+          fmt::format("{} ends with an incomplete command or transaction of {} bytes, which is left out",
+                      part.path, part.end - file.valid_until()));
+    if (commands.errors() > 0)
+      warnings_.push_back(fmt::format("{}: {} commands failed, the first {}", part.path, commands.errors(),
+                                      commands.first_error()));
+    edits_ = file.reader().edits();
+    return {};
+  }
+
+  const ReadOnlyReplay& request_;
+  std::vector<Part> parts_;
+  append_only::Edits edits_;
+  std::vector<std::string> warnings_;
+};
+
+}  // namespace
+
+Result<std::vector<std::string>> replay_read_only(const ReadOnlyReplay& request) {
+  return ReadOnlyLoader(request).run();
+}
+
+}  // namespace skein

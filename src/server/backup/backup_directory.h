@@ -1,0 +1,32 @@
+// The directory that --backup writes. Files keep temporary names until all of them have been verified.
+#pragma once
+
+#include <filesystem>
+
+#include <skein/backup/manifest.h>
+
+namespace skein {
+
+class BackupDirectory {
+ public:
+  explicit BackupDirectory(std::filesystem::path path) : path_(std::move(path)) {}
+  // Removes the downloads unless they were committed.
+  ~BackupDirectory();
+  BackupDirectory(const BackupDirectory&) = delete;
+  BackupDirectory& operator=(const BackupDirectory&) = delete;
+
+  // Creates and locks the directory. It may contain only lost+found and the files of an interrupted backup.
+  Result<void> open();
+  [[nodiscard]] std::filesystem::path download_path(std::size_t shard) const;
+  // Reads the downloads back, replaces the files of an interrupted backup with them, and writes the manifest.
+  Result<void> commit(const backup::Manifest& manifest, UnixMillis created);
+
+ private:
+  Result<void> remove_backup_files(std::string_view suffix) const;
+
+  std::filesystem::path path_;
+  int descriptor_ = -1;
+  bool is_open_ = false;
+};
+
+}  // namespace skein

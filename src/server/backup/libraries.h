@@ -1,0 +1,28 @@
+// Chooses one version of each function library, because the shards of a backup may disagree.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace skein {
+
+class LibraryVersions {
+ public:
+  struct Version {
+    std::string name;
+    std::string code;
+    std::vector<std::string> origins;  // The nodes or files that have this version.
+  };
+
+  void add(const std::string& origin, const std::vector<std::string>& codes);
+  // Returns the version of each library that most shards have; in a tie, the one that was found last. The
+  // libraries that more shards have come first.
+  [[nodiscard]] std::vector<Version> choose() const;
+  void warn_of_differences() const;
+
+ private:
+  std::map<std::string, std::vector<Version>> by_name_;
+};
+
+}  // namespace skein

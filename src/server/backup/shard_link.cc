@@ -1,0 +1,120 @@
+#include "shard_link.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/base/text.h>
+#include <skein/resp/request_text.h>
+
+namespace skein {
+
+namespace {
+
+std::string value_in_info(std::string_view info, std::string_view field) {
+  while (!info.empty()) {
+    std::string_view line = take_until('\n', info);
+    if (take_until(':', line) == field) return std::string(take_until('\r', line));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> ShardLink::connect() {
+  constexpr seconds kReplyTimeout{120};
+  client_.reset();
+  auto primary = connect_to_primary(login_, shard_, kReplyTimeout);
+  if (!primary) return primary.error().within(name_of(shard_));
+  if (primary->shard.slots != shard_.slots)
+    return Error(name_of(shard_) + ": its slots changed during the restore");
+  const auto info = primary->client->call({"INFO", "server"});
+  if (!info) return info.error().within(name_of(shard_));
+  const std::string run_id = value_in_info(info->text, "run_id");
+  if (!run_id_.empty() && run_id != run_id_)
+    return Error(name_of(shard_) +
+                 ": it restarted during the restore, or another server answers at that address");
+  run_id_ = run_id;
+  if (db_ != 0) {
+    if (auto selected = primary->client->call({"SELECT", Digits(db_)}); !selected)
+      return selected.error().within(name_of(shard_));
+  }
+  client_ = std::move(primary->client);
+  return {};
+}
+
+// Writes are never retried, because some are not idempotent. A connection that may have reached the server's
+// `timeout`, which is at least a second, is therefore tested first. The user need not be allowed to PING.
+Result<void> ShardLink::ensure_connected() {
+  constexpr milliseconds kTestAfter{250};
+  const MonoTime now = read_boot_clock();
+  const bool was_idle = now - std::exchange(used_at_, now) > kTestAfter;
+  if (client_ != nullptr && (!was_idle || client_->call({"DBSIZE"}))) return {};
+  return connect();
+}
+
+Result<void> ShardLink::receive_replies() {
+  if (unanswered_ == 0) return {};
+  const auto replies = client_->receive(std::exchange(unanswered_, 0));
+  if (!replies) {
+    client_.reset();
+    return replies.error().within(name_of(shard_));
+  }
+  for (const Reply& reply : *replies) {
+    if (reply.kind == Reply::Kind::kError)
+      return Error(fmt::format("{} replied {}", name_of(shard_), quote(reply.text.substr(0, 512))));
+  }
+  return {};
+}
+
+Result<void> ShardLink::send_batch() {
+  const std::string batch = std::exchange(batch_, {});
+  const std::size_t commands = std::exchange(batched_, 0);
+  if (auto received = receive_replies(); !received || commands == 0) return received;
+  if (auto connected = ensure_connected(); !connected) return connected;
+  if (auto sent = client_->send(batch); !sent) {
+    client_.reset();
+    return sent.error().within(name_of(shard_));
+  }
+  unanswered_ = commands;
+  return {};
+}
+
+void ShardLink::write_command(std::span<const std::string_view> arguments) {
+  constexpr std::size_t kBatchBytes = std::size_t{128} << 10;
+  if (!status_) return;
+  request_text::append_head(batch_, '*', arguments.size());
+  for (const std::string_view argument : arguments) request_text::append_word(batch_, argument);
+  ++batched_;
+  if (batch_.size() >= kBatchBytes) status_ = send_batch();
+}
+
+Result<void> ShardLink::flush() {
+  if (status_) status_ = send_batch();
+  if (status_) status_ = receive_replies();
+  return std::exchange(status_, {});
+}
+
+Result<Reply> ShardLink::call(const BlockingClient::Words& arguments) {
+  if (auto flushed = flush(); !flushed) return flushed.error();
+  if (auto connected = ensure_connected(); !connected) return connected.error();
+  auto reply = client_->call(arguments);
+  if (!reply) return reply.error().within(name_of(shard_));
+  return reply;
+}
+
+Result<void> ShardLink::select(int db) {
+  if (db == db_) return {};
+  if (auto selected = call({"SELECT", Digits(db)}); !selected) return selected.error();
+  db_ = db;
+  return {};
+}
+
+Result<std::string> ShardLink::read_info(std::string_view section, std::string_view field) {
+  const auto info = call({"INFO", section});
+  if (!info) return info.error();
+  return value_in_info(info->text, field);
+}
+
+}  // namespace skein

@@ -1,0 +1,52 @@
+// The connection of --restore to one primary. Commands are pipelined: one batch runs there while the next one
+// is being built. If the primary has closed the connection because it was idle, the link reconnects.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include <skein/append_only/key_commands.h>
+
+#include "layout.h"
+
+namespace skein {
+
+class ShardLink final : public append_only::CommandSink {
+ public:
+  ShardLink(const Login& login, LiveShard shard) : login_(login), shard_(std::move(shard)) {}
+
+  [[nodiscard]] const LiveShard& shard() const { return shard_; }
+
+  // Queues a command. After an error, commands are dropped until `flush` has returned that error.
+  void write_command(std::span<const std::string_view> arguments) override;
+  [[nodiscard]] bool has_failed() const { return !status_; }
+  // Waits for the replies to all queued commands, and returns the first error.
+  Result<void> flush();
+
+  // These functions flush first. An error reply becomes an error.
+  Result<Reply> call(const BlockingClient::Words& arguments);
+  Result<void> select(int db);
+  // Returns an empty string if INFO lacks the field.
+  Result<std::string> read_info(std::string_view section, std::string_view field);
+
+  // Opens a new connection. Fails if the primary has restarted or its slots have changed since the first one.
+  Result<void> connect();
+
+ private:
+  Result<void> ensure_connected();
+  Result<void> receive_replies();
+  Result<void> send_batch();
+
+  const Login& login_;
+  LiveShard shard_;
+  std::unique_ptr<BlockingClient> client_;
+  std::string run_id_;
+  int db_ = 0;
+  MonoTime used_at_{};
+  std::string batch_;
+  std::size_t batched_ = 0;
+  std::size_t unanswered_ = 0;
+  Result<void> status_;
+};
+
+}  // namespace skein

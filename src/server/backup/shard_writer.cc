@@ -1,0 +1,157 @@
+#include "shard_writer.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/backup/restore_marker.h>
+#include <skein/base/checksums.h>
+#include <skein/base/clock.h>
+#include <skein/base/text.h>
+
+namespace skein {
+
+namespace {
+
+// A smaller value fits into the lowest possible proto-max-bulk-len, and RESTORE builds it in milliseconds.
+bool is_large_value(const Entry& entry) { return entry.memory() > std::size_t{512} << 10; }
+
+std::int64_t hour_of(UnixMillis time) { return time.value / 3'600'000; }
+
+bool mentions(const Error& error, std::string_view text) {
+  return error.message().find(text) != std::string::npos;
+}
+
+}  // namespace
+
+Result<std::uint64_t> ShardWriter::count_evictions() {
+  const auto evicted = link_.read_info("stats", "evicted_keys");
+  if (!evicted) return evicted.error();
+  return parse_uint64(*evicted).value_or(0);
+}
+
+Result<void> ShardWriter::begin() {
+  // Valkey has its own payload format for hash fields with a TTL.
+  const auto valkey = link_.read_info("server", "valkey_version");
+  if (!valkey) return valkey.error();
+  dumper_.emplace(false, RdbAudience{.family = valkey->empty() ? RdbFamily::kRedis : RdbFamily::kValkey});
+  const auto evictions = count_evictions();
+  if (!evictions) return evictions.error();
+  evictions_before_ = *evictions;
+  return {};
+}
+
+void ShardWriter::write_whole(const Entry& entry) {
+  if (entry.has_expiry()) {
+    link_.add(
+        {"RESTORE", entry.key(), Digits(entry.expiry().value), dumper_->dump(entry), "REPLACE", "ABSTTL"});
+  } else if (entry.type() == ValueType::kString) {
+    Entry::Scratch scratch;
+    link_.add({"SET", entry.key(), entry.bytes(scratch)});
+  } else {
+    link_.add({"RESTORE", entry.key(), "0", dumper_->dump(entry), "REPLACE"});
+  }
+}
+
+// The user may not be allowed to ask for its own permissions, so this tries the pieces first.
+Result<void> ShardWriter::write_large(const Entry& entry) {
+  if (entry.type() != ValueType::kString && !refused_in_pieces_.contains(entry.encoding())) {
+    link_.add({"UNLINK", entry.key()});
+    auto sent = link_.flush();
+    if (!sent) link_.add({"DEL", entry.key()});  // UNLINK is optional.
+    append_only::write_key_commands(entry, {}, link_);
+    sent = link_.flush();
+    if (sent || !(mentions(sent.error(), "NOPERM") || mentions(sent.error(), "ERR unknown command")))
+      return sent;
+    refused_in_pieces_.insert(entry.encoding());
+    print_warning(fmt::format(
+        "{}. Each large {} is sent with one RESTORE instead of in pieces, which blocks that server and can cause a failover",
+        sent.error().message(), name_of(entry.type())));
+  }
+  write_whole(entry);
+  auto sent = link_.flush();
+  if (sent || !(mentions(sent.error(), "connection was lost") || mentions(sent.error(), "Protocol error")))
+    return sent;
+  return Error(
+      sent.error().message() +
+      ". The value was sent as one argument, so check proto-max-bulk-len and client-query-buffer-limit");
+}
+
+Result<void> ShardWriter::write(int db, const Entry& entry, UnixMillis now) {
+  // Later expiry times share one counter, which limits the size of the map.
+  constexpr std::int64_t kHorizonHours = 1000;
+  const std::int64_t horizon = hour_of(now) + kHorizonHours;
+  // A hash disappears when its last field expires, so such a hash is not counted.
+  if (!entry.has_expiring_fields())
+    ++keys_by_expiry_hour_[entry.has_expiry() ? std::min(hour_of(entry.expiry()), horizon) : horizon];
+  if (auto selected = link_.select(db); !selected) return selected;
+  if (!is_large_value(entry)) {
+    write_whole(entry);
+    return link_.has_failed() ? link_.flush() : Result<void>();
+  }
+  if (auto flushed = link_.flush(); !flushed) return flushed;
+  if (auto written = write_large(entry); !written)
+    return written.error().within("key " + quote(entry.key().substr(0, 128)));
+  return {};
+}
+
+Result<void> ShardWriter::remove_partial(int db, const Entry& entry) {
+  if (!is_large_value(entry)) return {};
+  if (auto flushed = link_.flush(); !flushed) return flushed;
+  // If the server refuses to select the database, the earlier restore did not write to it either.
+  if (auto selected = link_.select(db); !selected)
+    return mentions(selected.error(), "SELECT failed") ? Result<void>() : selected;
+  link_.add({"DEL", entry.key()});
+  return link_.flush();
+}
+
+Result<std::uint64_t> ShardWriter::count_keys(const std::set<int>& databases) {
+  std::uint64_t keys = 0;
+  for (const int db : databases) {
+    if (auto selected = link_.select(db); !selected)
+      return selected.error().within(fmt::format(
+          "the backup has keys outside database 0, and needs a standalone server with database {}", db));
+    const auto size = link_.call({"DBSIZE"});
+    if (!size) return size.error();
+    keys += static_cast<std::uint64_t>(size->number);
+  }
+  return keys;
+}
+
+Result<void> ShardWriter::await_replicas() {
+  const auto wanted = static_cast<std::int64_t>(link_.shard().replicas);
+  if (wanted == 0) return {};
+  // WAIT covers the writes up to this connection's last one, and the connection may be new.
+  std::string key;
+  for (int i = 0; key.empty() || !link_.shard().slots.has(slot_of_key(key)); ++i)
+    key = fmt::format("{}:{}", backup::kRestoreMarker, i);
+  link_.add({"SET", key, "", "EX", "60"});
+  link_.add({"DEL", key});
+  const auto reached = link_.call({"WAIT", Digits(wanted), "30000"});
+  if (!reached) return reached.error();
+  if (reached->number < wanted)
+    print_warning(fmt::format("some replicas of {} do not have all keys yet", name_of(link_.shard())));
+  return {};
+}
+
+Result<void> ShardWriter::verify(const std::set<int>& databases, std::uint64_t other_keys) {
+  if (auto flushed = link_.flush(); !flushed) return flushed;
+  if (auto connected = link_.connect(); !connected) return connected;
+  const auto evictions = count_evictions();
+  if (!evictions) return evictions.error();
+  if (*evictions > evictions_before_)
+    return Error(fmt::format("{} evicted {} keys, because its maxmemory is too low", name_of(link_.shard()),
+                             *evictions - evictions_before_));
+  const auto found = count_keys(databases);
+  if (!found) return found.error();
+  // The extra hour allows for a difference between the clocks.
+  const std::int64_t may_have_expired = hour_of(read_wall_clock()) + 1;
+  std::uint64_t expected = other_keys;
+  for (const auto& [hour, keys] : keys_by_expiry_hour_) expected += hour > may_have_expired ? keys : 0;
+  if (*found >= expected) return {};
+  return Error(
+      fmt::format("{} has {} keys, but should have at least {}. Another client may have deleted some",
+                  name_of(link_.shard()), *found, expected));
+}
+
+}  // namespace skein

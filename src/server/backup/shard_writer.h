@@ -1,0 +1,48 @@
+// Writes the keys of a restore to one primary, and checks afterwards that they are there.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include <skein/persist/dump_payload.h>
+
+#include "shard_link.h"
+
+namespace skein {
+
+class ShardWriter {
+ public:
+  ShardWriter(const Login& login, const LiveShard& shard) : link_(login, shard) {}
+
+  [[nodiscard]] ShardLink& link() { return link_; }
+
+  // Must be called before the first write.
+  Result<void> begin();
+  // Replaces the key. An error may belong to an earlier key, because writes are pipelined.
+  Result<void> write(int db, const Entry& entry, UnixMillis now);
+  // Deletes an expired key if an interrupted restore may have left a part of it, which would have no TTL.
+  Result<void> remove_partial(int db, const Entry& entry);
+  // Stops expecting the keys written so far, because later writes may replace them.
+  void forget_written_keys() { keys_by_expiry_hour_.clear(); }
+
+  Result<std::uint64_t> count_keys(const std::set<int>& databases);
+  // Waits until the replicas have all writes. Only warns if that takes too long.
+  Result<void> await_replicas();
+  // Fails if the primary has restarted, lost its slots, evicted keys, or has fewer keys than were written
+  // plus `other_keys`. Keys that may have expired are not counted.
+  Result<void> verify(const std::set<int>& databases, std::uint64_t other_keys);
+
+ private:
+  void write_whole(const Entry& entry);
+  Result<void> write_large(const Entry& entry);
+  Result<std::uint64_t> count_evictions();
+
+  ShardLink link_;
+  std::optional<ValueDumper> dumper_;
+  std::set<Encoding> refused_in_pieces_;
+  std::uint64_t evictions_before_ = 0;
+  std::map<std::int64_t, std::uint64_t> keys_by_expiry_hour_;
+};
+
+}  // namespace skein

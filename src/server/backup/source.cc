@@ -1,0 +1,138 @@
+#include "source.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+#include <skein/cluster/topology/slot_ranges.h>
+
+#include "file_input.h"
+#include "scratch_node.h"
+
+namespace skein {
+
+std::uint64_t RestoreSource::size_on_disk() const {
+  std::uint64_t total = 0;
+  for (const std::string& path : paths_) {
+    std::error_code error;
+    const std::uintmax_t size = std::filesystem::file_size(path, error);
+    total += error ? 0 : size;
+  }
+  return total;
+}
+
+bool RestoreSource::has_commands_at(std::uint64_t offset) const {
+  const auto first = read_file_part(name_, offset, 1);
+  return first && (*first == "*" || *first == "#");
+}
+
+// Sets `is_aof_` if the snapshot turns out to be the preamble of an AOF.
+Result<DumpSummary> RestoreSource::scan_rdb(const OnProgress& progress, const OnKey& on_key) {
+  Result<void> status;
+  DumpScanner scanner(listed_ ? listed_->slots : backup::every_slot(), [&](int db, const Entry& entry) {
+    if (status && on_key) status = on_key(db, entry);
+  });
+  const auto read = read_in_chunks(name_, [&](std::string_view chunk) -> Result<void> {
+    if (auto valid = scanner.feed(chunk); !valid) return valid.error().within(name_);
+    progress(chunk.size());
+    return status;
+  });
+  if (!read) return read.error();
+  if (auto complete = scanner.finish(); !complete) return complete.error().within(name_);
+  if (!status) return status.error();
+  is_aof_ = !listed_ && has_commands_at(scanner.summary().bytes - scanner.trailing_bytes());
+  return scanner.summary();
+}
+
+Result<DumpSummary> RestoreSource::replay_aof(const RestoreOptions& options, const OnProgress& progress) {
+  DumpSummary summary;
+  for (const std::string& path : paths_) {
+    if (auto read = add_file_checksum(path, summary); !read) return read.error();
+  }
+  auto aof = replay_in_scratch_node(paths_, options.config, options.before_last_flush, progress);
+  if (!aof) return aof.error();
+  replayed_ = std::move(aof->keyspace);
+  warnings_ = std::move(aof->warnings);
+  const UnixMillis now = read_wall_clock();
+  for (int db = 0; db < replayed_->count(); ++db)
+    replayed_->db(db).walk([&](const Entry& entry) { summary.count_key(db, entry, now); });
+  summary.libraries = replayed_->libraries().texts();
+  return summary;
+}
+
+Result<void> RestoreSource::compare_with_manifest() const {
+  if (listed_->bytes.value_or(summary_.bytes) != summary_.bytes ||
+      listed_->crc32c.value_or(summary_.crc32c) != summary_.crc32c)
+    return Error(name_ + " has changed since the backup was made");
+  if (summary_.keys >= listed_->keys.value_or(0) &&
+      summary_.foreign_keys == listed_->foreign_keys.value_or(summary_.foreign_keys))
+    return {};
+  return Error(fmt::format(
+      "{} does not match the manifest, which counts {} keys: it has {} keys in the listed slots, and {} in others",
+      name_, listed_->keys.value_or(0), summary_.keys, summary_.foreign_keys));
+}
+
+Result<void> RestoreSource::verify(const RestoreOptions& options, const OnProgress& progress) {
+  if (!listed_ && size_on_disk() > 0 && (name_.ends_with(".aof") || has_commands_at(0))) is_aof_ = true;
+  const bool was_aof = is_aof_;
+  auto summary = is_aof_ ? replay_aof(options, progress) : scan_rdb(progress, {});
+  if (is_aof_ && !was_aof) summary = replay_aof(options, [](std::uint64_t) {});
+  if (!summary) return summary.error();
+  if (options.before_last_flush && !is_aof_)
+    return Error(fmt::format("--before-last-flush needs an AOF, but {} is an RDB file", name_));
+  summary_ = std::move(*summary);
+  for (const std::string& warning : warnings_) print_warning(warning);
+  warn_of_unfinished_restore(name_, summary_);
+  return listed_ ? compare_with_manifest() : Result<void>();
+}
+
+Result<void> RestoreSource::walk_replayed(const OnProgress& progress, const OnKey& on_key) const {
+  Result<void> status;
+  for (int db = 0; db < replayed_->count(); ++db) {
+    replayed_->db(db).walk([&](const Entry& entry) {
+      if (!status) return;
+      status = on_key(db, entry);
+      progress(summary_.bytes / summary_.keys);
+    });
+  }
+  return status;
+}
+
+Result<void> RestoreSource::read_keys(const RestoreOptions& options, const OnProgress& progress,
+                                      const OnKey& on_key) {
+  if (replayed_ == nullptr) {
+    const auto again = is_aof_ ? replay_aof(options, [](std::uint64_t) {}) : scan_rdb(progress, on_key);
+    if (!again) return again.error();
+    if (again->bytes != summary_.bytes || again->crc32c != summary_.crc32c)
+      return Error(name_ + " has changed during the restore");
+  }
+  return replayed_ != nullptr ? walk_replayed(progress, on_key) : Result<void>();
+}
+
+// Through a service name, the first release of --backup could fetch one shard twice and another not at all.
+// Both files then have the same replication ID, and the wrong one has more foreign keys, or as many if that
+// shard is empty. Without that evidence, a file is suspect if all of its keys are foreign.
+Result<void> check_origins(const std::vector<RestoreSource>& sources, Completeness& completeness) {
+  for (const RestoreSource& source : sources) {
+    if (!source.listed() || source.listed()->foreign_keys) continue;
+    const DumpSummary& own = source.summary();
+    const bool is_wrong =
+        own.replication_id && source.listed()->keys
+            ? std::ranges::any_of(sources,
+                                  [&](const RestoreSource& other) {
+                                    return &other != &source &&
+                                           other.summary().replication_id == own.replication_id &&
+                                           other.summary().foreign_keys <= own.foreign_keys;
+                                  })
+            : own.keys == 0 && own.foreign_keys > 0;
+    if (!is_wrong) continue;
+    auto allowed = completeness.note_missing(fmt::format(
+        "the backup is incomplete: {} appears to be the snapshot of another shard, so the keys of slots {} are missing",
+        source.name(), format_slot_ranges(source.listed()->slots)));
+    if (!allowed) return allowed;
+  }
+  return {};
+}
+
+}  // namespace skein

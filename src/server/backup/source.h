@@ -1,0 +1,70 @@
+// The data of one server that --restore reads: an RDB file, or an AOF with all its files.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <skein/backup/manifest.h>
+
+#include "completeness.h"
+#include "dump_scanner.h"
+
+namespace skein {
+
+struct LoadedConfig;
+
+struct RestoreOptions {
+  const LoadedConfig& config;
+  bool before_last_flush;
+  Completeness& completeness;
+};
+
+class RestoreSource {
+ public:
+  using OnKey = std::function<Result<void>(int db, const Entry&)>;
+  using OnProgress = std::function<void(std::uint64_t more_bytes)>;
+
+  // A single file that no manifest lists. Its content shows whether it is an AOF.
+  explicit RestoreSource(const std::filesystem::path& path) : name_(path.string()), paths_{name_} {}
+  // An RDB file of a backup.
+  RestoreSource(const std::filesystem::path& directory, const backup::ShardFile& listed)
+      : name_((directory / listed.name).string()), paths_{name_}, listed_(listed) {}
+  // A multi-part AOF.
+  RestoreSource(const std::filesystem::path& manifest, std::vector<std::string> paths)
+      : name_(manifest.string()), paths_(std::move(paths)), is_aof_(true) {}
+
+  // Reads everything, compares it with the manifest, and fills in the summary.
+  Result<void> verify(const RestoreOptions& options, const OnProgress& progress);
+  // Passes on each key, even if it has expired. Fails if the files have changed since `verify`.
+  Result<void> read_keys(const RestoreOptions& options, const OnProgress& progress, const OnKey& on_key);
+  // Frees the dataset of an AOF, which `read_keys` then replays again.
+  void release_memory() { replayed_.reset(); }
+
+  [[nodiscard]] const std::string& name() const { return name_; }
+  [[nodiscard]] const std::optional<backup::ShardFile>& listed() const { return listed_; }
+  [[nodiscard]] const DumpSummary& summary() const { return summary_; }
+  [[nodiscard]] std::uint64_t size_on_disk() const;
+
+ private:
+  [[nodiscard]] bool has_commands_at(std::uint64_t offset) const;
+  Result<DumpSummary> scan_rdb(const OnProgress& progress, const OnKey& on_key);
+  Result<DumpSummary> replay_aof(const RestoreOptions& options, const OnProgress& progress);
+  Result<void> compare_with_manifest() const;
+  Result<void> walk_replayed(const OnProgress& progress, const OnKey& on_key) const;
+
+  std::string name_;
+  std::vector<std::string> paths_;
+  std::optional<backup::ShardFile> listed_;
+  bool is_aof_ = false;
+  DumpSummary summary_;
+  std::shared_ptr<const Keyspace> replayed_;
+  std::vector<std::string> warnings_;
+};
+
+// Checks that no file of a backup is the snapshot of another shard. Requires verified sources.
+Result<void> check_origins(const std::vector<RestoreSource>& sources, Completeness& completeness);
+
+}  // namespace skein
