@@ -8,6 +8,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
+#include <skein/replication/peer_verdict.h>
 
 namespace skein {
 
@@ -22,6 +23,19 @@ bool mentions(const Error& error, std::string_view text) {
   return error.message().find(text) != std::string::npos;
 }
 
+// Servers differ in how a payload encodes hash field TTLs and some listpack lengths.
+Result<RdbAudience> read_audience(ShardLink& link) {
+  auto version = link.read_info("server", "valkey_version");
+  const bool is_valkey = version && !version->empty();
+  if (version && !is_valkey) version = link.read_info("server", "redis_version");
+  if (!version) return version.error();
+  std::string_view rest = *version;
+  const auto major = static_cast<int>(parse_uint64(take_until('.', rest)).value_or(0));
+  const auto minor = static_cast<int>(parse_uint64(take_until('.', rest)).value_or(0));
+  if (is_valkey) return audience_of_valkey(major, minor);
+  return audience_of(std::pair(major, minor) >= std::pair(8, 8) ? RdbFormat::kRedis88 : RdbFormat::kRedis);
+}
+
 }  // namespace
 
 Result<std::uint64_t> ShardWriter::count_evictions() {
@@ -31,10 +45,9 @@ Result<std::uint64_t> ShardWriter::count_evictions() {
 }
 
 Result<void> ShardWriter::begin() {
-  // Valkey has its own payload format for hash fields with a TTL.
-  const auto valkey = link_.read_info("server", "valkey_version");
-  if (!valkey) return valkey.error();
-  dumper_.emplace(false, RdbAudience{.family = valkey->empty() ? RdbFamily::kRedis : RdbFamily::kValkey});
+  const auto audience = read_audience(link_);
+  if (!audience) return audience.error();
+  dumper_.emplace(false, *audience);
   const auto evictions = count_evictions();
   if (!evictions) return evictions.error();
   evictions_before_ = *evictions;
@@ -61,8 +74,7 @@ Result<void> ShardWriter::write_large(const Entry& entry) {
     if (!sent) link_.add({"DEL", entry.key()});  // UNLINK is optional.
     append_only::write_key_commands(entry, {}, link_);
     sent = link_.flush();
-    if (sent || !(mentions(sent.error(), "NOPERM") || mentions(sent.error(), "ERR unknown command")))
-      return sent;
+    if (sent || !(mentions(sent.error(), "NOPERM") || mentions(sent.error(), "unknown command"))) return sent;
     refused_in_pieces_.insert(entry.encoding());
     print_warning(fmt::format(
         "{}. Each large {} is sent with one RESTORE instead of in pieces, which blocks that server and can cause a failover",

@@ -9,6 +9,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server  # noqa: E402
 from testbed.backups import fill_stream, run_tool  # noqa: E402
+from testbed.boundaries import AMBIGUOUS  # noqa: E402
 from testbed.common_data import assert_holds, fill_server, holds_field_expiries, read_all  # noqa: E402
 from testbed.families import for_each, newer_than_reference  # noqa: E402
 
@@ -24,6 +25,7 @@ class Backups:
                 skein.ask("FLUSHALL")
                 run_tool("--restore", skein.address, peer.folder / name)
                 assert_holds(skein, read_all(peer, fields), fields)
+            skein.ask("XADD", "boundary", "1-1", "a", AMBIGUOUS, "b", "c")
             fill_stream(skein, "stream", 17_000)
             skein.ask("XGROUP", "CREATECONSUMER", "stream", "few", "")  # Other servers list the owner of released entries.
             run_tool("--backup", skein.address, skein.folder / "backup")
