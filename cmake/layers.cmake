@@ -43,7 +43,7 @@ skein_layer(commands/streams SEES base resp keyspace keyspace/values command/tab
 skein_layer(commands/bitmaps SEES base resp keyspace keyspace/values command/table command)
 skein_layer(commands/hyperloglogs SEES base resp keyspace keyspace/values command/table command)
 skein_layer(commands/geo SEES base resp keyspace keyspace/values command/table command)
-skein_layer(commands/keys SEES base resp config keyspace command/table acl session command)
+skein_layer(commands/keys SEES base resp config keyspace command/table acl session command services)
 skein_layer(commands/transfer SEES base resp keyspace persist command/table command services)
 skein_layer(commands/transactions SEES base resp keyspace command/table session command dispatch services)
 skein_layer(commands/scripting SEES base resp config stats keyspace persist command/table session command listening dispatch scripting/engine scripting services)

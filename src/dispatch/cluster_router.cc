@@ -141,6 +141,21 @@ KeyPresence ClusterRouter::count_keys() const {
   return presence;
 }
 
+std::string ClusterRouter::redirect(std::string_view word, Slot slot, NodeIndex to,
+                                    const Session& session) const {
+  const auto target = format_target(topology_->node(to), settings_.cluster_preferred_endpoint_type,
+                                    {session.uses_tls, session.uses_ipv6()});
+  // If the address is unknown, the slot is reported as unowned, so that the client tries again.
+  return target ? fmt::format("{} {} {}", word, slot.value, *target) : std::string(errors::kSlotUnbound);
+}
+
+std::string ClusterRouter::redirect_from_leaving_slot(Slot slot, const Session& session) const {
+  if (!topology_ || topology_->owner(slot).is_none()) return std::string(errors::kSlotUnbound);
+  const NodeIndex target = topology_->migrating_to(slot);
+  return target.is_none() ? redirect("MOVED", slot, topology_->owner(slot), session)
+                          : redirect("ASK", slot, target, session);
+}
+
 std::optional<std::string> ClusterRouter::judge(const Session& session) {
   if (!has_slot_) return std::nullopt;
   if (!topology_) return std::string(errors::kClusterDown);
@@ -153,18 +168,10 @@ std::optional<std::string> ClusterRouter::judge(const Session& session) {
   if (blocked_.has(query_.slot) && !query_.shard_channels &&
       (route.verdict == RouteVerdict::kServe || route.verdict == RouteVerdict::kMoved))
     return std::string(is_stalled_ ? errors::kHandoverStalled : errors::kSlotHandover);
-  const auto redirect = [&](std::string_view word) {
-    const auto target =
-        format_target(topology_->node(route.target), settings_.cluster_preferred_endpoint_type,
-                      {session.uses_tls, session.uses_ipv6()});
-    // As if the slot had no owner: a client asks again, and by then where it is may be known.
-    return target ? fmt::format("{} {} {}", word, query_.slot.value, *target)
-                  : std::string(errors::kSlotUnbound);
-  };
   switch (route.verdict) {
     case RouteVerdict::kServe: break;
-    case RouteVerdict::kMoved: return redirect("MOVED");
-    case RouteVerdict::kAsk: return redirect("ASK");
+    case RouteVerdict::kMoved: return redirect("MOVED", query_.slot, route.target, session);
+    case RouteVerdict::kAsk: return redirect("ASK", query_.slot, route.target, session);
     case RouteVerdict::kTryAgain: return std::string(errors::kTryAgain);
     case RouteVerdict::kCrossSlot: return std::string(errors::kCrossSlot);
     case RouteVerdict::kUnbound: return std::string(errors::kSlotUnbound);

@@ -66,6 +66,7 @@ class KeyWriter {
   void write(const Database& db) {
     out_.byte(opcode::kSelectDb);
     out_.length(static_cast<std::uint64_t>(db.index()));
+    if (!options_.slots.empty()) return write_slots(db);
     out_.byte(opcode::kResizeDb);
     out_.length(db.size());
     out_.length(db.expiring());
@@ -79,6 +80,14 @@ class KeyWriter {
   }
 
  private:
+  void write_slots(const Database& db) {
+    for (const Slot slot : options_.slots) {
+      for (const std::string& key : db.keys_in_slot(slot, SIZE_MAX)) {
+        if (!out_.failed()) write(db, *db.peek(db.ref(key)));
+      }
+    }
+  }
+
   void write(const Database& db, const Entry& entry) {
     if (entry.has_expiry()) {
       out_.byte(opcode::kExpiryMillis);

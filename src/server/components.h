@@ -153,11 +153,12 @@ struct Components final : private ClosingListener {
                          append_only, migrations, lease, tuning, expiry}};
   RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
                             replication, sentinels, gatekeeper, stopping}};
-  SlotMigrations slot_migrations{{loop, config.settings(), log, keyspace, role, commands, facts, gates,
-                                  dispatcher, turns, waiting, turn, loading, snapshots, replication,
-                                  append_only, memory_limit, gatekeeper, role_changes}};
-  StartupLoader loader{
-      {config, log, keyspace, role, facts, turn, loading, snapshots, replication, append_only, sentinels}};
+  SlotMigrations slot_migrations{
+      {loop,        config.settings(), log,          keyspace,   role,         commands,         facts,
+       gates,       dispatcher,        turns,        waiting,    turn,         loading,          snapshots,
+       replication, append_only,       memory_limit, gatekeeper, role_changes, scripts.functions}};
+  StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
+                        append_only, sentinels, slot_migrations}};
   FinalSave final_save{
       {config, log, process, keyspace, role, loading, snapshots, replication, append_only, stopping}};
   Shutdown shutdown{{loop, config, log, process, keyspace, role, acceptor, channels, waiting, facts, turns,

@@ -178,6 +178,7 @@ integration_test(sentinel/sentinel_tutorial_test 300)
 
 integration_test(slots/atomic_migration_test 180 SHARDS 3)
 integration_test(slots/migrate_test 180 HEAVY)
+integration_test(slots/migration_durability_test 180)
 integration_test(slots/migration_faults_test 180 HEAVY)
 integration_test(slots/open_slots_test 240)
 integration_test(slots/rebalance_test 180 EXTRA_TOOLS HEAVY)

@@ -43,6 +43,9 @@ class ClusterRouter final : public Router {
   [[nodiscard]] std::optional<std::string> refuse_transaction(const Transaction& transaction,
                                                               const Session& session) override;
 
+  // Returns ASK with the target of a slot that this node is migrating, and otherwise MOVED with its owner.
+  [[nodiscard]] std::string redirect_from_leaving_slot(Slot slot, const Session& session) const;
+
   // Whether an update would take a slot from this node.
   [[nodiscard]] bool would_lose_slots(const Topology& next) const;
 
@@ -65,6 +68,8 @@ class ClusterRouter final : public Router {
   void update_served(Slot slot);
   void note_left_slots(const Topology& next, std::span<const Slot> changed);
   [[nodiscard]] std::optional<std::string> judge(const Session& session);
+  [[nodiscard]] std::string redirect(std::string_view word, Slot slot, NodeIndex to,
+                                     const Session& session) const;
   [[nodiscard]] KeyPresence count_keys() const;
 
   Keyspace& keyspace_;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,7 @@ struct RdbWriteOptions {
   RdbAudience audience = {};
   // Called after every thousand keys or so with how many are written; for a child's progress report.
   std::function<void(std::uint64_t keys)> progress;
+  std::span<const Slot> slots{};  // If there are any, only the keys of these cluster slots are written.
 };
 
 // The version that all of this data set is written in.

@@ -10,9 +10,11 @@
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
+#include <skein/cluster/topology/slot_bitmap.h>
 
 namespace skein {
 
+class ReplyWriter;
 class Session;
 
 struct RebalanceRequest {
@@ -32,6 +34,13 @@ struct RebalanceStatus {
   std::string message;
 };
 
+// The estimated memory of the keys in a set of slots, in bytes.
+struct SlotSizes {
+  std::uint64_t total = 0;
+  std::uint64_t without_ttl = 0;
+  std::uint64_t largest_job = 0;  // The most that one job of CLUSTER REBALANCE would move.
+};
+
 class SlotMigrationActions {
  public:
   virtual ~SlotMigrationActions() = default;
@@ -48,11 +57,25 @@ class SlotMigrationActions {
     UnixMillis last_ack{};
     std::uint64_t cow_bytes = 0;
     std::uint64_t queued_bytes = 0;
+    bool waits_for_save = false;
   };
   [[nodiscard]] virtual LinkFigures link_figures() const = 0;
 
-  // Returns the plan as text. The messages of errors are complete error replies.
-  virtual Result<std::string> start_rebalance(const RebalanceRequest& request) = 0;
+  // See SlotMigrator::find_leaving_slot.
+  [[nodiscard]] virtual std::optional<Slot> find_leaving_slot(Slot from) const = 0;
+  // Returns the error reply that sends a client after the keys of such a slot: ASK on a primary, and MOVED to
+  // the primary on a replica.
+  [[nodiscard]] virtual std::string redirect_from_leaving_slot(Slot slot, const Session& client) const = 0;
+
+  // Handles MIGRATESLOTS CHECK. After a success, the caller must suspend the client, which is answered later.
+  virtual Result<void> check_step(Session& client, const NodeId& target, const SlotBitmap& slots) = 0;
+  // Handles SYNCSLOTS CHECK.
+  virtual void check_import(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
+                            ReplyWriter& reply) = 0;
+
+  // Returns the plan as text. An empty text means that the caller must suspend the client, which is answered
+  // when the dry run has ended. The messages of errors are complete error replies.
+  virtual Result<std::string> start_rebalance(const RebalanceRequest& request, Session& client) = 0;
   virtual Result<void> stop_rebalance() = 0;
   [[nodiscard]] virtual RebalanceStatus rebalance_status() const = 0;
 };

@@ -1,4 +1,5 @@
 // The commands of atomic slot migration, in Valkey's syntax, and CLUSTER REBALANCE and CLUSTER DRAIN.
+#include <algorithm>
 #include <cmath>
 
 #include <fmt/format.h>
@@ -19,15 +20,26 @@ Result<SlotBitmap> parse_slotsrange(const Call& call, std::size_t& at) {
   std::string_view word = at < call.size() ? call.arg(at++) : "";
   if (!equals_ignore_case(take_until('\0', word), "slotsrange")) return Error(std::string(errors::kSyntax));
   SlotBitmap slots;
+  // Valkey's tools recognize these errors by their text.
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> ranges;
   for (; at < call.size() && parse_int64(call.arg(at)); at += 2) {
-    if (at + 1 == call.size() || !parse_int64(call.arg(at + 1)))
-      return Error("ERR No end slot for final slot range");
-    SlotBitmap range;
-    if (!add_slot_range(call.arg(at), call.arg(at + 1), range))
-      return Error(fmt::format("ERR Invalid slot range {} {}", call.arg(at), call.arg(at + 1)));
-    if (const SlotBitmap twice = slots & range; !twice.empty())
-      return Error(fmt::format("ERR Slot {} specified multiple times", first_slot(twice).value));
-    slots = slots | range;
+    if (at + 1 == call.size()) return Error("ERR No end slot for final slot range");
+    const std::uint64_t first = parse_uint64(call.arg(at)).value_or(kSlotCount);
+    const std::uint64_t last = parse_uint64(call.arg(at + 1)).value_or(kSlotCount);
+    if (first >= kSlotCount || last >= kSlotCount) return Error("ERR Invalid or out of range slot");
+    if (first > last)
+      return Error(fmt::format("ERR Start slot number {} is greater than end slot number {}.", first, last));
+    for (Slot slot{static_cast<std::uint16_t>(first)}; slot.value <= last; ++slot.value) {
+      if (slots.has(slot)) {
+        const auto earlier = std::ranges::find_if(ranges, [&](const auto& range) {
+          return range.first <= last && first <= range.second;
+        });
+        return Error(fmt::format("ERR Slot range {}-{} overlaps with previous range {}-{}.", first, last,
+                                 earlier->first, earlier->second));
+      }
+      slots.set(slot);
+    }
+    ranges.emplace_back(first, last);
   }
   if (slots.empty()) return Error("ERR No slot ranges specified");
   return slots;
@@ -47,7 +59,32 @@ void reply_after_advancing(Call& call, const Result<void>& result) {
   result ? call.reply.ok() : call.reply.error(result.error().message());
 }
 
+// CLUSTER MIGRATESLOTS CHECK <target> <slots> is internal, and is sent for a dry run.
+void check_step(Call& call) {
+  if (call.size() != 5) return call.reply.error(errors::kSyntax);
+  const auto target = NodeId::parse(call.arg(3));
+  const auto slots = parse_slot_ranges(call.arg(4));
+  if (!target || !slots) return call.reply.error(errors::kSyntax);
+  const auto started = services_of(call).slot_migrations->check_step(call.session, *target, *slots);
+  if (!started) return call.reply.error(started.error().message());
+  call.suspend(SuspendReason::kMigrating);
+}
+
+// CLUSTER SYNCSLOTS CHECK <source> <slots> <bytes> <bytes without a TTL> <bytes of the largest job>
+void check_import(Call& call) {
+  if (call.size() < 8) return call.reply.error(errors::kSyntax);
+  const auto source = NodeId::parse(call.arg(3));
+  const auto slots = parse_slot_ranges(call.arg(4));
+  const auto total = parse_uint64(call.arg(5));
+  const auto without_ttl = parse_uint64(call.arg(6));
+  const auto largest_job = parse_uint64(call.arg(7));
+  if (!source || !slots || !total || !without_ttl || !largest_job) return call.reply.error(errors::kSyntax);
+  services_of(call).slot_migrations->check_import(*source, *slots, {*total, *without_ttl, *largest_job},
+                                                  call.reply);
+}
+
 void migrateslots(Call& call, ClusterNode& member) {
+  if (call.is_word(2, "check")) return check_step(call);
   std::vector<MigrationRequest> requests;
   for (std::size_t at = 2; at < call.size();) {
     const auto slots = parse_slotsrange(call, at);
@@ -89,7 +126,7 @@ void getslotmigrations(Call& call, ClusterNode& member) {
     number("last_update_time", job->updated.value / 1000);
     number("last_ack_time", link.last_ack.value / 1000);
     text("state", job->state_name());
-    text("message", job->message);
+    text("message", link.waits_for_save ? "waiting for the target to save the keys" : job->message);
     number("cow_size", link.cow_bytes);
     number("remaining_repl_size", link.queued_bytes);
   }
@@ -114,14 +151,17 @@ Result<void> establish_import(const Call& call, ClusterNode& member) {
 }
 
 void syncslots(Call& call, ClusterNode& member) {
+  if (call.is_word(2, "check")) return check_import(call);
   const auto started = establish_import(call, member);
   if (!started) return call.reply.error(started.error().message());
   services_of(call).slot_migrations->accept_link(call.session);
 }
 
 void reply_with_plan(Call& call, const RebalanceRequest& request) {
-  const auto plan = services_of(call).slot_migrations->start_rebalance(request);
-  plan ? call.reply.verbatim("txt", *plan) : call.reply.error(plan.error().message());
+  const auto plan = services_of(call).slot_migrations->start_rebalance(request, call.session);
+  if (!plan) return call.reply.error(plan.error().message());
+  if (!plan->empty()) return call.reply.verbatim("txt", *plan);
+  call.suspend(SuspendReason::kMigrating);
 }
 
 void rebalance_status(Call& call) {

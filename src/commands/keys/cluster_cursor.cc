@@ -38,14 +38,17 @@ std::optional<ClusterCursor> ClusterCursor::parse(std::string_view text) {
   const auto position =
       second != std::string_view::npos ? parse_uint64(text.substr(second + 1)) : std::nullopt;
   if (!position) return std::nullopt;
-  return ClusterCursor{parse_uint64(text.substr(0, first)).value_or(0), slot_of_key(text), *position};
+  std::string_view fingerprints = text.substr(0, first);
+  const std::uint64_t fingerprint = parse_uint64(take_until('.', fingerprints)).value_or(0);
+  return ClusterCursor{fingerprint, slot_of_key(text), *position, parse_uint64(fingerprints).value_or(0)};
 }
 
 std::string ClusterCursor::text() const {
   static const auto tags = find_slot_tags();
   const auto& tag = tags[slot.value];
-  return fmt::format("{}-{{{}}}-{}", fingerprint, std::string_view(tag.begin(), std::ranges::find(tag, '\0')),
-                     position);
+  return fmt::format("{}{}-{{{}}}-{}", fingerprint,
+                     scanned_source != 0 ? fmt::format(".{}", scanned_source) : "",
+                     std::string_view(tag.begin(), std::ranges::find(tag, '\0')), position);
 }
 
 std::uint64_t ClusterCursor::fingerprint_of(std::uint64_t hash_seed) {

@@ -1,5 +1,6 @@
 // The cursor of CLUSTERSCAN: "<fingerprint>-{<hash tag>}-<position>". The hash tag makes cluster clients send
-// the cursor to the owner of its slot.
+// the cursor to the owner of its slot. In a slot that is moving key by key, ".<scanned source>" can follow
+// the fingerprint.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +16,8 @@ struct ClusterCursor {
   std::uint64_t fingerprint = 0;  // Identifies the hash function for which `position` is valid.
   Slot slot{};
   std::uint64_t position = 0;
+  std::uint64_t scanned_source =
+      0;  // The fingerprint of the source whose part of the slot has been scanned, or 0.
 
   // Also accepts Valkey's cursors, whose fingerprint then counts as 0.
   [[nodiscard]] static std::optional<ClusterCursor> parse(std::string_view text);

@@ -8,6 +8,8 @@
 #include <skein/command/handling/scan_options.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/grammar.h>
+#include <skein/services/services.h>
+#include <skein/services/slot_migration_actions.h>
 
 namespace skein {
 
@@ -108,8 +110,44 @@ constexpr CommandSpec kScan{
     .handler = scan,
 };
 
-// The cursor is routed like a key, so this node serves its slot. One step may continue into the following
-// slots, as long as this node serves them too.
+// The cursor is routed like a key, so this node serves its slot. Unless `is_last_slot`, one step may continue
+// into the following slots, as long as this node has all their keys.
+//
+// A slot that is moving key by key is scanned first on the source and then, through ASK, on the target. Keys
+// move only in that direction, so each of them is seen on one of the two nodes.
+void scan_from_cursor(Call& call, const ClusterCursor& cursor, const ScanOptions& options,
+                      bool is_last_slot) {
+  const Router& router = *call.node.facts.router;
+  const SlotMigrationActions* const migrations = services_of(call).slot_migrations;
+  const std::uint64_t fingerprint = ClusterCursor::fingerprint_of(call.keyspace.context().rules.hash_seed);
+  const auto leaving = migrations != nullptr ? migrations->find_leaving_slot(cursor.slot) : std::nullopt;
+  const bool is_leaving = leaving == cursor.slot;
+  // A replica has no open slots of its own, and leaves such a slot to its primary.
+  if (migrations != nullptr && is_leaving &&
+      (cursor.scanned_source == fingerprint || !router.is_moving(cursor.slot)))
+    return call.reply.error(migrations->redirect_from_leaving_slot(cursor.slot, call.session));
+  const bool is_arriving = !router.has_all_keys_of(cursor.slot);
+  // A Valkey source replies with ASK without scanning its own keys.
+  if (is_arriving && cursor.scanned_source == 0)
+    return call.reply.error("TRYAGAIN The slot is being migrated, and its source has not been scanned");
+
+  std::size_t end = std::size_t{cursor.slot.value} + 1;
+  const std::size_t limit = is_last_slot || is_arriving ? end : leaving ? leaving->value : kSlotCount;
+  while (end < limit && router.has_all_keys_of(Slot{static_cast<std::uint16_t>(end)})) ++end;
+  // A position means nothing on another node or after a restart, so the slot then starts again.
+  const std::uint64_t position = cursor.fingerprint == fingerprint ? cursor.position : 0;
+  const ScanStep step = scan_step(call, position * kSlotCount + cursor.slot.value, options, end);
+  if (step.next == 0 && is_leaving)
+    return reply_step(call, ClusterCursor{.slot = cursor.slot, .scanned_source = fingerprint}.text(),
+                      step.names);
+  if (step.next == 0 && (is_last_slot || end == kSlotCount)) return reply_step(call, "0", step.names);
+  const std::uint64_t next = step.next != 0 ? step.next : end;
+  const ClusterCursor rest{next >= kSlotCount ? fingerprint : 0,
+                           Slot{static_cast<std::uint16_t>(next % kSlotCount)}, next / kSlotCount,
+                           is_arriving && step.next != 0 ? cursor.scanned_source : 0};
+  reply_step(call, rest.text(), step.names);
+}
+
 void clusterscan(Call& call) {
   const KeyspaceContext& context = call.keyspace.context();
   if (!context.rules.cluster_mode) return call.reply.error(errors::kClusterDisabled);
@@ -128,20 +166,7 @@ void clusterscan(Call& call) {
   if (given && given != cursor->slot) return call.reply.error("ERR Cursor slot mismatch with SLOT argument");
   if (only && only != cursor->slot)
     return reply_step(call, only->value < cursor->slot.value ? "0" : ClusterCursor{.slot = *only}.text(), {});
-
-  // A position means nothing on another node or after a restart, so the slot then starts again.
-  const std::uint64_t fingerprint = ClusterCursor::fingerprint_of(context.rules.hash_seed);
-  const std::uint64_t position = cursor->fingerprint == fingerprint ? cursor->position : 0;
-  std::size_t end = std::size_t{cursor->slot.value} + 1;
-  while (!only && end < kSlotCount &&
-         call.node.facts.router->has_all_keys_of(Slot{static_cast<std::uint16_t>(end)}))
-    ++end;
-  const ScanStep step = scan_step(call, position * kSlotCount + cursor->slot.value, *options, end);
-  if (step.next == 0 && (only || end == kSlotCount)) return reply_step(call, "0", step.names);
-  const std::uint64_t next = step.next != 0 ? step.next : end;
-  const ClusterCursor rest{next >= kSlotCount ? fingerprint : 0,
-                           Slot{static_cast<std::uint16_t>(next % kSlotCount)}, next / kSlotCount};
-  reply_step(call, rest.text(), step.names);
+  scan_from_cursor(call, *cursor, *options, only.has_value());
 }
 
 // Any node answers the first call.

@@ -345,6 +345,8 @@ void ClusterRunner::carry_out(const SendPacket& effect) {
 }
 
 void ClusterRunner::carry_out(const SlotsLost& effect) {
+  // The load may bring more keys of these slots. When it ends, the slots are marked as importing.
+  if (owner_.data_facts().is_loading) return;
   std::size_t keys = 0;
   for (const Slot slot : effect.slots) {
     owner_.on_slot_lost(slot);

@@ -25,6 +25,7 @@
 #include <skein/server/snapshots/snapshots.h>
 
 #include "node/role.h"
+#include "resharding/slot_migrations.h"
 #include "slots_with_keys.h"
 
 namespace skein {
@@ -88,6 +89,7 @@ void StartupLoader::finish(const std::string& dump, bool can_be_base) {
       outcome = Error(
           fmt::format("Fatal error opening the AOF for writing: {}. Exiting.", begun.error().message()));
   }
+  if (outcome && parts_.role.is_in_cluster()) parts_.slot_migrations.on_loaded(dump);
   done_(outcome);
 }
 

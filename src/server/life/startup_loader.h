@@ -15,6 +15,7 @@ class Log;
 class Replication;
 class Role;
 class SentinelHandover;
+class SlotMigrations;
 class Snapshots;
 class Turn;
 struct NodeFacts;
@@ -33,6 +34,7 @@ class StartupLoader {
     Replication& replication;
     AppendOnly& append_only;
     SentinelHandover& sentinels;
+    SlotMigrations& slot_migrations;
   };
   explicit StartupLoader(Parts parts) : parts_(parts) {}
 

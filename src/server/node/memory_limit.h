@@ -69,6 +69,11 @@ class MemoryLimit {
   [[nodiscard]] bool has_free(std::size_t bytes) const {
     return parts_.settings.maxmemory == 0 || used() + bytes <= enough();
   }
+  // Returns how many more bytes fit without any eviction. Requires that maxmemory is set.
+  [[nodiscard]] std::size_t free_bytes() const {
+    const std::size_t limit = enough();
+    return limit - std::min(limit, used());
+  }
 
   // For how long there has been too much, in all and now.
   [[nodiscard]] microseconds exceeded_in_all() const { return exceeded_before_ + exceeded_now(); }

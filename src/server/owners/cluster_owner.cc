@@ -99,7 +99,10 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
            node_->replication.history().includes(place.history, place.offset);
   }
 
-  void on_slot_lost(Slot slot) override { node_->replication.tell_removal_of(slot); }
+  void on_slot_lost(Slot slot) override {
+    node_->slot_migrations.before_slot_is_emptied(slot);
+    node_->replication.tell_removal_of(slot);
+  }
 
   void discard_data() override { node_->replication.discard_data(); }
 

@@ -7,7 +7,10 @@
 #include <skein/cluster/node/node.h>
 #include <skein/command/table/key_finder.h>
 #include <skein/replication/lag_verdict.h>
+#include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
+
+#include "slot_sizes.h"
 
 namespace skein {
 
@@ -48,6 +51,7 @@ void ExportLink::close() {
   const Stage stage = std::exchange(stage_, Stage::kClosed);
   if (stage == Stage::kSnapshot) parts_.snapshots.kill_child();
   if (stage == Stage::kSnapshot || stage == Stage::kStreaming) parts_.replication.set_tap(nullptr);
+  if (stage == Stage::kStreaming) parts_.snapshots.defer_save_points({});
   client_.reset();
   unsent_.advance(unsent_.behind());
 }
@@ -71,7 +75,12 @@ void ExportLink::on_reply(const Reply& reply) {
     return parts_.listener.on_link_message(LinkMessage::kAccept, {});
   }
   const std::string_view name = reply.parts.size() > 2 ? std::string_view(reply.parts[2].text) : "";
-  if (name == link_messages::kAck) return;
+  if (name == link_messages::kAck) {
+    const std::string_view note = reply.parts.size() > 3 ? std::string_view(reply.parts[3].text) : "";
+    can_target_save_ = can_target_save_ || note == link_messages::kCanSave;
+    if (note == link_messages::kSaved) on_target_saved(reply.parts.back().text);
+    return;
+  }
   const auto message = link_messages::parse(name);
   if (!message || stage_ != Stage::kStreaming) return fail("the target sent an unexpected message");
   parts_.listener.on_link_message(*message, reply.parts.back().text);
@@ -86,6 +95,9 @@ void ExportLink::on_written() {
 }
 
 void ExportLink::start_snapshot() {
+  client_->send_command({"CLUSTER", "SYNCSLOTS", std::string(link_messages::kAck),
+                         std::string(link_messages::kSize),
+                         std::to_string(estimate_slot_sizes(parts_.keyspace.db(0), slots_).total)});
   for (const std::string& code : parts_.keyspace.libraries().texts())
     client_->send_command({"CLUSTER", "SYNCSLOTS", std::string(link_messages::kLibrary), code});
   client_->send_command({"SELECT", "0"});
@@ -122,6 +134,37 @@ void ExportLink::on_snapshot_end(const Result<void>& outcome) {
   flush();
 }
 
+// The handover waits until the target's file has everything that this node's RDB file has. So if this node
+// saves newer writes while the target is saving, the target must save again. Save points are deferred during
+// that repetition, because the two nodes could otherwise take turns forever.
+void ExportLink::request_save_if_needed(MonoTime now) {
+  if (stage_ != Stage::kStreaming || !can_target_save_ || has_sent_paused_) return;
+  const std::uint64_t saves = parts_.snapshots.completed_saves();
+  if (!has_unsaved_writes_) own_saves_ = saves;
+  if (waits_for_save() || (target_save_time_ ? saves == own_saves_ : !parts_.listener.has_data_on_disk()))
+    return;
+  if (target_save_time_) parts_.snapshots.defer_save_points(now + 2 * *target_save_time_ + seconds{1});
+  own_saves_ = saves;
+  has_unsaved_writes_ = false;
+  save_requested_at_ = now;
+  const std::string_view request[] = {"CLUSTER", "SYNCSLOTS", link_messages::kAck, link_messages::kSave};
+  encoder_.add_bare(request);
+}
+
+void ExportLink::on_target_saved(std::string_view file) {
+  if (!save_requested_at_) return;
+  if (file == link_messages::kInNoFile || (parts_.settings.appendonly && file != link_messages::kInAof)) {
+    parts_.log.warning(fmt::format(
+        "The target of the slot migration {}, so a crash can lose more data there than here. Give it this node's "
+        "save and appendonly settings",
+        file == link_messages::kInNoFile ? "has persistence turned off and could not save the keys"
+                                         : "has no AOF"));
+  }
+  target_save_time_ = read_boot_clock() - *save_requested_at_;
+  save_requested_at_.reset();
+  parts_.listener.on_link_drained();
+}
+
 // A command's keys are all in one slot, but a script's commands need not be, so each effect is filtered.
 // MULTI and EXEC are not needed, because the target shows nothing before the handover.
 void ExportLink::on_effect(std::span<const std::string_view> arguments) {
@@ -133,6 +176,7 @@ void ExportLink::on_effect(std::span<const std::string_view> arguments) {
   // on. Any other late write is passed on, so that the target rejects it and the job fails.
   if (has_sent_paused_ && (command->name == "del" || command->name == "unlink" || command->name == "hdel"))
     return;
+  has_unsaved_writes_ = true;
   const Command& named = command->container != nullptr ? *command->container : *command;
   if (named.called == named.name) return encoder_.add_call(0, arguments);
   std::vector<std::string_view> original(arguments.begin(), arguments.end());
@@ -164,7 +208,8 @@ void ExportLink::flush() {
 
 bool ExportLink::is_caught_up() const {
   const std::int64_t limit = parts_.settings.slot_migration_max_failover_repl_bytes;
-  return stage_ == Stage::kStreaming && (limit < 0 || buffered() <= static_cast<std::uint64_t>(limit));
+  return stage_ == Stage::kStreaming && !waits_for_save() &&
+         (limit < 0 || buffered() <= static_cast<std::uint64_t>(limit));
 }
 
 void ExportLink::poll(MonoTime now, bool may_fork) {
@@ -180,6 +225,7 @@ void ExportLink::poll(MonoTime now, bool may_fork) {
     stage_ == Stage::kStreaming ? encoder_.add_bare(ack)
                                 : client_->send_command({std::begin(ack), std::end(ack)});
   }
+  request_save_if_needed(now);
   if (stage_ == Stage::kStreaming) flush();
 
   const auto& limit = parts_.settings.client_output_buffer_limit[kReplicaClients];

@@ -15,6 +15,7 @@
 namespace skein {
 
 class Keyspace;
+class Log;
 class Replication;
 class Snapshots;
 
@@ -23,6 +24,7 @@ class ExportLink final : private EffectTap {
   struct Parts {
     asio::io_context& loop;
     const Settings& settings;
+    Log& log;
     const ClusterNode& node;
     const Keyspace& keyspace;
     const CommandTable& commands;
@@ -45,6 +47,7 @@ class ExportLink final : private EffectTap {
   void close();
 
   [[nodiscard]] bool has_snapshot_child() const { return stage_ == Stage::kSnapshot; }
+  [[nodiscard]] bool waits_for_save() const { return save_requested_at_.has_value(); }
   [[nodiscard]] bool is_caught_up() const;
   [[nodiscard]] std::size_t buffered() const { return unsent_.behind(); }
   [[nodiscard]] MonoTime heard_at() const { return heard_at_; }
@@ -64,6 +67,8 @@ class ExportLink final : private EffectTap {
   void on_written();
   void start_snapshot();
   void on_snapshot_end(const Result<void>& outcome);
+  void request_save_if_needed(MonoTime now);
+  void on_target_saved(std::string_view file);
   void flush();
   void fail(std::string reason);
 
@@ -71,6 +76,11 @@ class ExportLink final : private EffectTap {
   SlotBitmap slots_;
   Stage stage_ = Stage::kEstablishing;
   bool has_sent_paused_ = false;
+  bool can_target_save_ = false;
+  bool has_unsaved_writes_ = true;               // The slots have changed since the last request to save.
+  std::optional<MonoTime> save_requested_at_;    // It is set until the target answers.
+  std::optional<nanoseconds> target_save_time_;  // How long the last request took.
+  std::uint64_t own_saves_ = 0;  // The target's file is at least as new as this many saves of this node.
   std::unique_ptr<NodeClient> client_;
   ReplicationLog writes_{0};
   ReplicationLog::Reader unsent_ = writes_.read_from(writes_.end());

@@ -8,6 +8,7 @@
 #include <skein/dispatch/stream_calls.h>
 #include <skein/resp/request_text.h>
 
+#include "import_saver.h"
 #include "node/memory_limit.h"
 
 namespace skein {
@@ -30,6 +31,8 @@ void ImportLink::send(LinkMessage message, const ShardId& shard) {
   if (message != LinkMessage::kAccept) return push(link_messages::command_for(message, shard));
   client_.begin_push().append("+OK\r\n");
   is_accepted_ = takes_data_ = true;
+  const std::string_view note[] = {"CLUSTER", "SYNCSLOTS", link_messages::kAck, link_messages::kCanSave};
+  push(note);
 }
 
 void ImportLink::end(std::string_view reason) {
@@ -59,7 +62,10 @@ void ImportLink::run(const Prepared& request) {
 }
 
 void ImportLink::run_control(std::span<const std::string_view> arguments) {
-  if (equals_ignore_case(arguments[2], link_messages::kAck)) return;
+  if (equals_ignore_case(arguments[2], link_messages::kAck)) {
+    if (arguments.size() > 3 && takes_data_) on_note(arguments[3], arguments.back());
+    return;
+  }
   if (equals_ignore_case(arguments[2], link_messages::kLibrary) && takes_data_)
     return import_library(arguments.back());
   const auto message = link_messages::parse(arguments[2]);
@@ -69,6 +75,25 @@ void ImportLink::run_control(std::span<const std::string_view> arguments) {
   }
   if (message == LinkMessage::kPaused) takes_data_ = false;
   parts_.listener.on_link_message(*message, arguments.back());
+}
+
+void ImportLink::on_note(std::string_view note, std::string_view value) {
+  // A job that cannot fit must not evict this node's keys before it fails.
+  if (note == link_messages::kSize) may_evict_ = parts_.memory.fits(parse_uint64(value).value_or(0));
+  if (note != link_messages::kSave) return;
+  // The handover itself waits for the AOF.
+  if (parts_.settings.appendonly) return report_saved(link_messages::kInAof);
+  parts_.saver.request([this](const Result<void>& saved) {
+    if (saved) return report_saved(link_messages::kInRdb);
+    // A node whose persistence is turned off need not have a writable disk.
+    if (parts_.settings.save.empty()) return report_saved(link_messages::kInNoFile);
+    parts_.listener.on_link_failed("the target could not save its RDB file: " + saved.error().message());
+  });
+}
+
+void ImportLink::report_saved(std::string_view file) {
+  const std::string_view note[] = {"CLUSTER", "SYNCSLOTS", link_messages::kAck, link_messages::kSaved, file};
+  push(note);
 }
 
 // FUNCTION LOAD fails, and so ends the job, if this node has a different library with the same name.
@@ -94,13 +119,30 @@ bool ImportLink::is_write_to_slots(const Prepared& request) {
          });
 }
 
+std::size_t ImportLink::memory_margin(const Settings& settings) { return settings.maxmemory / 32; }
+
+// Eviction runs between batches of requests, as it does for any client. It skips the imported keys, so the
+// import must stop when no other key can be evicted.
+bool ImportLink::has_memory_for(std::size_t bytes) {
+  constexpr std::size_t kBytesPerCheck = std::size_t{16} << 10;
+  if (parts_.memory.has_free(bytes + memory_margin(parts_.settings))) return true;
+  const auto rule = eviction_rule(parts_.settings.maxmemory_policy, parts_.settings.maxmemory_samples);
+  if (!rule || !may_evict_) return false;
+  unchecked_bytes_ += bytes;
+  if (unchecked_bytes_ < kBytesPerCheck) return true;
+  unchecked_bytes_ = 0;
+  const Database::Counts own = parts_.keyspace.db(0).count_visible();
+  return (rule->expiring_only ? own.expiring : own.keys) > 0 && parts_.memory.fits(bytes);
+}
+
 void ImportLink::apply(const Prepared& request) {
-  // The margin keeps the growth of tables from evicting this node's own keys.
-  std::size_t bytes = parts_.settings.maxmemory / 32;
+  std::size_t bytes = 0;
   for (const std::string_view argument : request.arguments) bytes += argument.size();
-  if (!parts_.memory.has_free(bytes))
+  if (!has_memory_for(bytes)) {
     return parts_.listener.on_link_failed(
-        "the keys do not fit into the target's maxmemory. Raise it, or move fewer slots");
+        "the keys do not fit into the target's maxmemory, and its maxmemory-policy cannot evict enough. Raise "
+        "maxmemory there");
+  }
   // The source decides when a key expires, as a primary does for its replica.
   bool& deletes_expired = parts_.keyspace.context().rules.delete_expired;
   const bool before = std::exchange(deletes_expired, false);

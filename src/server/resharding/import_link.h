@@ -12,6 +12,7 @@
 namespace skein {
 
 class Dispatcher;
+class ImportSaver;
 class Keyspace;
 class MemoryLimit;
 struct Prepared;
@@ -24,9 +25,13 @@ class ImportLink final : private Peer {
     Keyspace& keyspace;
     Dispatcher& dispatcher;
     const MemoryLimit& memory;
+    ImportSaver& saver;  // The owner must cancel its request when the link ends.
     link_messages::Listener& listener;
   };
   ImportLink(Parts parts, Session& client, const SlotBitmap& slots, MonoTime now);
+
+  // Returns how much of maxmemory an import leaves free if it may not evict, for the growth of hash tables.
+  [[nodiscard]] static std::size_t memory_margin(const Settings& settings);
 
   [[nodiscard]] Session& client() const { return client_; }
   // Runs one request of the source. `request` must have been prepared by its original name.
@@ -39,6 +44,9 @@ class ImportLink final : private Peer {
 
  private:
   void run_control(std::span<const std::string_view> arguments);
+  void on_note(std::string_view note, std::string_view value);
+  void report_saved(std::string_view file);
+  [[nodiscard]] bool has_memory_for(std::size_t bytes);
   void import_library(std::string_view code);
   [[nodiscard]] bool is_write_to_slots(const Prepared& request);
   void apply(const Prepared& request);
@@ -56,6 +64,8 @@ class ImportLink final : private Peer {
   std::vector<FoundKey> found_;
   bool is_accepted_ = false;
   bool takes_data_ = false;
+  bool may_evict_ = true;
+  std::size_t unchecked_bytes_ = 0;  // Imported since the last search for evictable keys.
   MonoTime acked_at_;
 };
 

@@ -17,6 +17,14 @@ namespace skein::link_messages {
 // Both ends send this once a second, so that a dead link is noticed.
 inline constexpr std::string_view kAck = "ACK";
 inline constexpr seconds kAckInterval{1};
+// An ACK can carry one of these notes, which older versions ignore.
+inline constexpr std::string_view kSize = "SIZE";  // The source's estimate of the keys' memory follows.
+inline constexpr std::string_view kCanSave = "CAN-SAVE";  // The target will answer kSave.
+inline constexpr std::string_view kSave = "SAVE";    // The source asks the target to put the keys on disk.
+inline constexpr std::string_view kSaved = "SAVED";  // The target's answer. One of the next three follows.
+inline constexpr std::string_view kInAof = "AOF";
+inline constexpr std::string_view kInRdb = "RDB";
+inline constexpr std::string_view kInNoFile = "NONE";
 // The source sends each of its function libraries with this, before the snapshot.
 inline constexpr std::string_view kLibrary = "LIBRARY";
 
@@ -50,6 +58,8 @@ class Listener {
   virtual void on_link_message(LinkMessage message, std::string_view detail) = 0;
   virtual void on_link_failed(std::string reason) = 0;
   virtual void on_link_drained() = 0;
+  // Returns whether a restart would bring back some of this node's keys.
+  [[nodiscard]] virtual bool has_data_on_disk() const = 0;
 };
 
 }  // namespace skein::link_messages

@@ -11,14 +11,13 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 
+#include "dry_runs.h"
 #include "node/role.h"
 
 namespace skein {
 
 namespace {
 
-// This limits the memory that both shards hold at once, and the work that a failed job wastes.
-constexpr std::size_t kSlotsPerJob = 512;
 constexpr seconds kCommandTimeout{10};
 constexpr seconds kPairingTimeout{30};
 constexpr milliseconds kWatchInterval{10};
@@ -57,7 +56,7 @@ bool Rebalancer::has_moved(const RebalancePlan::Move& move) const {
   return owner_of(first_slot(move.slots)) == move.target;
 }
 
-Result<std::string> Rebalancer::start(const RebalanceRequest& request) {
+Result<std::string> Rebalancer::start(const RebalanceRequest& request, Session& client) {
   if (is_active() && !request.is_dry_run)
     return Error("ERR This node is already rebalancing or draining. See CLUSTER REBALANCE STATUS");
   const Topology& topology = node().topology();
@@ -70,7 +69,11 @@ Result<std::string> Rebalancer::start(const RebalanceRequest& request) {
   const std::string text = plan->describe(topology);
   if (plan->moves.empty() && !request.is_drain)
     return text + "The slots are balanced, so nothing was changed\n";
-  if (request.is_dry_run) return text + "This was a dry run, so nothing was changed\n";
+  if (request.is_dry_run) {
+    if (auto started = parts_.dry_runs.check_plan(client, *plan, is_active()); !started)
+      return started.error();
+    return std::string();
+  }
 
   is_drain_ = request.is_drain;
   pairings_.assign(plan->pairings.begin(), plan->pairings.end());
@@ -85,6 +88,7 @@ Result<std::string> Rebalancer::start(const RebalanceRequest& request) {
   node().migrator().set_draining(is_drain_);
   parts_.log.notice(fmt::format("CLUSTER {} started, with {} slots to move",
                                 is_drain_ ? "DRAIN" : "REBALANCE", slots_total_));
+  for (const std::string& warning : plan->warnings) parts_.log.warning(warning);
   after({}, [this] { next_step(); });
   return text + "Started. Follow the progress with CLUSTER REBALANCE STATUS on this node\n";
 }

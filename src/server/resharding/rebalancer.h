@@ -17,6 +17,7 @@
 namespace skein {
 
 class ClusterRunner;
+class DryRuns;
 class Log;
 class Role;
 
@@ -27,10 +28,12 @@ class Rebalancer {
     const Settings& settings;
     Log& log;
     const Role& role;
+    DryRuns& dry_runs;
   };
   explicit Rebalancer(Parts parts) : parts_(parts), timer_(parts.loop) {}
 
-  Result<std::string> start(const RebalanceRequest& request);
+  // See SlotMigrationActions::start_rebalance.
+  Result<std::string> start(const RebalanceRequest& request, Session& client);
   // The current job is allowed to finish.
   Result<void> stop();
   [[nodiscard]] RebalanceStatus status() const;

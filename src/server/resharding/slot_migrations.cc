@@ -3,6 +3,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/cluster/topology/slot_ranges.h>
 #include <skein/command/table/spec.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/cluster/cluster_runner.h>
@@ -19,13 +20,22 @@ namespace {
 // An import waits while a replica is this far behind, so that it does not force a full sync.
 constexpr std::size_t kMaxReplicaLag = std::size_t{16} << 20;
 constexpr milliseconds kPollInterval{1};
+// A replica with a slow disk delays a job for at most this long. Its primary would give up after a minute.
+constexpr seconds kMaxReplicaSaveWait{30};
+// The save after a series of imports waits this long for the next import.
+constexpr seconds kImportPause{1};
 
 }  // namespace
 
 SlotMigrations::SlotMigrations(Parts parts)
     : parts_(parts),
-      rebalancer_({parts.loop, parts.settings, parts.log, parts.role}),
+      check_({parts.settings, parts.keyspace, parts.role, parts.functions, parts.snapshots, parts.replication,
+              parts.append_only, parts.memory}),
+      dry_runs_({parts.loop, parts.settings, parts.role, parts.turn, check_}),
+      rebalancer_({parts.loop, parts.settings, parts.log, parts.role, dry_runs_}),
       leftovers_({parts.loop, parts.keyspace, parts.facts, parts.dispatcher, parts.turn}),
+      loaded_({parts.log, parts.keyspace, parts.snapshots}),
+      saver_({parts.loop, parts.log, parts.loading, parts.snapshots, parts.replication, parts.append_only}),
       timer_(parts.loop) {
   parts_.facts.run_import = [this](Session& session, std::span<const std::string_view> arguments) {
     return run_import(session, arguments);
@@ -47,7 +57,8 @@ MigrationOwnerStatus SlotMigrations::status() const {
           .end = parts_.replication.offset(),
           .fsynced = parts_.replication.replicas().fsynced(),
           .is_caught_up = export_ != nullptr && export_->is_caught_up(),
-          .max_finished_jobs = static_cast<std::size_t>(parts_.settings.cluster_slot_migration_log_max_len)};
+          .max_finished_jobs = static_cast<std::size_t>(parts_.settings.cluster_slot_migration_log_max_len),
+          .is_saving_import = saver_.is_pending() && read_boot_clock() < confirms_at_};
 }
 
 void SlotMigrations::advance() {
@@ -61,6 +72,44 @@ void SlotMigrations::advance() {
     parts_.role.cluster().carry_out_own_effects();
   }
   is_advancing_ = false;
+  save_after_imports();
+  // From now on, the primary decides which keys a replica has.
+  if (parts_.replication.follows_primary() && parts_.replication.is_link_up()) loaded_.release_all();
+}
+
+bool SlotMigrations::has_data_on_disk() const {
+  return parts_.settings.appendonly || loaded_.has_loaded_any() || parts_.snapshots.completed_saves() > 0 ||
+         (!parts_.settings.save.empty() && parts_.snapshots.persistence_facts().last_background_ok);
+}
+
+// This save covers the keys for which no source has waited: those that were moved key by key, came from an
+// older version, or were written while this node was saving.
+void SlotMigrations::save_after_imports() {
+  if (import_ != nullptr || !parts_.role.cluster().node().topology().importing().empty()) {
+    last_import_at_ = read_boot_clock();
+  } else if (last_import_at_ && read_boot_clock() - *last_import_at_ > kImportPause) {
+    last_import_at_.reset();
+    if (!parts_.role.is_replica() && !parts_.settings.save.empty() &&
+        parts_.keyspace.context().unsaved.count() > 0)
+      saver_.request([](const Result<void>& /*logged*/) {});
+  }
+}
+
+// A replica does not know when its primary will delete the leftovers, so every node keeps its copy now.
+void SlotMigrations::on_loaded(const std::string& rdb_path) {
+  loaded_.on_loaded(rdb_path);
+  loaded_.keep(migrator().slot_access().hidden & migrator().marks().leftovers);
+}
+
+// One copy covers all slots that a claim has taken. The deletion cannot wait if the copy fails, because
+// clients would see the stale keys.
+void SlotMigrations::before_slot_is_emptied(Slot slot) {
+  if (!loaded_.unkept().has(slot)) return;
+  const Topology& topology = parts_.role.cluster().node().topology();
+  SlotBitmap lost = loaded_.unkept() - topology.slots_of(kSelf);
+  for (const OpenSlot& open : topology.importing()) lost.reset(open.slot);
+  lost.set(slot);
+  loaded_.keep(lost);
 }
 
 void SlotMigrations::run_machine() {
@@ -89,8 +138,11 @@ void SlotMigrations::apply_access() {
   }
   // A restarted primary must not change its data while the restart guard compares it with the replicas'.
   const bool may_delete = may_write() && !parts_.role.cluster().node().refuses_replicas();
-  if (std::exchange(could_write_, may_delete) != may_delete || is_new)
-    leftovers_.set_slots(may_delete ? access.to_delete : SlotBitmap{});
+  if (std::exchange(could_write_, may_delete) != may_delete || is_new) {
+    // The keys stay hidden until their copy has been kept, which the next call tries again.
+    could_write_ = may_delete && loaded_.keep(access.to_delete);
+    leftovers_.set_slots(could_write_ ? access.to_delete : SlotBitmap{});
+  }
   leftovers_.resume();
 }
 
@@ -100,7 +152,7 @@ void SlotMigrations::perform(const MigrationStep& step) {
     case Kind::kReplicateMarks: parts_.replication.send_migration_marks(step.text); return wake_after({});
     case Kind::kConnect:
       parts_.keyspace.context().events.listen(*this, 0);
-      export_ = std::make_shared<ExportLink>(ExportLink::Parts{parts_.loop, parts_.settings,
+      export_ = std::make_shared<ExportLink>(ExportLink::Parts{parts_.loop, parts_.settings, parts_.log,
                                                                parts_.role.cluster().node(), parts_.keyspace,
                                                                parts_.commands, parts_.snapshots,
                                                                parts_.replication, *this},
@@ -110,6 +162,9 @@ void SlotMigrations::perform(const MigrationStep& step) {
       if (export_ != nullptr) export_->request_copy();
       return wake_after({});
     case Kind::kSend:
+      // After the grant the target has the keys, and the slots of an accepted import were empty.
+      if (step.message == LinkMessage::kGrant || step.message == LinkMessage::kAccept)
+        loaded_.release(migrator().marks().slots);
       if (export_ != nullptr) export_->send(step.message, step.shard);
       if (import_ != nullptr) import_->send(step.message, step.shard);
       return;
@@ -122,7 +177,10 @@ void SlotMigrations::perform(const MigrationStep& step) {
 
 void SlotMigrations::close_link(std::string_view reason) {
   if (export_ != nullptr) export_->close();
-  if (import_ != nullptr) import_->end(reason);
+  if (import_ != nullptr) {
+    saver_.cancel();
+    import_->end(reason);
+  }
   if (parts_.waiting.has(SuspendReason::kImport)) parts_.turns.resume_later(SuspendReason::kImport);
   wanted_fsync_.reset();
   asio::post(parts_.loop,
@@ -170,7 +228,7 @@ void SlotMigrations::accept_link(Session& session) {
     perform(step);
   parts_.keyspace.context().events.listen(*this, 0);
   import_ = std::make_shared<ImportLink>(ImportLink::Parts{parts_.settings, parts_.keyspace,
-                                                           parts_.dispatcher, parts_.memory, *this},
+                                                           parts_.dispatcher, parts_.memory, saver_, *this},
                                          session, slots, parts_.facts.now.mono);
   advance();
 }
@@ -194,7 +252,9 @@ bool SlotMigrations::run_import(Session& session, std::span<const std::string_vi
 }
 
 void SlotMigrations::on_closed(Session& session) {
+  dry_runs_.on_closed(session);
   if (import_ == nullptr || &import_->client() != &session) return;
+  saver_.cancel();
   asio::post(parts_.loop, [imported = std::exchange(import_, nullptr)] {});
   migrator().on_link_failed("the connection to the source was lost", read_clocks());
   wake_after({});
@@ -217,8 +277,28 @@ void SlotMigrations::on_flushed(int db) {
 
 // The effects, such as saving nodes.conf, wait for the end of the iteration.
 void SlotMigrations::follow_marks(std::string_view text) {
+  const MigrationMarks& marks = migrator().marks();
+  const auto before = std::pair(marks.job, marks.phase);
   migrator().follow_marks(text);
+  if (marks.phase != MigrationPhase::kImported) {
+    confirms_at_ = {};
+  } else if (before != std::pair(marks.job, marks.phase) && import_ == nullptr && has_data_on_disk()) {
+    // This replica's files may be the only ones of its shard that survive a power cut.
+    confirms_at_ = read_boot_clock() + kMaxReplicaSaveWait;
+    saver_.request([this](const Result<void>& /*logged*/) { advance(); });
+  }
   run_machine();
+}
+
+std::string SlotMigrations::redirect_from_leaving_slot(Slot slot, const Session& client) const {
+  return parts_.role.cluster().router().redirect_from_leaving_slot(slot, client);
+}
+
+void SlotMigrations::check_import(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
+                                  ReplyWriter& reply) {
+  CheckReport report;
+  check_.check_target(source, slots, sizes, report);
+  report.write(reply);
 }
 
 SlotMigrations::LinkFigures SlotMigrations::link_figures() const {
@@ -229,7 +309,8 @@ SlotMigrations::LinkFigures SlotMigrations::link_figures() const {
   const bool has_child = export_ != nullptr && export_->has_snapshot_child();
   return {.last_ack = now.wall + std::chrono::duration_cast<milliseconds>(heard - now.mono),
           .cow_bytes = has_child ? parts_.snapshots.persistence_facts().cow_now : 0,
-          .queued_bytes = buffered()};
+          .queued_bytes = buffered(),
+          .waits_for_save = export_ != nullptr && export_->waits_for_save()};
 }
 
 }  // namespace skein

@@ -51,6 +51,10 @@ Result<void> DumpFile::keep_original(const std::string& path) {
   return {};
 }
 
+void DumpFile::note_copy(const std::string& path) {
+  if (std::ranges::find(kept_, path) == kept_.end()) kept_.push_back(path);
+}
+
 void DumpFile::look_at_place() {
   claim_.reset();
   if (config_->dbfilename.empty()) return;

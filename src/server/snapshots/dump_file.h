@@ -34,6 +34,8 @@ class DumpFile {
   [[nodiscard]] std::string find_dump();
   [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by);
   [[nodiscard]] Result<void> keep_original(const std::string& path);
+  // Lists a kept copy that the caller has made and logged.
+  void note_copy(const std::string& path);
   // Returns the paths of the kept copies that still exist.
   [[nodiscard]] std::vector<std::string> kept_copies() const;
 

@@ -13,6 +13,7 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/disk/dump_place.h>
+#include <skein/disk/kept_copies.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/log/log.h>
@@ -45,8 +46,9 @@ std::uint64_t megabytes(std::uint64_t bytes) { return bytes / (1024 * 1024); }
 struct Job {
   std::unique_ptr<SnapshotChild> child;
   bool to_disk = false;
-  bool is_save = false;  // of everything, to dbfilename
-  bool is_base = false;  // of the append-only file
+  bool is_save = false;      // of everything, to dbfilename
+  bool is_base = false;      // of the append-only file
+  bool is_optional = false;  // A failure does not count for stop-writes-on-bgsave-error.
   MonoTime begun{};
   std::uint64_t keys = 0;
   std::uint64_t dirty = 0;  // changes it includes
@@ -92,6 +94,32 @@ class Snapshots::State {
     return ::access(path.c_str(), F_OK) == 0 ? Result<void>() : save_now();
   }
 
+  Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb) {
+    const DumpPlace place(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
+    if (is_in_rdb) {
+      const auto linked = keep_copy(place.file(), read_wall_clock());
+      if (!linked) return linked.error();
+      if (const std::optional<std::string>& copy = *linked) {
+        dump_.note_copy(*copy);
+        // On a file system without hard links, the RDB file has been renamed. A failed save is logged.
+        if (::access(place.file().c_str(), F_OK) != 0) (void)save_now();
+        return *copy;
+      }
+    }
+    const std::string copy = place.folder() + new_copy_name(place.file(), read_wall_clock());
+    SnapshotPlan partial = plan(own_form(), "");
+    partial.what.slots = slots;
+    partial.facts.replication.reset();
+    if (auto written = write_snapshot_file(partial, copy); !written) return written.error();
+    // The copies of one process have different slots, so one must not displace another.
+    if (!std::exchange(has_kept_slots_, true)) limit_copies(place.file());
+    dump_.note_copy(copy);
+    return copy;
+  }
+
+  [[nodiscard]] std::uint64_t completed_saves() const { return completed_saves_; }
+  void defer_save_points(MonoTime until) { save_points_deferred_until_ = until; }
+
   [[nodiscard]] bool is_saving() const { return job_ && job_->to_disk && !job_->is_base; }
   [[nodiscard]] bool has_child() const { return job_.has_value(); }
   [[nodiscard]] bool may_fork() const { return !job_ && !keyspace_.context().rules.is_held_by_call; }
@@ -126,21 +154,25 @@ class Snapshots::State {
                             std::chrono::duration<double>(read_boot_clock() - begun).count()));
     keyspace_.context().unsaved.on_all_saved();
     last_save_ = read_clocks();
+    ++completed_saves_;
     dump_.note_saved(place.file(), keyspace_.total_keys());
     set_ok(true);
     return {};
   }
 
   Result<void> save_in_background() { return begin_file(own_form(), false, {}); }
+  Result<void> try_save(std::function<void(FileOutcome)> done) {
+    return begin_file(own_form(), false, std::move(done), true);
+  }
 
   // A file that has only a part of the data, or is not for keeping, leaves dbfilename and its figures alone.
-  Result<void> begin_file(const RdbWriteOptions& what, bool temporary,
-                          std::function<void(FileOutcome)> done) {
+  Result<void> begin_file(const RdbWriteOptions& what, bool temporary, std::function<void(FileOutcome)> done,
+                          bool is_optional = false) {
     SKEIN_ASSERT(!job_);
     const bool whole = !temporary && what.with_keys && what.with_functions;
     if (whole) last_try_ = read_boot_clock();
     if (whole && config_->dbfilename.empty()) {
-      set_ok(false);
+      if (!is_optional) set_ok(false);
       return refuse_without_name("Can't save in background");
     }
     SnapshotPlan planned = plan(what, "redis-rdb-bgsave");
@@ -154,13 +186,14 @@ class Snapshots::State {
                                            child_hooks());
     if (!child) {
       log_.warning(fmt::format("Can't save in background: {}", child.error().message()));
-      if (whole) set_ok(false);
+      if (whole && !is_optional) set_ok(false);
       return child.error();
     }
     begin(std::move(*child));
     ++saves_;
     job_->to_disk = true;
     job_->is_save = whole;
+    job_->is_optional = is_optional;
     job_->on_file = std::move(done);
     log_.notice(fmt::format("Background saving started by pid {}", job_->child->child().pid()));
     return {};
@@ -421,11 +454,12 @@ class Snapshots::State {
       if (ending.outcome) {
         keyspace_.context().unsaved.on_saved(job.dirty);
         last_save_ = read_clocks();
+        ++completed_saves_;
         dump_.note_saved(job.child->path(), job.keys);
       } else {
         dump_.repair_mounted_dump();
       }
-      set_ok(static_cast<bool>(ending.outcome));
+      if (ending.outcome || !job.is_optional) set_ok(static_cast<bool>(ending.outcome));
     }
     tell(job, std::move(ending.outcome));
   }
@@ -455,6 +489,7 @@ class Snapshots::State {
   }
 
   [[nodiscard]] const SavePoint* due_point(MonoTime now) const {
+    if (now < save_points_deferred_until_) return nullptr;
     const std::uint64_t dirty = keyspace_.context().unsaved.count();
     for (const SavePoint& point : config_->save) {
       if (dirty >= static_cast<std::uint64_t>(point.changes) && now - last_save_.mono > point.within)
@@ -480,6 +515,9 @@ class Snapshots::State {
   MonoTime last_try_{};
   bool last_ok_ = true;
   bool scheduled_ = false;
+  bool has_kept_slots_ = false;
+  MonoTime save_points_deferred_until_{};
+  std::uint64_t completed_saves_ = 0;
   std::int64_t last_seconds_ = -1;
   std::uint64_t saves_ = 0;
   std::uint64_t last_cow_ = 0;
@@ -512,6 +550,11 @@ Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool tempo
                                          std::function<void(FileOutcome)> done) {
   return state_->begin_file(what, temporary, std::move(done));
 }
+Result<void> Snapshots::try_save(std::function<void(FileOutcome)> done) {
+  return state_->try_save(std::move(done));
+}
+std::uint64_t Snapshots::completed_saves() const { return state_->completed_saves(); }
+void Snapshots::defer_save_points(MonoTime until) { state_->defer_save_points(until); }
 Result<void> Snapshots::rewrite_base(const std::string& folder, std::function<void(FileOutcome)> done) {
   return state_->begin_base(folder, std::move(done));
 }
@@ -538,6 +581,9 @@ Result<void> Snapshots::make_room(const std::string& path, std::uint64_t keys, c
   return state_->dump().make_room(path, keys, by);
 }
 Result<void> Snapshots::keep_original(const std::string& path) { return state_->keep_original(path); }
+Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_in_rdb) {
+  return state_->keep_slots(slots, is_in_rdb);
+}
 void Snapshots::reset_statistics() { state_->reset_statistics(); }
 
 }  // namespace skein

@@ -8,10 +8,11 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import request_bytes, wait_until  # noqa: E402
+from testbed.clusters import own_id  # noqa: E402
 from testbed.migration import MigrationTest, Router, fill, named  # noqa: E402
 from testbed.mixed import is_primary  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
-from testbed.resp import texts  # noqa: E402
+from testbed.resp import parse_reply, texts  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.sync import request  # noqa: E402
 
@@ -123,6 +124,50 @@ class Scanning(MigrationTest):
         wait_until(lambda: is_primary(replica), 30, "the replica to take over")
         self.cluster.wait_agreed()
         self.assertEqual(self.keys, set(before + self.scan(cursor=cursor)[1]))
+
+    def test_a_scan_finds_the_keys_of_a_slot_that_moves_key_by_key(self):
+        self.start_with_keys(replicas=1)
+        replica = self.replica_of[self.source]
+        clients = {server.address: self.enterContext(server.connect()) for server in self.servers}
+        clients[replica.address].ask("READONLY")
+
+        def move_keys(count):
+            if keys := texts(self.source.ask("CLUSTER", "GETKEYSINSLOT", BIG_SLOT, count)):
+                self.source.ask("MIGRATE", self.target.host, self.target.port, "", 0, 60_000, "KEYS", *keys)
+
+        def scan(first_node, *options, after_step=lambda cursor: None):
+            cursor, found, client = "0", set(), clients[first_node.address]
+            for _ in range(2000):
+                kind, reply = parse_reply(client.request("CLUSTERSCAN", cursor, "COUNT", 50, *options))
+                if kind == "-":
+                    redirection, _, address = reply.decode().split()
+                    client = clients[address]
+                    if redirection == "ASK":
+                        client.ask("ASKING")
+                    continue
+                cursor, keys = texts(reply)
+                found.update(keys)
+                if cursor == "0":
+                    return found
+                after_step(cursor)
+                client = clients[first_node.address]
+            raise AssertionError(f"the scan does not end: {cursor}")
+
+        def finish_during_the_targets_part(cursor):
+            if "." in cursor:
+                move_keys(1000)
+                for server in (self.target, self.source):
+                    server.ask("CLUSTER", "SETSLOT", BIG_SLOT, "NODE", own_id(self.target))
+
+        self.target.ask("CLUSTER", "SETSLOT", BIG_SLOT, "IMPORTING", own_id(self.source))
+        self.source.ask("CLUSTER", "SETSLOT", BIG_SLOT, "MIGRATING", own_id(self.target))
+        move_keys(300)
+        self.assertEqual(self.keys, scan(self.source))
+        self.assertEqual(1000, len(scan(self.source, "SLOT", BIG_SLOT, after_step=lambda _: move_keys(10))))
+        wait_caught_up(self.source, replica)
+        clients[self.target.address].ask("ASKING")
+        self.assertRegex(clients[self.target.address].request("CLUSTERSCAN", f"0-{{{tag_of_slot(BIG_SLOT)}}}-0"), b"^-TRYAGAIN")
+        self.assertEqual(self.keys, scan(self.source, after_step=finish_during_the_targets_part))
 
 
 if __name__ == "__main__":

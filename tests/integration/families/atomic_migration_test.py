@@ -35,6 +35,17 @@ class WithValkey(MigrationTest):
         self.assertEqual(before, digest(self.primaries))
         self.assertEqual({("EXPORT", "success"), ("IMPORT", "success")}, {(job["operation"], job["state"]) for job in jobs(self.source)})
 
+    def test_invalid_commands_get_valkeys_errors(self):
+        def errors(binary):
+            self.start(replicas=0, binaries=[binary] * 3, cluster_failback=None)
+            ids = {"source": own_id(self.source), "target": own_id(self.target)}
+            return [request(self.source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *(ids.get(word, word) for word in words.split()))
+                    for words in ("5 4 NODE target", "0 16384 NODE target", "-1 4 NODE target", "0 1 2 NODE target", "0 1 2",
+                                  "0 5 5 6 NODE target", "0 5 NODE target SLOTSRANGE 5 6 NODE target", "0 9000 NODE target",
+                                  "9000 9001 NODE target", "9000 9001 NODE source", "0 5 NODE source", "0 5 NODE x", "NODE target")]
+
+        self.assertEqual(errors(VALKEY.binary), errors(None))
+
     def test_a_valkey_target_is_refused(self):
         self.start(replicas=0, binaries=[None, VALKEY.binary, None], cluster_failback=None)
         self.assertIn(b"key by key", request(self.source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 9, "NODE", own_id(self.target)))

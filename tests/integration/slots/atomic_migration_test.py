@@ -198,7 +198,7 @@ class Failing(Steps):
         self.migrate(0, 99)
         self.assertEqual(1000, self.target.ask("DBSIZE"))
 
-    def test_a_target_at_maxmemory_keeps_its_own_keys(self):
+    def test_a_job_that_cannot_fit_evicts_nothing(self):
         self.start(replicas=0)
         fill(self.target, 1)
         for number in range(20):
@@ -242,13 +242,15 @@ class Failing(Steps):
     def test_invalid_commands_change_nothing(self):
         self.start(replicas=0)
         target = own_id(self.target)
-        for arguments, error in ((f"SLOTSRANGE 5 4 NODE {target}", "Invalid slot range"),
-                                 (f"SLOTSRANGE 0 16384 NODE {target}", "Invalid slot range"),
-                                 (f"SLOTSRANGE 0 1 2 NODE {target}", "No end slot"),
-                                 (f"SLOTSRANGE 0 5 5 6 NODE {target}", "multiple times"),
-                                 (f"SLOTSRANGE 0 5 NODE {target} SLOTSRANGE 5 6 NODE {target}", "already migrating slot 5"),
-                                 (f"SLOTSRANGE 0 9000 NODE {target}", "not served by the source"),
-                                 (f"SLOTSRANGE 0 5 NODE {own_id(self.source)}", "served by the target node already"),
+        for arguments, error in ((f"SLOTSRANGE 5 4 NODE {target}", "-ERR Start slot number 5 is greater than end slot number 4.\r\n"),
+                                 (f"SLOTSRANGE 0 16384 NODE {target}", "Invalid or out of range slot"),
+                                 ("SLOTSRANGE 0 1 2", "No end slot"),
+                                 (f"SLOTSRANGE 0 5 5 6 NODE {target}", "5-6 overlaps with previous range 0-5"),
+                                 (f"SLOTSRANGE 0 5 NODE {target} SLOTSRANGE 5 6 NODE {target}", "ranges in migrations overlap"),
+                                 (f"SLOTSRANGE 0 9000 NODE {target}", "span multiple shards"),
+                                 (f"SLOTSRANGE 9000 9001 NODE {target}", "Slots are not served by this node."),
+                                 (f"CHECK {target} 9-1", "syntax error"),
+                                 (f"SLOTSRANGE 0 5 NODE {own_id(self.source)}", "can not be this node"),
                                  (f"SLOTSRANGE 0 5 NODE {'1' * 40}", "Unknown node"),
                                  ("SLOTSRANGE 0 5 NODE x", "Invalid node name"),
                                  ("SLOTSRANGE 0 5", "syntax error")):

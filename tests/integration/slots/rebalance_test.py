@@ -3,6 +3,7 @@
 
 import logging
 import os
+import re
 import sys
 import threading
 import unittest
@@ -11,11 +12,14 @@ import redis
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import wait_until  # noqa: E402
+from testbed import request_bytes, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.common_data import LIBRARY  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.migration import MigrationTest, Router, digest, fill, jobs, own_slots, rebalance_status, wait_rebalanced  # noqa: E402
 from testbed.node_writer import NodeWriter  # noqa: E402
 from testbed.shards import find_shards  # noqa: E402
+from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.sync import pause, request, resume  # noqa: E402
 
 logging.disable()  # redis-py logs a traceback for each redirection that it follows.
@@ -55,10 +59,10 @@ class PythonWriter:
 
 
 class Rebalancing(MigrationTest):
-    def add_nodes(self, count):
+    def add_nodes(self, count, host=None):
         """Starts nodes that know only the seeds."""
         self.cluster.options["cluster-seeds"] = [server.address for server in self.primaries]
-        added = [self.cluster.launch().wait_ready() for _ in range(count)]
+        added = [self.cluster.launch(host=host).wait_ready() for _ in range(count)]
         wait_until(lambda: all(len(nodes(server)) == len(self.servers) for server in self.servers), 30, "the new nodes to join")
         self.cluster.wait_agreed()
         return added
@@ -174,6 +178,101 @@ class Operating(Rebalancing):
         self.assertEqual(5461, sum(server.ask("DBSIZE") for server in self.primaries))
         for primary in self.primaries:
             fill(primary, 1, own_slots(primary)[-1:])
+
+    def test_a_full_cache_is_drained_by_evicting(self):
+        self.start(replicas=0, maxmemory_policy="allkeys-lru")
+        self.target.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
+        for primary in self.primaries:
+            with primary.connect() as client:
+                for slot in own_slots(primary)[::10]:
+                    client.ask("SET", tag_of_slot(slot), "v" * 10_000, "EX", 10_000)
+            primary.ask("CONFIG", "SET", "maxmemory", primary.info()["used_memory"])
+        self.assertRegex(self.source.ask_text("CLUSTER", "DRAIN", "FORCE", "DRYRUN"), "will evict keys.*\nNo problems")
+        self.run_to_end(self.source, "DRAIN", "FORCE")
+        for primary in self.primaries[1:]:
+            self.assertGreater(int(primary.info()["evicted_keys"]), 200)
+            self.assertGreater(primary.ask("DBSIZE"), 400)
+
+    def test_a_shard_on_one_host_gets_a_warning_with_its_fix(self):
+        self.start(hosts=("127.0.0.1", "127.0.0.2", "127.0.0.3"), protected_mode="no")
+        self.add_nodes(2, "127.0.0.4")
+        (elsewhere,) = self.add_nodes(1, "127.0.0.5")
+        self.assertNotIn("on the host", self.source.ask_text("CLUSTER", "REBALANCE", "DRYRUN"))
+        plan = self.source.ask_text("CLUSTER", "REBALANCE", "EXCEPT", own_id(elsewhere))
+        self.assertIn("on the host 127.0.0.4", plan)
+        self.assertEqual("done", wait_rebalanced(self.source)["state"])
+        self.assertIn("kSameHost", findings(self.source))
+        elsewhere.kill()  # As a spare, it would replace the first replica that moves.
+        for primary_id, address in re.findall(r"CLUSTER REPLICATE (\w+) to .*?(127[\d.:]+)", plan):
+            next(server for server in self.servers if server.address == address).ask("CLUSTER", "REPLICATE", primary_id)
+        wait_until(lambda: "kSameHost" not in findings(self.source), 30, "the replicas to be swapped")
+
+
+class DryRuns(Rebalancing):
+    def problems(self, *command):
+        reply = self.source.ask_text("CLUSTER", *command, "DRYRUN")
+        found = "\n".join(line for line in reply.splitlines() if line.startswith("Problem: "))
+        self.assertIn("would fail" if found else "No problems", reply)
+        return found
+
+    def test_one_dry_run_names_all_permissions_that_the_real_run_needs(self):
+        self.start()
+        self.add_nodes(2)
+        for command, expected in (("REBALANCE", "+ping +psync +replconf +cluster|replicate +cluster|migrateslots "
+                                                "+cluster|getslotmigrations +cluster|syncslots"),
+                                  ("DRAIN", "+cluster|forget")):
+            for server in self.servers:
+                server.ask("ACL", "SETUSER", "mover", "on", ">secret")
+                server.ask("CONFIG", "SET", "masteruser", "mover", "masterauth", "secret")
+            missing = re.findall(r"Grant masteruser (\S+)", self.problems(command))
+            self.assertEqual(set(expected.split()), set(missing))
+            for server in self.servers:
+                server.ask("ACL", "SETUSER", "mover", *expected.split())
+            self.assertEqual("", self.problems(command))
+            self.run_to_end(self.source, command)
+            if command == "REBALANCE":
+                self.wait_settled()
+
+    def test_problems_on_other_nodes_are_reported_together(self):
+        self.start(replicas=0, cluster_replicas=0, cluster_node_timeout=600_000)
+        (added,) = self.add_nodes(1)
+        third = self.primaries[2]
+        for primary in self.primaries:
+            primary.ask("SET", tag_of_slot(own_slots(primary)[-1]), "v" * 3_000_000)
+        # The keys of one source would fit.
+        added.ask("CONFIG", "SET", "maxmemory", int(added.info()["used_memory"]) + 5_000_000)
+        self.source.ask("FUNCTION", "LOAD", LIBRARY)
+        self.target.ask("FUNCTION", "LOAD", LIBRARY + " ")
+        self.target.ask("CLUSTER", "SETSLOT", 10922, "MIGRATING", own_id(third))
+        third.ask("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong")
+        found = self.problems("REBALANCE")
+        for text in ("maxmemory leaves", "different versions of the library", "key by key", "WRONGPASS"):
+            self.assertIn(text, found)
+        self.assertEqual([], [job for server in self.servers for job in jobs(server)])
+
+        added.ask("CONFIG", "SET", "maxmemory", 0)
+        self.target.ask("FUNCTION", "FLUSH")
+        self.target.ask("CLUSTER", "SETSLOT", 10922, "STABLE")
+        third.ask("CONFIG", "SET", "masterauth", "")
+        self.assertEqual("", self.problems("REBALANCE"))
+        self.run_to_end(self.source, "REBALANCE")
+        third.kill()
+        self.assertIn(third.address, self.problems("DRAIN"))
+
+    def test_the_number_of_waiting_dry_runs_is_limited(self):
+        self.start(replicas=0, cluster_node_timeout=600_000)
+        pause(self.target)
+        clients = [self.enterContext(self.source.connect()) for _ in range(8)]
+        for client in clients:
+            client.send(request_bytes("CLUSTER", "DRAIN", "FORCE", "DRYRUN"))
+        wait_until(lambda: self.source.info()["blocked_clients"] == "8", 30, "the dry runs to start")
+        self.assertIn(b"Too many dry runs", request(self.source, "CLUSTER", "DRAIN", "FORCE", "DRYRUN"))
+        for client in clients[1:]:
+            client.close()
+        wait_until(lambda: self.source.info()["blocked_clients"] == "1", 30, "the clients to be closed")
+        resume(self.target)
+        self.assertIn(b"No problems", clients[0].read_reply())
+        self.assertEqual("", self.problems("DRAIN", "FORCE"))
 
 
 if __name__ == "__main__":

@@ -63,6 +63,12 @@ class Snapshots final : public SnapshotActions {
   };
   Result<void> snapshot_to_file(const RdbWriteOptions& what, bool temporary,
                                 std::function<void(FileOutcome)> done);
+  // Starts a background save that the user has not asked for, so its failure does not stop writes.
+  Result<void> try_save(std::function<void(FileOutcome)> done);
+  // Returns how many times this process has saved the RDB file.
+  [[nodiscard]] std::uint64_t completed_saves() const;
+  // Keeps save points from starting a save before this time. A later call replaces the time.
+  void defer_save_points(MonoTime until);
   // The base of the append-only file: everything, in `folder`, which ends with '/'. The caller gives the file
   // its name: should this process die, its child may come to an end when another one is at work there.
   Result<void> rewrite_base(const std::string& folder, std::function<void(FileOutcome)> done);
@@ -105,6 +111,9 @@ class Snapshots final : public SnapshotActions {
   [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by);
   // The dump at `path` has been loaded in part: it stays under another name.
   [[nodiscard]] Result<void> keep_original(const std::string& path);
+  // Makes a kept copy with the keys of these slots, and returns its path. If `is_in_rdb`, the copy is a link
+  // to the RDB file. Otherwise the keys are written to a new file before this function returns.
+  [[nodiscard]] Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb);
   void reset_statistics();
 
  private:

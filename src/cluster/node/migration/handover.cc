@@ -83,6 +83,7 @@ void Handover::update(const MigrationOwnerStatus& status, bool has_link, Now now
     store.forget_confirmations();
   }
   if (!self().is_primary()) store.set_unclaimed(false);
+  store.withhold_confirmation(status.is_saving_import);
   if (!is_acting_primary(now.mono)) {
     is_granted_ = false;
     store.renew_nonce();

@@ -147,7 +147,8 @@ std::string MarkStore::message_for(NodeIndex to, MonoTime now) const {
     const NodeIndex peer = topology_.find(marks_.peers.front());
     return !peer.is_none() && !health_.at(peer).hearsay;
   };
-  if (to == self().primary && digest_ != 0 && (!has_job() || knows_peer())) message.digest = digest_;
+  if (to == self().primary && digest_ != 0 && !withholds_confirmation_ && (!has_job() || knows_peer()))
+    message.digest = digest_;
   if (asks_ && is_handing_over() && self().is_primary()) {
     if (const auto peers = find_peers(); std::ranges::find(peers, to) != peers.end())
       message.question = {marks_.job, marks_.other_shard, marks_.peers.front(), announced_, nonce_};

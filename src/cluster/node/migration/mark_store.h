@@ -60,6 +60,8 @@ class MarkStore final : public Part {
   // Returns false if the replica may lack the marks of a running job.
   [[nodiscard]] bool is_up_to_date(const NodeId& replica) const;
   void forget_confirmations() { replicas_.clear(); }
+  // Keeps this replica from confirming its marks to its primary.
+  void withhold_confirmation(bool withholds) { withholds_confirmation_ = withholds; }
 
   // Sets the phase that heartbeats report to the other shard, and whether they ask for that shard's phase.
   // Returns true if either has changed.
@@ -97,6 +99,7 @@ class MarkStore final : public Part {
   std::uint64_t revision_ = 0;
   bool is_unclaimed_ = false;
   bool is_overdue_ = false;
+  bool withholds_confirmation_ = false;
   std::optional<NodeId> operators_choice_;
   std::optional<MigrationPhase> announced_;
   bool asks_ = false;

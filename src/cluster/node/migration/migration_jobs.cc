@@ -12,6 +12,7 @@
 #include "migration/handover.h"
 #include "migration/mark_store.h"
 #include "shown/decisions.h"
+#include "slots/slot_moves.h"
 
 namespace skein {
 
@@ -48,6 +49,10 @@ constexpr seconds kMaxWritePause{1};
 // Before the pause, a job waits this long for the replicas and the AOF of either end.
 constexpr seconds kMaxCatchUp{60};
 
+std::string describe_stray_keys(Slot slot) {
+  return fmt::format("The target has keys in slot {}. See redis-cli --cluster check", slot.value);
+}
+
 }  // namespace
 
 std::string MigrationJobs::find_unsupported_node(NodeIndex primary) const {
@@ -64,12 +69,29 @@ std::string MigrationJobs::find_unsupported_node(NodeIndex primary) const {
   return {};
 }
 
+std::string MigrationJobs::check_ownership(const SlotBitmap& slots) const {
+  const SlotBitmap foreign = slots - topology_.slots_of(kSelf);
+  if (foreign.empty()) return {};
+  const NodeIndex owner = topology_.owner(first_slot(foreign));
+  if (owner.is_none()) return fmt::format("Slot {} has no node served.", first_slot(foreign).value);
+  return (slots - topology_.slots_of(owner)).empty() ? "Slots are not served by this node."
+                                                     : "Requested slots span multiple shards";
+}
+
+std::optional<Slot> MigrationJobs::find_slot_with_keys(const SlotBitmap& slots) const {
+  std::optional<Slot> found;
+  slots.for_each([&](Slot slot) {
+    if (!found && keys_.keys_in(slot) > 0) found = slot;
+  });
+  return found;
+}
+
 std::string MigrationJobs::find_obstacle(const MigrationJob& job) const {
-  if (!self().is_primary()) return "Slot migration can only be used on primary nodes";
+  if (!self().is_primary()) return "Slot migration can only be used on primary nodes.";
   const NodeId& other_id = job.is_export ? job.target : job.source;
   const NodeIndex other = topology_.find(other_id);
   if (other.is_none()) return fmt::format("Unknown node name: {}", other_id.view());
-  if (other == kSelf) return "Slots are served by the target node already";
+  if (other == kSelf) return "Target node can not be this node.";
   const Node& node = topology_.node(other);
   if (!node.is_primary()) return fmt::format("Node {} is not a primary", name_node(node));
   if (node.has_failed()) return fmt::format("Node {} has failed", name_node(node));
@@ -88,11 +110,34 @@ std::string MigrationJobs::find_obstacle(const MigrationJob& job) const {
   return own.empty() ? find_unsupported_node(other) : own;
 }
 
+std::vector<std::string> MigrationJobs::check_job(const MigrationJob& job) const {
+  std::vector<std::string> obstacles{find_obstacle(job)};
+  if (job_ || !queue_.empty())
+    obstacles.emplace_back("Another slot migration is running. See CLUSTER GETSLOTMIGRATIONS");
+  if (const auto slot = find_slot_with_keys(job.slots - marks().leftovers); slot && !job.is_export)
+    obstacles.push_back(describe_stray_keys(*slot));
+  std::erase(obstacles, "");
+  return obstacles;
+}
+
+std::optional<Slot> MigrationJobs::find_leaving_slot(Slot from) const {
+  std::optional<Slot> found;
+  const auto consider = [&](Slot slot) {
+    if (slot >= from && (!found || slot < *found) && topology_.is_in_own_shard(slot)) found = slot;
+  };
+  for (const OpenSlot& open : topology_.migrating()) consider(open.slot);
+  if (!self().is_replica()) return found;
+  // The deletion of an exported slot's keys can reach a replica before the new owner's claim does.
+  if (marks().phase == MigrationPhase::kReleased) marks().slots.for_each(consider);
+  return found;
+}
+
 Result<std::vector<JobId>> MigrationJobs::start_exports(std::span<const MigrationRequest> requests, Now now) {
   // A slot belongs to at most one unfinished job, which limits the queue to 16,384 jobs.
   SlotBitmap moving = job_ && job_->is_export ? job_->slots : SlotBitmap{};
   for (const MigrationJob& queued : queue_) moving = moving | queued.slots;
   std::vector<MigrationJob> jobs;
+  SlotBitmap requested;
   for (const MigrationRequest& request : requests) {
     const MigrationJob job{.id = NodeId::parse(random_.hex(NodeId::kSize)).value_or(NodeId{}),
                            .is_export = true,
@@ -101,10 +146,13 @@ Result<std::vector<JobId>> MigrationJobs::start_exports(std::span<const Migratio
                            .target = request.target,
                            .created = now.wall,
                            .updated = now.wall};
+    if (const std::string error = check_ownership(job.slots); !error.empty() && self().is_primary())
+      return Error("ERR " + error);
     if (const std::string obstacle = find_obstacle(job); !obstacle.empty()) return Error("ERR " + obstacle);
     if (const SlotBitmap twice = moving & job.slots; !twice.empty())
       return Error(fmt::format("ERR I am already migrating slot {}.", first_slot(twice).value));
-    moving = moving | job.slots;
+    if (!(requested & job.slots).empty()) return Error("ERR Slot ranges in migrations overlap");
+    requested = requested | job.slots;
     jobs.push_back(job);
   }
   std::vector<JobId> ids;
@@ -138,15 +186,11 @@ Result<void> MigrationJobs::start_import(const NodeId& source, const JobId& job,
     return Error("TRYAGAIN The target is running another slot migration");
   if (job == marks().job) return Error("ERR A slot migration with this name has already run");
   if (const std::string obstacle = find_obstacle(import); !obstacle.empty()) return Error("ERR " + obstacle);
-  std::optional<Error> refusal;
-  slots.for_each([&](Slot slot) {
-    if (refusal || keys_.keys_in(slot) == 0) return;
-    refusal = Error(
-        marks().leftovers.has(slot)
-            ? "TRYAGAIN The target is still deleting the keys of an earlier migration"
-            : fmt::format("ERR The target has keys in slot {}. See redis-cli --cluster check", slot.value));
-  });
-  if (refusal) return *refusal;
+  if (const auto slot = find_slot_with_keys(slots)) {
+    return Error(marks().leftovers.has(*slot)
+                     ? "TRYAGAIN The target is still deleting the keys of an earlier migration"
+                     : "ERR " + describe_stray_keys(*slot));
+  }
   if (yields) {
     // The export's target may have seen its name already.
     job_->id = NodeId::parse(random_.hex(NodeId::kSize)).value_or(NodeId{});

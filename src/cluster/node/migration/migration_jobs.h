@@ -14,6 +14,7 @@ class Decisions;
 class Handover;
 class ManualFailoverState;
 class MarkStore;
+class SlotMoves;
 
 class MigrationJobs final : public Part, public SlotMigrator {
  public:
@@ -31,6 +32,8 @@ class MigrationJobs final : public Part, public SlotMigrator {
   Result<void> cancel_exports(Now now) override;
   Result<void> start_import(const NodeId& source, const JobId& job, const SlotBitmap& slots,
                             Now now) override;
+  [[nodiscard]] std::vector<std::string> check_job(const MigrationJob& job) const override;
+  [[nodiscard]] std::optional<Slot> find_leaving_slot(Slot from) const override;
   void on_link_message(LinkMessage message, std::string_view detail, Now now) override;
   void on_link_failed(std::string reason, Now now) override;
   void set_draining(bool is_draining) override;
@@ -48,6 +51,9 @@ class MigrationJobs final : public Part, public SlotMigrator {
   // Returns why the job cannot start or continue, or an empty string.
   [[nodiscard]] std::string find_obstacle(const MigrationJob& job) const;
   [[nodiscard]] std::string find_unsupported_node(NodeIndex primary) const;
+  // Returns Valkey's error text if this node does not own all of the slots, or an empty string.
+  [[nodiscard]] std::string check_ownership(const SlotBitmap& slots) const;
+  [[nodiscard]] std::optional<Slot> find_slot_with_keys(const SlotBitmap& slots) const;
 
   void start_next(Now now);
   void adopt_marks(Now now);

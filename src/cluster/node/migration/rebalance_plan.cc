@@ -1,6 +1,7 @@
 #include <skein/cluster/node/migration/rebalance_plan.h>
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -71,12 +72,22 @@ void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> n
                       std::vector<SlotShare>& shares) {
   const std::size_t shards = nodes.size() / (1 + replicas);
   std::ranges::sort(nodes, [](const auto& a, const auto& b) { return a.address < b.address; });
-  for (; nodes.size() > shards * (1 + replicas); nodes.pop_back()) plan.spares.push_back(nodes.back().id);
-  if (shards == 0) return;
   forming::HostsById hosts_by_id;
   for (const forming::PlanNode& node : nodes) {
     if (!hosts.empty()) hosts_by_id[node.id] = hosts[topology.find(node.id).value];
   }
+  // The spares come from the hosts with the most empty nodes, so that the new shards can span hosts.
+  const auto neighbors = [&](const forming::PlanNode& node) {
+    return hosts.empty() ? 0 : std::ranges::count_if(nodes, [&](const forming::PlanNode& other) {
+      return hosts_by_id.at(other.id) == hosts_by_id.at(node.id);
+    });
+  };
+  while (nodes.size() > shards * (1 + replicas)) {
+    const auto spare = std::ranges::max_element(nodes.rbegin(), nodes.rend(), {}, neighbors);
+    plan.spares.push_back(spare->id);
+    nodes.erase(std::next(spare).base());
+  }
+  if (shards == 0) return;
   const forming::Plan layout = forming::choose_plan(std::move(nodes), shards, Epoch{1}, {}, hosts_by_id);
   for (std::size_t i = 0; i < layout.nodes.size(); ++i) {
     const forming::PlanNode& node = layout.nodes[i];
@@ -85,6 +96,43 @@ void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> n
     } else {
       plan.pairings.push_back({node.id, layout.nodes[node.shard].id});
     }
+  }
+}
+
+// Warns of each shard that gets slots and has all its nodes on one host. The plan does not swap replicas,
+// because that would leave an existing shard without a synced replica for a while.
+void warn_of_shared_hosts(const Topology& topology, std::span<const std::string> hosts, RebalancePlan& plan) {
+  std::set<std::string_view> distinct(hosts.begin(), hosts.end());
+  distinct.erase("");
+  if (distinct.size() < 2) return;
+  const auto host = [&](const NodeId& id) -> const std::string& { return hosts[topology.find(id).value]; };
+  const auto name = [&](const NodeId& id) { return name_node(topology.node(topology.find(id))); };
+  std::vector<RebalancePlan::Pairing> pairs = plan.pairings;
+  topology.for_each_node([&](NodeIndex /*index*/, const Node& node) {
+    if (node.is_replica() && !node.primary.is_none() && !node.has_failed())
+      pairs.push_back({node.id, topology.node(node.primary).id});
+  });
+  std::set<NodeId> targets;
+  for (const RebalancePlan::Move& move : plan.moves) targets.insert(move.target);
+  for (const NodeId& target : targets) {
+    const std::string& shared = host(target);
+    const auto own = std::ranges::find(pairs, target, &RebalancePlan::Pairing::primary);
+    const auto is_elsewhere = [&](const auto& pair) {
+      return pair.primary == target && host(pair.replica) != shared;
+    };
+    if (own == pairs.end() || std::ranges::any_of(pairs, is_elsewhere)) continue;
+    const auto other = std::ranges::find_if(pairs, [&](const auto& pair) {
+      return host(pair.replica) != shared && host(pair.primary) != shared;
+    });
+    std::string fix = "Add a replica on another host";
+    if (other != pairs.end()) {
+      fix = fmt::format("After the run, send CLUSTER REPLICATE {} to {} and CLUSTER REPLICATE {} to {}",
+                        other->primary.view(), name(own->replica), target.view(), name(other->replica));
+      std::swap(own->replica, other->replica);
+    }
+    plan.warnings.push_back(fmt::format(
+        "{} and all its replicas are on the host {}, so this shard cannot survive the loss of that host. {}",
+        name(target), shared, fix));
   }
 }
 
@@ -111,6 +159,7 @@ std::string RebalancePlan::describe(const Topology& topology) const {
         "Leave {} empty, because a new shard needs more nodes. Start them, or lower cluster-replicas\n",
         name(spare));
   }
+  for (const std::string& warning : warnings) text += fmt::format("Warning: {}\n", warning);
   return text;
 }
 
@@ -143,6 +192,7 @@ Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const N
   for (std::size_t i = 0; i < shares.size(); ++i)
     shares[i].wanted = total / shares.size() + (i < total % shares.size() ? 1 : 0);
   plan.moves = match_shares(topology, std::move(shares));
+  warn_of_shared_hosts(topology, hosts, plan);
   return plan;
 }
 

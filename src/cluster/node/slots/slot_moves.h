@@ -35,6 +35,8 @@ class SlotMoves final : public Part {
   [[nodiscard]] StreamedMoves take_told_slots() { return std::exchange(told_, {}); }
   void forget_shown_slots() { shown_slots_.clear(), given_slots_ = {}, shown_by_ = {}, told_ = {}; }
   [[nodiscard]] bool has_arriving_slots_shown() const;
+  // Returns the open slots of this replica's primary.
+  [[nodiscard]] const std::vector<ShownSlot>& shown_slots() const { return shown_slots_; }
   [[nodiscard]] std::vector<ShownSlot> take_shown_slots() { return std::exchange(shown_slots_, {}); }
   [[nodiscard]] const SlotBitmap& given_slots() const { return given_slots_; }
   void take_arrived_slots(std::string_view slots);  // the slots our failed primary had been given last

@@ -60,6 +60,8 @@ struct MigrationOwnerStatus {
   std::optional<ReplOffset> fsynced;  // It is unset if there is no AOF.
   bool is_caught_up = false;          // So few writes are queued for the link that writers can be paused.
   std::size_t max_finished_jobs = 1000;
+  bool is_saving_import =
+      false;  // This replica must not confirm its marks until it has saved the imported keys.
 };
 
 // How a job affects access to the keys.
@@ -115,6 +117,12 @@ class SlotMigrator {
   // Handles ESTABLISH. An error that starts with TRYAGAIN is the message kBusy.
   virtual Result<void> start_import(const NodeId& source, const JobId& job, const SlotBitmap& slots,
                                     Now now) = 0;
+
+  // Returns the reasons why this node could not run its end of the job now.
+  [[nodiscard]] virtual std::vector<std::string> check_job(const MigrationJob& job) const = 0;
+  // Returns the first slot from `from` on that this shard owns, but whose keys may partly have left this
+  // node.
+  [[nodiscard]] virtual std::optional<Slot> find_leaving_slot(Slot from) const = 0;
 
   // `detail` is the sender's shard ID or, for kBusy, the reason.
   virtual void on_link_message(LinkMessage message, std::string_view detail, Now now) = 0;

@@ -26,9 +26,10 @@ struct RebalancePlan {
   std::vector<Move> moves;
   std::vector<NodeId> spares;  // Empty nodes that are too few for another shard.
   NodeId drained;              // The primary whose shard is removed at the end, if any.
+  std::vector<std::string> warnings;
 
   [[nodiscard]] std::size_t slot_count() const;
-  // Returns one line for each step. `topology` must be the one that was planned for.
+  // Returns one line for each step and warning. `topology` must be the one that was planned for.
   [[nodiscard]] std::string describe(const Topology& topology) const;
 };
 

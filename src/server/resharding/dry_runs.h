@@ -1,0 +1,78 @@
+// Answers CLUSTER REBALANCE DRYRUN and CLUSTER DRAIN DRYRUN, and the CHECK requests that they cause. A dry
+// run makes each connection of the real run from the node that would make it, so it finds wrong passwords,
+// missing permissions and unreachable ports. See docs/internals/slot-migration.md.
+#pragma once
+
+#include <deque>
+#include <list>
+
+#include <asio/steady_timer.hpp>
+
+#include <skein/cluster/node/migration/rebalance_plan.h>
+
+#include "migration_check.h"
+#include "node_client.h"
+
+namespace skein {
+
+class Session;
+class Turn;
+
+class DryRuns {
+ public:
+  struct Parts {
+    asio::io_context& loop;
+    const Settings& settings;
+    const Role& role;
+    const Turn& turn;
+    const MigrationCheck& check;
+  };
+  explicit DryRuns(Parts parts) : parts_(parts), timer_(parts.loop) {}
+
+  // If one of these two functions succeeds, the caller must suspend the client, which gets its reply later.
+  // The messages of errors are complete error replies.
+  Result<void> check_plan(Session& client, const RebalancePlan& plan, bool is_other_run_active);
+  // Checks that this node can move `slots` to `target` or, if there are none, become its replica.
+  Result<void> check_step(Session& client, const NodeId& target, const SlotBitmap& slots);
+  void on_closed(const Session& client);
+
+ private:
+  using OnReply = std::function<void(const Reply&)>;
+  struct Connection {
+    std::unique_ptr<NodeClient> client;
+    std::deque<OnReply> pending;
+    MonoTime heard_at{};
+    std::string failure;
+  };
+  struct Run {
+    Session* client = nullptr;
+    std::string plan;  // It is empty for `check_step`.
+    std::map<NodeId, Connection> connections;
+    std::map<NodeId, CheckReport> reports;
+  };
+
+  [[nodiscard]] const ClusterNode& node() const;
+  [[nodiscard]] std::string name_of(const NodeId& id) const;
+  Result<Run*> start(Session& client);
+
+  void delegate_step(Run& run, const NodeId& actor, const NodeId& target, const SlotBitmap& slots);
+  void check_own_step(Run& run, const NodeId& target, const SlotBitmap& slots);
+  void probe_target(Run& run, const NodeId& actor, const NodeId& target, const SlotBitmap& slots,
+                    const SlotSizes& sizes);
+  void probe_permission(Run& run, const NodeId& id, const std::vector<std::string>& command);
+  void report_error(Run& run, const NodeId& id, const Reply& error) const;
+  void report_unchecked(Run& run, const NodeId& id) const;
+
+  // A failed connection or a timeout arrives as an error reply.
+  void ask(Run& run, const NodeId& id, const std::vector<std::string>& command, OnReply on_reply);
+  void poll_later();
+  // Fails the requests of broken and silent connections. Returns true if no request is pending.
+  [[nodiscard]] static bool settle(Run& run);
+  void answer(Run& run) const;
+
+  Parts parts_;
+  asio::steady_timer timer_;
+  std::list<Run> runs_;
+};
+
+}  // namespace skein

@@ -1,0 +1,161 @@
+#include "migration_check.h"
+
+#include <unistd.h>
+
+#include <fmt/format.h>
+
+#include <skein/base/checksums.h>
+#include <skein/base/text.h>
+#include <skein/cluster/node/doctor.h>
+#include <skein/net/resp_client.h>
+#include <skein/scripting/functions.h>
+#include <skein/server/append_only/append_only.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/replication/replication.h>
+
+#include "import_link.h"
+#include "node/memory_limit.h"
+#include "node/role.h"
+
+namespace skein {
+
+namespace {
+
+double to_mebibytes(std::uint64_t bytes) { return static_cast<double>(bytes) / (1024 * 1024); }
+
+}  // namespace
+
+void CheckReport::write(ReplyWriter& reply) const {
+  std::vector<std::pair<std::string_view, std::string>> fields{{"needed", std::to_string(needed_bytes)}};
+  for (const std::string& text : problems) fields.emplace_back("problem", text);
+  for (const std::string& text : warnings) fields.emplace_back("warning", text);
+  for (const auto& [name, checksums] : names) {
+    for (const std::string& checksum : checksums)
+      fields.emplace_back("name", fmt::format("{} {}", checksum, name));
+  }
+  if (available_bytes) fields.emplace_back("available", std::to_string(*available_bytes));
+  if (source_has_aof) fields.emplace_back("source-has-aof", "");
+  if (target_lacks_aof) fields.emplace_back("target-lacks-aof", "");
+  reply.array(2 * fields.size());
+  for (const auto& [name, value] : fields) {
+    reply.bulk(name);
+    reply.bulk(value);
+  }
+}
+
+void CheckReport::merge(const Reply& reply) {
+  for (std::size_t at = 0; at + 1 < reply.parts.size(); at += 2) {
+    const std::string& field = reply.parts[at].text;
+    std::string_view value = reply.parts[at + 1].text;
+    if (field == "needed") needed_bytes += parse_uint64(value).value_or(0);
+    if (field == "problem") problems.emplace(value);
+    if (field == "warning") warnings.emplace(value);
+    if (field == "available") available_bytes = parse_uint64(value);
+    if (field == "source-has-aof") source_has_aof = true;
+    if (field == "target-lacks-aof") target_lacks_aof = true;
+    if (field != "name") continue;
+    const std::string_view checksum = take_until(' ', value);
+    names[std::string(value)].emplace(checksum);
+  }
+}
+
+void CheckReport::conclude(const std::string& target_name) {
+  for (const auto& [name, checksums] : names) {
+    if (checksums.size() < 2) continue;
+    problems.insert(fmt::format(
+        "{}: This node and its sources have different versions of the {}. Load the same libraries on all primaries",
+        target_name, name));
+  }
+  if (available_bytes && needed_bytes > *available_bytes) {
+    problems.insert(
+        fmt::format("{}: The imported keys need about {:.1f} MiB, but maxmemory leaves {:.1f} MiB. Raise it",
+                    target_name, to_mebibytes(needed_bytes), to_mebibytes(*available_bytes)));
+  }
+  if (source_has_aof && target_lacks_aof) {
+    warnings.insert(fmt::format(
+        "{}: This node has no AOF, unlike its source, so a crash can lose more writes. Set appendonly yes",
+        target_name));
+  }
+}
+
+void MigrationCheck::add_problem(std::string_view text, CheckReport& report) const {
+  report.problems.insert(
+      fmt::format("{}: {}", name_node(parts_.role.cluster().node().topology().self()), text));
+}
+
+void MigrationCheck::check_either_end(bool is_export, const NodeId& other, const SlotBitmap& slots,
+                                      CheckReport& report) const {
+  ClusterNode& node = parts_.role.cluster().node();
+  const MigrationJob job{.id = {},
+                         .is_export = is_export,
+                         .slots = slots,
+                         .source = is_export ? node.id() : other,
+                         .target = is_export ? other : node.id()};
+  for (const std::string& obstacle : node.migrator().check_job(job)) add_problem(obstacle, report);
+  const auto replicas = std::ranges::count_if(node.topology().replicas_of(kSelf), [&](NodeIndex replica) {
+    return !node.topology().node(replica).has_failed();
+  });
+  if (parts_.replication.replicas().count() < static_cast<std::size_t>(replicas))
+    add_problem("A replica of this node is not connected to it. See CLUSTER DOCTOR on that replica", report);
+  for (const auto& [name, library] : parts_.functions.libraries().all()) {
+    const std::string checksum = std::to_string(crc64(0, *library.code));
+    report.names["library " + name].insert(checksum);
+    for (const RegisteredFunction& function : library.functions)
+      report.names["function " + to_lower(function.name)].insert(checksum);
+  }
+}
+
+SlotSizes MigrationCheck::check_source(const NodeId& target, const SlotBitmap& slots,
+                                       CheckReport& report) const {
+  check_either_end(true, target, slots, report);
+  report.source_has_aof = report.source_has_aof || parts_.settings.appendonly;
+  return estimate_slot_sizes(parts_.keyspace.db(0), slots);
+}
+
+void MigrationCheck::check_target(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
+                                  CheckReport& report) const {
+  check_either_end(false, source, slots, report);
+  check_memory(sizes, report);
+  const Settings& settings = parts_.settings;
+  report.target_lacks_aof = !settings.appendonly;
+  if (const std::string& error = parts_.append_only.write_error(); !error.empty())
+    add_problem("This node cannot write its AOF: " + error, report);
+  if (!settings.appendonly && !settings.save.empty() &&
+      (!parts_.snapshots.persistence_facts().last_background_ok || ::access(settings.dir.c_str(), W_OK) != 0))
+    add_problem("This node cannot save its RDB file. Check its log and its dir, and run BGSAVE", report);
+}
+
+void MigrationCheck::check_memory(const SlotSizes& sizes, CheckReport& report) const {
+  const Settings& settings = parts_.settings;
+  if (settings.maxmemory == 0) return;
+  const std::size_t margin = ImportLink::memory_margin(settings);
+  const std::uint64_t available = std::max(parts_.memory.free_bytes(), margin) - margin;
+  const auto rule = eviction_rule(settings.maxmemory_policy, settings.maxmemory_samples);
+  if (!rule) {
+    report.needed_bytes = sizes.total;
+    report.available_bytes = available;
+    return;
+  }
+  const Topology& topology = parts_.role.cluster().node().topology();
+  if (rule->expiring_only) {
+    const SlotSizes own = estimate_slot_sizes(parts_.keyspace.db(0), topology.slots_of(kSelf));
+    report.needed_bytes = sizes.without_ttl;
+    report.available_bytes = available + own.total - std::min(own.total, own.without_ttl);
+  }
+  // Imported keys can be evicted only after their job has ended.
+  if (!parts_.memory.fits(sizes.largest_job)) {
+    add_problem(fmt::format("One job needs about {:.1f} MiB, which eviction cannot free. Raise maxmemory",
+                            to_mebibytes(sizes.largest_job)),
+                report);
+  } else if (sizes.total > available) {
+    report.warnings.insert(name_node(topology.self()) +
+                           ": This node will evict keys to stay within maxmemory");
+  }
+}
+
+void MigrationCheck::check_new_replica(CheckReport& report) const {
+  if (parts_.keyspace.total_keys() > 0)
+    add_problem("This node has keys, so it cannot become a replica", report);
+}
+
+}  // namespace skein

@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+"""Keys that were on disk before their slot moved are on disk afterwards, and loaded keys are not discarded without a copy."""
+
+import os
+import shutil
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server, wait_until  # noqa: E402
+from testbed.clusters import own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.migration import MigrationTest, Router, fill, hidden_keys, jobs, start_migration, wait_finished  # noqa: E402
+from testbed.slots import tag_of_slot  # noqa: E402
+from testbed.sync import pause, resume, wait_reply  # noqa: E402
+
+KEY = f"{{{tag_of_slot(5)}}}:5"  # The tests move slots 0 to 99.
+
+
+def ask_file(path, *command):
+    """Runs a command on the data in an RDB file."""
+    server = Server()
+    shutil.copy(path, server.folder / "dump.rdb")
+    with server:
+        return server.ask(*command)
+
+
+class Durability(MigrationTest):
+    def start_with_saved_keys(self, replicas=0, **options):
+        self.start(replicas, **({"save": "3600 1"} | options))
+        fill(self.source, 10, range(101))
+        self.source.ask("SAVE")
+
+    def kill_all(self):
+        for server in self.servers:
+            server.kill()
+
+    def assert_kept(self, server, logged_keys, keys_in_copy):
+        wait_until(lambda: f"Discarding {logged_keys} keys" in server.log(), 30, "the log line")
+        (copy,) = server.folder.glob("dump.rdb.kept-*")
+        self.assertIn(copy.name, server.log())
+        self.assertIn("kKeptCopies", findings(server))
+        self.assertEqual(keys_in_copy, ask_file(copy, "DBSIZE"))
+        wait_until(lambda: hidden_keys(server) == server.ask("CLUSTER", "COUNTKEYSINSLOT", 5) == 0, 30, "the deletion")
+
+    def test_all_nodes_are_killed_right_after_a_migration(self):
+        self.start_with_saved_keys(replicas=1)
+        replica = self.replica_of[self.target]
+        replica.ask("CONFIG", "SET", "rdb-key-save-delay", 500)
+        self.migrate(0, 99)
+        self.kill_all()
+        self.assertEqual(1000, ask_file(replica.folder / "dump.rdb", "DBSIZE"))
+        for server in self.servers:
+            server.start()
+        self.wait_settled()
+        with Router(self.servers) as router:
+            self.assertEqual(b"value-5", router.ask("GET", KEY))
+        self.assertEqual(1000, self.target.ask("DBSIZE"))
+        self.assert_kept(self.source, 1000, 1010)
+
+    def test_the_target_saves_again_if_the_source_saves_newer_writes(self):
+        self.start_with_saved_keys(save="")
+        self.target.ask("CONFIG", "SET", "rdb-key-save-delay", 3000)
+        start_migration(self.source, self.target, 0, 99)
+        wait_until(lambda: self.target.info()["rdb_saves"] == "1", 30, "the target to start saving")
+        self.target.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+        pause(self.target)
+        with self.source.connect() as client:
+            client.ask("SET", KEY, "newer")
+            client.ask("SAVE")
+        self.assertIn("target to save", jobs(self.source)[0]["message"])
+        resume(self.target)
+        self.assertEqual("success", wait_finished(self.source)["state"])
+        self.kill_all()
+        self.assertEqual(b"newer", ask_file(self.target.folder / "dump.rdb", "GET", KEY))
+
+    def test_a_target_that_cannot_save_gets_no_slots_and_still_accepts_writes(self):
+        self.start_with_saved_keys()
+        obstacle = self.target.folder / "dump.rdb"
+        obstacle.mkdir()
+        start_migration(self.source, self.target, 0, 99)
+        self.assertIn("could not save its RDB file", wait_finished(self.source)["message"])
+        self.assertEqual(b"value-5", self.source.ask("GET", KEY))
+        self.assertEqual(b"OK", self.target.ask("SET", tag_of_slot(6000), 1))
+        self.target.ask("CONFIG", "SET", "save", "")
+        self.migrate(100, 100)
+        self.assertIn("has persistence turned off", self.source.log())
+        obstacle.rmdir()
+        self.migrate(0, 99)
+        self.assertEqual(1011, ask_file(obstacle, "DBSIZE"))
+
+    def test_a_cache_writes_no_file_and_a_key_by_key_import_is_saved(self):
+        self.start(replicas=0)
+        fill(self.source, 5, [5, 200])
+        self.migrate(200, 200)
+        self.assertEqual("0", self.target.info()["rdb_saves"])
+        third = self.primaries[2]
+        third.ask("CONFIG", "SET", "save", "3600 1")
+        third.ask("CLUSTER", "SETSLOT", 5, "IMPORTING", own_id(self.source))
+        self.source.ask("MIGRATE", third.host, third.port, KEY, 0, 60_000)
+        third.ask("CLUSTER", "SETSLOT", 5, "NODE", own_id(third))
+        wait_until((third.folder / "dump.rdb").exists, 30, "the save")
+        self.assertEqual(b"value-5", ask_file(third.folder / "dump.rdb", "GET", KEY))
+
+    def test_keys_from_an_old_aof_stay_until_their_copy_is_written(self):
+        self.start(replicas=0, appendonly="yes", appendfsync="always")
+        fill(self.source, 10, range(101))
+        aof, old = self.source.folder / "appendonlydir", self.source.folder / "old"
+        shutil.copytree(aof, old)
+        self.migrate(0, 99)
+        self.kill_all()
+        shutil.rmtree(aof)
+        old.rename(aof)
+        # This name is too long for the suffix of a copy.
+        self.source.options["dbfilename"] = "d" * 240
+        self.source.options["enable-protected-configs"] = "yes"
+        for server in self.servers:
+            server.start()
+        wait_reply(self.target, f"GET {KEY}", b"$7\r\nvalue-5")
+        self.assertIn("Cannot keep a copy of 1000 keys", self.source.log())
+        self.assertEqual(1000, hidden_keys(self.source))
+        self.source.ask("CONFIG", "SET", "dbfilename", "dump.rdb")
+        self.assert_kept(self.source, 1000, 1000)
+
+    def test_loaded_keys_are_kept_if_a_claim_takes_their_slot_but_not_if_they_migrate(self):
+        self.start_with_saved_keys()
+        self.source.kill()
+        self.source.start()
+        self.cluster.wait_agreed()
+        self.migrate(50, 99)
+        self.wait_settled()
+        self.assertNotIn("kKeptCopies", findings(self.source))
+        self.target.ask("CLUSTER", "SETSLOT", 5, "IMPORTING", own_id(self.source))
+        self.target.ask("CLUSTER", "SETSLOT", 5, "NODE", own_id(self.target))
+        self.assert_kept(self.source, 10, 1010)
+
+
+if __name__ == "__main__":
+    unittest.main()
