@@ -31,7 +31,7 @@ deep_asan() {
 # freeing memory.
 deep_tsan() {
   local status=0
-  build tsan skein-server unit_net unit_disk unit_server
+  build tsan integration_programs unit_net unit_disk unit_server
   run_in_process tsan -R '^unit_(net|disk|server)$' || status=1
   run_end_to_end tsan -j "$((cores < 9 ? cores + 1 : 10))" \
     -L '^(quick|area_(cluster|encryption|keyspace|persistence|process|replicas|scripts|threads))$' || status=1
@@ -154,6 +154,13 @@ deep_migration() {
   SKEIN_BACKUP_KEYS_PER_SLOT=306 /usr/bin/python3 tests/integration/persistence/backup_test.py -k into_five
 }
 
+# The property test of data paths, with a new seed, more chains, and each pair of optional features.
+deep_paths() {
+  build release integration_programs
+  seq 4 | SKEIN_SEED=${SKEIN_SEED:-$RANDOM} SKEIN_CHAINS=20 SKEIN_FEATURE_PAIRS=1 \
+    xargs -P 4 -I{} env SKEIN_SHARD={}/4 /usr/bin/python3 tests/integration/data_paths/data_paths_test.py
+}
+
 deep_conformance() {
   build release skein-server
   SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
@@ -207,7 +214,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan threads trials faults migration conformance differential hostile scripts families encryption packages arm64)
+serving=(fresh asan tsan threads trials faults migration paths conformance differential hostile scripts families encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

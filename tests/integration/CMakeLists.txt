@@ -10,6 +10,9 @@ set(environment SKEIN_SERVER=$<TARGET_FILE:skein-server> SKEIN_BUILD=${CMAKE_BIN
                 PYTHONDONTWRITEBYTECODE=1)
 
 add_custom_target(integration_programs DEPENDS skein-server)
+# The clock is built without skein_flags, so that it needs no sanitizer runtime and can be preloaded into any build.
+add_library(manual_clock MODULE data_paths/manual_clock.cc)
+add_dependencies(integration_programs manual_clock)
 # The recorder is loaded with LD_PRELOAD, which conflicts with a sanitizer's runtime.
 if(NOT SKEIN_SANITIZE)
   add_library(disk_recorder MODULE power/disk_recorder.cc)
@@ -71,6 +74,8 @@ integration_test(cluster/forming_test 240 SHARDS 2)
 integration_test(cluster/membership_test 180)
 integration_test(cluster/node_identity_test 180 SHARDS 2)
 integration_test(cluster/seed_names_test 180)
+
+integration_test(data_paths/data_paths_test 180 AREA persistence HEAVY SHARDS 3)
 
 integration_test(differential 300 AREA commands HEAVY ARGS --count 30000 --seed 1)
 

@@ -48,20 +48,26 @@ READERS = {
 }
 
 
-def read_contents(client):
-    """Returns the selected database as a flat dictionary. Each of its keys is a tuple that starts with a key's name."""
+def read_values(client):
+    """Returns the name, type, expiry time and value of each key. The value of a stream is the reply to XINFO STREAM FULL."""
     names = ask_all(client, [["KEYS", "*"]])[0]
     facts = ask_all(client, [[command, name] for name in names for command in ("TYPE", "PEXPIRETIME")])
     keys = [(name, kind, expiry) for name, kind, expiry in zip(names, facts[::2], facts[1::2]) if kind != b"none"]
     values = ask_all(client, [["XINFO", "STREAM", name, "FULL", "COUNT", 0] if kind == b"stream" else
                               [READERS[kind][0], name, *READERS[kind][1]] for name, kind, _ in keys])
+    return [(name, kind, expiry, value if kind == b"stream" else READERS[kind][2](value))
+            for (name, kind, expiry), value in zip(keys, values)]
+
+
+def read_contents(client):
+    """Returns the selected database as a flat dictionary. Each of its keys is a tuple that starts with a key's name."""
     contents = {}
-    for (name, kind, expiry), value in zip(keys, values):
+    for name, kind, expiry, value in read_values(client):
         contents[name, "expiry"] = expiry
         if kind == b"stream":
             contents |= {(name, part): each for part, each in stream_contents(value).items()}
         else:
-            contents[name, kind] = READERS[kind][2](value)
+            contents[name, kind] = value
     return contents
 
 
