@@ -48,9 +48,10 @@ OwnedEntry make_skeleton(const Stream& stream) {
     copy.entries_read = group.entries_read;
     for (const auto& [consumer_name, consumer] : group.consumers())
       copy.add_consumer(consumer_name, consumer.seen)->active = consumer.active;
-    group.pending().walk({}, [&](PendingEntry entry) {
+    group.walk_in_restore_order([&](PendingEntry entry) {
       // A client's XCLAIM cannot create an entry that XNACK has released.
-      if (++pending > kPendingInSkeleton && !entry.consumer->is_placeholder()) return true;
+      if (++pending > kPendingInSkeleton && !entry.is_released() && !entry.consumer->is_placeholder())
+        return true;
       entry.consumer = copy.find_consumer(entry.consumer->name);
       copy.add_pending(entry);
       return true;
@@ -126,7 +127,7 @@ class StreamWriter {
   }
 
   void claim_existing(std::string_view name, const StreamGroup& group, StreamGroup& written) {
-    group.pending().walk({}, [&](const PendingEntry& entry) {
+    group.walk_in_restore_order([&](const PendingEntry& entry) {
       if (written.find_pending(entry.id) == nullptr && stream_.has(entry.id)) claim(name, entry);
       return true;
     });

@@ -73,7 +73,7 @@ class ReleaseOrder(Case):
         for way in ("LOADAOF", "RELOAD"):
             server.ask("DEBUG", way)
             self.assert_order(server)
-        for preamble in ("yes",):
+        for preamble in ("yes", "no"):
             server.ask("CONFIG", "SET", "aof-use-rdb-preamble", preamble)
             server.ask("BGREWRITEAOF")
             server.wait_rewritten()
