@@ -1,6 +1,7 @@
 """Reads all data of a server, and predicts what is left of it at a later time."""
 
 import collections
+import functools
 
 from diffing.contents import ask_all, pairs, read_values, stream_contents
 
@@ -19,8 +20,8 @@ def databases(client):
         yield number
 
 
-def read_dataset(server):
-    """Returns an Item for each pair of database and key."""
+def read_dataset(server, scratch):
+    """Returns an Item for each pair of database and key. `scratch` is a standalone server whose keys may be overwritten."""
     with server.connect() as client:
         client.request("READONLY")
         dataset = {(LIBRARIES, each[b"library_name"]): Item(b"library", -1, each[b"library_code"])
@@ -33,17 +34,27 @@ def read_dataset(server):
                 if kind == b"hash":
                     value = dict(zip(value, zip(value.values(), next(times), strict=True)))
                 elif kind == b"stream":
-                    value = stream_contents(value) | group_details(value)
+                    value = stream_contents(value) | group_details(value, functools.partial(claim_order, client, name, scratch))
                 dataset[db, name] = Item(kind, expiry, value)
     return dataset
 
 
-def group_details(stream):
+def claim_order(client, name, scratch, group):
+    """Returns the order in which a consumer would get the pending entries. Finding it changes the stream, so this uses a copy."""
+    with scratch.connect() as other:
+        other.ask("RESTORE", "copy", 0, client.ask("DUMP", name), "REPLACE")
+        claimed = ask_all(other, [["XREADGROUP", "GROUP", group, "reader", "COUNT", 20, "CLAIM", 0, "STREAMS", "copy", ">"]])[0]
+    return claimed and [entry[0] for entry in claimed[0][1]]
+
+
+def group_details(stream, read_claim_order):
     """Returns the state of consumer groups that only servers of one version and with one clock agree on."""
     details = {}
     for group in map(pairs, pairs(stream)[b"groups"]):
         details[group[b"name"], "entries read and lag"] = group[b"entries-read"], group[b"lag"]
         details[group[b"name"], "delivery times"] = [entry[2] for entry in group[b"pending"]]
+        if sum(entry[1] == b"" for entry in group[b"pending"]) > 1:
+            details[group[b"name"], "order of released entries"] = read_claim_order(group[b"name"])
     return details
 
 

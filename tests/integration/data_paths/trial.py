@@ -91,7 +91,7 @@ class Trial(contextlib.ExitStack):
         super().__init__()
         self.random, self.in_cluster, self.expires, self.features = Random(seed), in_cluster, expires, features
         self.nodes, self.replicas = [], {}
-        self.primary = self.expected = self.workload = None
+        self.primary = self.expected = self.workload = self.scratch = None
         self.folder = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="skein-test-")))
         with open(self.folder / "clock", "w+b") as file:
             file.truncate(16)
@@ -108,7 +108,8 @@ class Trial(contextlib.ExitStack):
 
     def begin(self, **options):
         """Starts the first node, and fills it."""
-        self.workload = Workload(self.random, self._launch(Node(**OPTIONS, prefix=self.prefix)), self.in_cluster, self.tick)
+        self.scratch = self._launch(Node(**OPTIONS, prefix=self.prefix))
+        self.workload = Workload(self.random, self.scratch, self.in_cluster, self.tick)
         self.primary = self.start_node(**options)
         self.take_all_slots(self.primary)
         self.write(flush=True)
@@ -206,7 +207,7 @@ class Trial(contextlib.ExitStack):
                 replies_to(client, list(create_large_values(self.workload.new_prefix(), self.random)))
         if "maxmemory" in self.features:
             self._evict_some()
-        self.expected = read_dataset(self.primary)
+        self.expected = read_dataset(self.primary, self.scratch)
 
     def _evict_some(self):
         evicted = self.primary.info()["evicted_keys"]
@@ -240,7 +241,7 @@ class Trial(contextlib.ExitStack):
                 idle.read_until_closed()
 
     def check(self, node):
-        found = differences(remaining_at(self.expected, self.clock.value), read_dataset(node))
+        found = differences(remaining_at(self.expected, self.clock.value), read_dataset(node, self.scratch))
         lines = [f"{len(found)} keys differ at time {self.clock.value} on {' '.join(node.command_line())}"]
         for (db, name), expected, actual in found[:3]:
             if expected and actual and expected[:2] == actual[:2] and isinstance(actual.value, dict):

@@ -96,6 +96,8 @@ def stream(key, random):
         yield ["XGROUP", "CREATE", key, group, 0]
         for consumer in ("c1", "c2")[:random.randint(0, 3)]:
             yield ["XREADGROUP", "GROUP", group, consumer, "COUNT", random.randint(1, 4), "STREAMS", key, ">"]
+        if random.random() < 0.2:
+            yield ["XNACK", key, group, "FAIL", "IDS", 5, *random.sample(range(1, LAST_STREAM_ID + 1), 5)]
 
 
 CREATORS = {b"@string": string, b"@bitmap": string, b"@hash": hash_value, b"@list": list_value, b"@set": set_value,
