@@ -89,7 +89,9 @@ def aof_rewrite(trial):
 
 
 def aof_rewrite_as_commands(trial):
+    trial.primary.ask("FUNCTION", "FLUSH")  # A base with function libraries is always an RDB file.
     rewrite_aof(trial, "no")
+    assert list(trial.primary.folder.glob("appendonlydir/*.base.aof"))
     restart(trial)
 
 
