@@ -1,5 +1,6 @@
 #include <skein/server/append_only/read_only_replay.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -15,11 +16,28 @@ namespace skein {
 
 namespace {
 
+// Returns whether a line in that byte range, other than the first, looks like the start of a command.
+Result<bool> has_command_after(const std::string& path, std::uint64_t begin, std::uint64_t end) {
+  constexpr std::uint64_t kChunkBytes = std::uint64_t{1} << 20;
+  constexpr std::uint64_t kOverlapBytes = 32;
+  const auto file = FileReader::open(path);
+  if (!file) return file.error();
+  for (std::uint64_t offset = begin; offset < end; offset += kChunkBytes) {
+    std::string bytes(std::min(end - offset, kChunkBytes + kOverlapBytes), '\0');
+    if (const auto size = file->read_at(offset, bytes); !size) return size.error();
+    for (std::size_t at = bytes.find("\n*"); at != std::string::npos; at = bytes.find("\n*", at + 1)) {
+      const std::size_t after = bytes.find_first_not_of("0123456789", at + 2);
+      if (after != std::string::npos && after > at + 2 && bytes.compare(after, 3, "\r\n$") == 0) return true;
+    }
+  }
+  return false;
+}
+
 class ReadOnlyLoader {
  public:
   explicit ReadOnlyLoader(const ReadOnlyReplay& request) : request_(request) {}
 
-  Result<std::vector<std::string>> run() {
+  Result<ReplayReport> run() {
     for (const std::string& path : request_.paths) {
       const auto file = FileReader::open(path);
       if (!file) return file.error();
@@ -35,7 +53,7 @@ class ReadOnlyLoader {
     for (const Part& part : parts_) {
       if (auto replayed = replay(part); !replayed) return replayed.error().within(part.path);
     }
-    return std::move(warnings_);
+    return std::move(report_);
   }
 
  private:
@@ -87,6 +105,7 @@ class ReadOnlyLoader {
       }
       // Damage after the flush matters too, because it may hide a later one.
       if (is_corrupt(parts_[i], *file)) return corrupt_at(file->valid_until()).within(parts_[i].path);
+      if (auto noted = note_hidden_commands(parts_[i], *file); !noted) return noted;
     }
     if (!flush_part)
       return Error(
@@ -94,7 +113,7 @@ class ReadOnlyLoader {
           ": the AOF has no FLUSHALL or FLUSHDB. If it was rewritten since the flush, it no longer has the earlier data");
     parts_.resize(*flush_part + 1);
     parts_.back().end = flush_offset;
-    warnings_.push_back(
+    report_.warnings.push_back(
         fmt::format("{}: stopping before the flush at offset {}. Later writes that are left out: {}",
                     parts_.back().path, flush_offset, later_writes));
     return {};
@@ -112,6 +131,18 @@ class ReadOnlyLoader {
            (file.is_damaged() || lost_exec_in_edit || &part != &parts_.back() || !request_.allows_truncation);
   }
 
+  // Without checksums, a corrupt length makes the rest of the file look like one incomplete command.
+  Result<void> note_hidden_commands(const Part& part, const CommandFile& file) {
+    if (!ends_early(part, file)) return {};
+    const auto found = has_command_after(part.path, file.offset(), part.end);
+    if (!found) return found.error();
+    if (*found)
+      report_.losses.push_back(fmt::format(
+          "{} appears to be corrupt: the command at offset {} is incomplete, but other commands follow it",
+          part.path, file.offset()));
+    return {};
+  }
+
   Result<void> replay(const Part& part) {
     auto opened = AofReplay::open({request_.keyspace, request_.dispatcher, request_.facts}, part.path,
                                   part.begin, edits_, part.end);
@@ -126,13 +157,14 @@ class ReadOnlyLoader {
       request_.progress(file.read() - before);
     }
     if (is_corrupt(part, file)) return corrupt_at(file.valid_until());
+    if (auto noted = note_hidden_commands(part, file); !noted) return noted;
     if (ends_early(part, file))
-      warnings_.push_back(
+      report_.warnings.push_back(
           fmt::format("{} ends with an incomplete command or transaction of {} bytes, which is left out",
                       part.path, part.end - file.valid_until()));
     if (commands.errors() > 0)
-      warnings_.push_back(fmt::format("{}: {} commands failed, the first {}", part.path, commands.errors(),
-                                      commands.first_error()));
+      report_.losses.push_back(fmt::format("{}: {} commands failed, the first {}", part.path,
+                                           commands.errors(), commands.first_error()));
     edits_ = file.reader().edits();
     return {};
   }
@@ -140,13 +172,11 @@ class ReadOnlyLoader {
   const ReadOnlyReplay& request_;
   std::vector<Part> parts_;
   append_only::Edits edits_;
-  std::vector<std::string> warnings_;
+  ReplayReport report_;
 };
 
 }  // namespace
 
-Result<std::vector<std::string>> replay_read_only(const ReadOnlyReplay& request) {
-  return ReadOnlyLoader(request).run();
-}
+Result<ReplayReport> replay_read_only(const ReadOnlyReplay& request) { return ReadOnlyLoader(request).run(); }
 
 }  // namespace skein

@@ -23,6 +23,7 @@ void DumpSummary::count_key(int db, const Entry& entry, UnixMillis now) {
     return;
   }
   databases.insert(db);
+  used_slots.set(slot_of_key(entry.key()));
   if (db == 0 && entry.key() == backup::kRestoreMarker) has_restore_marker = true;
 }
 
@@ -59,6 +60,7 @@ Result<void> DumpScanner::feed(std::string_view bytes) {
 
 Result<void> DumpScanner::finish() {
   if (auto complete = loader_.finish(); !complete) return complete;
+  summary_.trailing_bytes = loader_.scraps();
   summary_.libraries = loader_.facts().functions;
   if (const auto& replication = loader_.facts().replication) summary_.replication_id = replication->id;
   return {};

@@ -16,11 +16,13 @@ namespace skein {
 // Describes the content of one shard's RDB file or AOF.
 struct DumpSummary {
   std::uint64_t bytes = 0;
+  std::uint64_t trailing_bytes = 0;  // The bytes of an RDB file after the end of the snapshot.
   std::uint32_t crc32c = 0;
   std::uint64_t keys = 0;  // The keys in the shard's slots, including the expired ones.
   std::uint64_t expired_keys = 0;
   std::uint64_t foreign_keys = 0;  // The keys in other slots, which a slot migration can leave behind.
   std::set<int> databases;         // Those with keys that have not expired.
+  SlotBitmap used_slots;           // Those with keys that have not expired.
   std::vector<std::string> libraries;
   std::optional<ReplicationId> replication_id;
   bool has_restore_marker = false;
@@ -41,8 +43,6 @@ class DumpScanner {
   Result<void> finish();
 
   [[nodiscard]] const DumpSummary& summary() const { return summary_; }
-  // Returns the number of bytes after the end of the snapshot.
-  [[nodiscard]] std::uint64_t trailing_bytes() const { return loader_.scraps(); }
 
  private:
   void on_entry(int db, const Entry& entry);

@@ -1,11 +1,13 @@
 #include "find_sources.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <skein/append_only/manifest.h>
+#include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "file_input.h"
@@ -22,16 +24,57 @@ bool is_part_of_aof(std::string_view name) {
   return name.ends_with(".base.rdb") || name.ends_with(".base.aof") || name.ends_with(".incr.aof");
 }
 
+Result<append_only::Manifest> read_aof_manifest(const fs::path& path) {
+  const auto text = read_file_part(path, 0, backup::kMaxManifestBytes + 1);
+  if (!text) return text.error();
+  if (text->size() > backup::kMaxManifestBytes) return Error(path.string() + " is too large for a manifest");
+  auto manifest = append_only::Manifest::parse({}, *text);
+  if (!manifest) return manifest.error().within(path.string());
+  return manifest;
+}
+
+// Other backup tools also write files whose names end in .manifest.
 bool is_aof_directory(const fs::path& path) {
   const auto names = list_directory(path);
-  return names &&
-         (std::ranges::any_of(*names, is_aof_manifest) || std::ranges::any_of(*names, is_part_of_aof));
+  return names && std::ranges::any_of(*names, [&](const std::string& name) {
+           return is_part_of_aof(name) || (is_aof_manifest(name) && read_aof_manifest(path / name));
+         });
+}
+
+// Returns true for a name such as dump.rdb.gz, a directory that contains one, and a path that cannot be
+// inspected. The copies that Skein and skein-check-aof keep do not count.
+bool may_hold_data(const fs::path& path, int levels = 3) {
+  const std::string name = path.filename().string();
+  const auto has = [&](std::string_view part) { return name.find(part) != std::string::npos; };
+  if (has(".kept-") || has(".before-fix")) return false;
+  std::error_code error;
+  if (!fs::is_directory(path, error)) {
+    const fs::path extension = path.extension();
+    const bool is_archive =
+        std::ranges::any_of(std::array{".gz", ".tgz", ".tar", ".zip", ".zst", ".xz", ".bz2", ".lz4"},
+                            [&](const char* suffix) { return extension == suffix; });
+    return error || extension == ".rdb" || extension == ".aof" || (is_archive && !has("log"));
+  }
+  if (levels == 0) return false;
+  const auto names = list_directory(path);
+  return !names || std::ranges::any_of(*names, [&](const std::string& inner) {
+    return may_hold_data(path / inner, levels - 1);
+  });
+}
+
+// Returns whether the AOF's file that ends in `suffix`, such as "3.incr.aof", has data that the listed files
+// lack. A crash during a rewrite can leave other unlisted files, which are redundant.
+bool is_needed_part(const append_only::Manifest& manifest, std::string_view suffix) {
+  const auto seq = parse_int64(take_until('.', suffix));
+  if (!seq) return false;
+  if (suffix == "base.rdb" || suffix == "base.aof") return !manifest.base();
+  return suffix == "incr.aof" && (manifest.increments().empty() || *seq > manifest.increments().back().seq);
 }
 
 class SourceFinder {
  public:
-  SourceFinder(std::vector<RestoreSource>& sources, Completeness& completeness)
-      : sources_(sources), completeness_(completeness) {}
+  SourceFinder(std::vector<RestoreSource>& sources, const RestoreOptions& options)
+      : sources_(sources), completeness_(options.completeness), needs_aof_(options.before_last_flush) {}
 
   Result<void> add(const fs::path& path) {
     std::error_code error;
@@ -43,6 +86,12 @@ class SourceFinder {
     auto names = list_directory(path);
     if (!names) return names.error();
     if (!is_aof_directory(path)) return add_loose_files(path, *names);
+    for (const std::string& name : *names) {
+      if (is_aof_directory(path / name))
+        return Error(fmt::format(
+            "{} contains both an AOF and the AOF directory {}. Put their directories side by side, or name one manifest",
+            path.string(), name));
+    }
     std::erase_if(*names, [](const std::string& name) { return !is_aof_manifest(name); });
     if (names->empty()) return Error(fmt::format("the AOF is incomplete: {} has no manifest", path.string()));
     if (names->size() > 1)
@@ -53,6 +102,8 @@ class SourceFinder {
 
  private:
   Result<void> add_file(const fs::path& path) {
+    if (path.filename() == backup::kManifestName) return add_backup(path, backup::parse_manifest);
+    if (path.filename() == backup::kRedisManifestName) return add_backup(path, backup::parse_redis_manifest);
     if (is_aof_manifest(path.native())) return add_aof(path);
     if (is_part_of_aof(path.native())) {
       const std::string what =
@@ -92,15 +143,34 @@ class SourceFinder {
                     first_slot(missing).value, missing.count() - 1));
   }
 
+  Result<void> note_unlisted_parts(const fs::path& path, const append_only::Manifest& manifest) {
+    const auto names = list_directory(path.parent_path());
+    if (!names) return names.error();
+    const std::string prefix = path.stem().string() + ".";
+    for (const std::string& name : *names) {
+      std::error_code error;
+      if (!name.starts_with(prefix) || manifest.names(name) ||
+          !is_needed_part(manifest, name.substr(prefix.size())) ||
+          fs::is_empty(path.parent_path() / name, error))
+        continue;
+      const std::string what =
+          fmt::format("{} does not list {}, so that file is left out", path.string(), name);
+      // A manifest with a checksum is unedited. A rewrite may have begun after it was copied.
+      if (!manifest.lacks_checksum()) {
+        print_warning(what);
+      } else if (auto allowed = completeness_.note_missing(what); !allowed) {
+        return allowed;
+      }
+    }
+    return {};
+  }
+
   Result<void> add_aof(const fs::path& path) {
-    const auto text = read_file_part(path, 0, backup::kMaxManifestBytes + 1);
-    if (!text) return text.error();
-    if (text->size() > backup::kMaxManifestBytes)
-      return Error(path.string() + " is too large for a manifest");
-    const auto manifest = append_only::Manifest::parse({}, *text);
-    if (!manifest) return manifest.error().within(path.string());
+    const auto manifest = read_aof_manifest(path);
+    if (!manifest) return manifest.error();
     if (manifest->empty())
       return Error(fmt::format("the AOF is incomplete: {} lists no files", path.string()));
+    if (auto allowed = note_unlisted_parts(path, *manifest); !allowed) return allowed;
     std::vector<std::string> paths;
     if (manifest->base()) paths.push_back(path.parent_path() / manifest->base()->name);
     for (const append_only::ListedFile& file : manifest->increments())
@@ -114,10 +184,12 @@ class SourceFinder {
                     paths.back(), manifest->closed_size() - size));
   }
 
-  // Adds the directory's RDB files, or its AOFs if it has none.
+  // Adds the directory's RDB files, or its AOFs if it has none. --before-last-flush takes the AOF of a
+  // server's data directory.
   Result<void> add_loose_files(const fs::path& directory, const std::vector<std::string>& names) {
     std::vector<fs::path> dumps;
     std::vector<fs::path> aofs;
+    std::vector<fs::path> skipped;
     for (const std::string& name : names) {
       const bool is_ours = name.starts_with(backup::kShardFilePrefix);
       if (name.ends_with(".aof") || is_aof_directory(directory / name)) {
@@ -127,11 +199,26 @@ class SourceFinder {
                                  is_ours ? backup::kManifestName : backup::kRedisManifestName));
       } else if (name.ends_with(".rdb")) {
         dumps.push_back(directory / name);
+      } else if (may_hold_data(directory / name)) {
+        skipped.push_back(directory / name);
       }
     }
     if (dumps.empty() && aofs.empty())
       return Error(directory.string() +
                    " contains neither a manifest, an AOF, nor a file whose name ends in .rdb");
+    if (needs_aof_ && dumps.size() == 1 && aofs.size() == 1 && dumps.front().filename() == "dump.rdb")
+      dumps.clear();
+    for (const fs::path& path : skipped) {
+      const std::string what =
+          path.string() +
+          " may hold data, but is left out because it is not a readable RDB file or AOF directory";
+      // Earlier releases accepted a directory of dumps whatever else it contained.
+      if (!dumps.empty()) {
+        print_warning(what);
+      } else if (auto allowed = completeness_.note_missing(what); !allowed) {
+        return allowed;
+      }
+    }
     for (const fs::path& dump : dumps) sources_.emplace_back(dump);
     for (const fs::path& aof : aofs) {
       if (!dumps.empty()) {
@@ -147,13 +234,14 @@ class SourceFinder {
 
   std::vector<RestoreSource>& sources_;
   Completeness& completeness_;
+  bool needs_aof_;
 };
 
 }  // namespace
 
-Result<std::vector<RestoreSource>> find_sources(const fs::path& path, Completeness& completeness) {
+Result<std::vector<RestoreSource>> find_sources(const fs::path& path, const RestoreOptions& options) {
   std::vector<RestoreSource> sources;
-  if (auto added = SourceFinder(sources, completeness).add(path); !added) return added.error();
+  if (auto added = SourceFinder(sources, options).add(path); !added) return added.error();
   return sources;
 }
 

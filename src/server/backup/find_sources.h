@@ -7,6 +7,6 @@ namespace skein {
 
 // Returns at least one source. Reads manifests, but no data.
 [[nodiscard]] Result<std::vector<RestoreSource>> find_sources(const std::filesystem::path& path,
-                                                              Completeness& completeness);
+                                                              const RestoreOptions& options);
 
 }  // namespace skein

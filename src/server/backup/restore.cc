@@ -8,6 +8,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
+#include <skein/cluster/topology/slot_ranges.h>
 
 #include "find_sources.h"
 #include "libraries.h"
@@ -26,6 +27,7 @@ class Restore {
     if (auto found = find_shards(login); !found) return found;
     if (auto valid = verify_sources(); !valid) return valid;
     if (auto empty = check_target(); !empty) return empty;
+    if (auto marked = set_marker(); !marked) return marked.error();
     if (auto written = write_all(); !written) {
       const std::string& cause = written.error().message();
       return Error(cause.substr(0, cause.find_last_not_of('.') + 1) +
@@ -141,9 +143,15 @@ class Restore {
   Result<void> write_keys() {
     ProgressLine progress("Restoring", total_bytes());
     std::uint64_t done = 0;
+    SlotBitmap used_slots;
     for (RestoreSource& source : sources_) {
       // Without a manifest, several files can have the same key.
-      if (!source.listed()) std::ranges::for_each(writers_, &ShardWriter::forget_written_keys);
+      if (!(used_slots & source.summary().used_slots).empty()) {
+        print_warning(source.name() +
+                      " has keys in the same slots as an earlier file, and replaces any keys that both have");
+        std::ranges::for_each(writers_, &ShardWriter::forget_written_keys);
+      }
+      used_slots = used_slots | source.summary().used_slots;
       auto written = source.read_keys(
           options_, [&](std::uint64_t more) { progress.update(done += more); },
           [this](int db, const Entry& entry) { return write_key(db, entry); });
@@ -165,7 +173,6 @@ class Restore {
   }
 
   Result<void> write_all() {
-    if (auto marked = set_marker(); !marked) return marked.error();
     for (const LibraryVersions::Version& library : libraries_) {
       if (auto written = write_library(library); !written) return written;
     }
@@ -198,7 +205,7 @@ class Restore {
 }  // namespace
 
 Result<void> restore(const Login& login, const std::filesystem::path& path, const RestoreOptions& options) {
-  auto sources = find_sources(path, options.completeness);
+  auto sources = find_sources(path, options);
   if (!sources) return sources.error();
   return Restore(std::move(*sources), options).run(login);
 }

@@ -54,10 +54,10 @@ Result<ReplayedAof> replay_in_scratch_node(const std::vector<std::string>& paths
     const auto owner = make_scratch_node(config, cluster_mode);
     if (!owner) return owner.error();
     Components& node = (*owner)->components;
-    auto warnings = replay_read_only({node.keyspace, node.dispatcher, node.facts, node.loading, paths,
-                                      before_last_flush, config.config->aof_load_truncated, progress});
-    if (!warnings) return warnings.error();
-    return ReplayedAof{{*owner, &node.keyspace}, std::move(*warnings)};
+    auto report = replay_read_only({node.keyspace, node.dispatcher, node.facts, node.loading, paths,
+                                    before_last_flush, config.config->aof_load_truncated, progress});
+    if (!report) return report.error();
+    return ReplayedAof{{*owner, &node.keyspace}, std::move(*report)};
   };
   // An AOF does not say whether a cluster node wrote it. Only commands that delete whole slots need that
   // mode.

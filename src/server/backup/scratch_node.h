@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <skein/base/result.h>
+#include <skein/server/append_only/read_only_replay.h>
 
 namespace skein {
 
@@ -17,7 +18,7 @@ struct LoadedConfig;
 
 struct ReplayedAof {
   std::shared_ptr<const Keyspace> keyspace;  // This keeps the node alive.
-  std::vector<std::string> warnings;
+  ReplayReport report;
 };
 
 // Only `databases`, `rename-command` and `aof-load-truncated` are taken from `config`.

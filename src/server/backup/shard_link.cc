@@ -63,7 +63,11 @@ Result<void> ShardLink::receive_replies() {
   }
   for (const Reply& reply : *replies) {
     if (reply.kind == Reply::Kind::kError)
-      return Error(fmt::format("{} replied {}", name_of(shard_), quote(reply.text.substr(0, 512))));
+      return Error(fmt::format(
+          "{} replied {}{}", name_of(shard_), quote(reply.text.substr(0, 512)),
+          reply.text.starts_with("ERR DUMP payload version")
+              ? ". That server is too old for a value: a restore needs Redis 7.0, and Redis 7.4 or Valkey 9 for hash field TTLs"
+              : ""));
   }
   return {};
 }

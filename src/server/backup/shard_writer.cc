@@ -17,7 +17,7 @@ namespace {
 // A smaller value fits into the lowest possible proto-max-bulk-len, and RESTORE builds it in milliseconds.
 bool is_large_value(const Entry& entry) { return entry.memory() > std::size_t{512} << 10; }
 
-std::int64_t hour_of(UnixMillis time) { return time.value / 3'600'000; }
+std::int64_t minute_of(UnixMillis time) { return time.value / 60'000; }
 
 bool mentions(const Error& error, std::string_view text) {
   return error.message().find(text) != std::string::npos;
@@ -91,11 +91,11 @@ Result<void> ShardWriter::write_large(const Entry& entry) {
 
 Result<void> ShardWriter::write(int db, const Entry& entry, UnixMillis now) {
   // Later expiry times share one counter, which limits the size of the map.
-  constexpr std::int64_t kHorizonHours = 1000;
-  const std::int64_t horizon = hour_of(now) + kHorizonHours;
+  constexpr std::int64_t kHorizonMinutes = 3000;
+  const std::int64_t horizon = minute_of(now) + kHorizonMinutes;
   // A hash disappears when its last field expires, so such a hash is not counted.
   if (!entry.has_expiring_fields())
-    ++keys_by_expiry_hour_[entry.has_expiry() ? std::min(hour_of(entry.expiry()), horizon) : horizon];
+    ++keys_by_expiry_minute_[entry.has_expiry() ? std::min(minute_of(entry.expiry()), horizon) : horizon];
   if (auto selected = link_.select(db); !selected) return selected;
   if (!is_large_value(entry)) {
     write_whole(entry);
@@ -156,10 +156,13 @@ Result<void> ShardWriter::verify(const std::set<int>& databases, std::uint64_t o
                              *evictions - evictions_before_));
   const auto found = count_keys(databases);
   if (!found) return found.error();
-  // The extra hour allows for a difference between the clocks.
-  const std::int64_t may_have_expired = hour_of(read_wall_clock()) + 1;
+  // The server's clock decides which keys have expired.
+  const auto time = link_.read_info("server", "server_time_usec");
+  if (!time) return time.error();
+  const auto micros = parse_int64(*time);
+  const std::int64_t may_have_expired = minute_of(micros ? UnixMillis{*micros / 1000} : read_wall_clock());
   std::uint64_t expected = other_keys;
-  for (const auto& [hour, keys] : keys_by_expiry_hour_) expected += hour > may_have_expired ? keys : 0;
+  for (const auto& [minute, keys] : keys_by_expiry_minute_) expected += minute > may_have_expired ? keys : 0;
   if (*found >= expected) return {};
   return Error(
       fmt::format("{} has {} keys, but should have at least {}. Another client may have deleted some",

@@ -24,7 +24,7 @@ class ShardWriter {
   // Deletes an expired key if an interrupted restore may have left a part of it, which would have no TTL.
   Result<void> remove_partial(int db, const Entry& entry);
   // Stops expecting the keys written so far, because later writes may replace them.
-  void forget_written_keys() { keys_by_expiry_hour_.clear(); }
+  void forget_written_keys() { keys_by_expiry_minute_.clear(); }
 
   Result<std::uint64_t> count_keys(const std::set<int>& databases);
   // Waits until the replicas have all writes. Only warns if that takes too long.
@@ -42,7 +42,7 @@ class ShardWriter {
   std::optional<ValueDumper> dumper_;
   std::set<Encoding> refused_in_pieces_;
   std::uint64_t evictions_before_ = 0;
-  std::map<std::int64_t, std::uint64_t> keys_by_expiry_hour_;
+  std::map<std::int64_t, std::uint64_t> keys_by_expiry_minute_;
 };
 
 }  // namespace skein

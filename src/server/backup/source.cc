@@ -41,7 +41,7 @@ Result<DumpSummary> RestoreSource::scan_rdb(const OnProgress& progress, const On
   if (!read) return read.error();
   if (auto complete = scanner.finish(); !complete) return complete.error().within(name_);
   if (!status) return status.error();
-  is_aof_ = !listed_ && has_commands_at(scanner.summary().bytes - scanner.trailing_bytes());
+  is_aof_ = !listed_ && has_commands_at(scanner.summary().bytes - scanner.summary().trailing_bytes);
   return scanner.summary();
 }
 
@@ -53,12 +53,29 @@ Result<DumpSummary> RestoreSource::replay_aof(const RestoreOptions& options, con
   auto aof = replay_in_scratch_node(paths_, options.config, options.before_last_flush, progress);
   if (!aof) return aof.error();
   replayed_ = std::move(aof->keyspace);
-  warnings_ = std::move(aof->warnings);
+  report_ = std::move(aof->report);
   const UnixMillis now = read_wall_clock();
   for (int db = 0; db < replayed_->count(); ++db)
     replayed_->db(db).walk([&](const Entry& entry) { summary.count_key(db, entry, now); });
   summary.libraries = replayed_->libraries().texts();
   return summary;
+}
+
+Result<void> RestoreSource::report_omissions(Completeness& completeness) const {
+  for (const std::string& loss : report_.losses) {
+    if (auto allowed = completeness.note_missing(loss); !allowed) return allowed;
+  }
+  for (const std::string& warning : report_.warnings) print_warning(warning);
+  if (summary_.trailing_bytes == 0) return {};
+  const auto next = read_file_part(name_, summary_.bytes - summary_.trailing_bytes, 6);
+  if (!next) return next.error();
+  if (next->starts_with("REDIS") || *next == "VALKEY")
+    return completeness.note_missing(
+        name_ + " contains several snapshots, and only the first can be read. Put each in its own file");
+  if (summary_.trailing_bytes > RdbLoadOptions::kFewScraps)
+    print_warning(fmt::format("{} has {} bytes after the end of the RDB data, which are ignored", name_,
+                              summary_.trailing_bytes));
+  return {};
 }
 
 Result<void> RestoreSource::compare_with_manifest() const {
@@ -82,7 +99,7 @@ Result<void> RestoreSource::verify(const RestoreOptions& options, const OnProgre
   if (options.before_last_flush && !is_aof_)
     return Error(fmt::format("--before-last-flush needs an AOF, but {} is an RDB file", name_));
   summary_ = std::move(*summary);
-  for (const std::string& warning : warnings_) print_warning(warning);
+  if (auto allowed = report_omissions(options.completeness); !allowed) return allowed;
   warn_of_unfinished_restore(name_, summary_);
   return listed_ ? compare_with_manifest() : Result<void>();
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <skein/backup/manifest.h>
+#include <skein/server/append_only/read_only_replay.h>
 
 #include "completeness.h"
 #include "dump_scanner.h"
@@ -52,6 +53,7 @@ class RestoreSource {
   [[nodiscard]] bool has_commands_at(std::uint64_t offset) const;
   Result<DumpSummary> scan_rdb(const OnProgress& progress, const OnKey& on_key);
   Result<DumpSummary> replay_aof(const RestoreOptions& options, const OnProgress& progress);
+  Result<void> report_omissions(Completeness& completeness) const;
   Result<void> compare_with_manifest() const;
   Result<void> walk_replayed(const OnProgress& progress, const OnKey& on_key) const;
 
@@ -61,7 +63,7 @@ class RestoreSource {
   bool is_aof_ = false;
   DumpSummary summary_;
   std::shared_ptr<const Keyspace> replayed_;
-  std::vector<std::string> warnings_;
+  ReplayReport report_;
 };
 
 // Checks that no file of a backup is the snapshot of another shard. Requires verified sources.

@@ -121,6 +121,73 @@ class Aofs(Restores):
                 self.assert_refused(text, copy)
         self.assert_refused("only one file", path)
 
+    def assert_incomplete(self, text, path, keys):
+        self.assert_refused(text, path)
+        self.assertIn(text, self.restore(path, "--allow-incomplete", status=2))
+        self.assertEqual(keys, self.keys())
+
+    def write_aof_directory(self, name, base, *increment):
+        """Returns the manifest, which has no checksum, like those of Redis."""
+        (self.directory / name).mkdir(parents=True)
+        self.write(f"{name}/a.1.base.aof", base)
+        self.write(f"{name}/a.1.incr.aof", *increment)
+        return self.write(f"{name}/a.manifest", tail=b"file a.1.base.aof seq 1 type b\nfile a.1.incr.aof seq 1 type i\n")
+
+    def test_corruption_is_not_mistaken_for_truncation(self):
+        for damage in (b"*3\r\n$30000\r\nSET\r\n", b"*3\r\n$" + bytes(100)):
+            path = self.write("a.aof", "FLUSHALL", "SET a 1", tail=damage + encode_commands("SET b 1", "SET c 1"))
+            self.assert_incomplete("other commands follow", path, ["a"])
+            self.assert_refused("other commands follow", path, "--before-last-flush")
+        self.restore(self.write("a.aof", "SET a 1", tail=encode_commands("XADD s * f value")[:-3]))
+
+    def test_a_failed_command_makes_the_restore_incomplete(self):
+        self.assert_incomplete("NOSCRIPT", self.write("a.aof", "SET a 1", f"EVALSHA {'a' * 40} 0"), ["a"])
+
+    def test_a_manifest_that_omits_a_file(self):
+        manifest = self.write_aof_directory("aof", "SET a 1", "SET b 1")
+        self.write("aof/a.2.base.aof", "SET a 1", "SET b 1")
+        self.write("aof/a.2.incr.aof")
+        self.assertNotIn("warning", self.restore(manifest))
+        for line, key in zip(manifest.read_text().splitlines(True), "ab"):
+            manifest.write_text(line)
+            self.assert_incomplete("does not list", manifest.parent, [key])
+
+    def test_no_shard_is_skipped_silently(self):
+        for name in ("nested", "archive", "link", "inside"):
+            self.write_aof_directory(f"{name}/1", "SET a 1")
+        self.write_aof_directory("nested/2/appendonlydir", "SET b 1")
+        self.write("archive/2.tar.gz")
+        (self.directory / "link/2").symlink_to("missing")
+        for name in ("nested", "archive", "link"):
+            self.assert_incomplete("may hold data", self.directory / name, ["a"])
+        self.write_aof_directory("inside/1/appendonlydir", "SET b 1")
+        self.assert_refused("side by side", self.directory / "inside/1")
+
+    def test_a_data_directory_after_a_flush(self):
+        self.write_aof_directory("appendonlydir", "SET a 1", "FLUSHALL")
+        shutil.copy(OLD_BACKUPS / "complete/shard-2.rdb", self.directory / "dump.rdb")
+        for name in ("nodes.conf", "skein.log.1.gz", "dump.rdb.kept-20261223-101500"):
+            self.write(name)
+        self.restore(self.directory, "--before-last-flush")
+        self.assertEqual(["a"], self.keys())
+
+
+class Dumps(Restores):
+    def test_other_files_in_the_directory(self):
+        shutil.copy(OLD_BACKUPS / "complete/shard-0.rdb", self.directory / "1.rdb")
+        self.write("backup.manifest", tail=b"1.rdb 272\n")
+        self.assertNotIn("warning", self.restore(self.directory))
+        self.assertEqual(["b"], self.keys())
+        self.write("2.rdb.gz")
+        self.assertIn("2.rdb.gz may hold data", self.restore(self.directory))
+        shutil.copy(self.directory / "1.rdb", self.directory / "old.rdb")
+        self.assertIn("old.rdb has keys in the same slots", self.restore(self.directory))
+
+    def test_bytes_after_the_snapshot(self):
+        first, second = ((OLD_BACKUPS / f"complete/shard-{i}.rdb").read_bytes() for i in (0, 1))
+        self.assert_refused("several snapshots", self.write("a.rdb", tail=first + second))
+        self.assertIn("512 bytes after", self.restore(self.write("a.rdb", tail=first + bytes(512))))
+
 
 class Manifests(Restores):
     def test_backups_of_release_d17807b4(self):
@@ -133,6 +200,10 @@ class Manifests(Restores):
                 self.assert_refused("slots 0-5460 are missing", OLD_BACKUPS / name)
                 self.restore(OLD_BACKUPS / name, "--allow-incomplete", status=2)
                 self.assertEqual(["c"], self.keys())
+
+    def test_the_path_can_name_the_manifest(self):
+        self.restore(OLD_BACKUPS / "complete/manifest.json")
+        self.assertEqual(["b", "c"], self.keys())
 
     def test_edited_manifests(self):
         path = shutil.copytree(OLD_BACKUPS / "complete", self.directory / "copy") / "manifest.json"
@@ -230,6 +301,20 @@ class Writes(Restores):
         run_tool("--restore", self.target.address, path)
         self.assertNotIn("kRestoreUnfinished", findings(self.target))
         self.assertIn("unfinished restore", self.restore(self.directory / "backup"))
+
+    def test_a_lost_key_is_noticed_despite_a_ttl_or_a_later_file(self):
+        self.write("1.aof", "SET a 1")
+        self.write("2.aof", "SET b 1 EX 1800")
+        for key in "ab":
+            with self.subTest(key=key), load_balancer(itertools.repeat(self.target), lambda _: self.target.ask("DEL", key)) as address:
+                self.assertIn("should have at least", self.restore(self.directory, status=1, address=address))
+
+    def test_errors_of_an_unsuitable_target(self):
+        path = self.write("a.aof", "HSET h f v", "HEXPIRE h 9999 FIELDS 1 f")
+        self.target = self.server(reference_binary())
+        self.assertIn("too old", self.restore(path, status=1))
+        self.target.ask("ACL", "SETUSER", "default", "-set")
+        self.assertNotIn("holds a part", self.restore(path, status=1))
 
     def test_an_address_that_leads_to_another_server_later(self):
         other = self.server()

@@ -26,7 +26,12 @@ struct ReadOnlyReplay {
   std::function<void(std::uint64_t more_bytes)> progress;
 };
 
-// Nothing expires during the replay, so the keyspace may end up with expired keys. Returns warnings.
-[[nodiscard]] Result<std::vector<std::string>> replay_read_only(const ReadOnlyReplay& request);
+struct ReplayReport {
+  std::vector<std::string> warnings;
+  std::vector<std::string> losses;  // Each describes writes of the AOF that the keyspace lacks.
+};
+
+// Nothing expires during the replay, so the keyspace may end up with expired keys.
+[[nodiscard]] Result<ReplayReport> replay_read_only(const ReadOnlyReplay& request);
 
 }  // namespace skein
