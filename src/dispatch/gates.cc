@@ -92,6 +92,10 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   }
   if ((shut & gate::kRedirect) != 0 && !parts_.facts.primary_address.empty() &&
       (!session.readonly || judged_by_calls(session, command, command.gates & gate::kReadOnly) != 0)) {
+    if (holds_redirects_) {
+      node_->waiting.admit(session, SuspendReason::kPaused, command, request.arguments);
+      return Passed::kSuspended;
+    }
     redirect(session, command, errors::redirect_to(parts_.facts.primary_address));
     return Passed::kAnswered;
   }

@@ -96,6 +96,8 @@ class Dispatcher {
   [[nodiscard]] bool is_nesting() const { return depth_ > 0; }
 
   void set_effects(EffectSink* sink) { effects_ = sink; }
+  // While this is on, a command that would get -REDIRECT is blocked with SuspendReason::kPaused instead.
+  void hold_redirects(bool on) { holds_redirects_ = on; }
   // An effect that comes when its call is no longer under way; the session, if it is still there, has written
   // it.
   void tell(int db, std::span<const std::string_view> effect, Session* session);
@@ -189,6 +191,7 @@ class Dispatcher {
   std::vector<FailedCall> failures_;
   int depth_ = 0;  // of NestedCalls
   bool has_stopped_nesting_ = false;
+  bool holds_redirects_ = false;
   Ticks ticks_ = 0;
 };
 

@@ -144,7 +144,9 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
   // A replica keeps a backlog too: it may be promoted, and others may follow it.
   log_.open();
   if (was_primary) {
-    replicas_.break_off_waits(fmt::format("{}:{}", host, port));
+    replicas_.break_off_waits();
+    // During FAILOVER the target is not a primary yet, and would redirect the clients back here.
+    if (!handover_.is_under_way()) replicas_.redirect_blocked_clients(host, port);
     parts_.logger.notice(fmt::format(
         "Turning into a replica of {}:{}; trying a partial resync from offset {} of replication ID {}", host,
         port, log_.end().value, history_.id.view()));
@@ -189,8 +191,9 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
 }
 
 void Replication::on_link_changed() {
-  if (handover_.state() == Handover::State::kInProgress) {
-    if (link_.is_up()) end_failover("");
+  if (handover_.state() == Handover::State::kInProgress && link_.is_up()) {
+    replicas_.redirect_blocked_clients(link_.host(), link_.port());
+    end_failover("");
   }
   owner_.on_replication_changed();
 }
@@ -381,6 +384,7 @@ Result<void> Replication::begin_failover(const FailoverRequest& request) {
   }
   parts_.logger.notice("FAILOVER requested: pausing writes until a replica has caught up");
   owner_.pause_writers(true);
+  parts_.dispatcher.hold_redirects(true);
   feed_.ask_acknowledgements();
   handover_.begin(
       {.host = request.host, .port = request.port, .force = request.force, .timeout = request.timeout},
@@ -432,6 +436,7 @@ void Replication::judge_failover(MonoTime now) {
 void Replication::end_failover(std::string_view why) {
   if (!why.empty()) parts_.logger.notice(fmt::format("Failover aborted: {}", why));
   handover_.end();
+  parts_.dispatcher.hold_redirects(false);
   owner_.pause_writers(false);
 }
 

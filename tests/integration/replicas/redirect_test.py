@@ -71,6 +71,33 @@ class Redirects(unittest.TestCase):
         self.assertEqual([b"+PONG\r\n"] * 4, [client.request("PING") for client in (queued, blocked, writer, reader)])
         self.assertEqual(b"v", self.replica.ask("GET", "k"))
 
+    def block_clients_in_a_stalled_failover(self):
+        worker, writer, reader = clients = [self.connect(self.primary) for _ in range(3)]
+        worker.send(request_bytes("BLPOP", "jobs", 0))
+        wait_info(self.primary, blocked_clients=1)
+        pause(self.replica)
+        self.addCleanup(resume, self.replica)
+        self.primary.ask("FAILOVER", "TO", self.replica.host, self.replica.port, "TIMEOUT", 1, "FORCE")
+        wait_info(self.primary, master_failover_state="failover-in-progress")
+        writer.send(request_bytes("RPUSH", "jobs", "a"))
+        reader.send(request_bytes("GET", "k"))
+        wait_info(self.primary, blocked_clients=3)
+        return clients
+
+    def test_clients_are_redirected_only_when_the_failover_has_ended(self):
+        clients = self.block_clients_in_a_stalled_failover()
+        readonly = self.connect(self.primary)
+        readonly.ask("READONLY")
+        self.assertEqual(VALUE, readonly.request("GET", "k"))
+        resume(self.replica)
+        self.assertEqual([redirect_to(self.replica)] * 3, [client.read_reply() for client in clients])
+        self.assertTrue(is_primary(self.replica))
+
+    def test_clients_are_served_after_an_aborted_failover(self):
+        clients = self.block_clients_in_a_stalled_failover()
+        self.primary.ask("FAILOVER", "ABORT")
+        self.assertEqual([request_bytes("jobs", "a"), b":1\r\n", VALUE], [client.read_reply() for client in clients])
+
     def test_a_blocked_readonly_client_stays_through_a_failover(self):
         client = self.connect(self.primary)
         client.ask("READONLY")

@@ -104,8 +104,10 @@ class Replicas {
   // Waiting calls end with what they have: this node stops.
   void end_waits();
   // This node is no primary any more, so the event that a call waits for cannot come. The call ends with an
-  // error, and its connection ends, too.
-  void break_off_waits(std::string_view new_primary);
+  // error, and its connection ends, too. Clients that `redirect_blocked_clients` handles stay blocked.
+  void break_off_waits();
+  // Sends -REDIRECT to the clients with CLIENT CAPA redirect that are blocked on keys.
+  void redirect_blocked_clients(std::string_view host, std::uint16_t port);
 
   [[nodiscard]] std::size_t count() const;
   [[nodiscard]] std::size_t copying_count() const;

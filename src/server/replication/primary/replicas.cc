@@ -419,8 +419,11 @@ void Replicas::end_waits() {
   state_->answer_waits(true);
   state_->release_all_replies();
 }
-void Replicas::break_off_waits(std::string_view new_primary) {
-  state_->break_off_waits(new_primary);
+void Replicas::redirect_blocked_clients(std::string_view host, std::uint16_t port) {
+  state_->redirect_blocked_clients(fmt::format("{}:{}", host, port));
+}
+void Replicas::break_off_waits() {
+  state_->break_off_waits();
   state_->release_all_replies();
 }
 std::size_t Replicas::count() const { return state_->count(); }

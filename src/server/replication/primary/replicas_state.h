@@ -151,7 +151,9 @@ class Replicas::State {
   void keep_alive(MonoTime now);
   void answer_waits(bool all);
   void answer_disk_waits(bool all);
-  void break_off_waits(std::string_view new_primary);
+  void break_off_waits();
+  void redirect_blocked_clients(std::string_view new_primary);
+  [[nodiscard]] bool accepts_redirects(const Session& session) const;
 
   std::uint64_t full_syncs_ = 0;
   std::uint64_t partial_syncs_ = 0;

@@ -151,18 +151,24 @@ void Replicas::State::answer_disk_waits(bool all) {
   });
 }
 
-void Replicas::State::break_off_waits(std::string_view new_primary) {
+bool Replicas::State::accepts_redirects(const Session& session) const {
+  return session.shuts(gate::kRedirect) && !parts_.config->cluster_enabled;
+}
+
+void Replicas::State::redirect_blocked_clients(std::string_view new_primary) {
+  parts_.waiting.each(SuspendReason::kKeys, [&](SuspendedCall& wait) {
+    if (!accepts_redirects(wait.session)) return;
+    // A replica can serve this client's blocked read.
+    if (wait.session.readonly && !wait.call.command->is(flag::kWrite)) return;
+    WaitingRoom::answer(wait, [&](ReplyWriter& reply) { reply.error(errors::redirect_to(new_primary)); });
+  });
+}
+
+void Replicas::State::break_off_waits() {
   for (const SuspendReason reason : {SuspendReason::kReplicas, SuspendReason::kDisks, SuspendReason::kKeys}) {
     parts_.waiting.each(reason, [&](SuspendedCall& wait) {
       Session& session = wait.session;
-      if (reason == SuspendReason::kKeys && session.shuts(gate::kRedirect) &&
-          !parts_.config->cluster_enabled) {
-        // A replica can serve this client's blocked read.
-        if (session.readonly && !wait.call.command->is(flag::kWrite)) return;
-        return WaitingRoom::answer(wait, [&](ReplyWriter& reply) {
-          reply.error(errors::redirect_to(new_primary));
-        });
-      }
+      if (reason == SuspendReason::kKeys && accepts_redirects(session)) return;
       WaitingRoom::answer(wait, [](ReplyWriter& reply) {
         reply.error(
             "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)");
