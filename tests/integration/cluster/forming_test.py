@@ -69,6 +69,20 @@ class ByItself(Forming):
         self.start(self.places)
         self.wait_formed(replicas=0)
 
+    def test_repeated_queries_need_no_new_tls_handshakes(self):
+        self.prepare(3, kind=TlsCluster, **{"cluster-node-timeout": 600000})
+        first, second = self.start(self.places[:2])
+        wait_until(lambda: all("1 of 3 seeds do not answer" in obstacle(each) for each in (first, second)), 15, "the first replies")
+        with first.connect() as client:
+            def count(field, *command):
+                return int(client.ask_text(*command).partition(field + ":")[2].split()[0])
+            handshakes = count("tls_handshakes_made", "INFO")
+            goal = count("ping_received", "CLUSTER", "INFO") + 4
+            wait_until(lambda: count("ping_received", "CLUSTER", "INFO") >= goal, 15, "more queries")
+            self.assertEqual(handshakes, count("tls_handshakes_made", "INFO"))
+        second.kill()
+        wait_until(lambda: "2 of 3 seeds do not answer" in obstacle(first), 15, "the seed to be missed")
+
     def test_it_waits_for_the_last_seed_and_says_so(self):
         self.prepare()
         first, *_ = self.start(self.places[:5])

@@ -23,6 +23,11 @@ constexpr seconds kMissedAfter{1};
 constexpr std::ptrdiff_t kMaxQueries = 16;
 // The timeout is long because a seed may have to fsync nodes.conf before it replies.
 constexpr seconds kQueryTimeout{10};
+// Links stay open between queries, because a TLS handshake per seed and second can use up the CPU of a busy
+// host. With more addresses than this, the links would crowd out a seed's other unknown peers.
+constexpr std::size_t kMaxKeptLinks = 64;
+// If a query on a new link was slow, the next link is opened only after this multiple of its duration.
+constexpr int kReconnectBackoffFactor = 3;
 
 }  // namespace
 
@@ -34,23 +39,31 @@ void Seeds::ask(std::span<const ServerAddress> seeds, std::optional<forming::Que
   if (question && question != question_) query_soon();
   question_ = std::move(question);
   for (Query& query : queries_) {
-    if (!query.link.is_none() && now - query.begun > kQueryTimeout) end(query, std::nullopt);
+    if (query.is_pending && now - query.begun > kQueryTimeout) end(query, std::nullopt);
+    if (!query.is_pending && (!question_ || queries_.size() > kMaxKeptLinks)) close_link(query);
   }
   if (queries_.empty() || (!question_ && !misses_members(now))) return;
   const seconds interval = question_ ? kAskEvery : kLookEvery;
   resolver_.refresh(interval, now);
-  auto open = std::ranges::count_if(queries_, [](const Query& one) { return !one.link.is_none(); });
+  auto open = std::ranges::count_if(queries_, &Query::is_pending);
   for (std::size_t turns = 0; turns < queries_.size() && open < kMaxQueries; ++turns) {
     Query& query = queries_[next_++ % queries_.size()];
     const forming::SeedView& view = query.view;
-    const bool is_due = query.is_due || now - query.begun >= interval;
-    if (view.ip.empty() || !query.link.is_none() || !is_due || (!question_ && is_linked(view))) continue;
-    query.link = uses_.bus_links.new_link(kSelf);
-    query.begun = now;
-    query.is_due = false;
-    outbox_.push(OpenLink{query.link, {}, view.ip, view.seed.bus_port, view.seed.host});
+    const bool is_due =
+        query.is_due || (now - query.begun >= interval && (query.is_link_kept || now >= query.reconnect_at));
+    if (view.ip.empty() || query.is_pending || !is_due || (!question_ && is_linked(view))) continue;
+    begin(query, now);
     ++open;
   }
+}
+
+void Seeds::begin(Query& query, MonoTime now) {
+  query.begun = now;
+  query.is_due = false;
+  query.is_pending = true;
+  if (query.is_link_kept) return send_question(query.link);
+  query.link = uses_.bus_links.new_link(kSelf);
+  outbox_.push(OpenLink{query.link, {}, query.view.ip, query.view.seed.bus_port, query.view.seed.host});
 }
 
 void Seeds::query_soon() {
@@ -124,11 +137,15 @@ Seeds::Query* Seeds::find_query(LinkId link) {
 }
 
 void Seeds::close_link(Query& query) {
+  query.is_pending = false;
+  query.is_link_kept = false;
   if (const LinkId link = std::exchange(query.link, {}); !link.is_none()) outbox_.push(CloseLink{link});
 }
 
 void Seeds::end(Query& query, std::optional<forming::SeedReply> reply) {
-  close_link(query);
+  query.is_pending = false;
+  query.is_link_kept = reply.has_value();
+  if (!reply) close_link(query);
   query.has_ended = true;
   const auto identity = [](const std::optional<forming::SeedReply>& one) {
     return std::pair(one ? one->id : NodeId{},
@@ -144,7 +161,10 @@ void Seeds::end(Query& query, std::optional<forming::SeedReply> reply) {
 }
 
 void Seeds::on_link_up(LinkId link) {
-  if (find_query(link) == nullptr) return;
+  if (find_query(link) != nullptr) send_question(link);
+}
+
+void Seeds::send_question(LinkId link) {
   // Send the PING under a random ID. A seed that knows this node would close our existing link if it saw our
   // ID on a new one.
   auto bytes = encode_ping_of_nobody(random_, settings_,
@@ -154,12 +174,17 @@ void Seeds::on_link_up(LinkId link) {
 }
 
 void Seeds::on_link_down(LinkId link) {
-  if (Query* const seed = find_query(link)) end(*seed, std::nullopt);
+  Query* const seed = find_query(link);
+  if (seed == nullptr) return;
+  if (!seed->is_link_kept) return end(*seed, std::nullopt);
+  // A seed closes the link of an unknown peer after the node timeout, so this does not show that it is down.
+  seed->is_due = seed->is_due || seed->is_pending;
+  close_link(*seed);
 }
 
 bool Seeds::on_packet(const Arrival& arrival) {
   Query* const seed = find_query(arrival.origin.link);
-  if (seed == nullptr) return false;
+  if (seed == nullptr || !seed->is_pending) return false;
   const Packet& packet = arrival.packet;
   const NodeAddress address = arrival.sender_address(settings_);
   auto answer = forming::parse_answer(packet.forming);
@@ -168,6 +193,8 @@ bool Seeds::on_packet(const Arrival& arrival) {
     return true;
   }
   if (packet.forming.empty()) answer.reset();
+  if (question_ && !seed->is_link_kept)
+    seed->reconnect_at = seed->begun + kReconnectBackoffFactor * (arrival.now.mono - seed->begun);
   end(*seed,
       forming::SeedReply{packet.sender, address, packet.current_epoch, packet.state_ok, std::move(answer)});
   if (resolver_.on_seed_reached(arrival.origin)) update_addresses();

@@ -1,4 +1,4 @@
-// Queries every address of every seed over a short-lived bus link, and stores the replies.
+// Queries every address of every seed over a bus link of its own, and stores the replies.
 //
 // A node that is in no cluster queries them for forming.h. A cluster member queries them only while some
 // nodes are unreachable, and uses the replies only to update the addresses of known nodes. This class never
@@ -50,12 +50,17 @@ class Seeds final : public Part {
     std::size_t seed = 0;  // The index of this address's seed in seeds().
     LinkId link{};
     MonoTime begun{};
-    bool is_due = true;  // If set, the query is sent without waiting for the retry interval.
+    MonoTime reconnect_at{};  // An unchanged question opens no new link before this time.
+    bool is_due = true;       // If set, the query is sent without waiting for the retry interval.
     bool has_ended = false;
+    bool is_pending = false;    // The query has begun and has no reply yet.
+    bool is_link_kept = false;  // `link` has stayed open after an earlier reply.
   };
   [[nodiscard]] bool misses_members(MonoTime now) const;
   [[nodiscard]] bool is_linked(const forming::SeedView& view) const;
   [[nodiscard]] Query* find_query(LinkId link);
+  void begin(Query& query, MonoTime now);
+  void send_question(LinkId link);
   void end(Query& query, std::optional<forming::SeedReply> reply);
   void close_link(Query& query);
   void restart(std::vector<ServerAddress> seeds);
