@@ -27,8 +27,8 @@ namespace skein::member {
 
 namespace {
 
-// The longest that MFSTART is delayed while newly joined nodes connect. This leaves most of the manual
-// failover timeout for the failover itself.
+// The longest that MFSTART or a shutdown handover is delayed while newly joined nodes connect. This leaves
+// most of the manual failover timeout for the failover itself.
 constexpr milliseconds kLongestJoinWait{2000};
 
 Error refusal(std::string_view text) { return Error("ERR " + std::string(text)); }
@@ -158,6 +158,7 @@ void ManualFailover::send_request(Now now) {
 }
 
 void ManualFailover::update(Now now) {
+  choose_handover_target(now);
   if (uses_.mf_state.bid().expire(now.mono)) {
     uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
     uses_.elections.stop();
@@ -269,6 +270,24 @@ bool ManualFailover::wants_data() const {
 
 void ManualFailover::begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged) {
   if (uses_.mf_state.yield().is_handover() || !uses_.mf_state.successor().is_none()) return;
+  pending_handover_ =
+      PendingHandover{{acknowledged.begin(), acknowledged.end()}, now.mono + kLongestJoinWait};
+  choose_handover_target(now);
+}
+
+// A replica that has just started can be in sync before its bus link is up and its role is known here.
+bool ManualFailover::may_get_eligible_replica(std::span<const AcknowledgedOffset> acknowledged) const {
+  const auto synced =
+      std::ranges::count_if(acknowledged, [](const auto& one) { return one.offset.value > 0; });
+  const auto excluded = std::ranges::count_if(topology_.replicas_of(kSelf), [&](NodeIndex index) {
+    return links(index).can_send() && topology_.node(index).flags.has(NodeFlag::kNoFailover);
+  });
+  return self().is_voter() && synced > excluded;
+}
+
+void ManualFailover::choose_handover_target(Now now) {
+  if (!pending_handover_) return;
+  const auto& [acknowledged, deadline] = *pending_handover_;
   std::vector<ReplicaFacts> replicas;
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
     if (!uses_.guard.may_yield_to(index) || !uses_.in_sync.may_hand_over_to(topology_.node(index).id))
@@ -286,6 +305,16 @@ void ManualFailover::begin_handover(Now now, std::span<const AcknowledgedOffset>
                         health(index).disk_fails});
   }
   const auto choice = choose_successor(topology_, replicas);
+  if (choice.replica.is_none() && now.mono < deadline && may_get_eligible_replica(acknowledged)) {
+    // The replies carry the role and the incarnation of a node that has just become a replica.
+    return each_other([&](NodeIndex index) {
+      const Node& node = topology_.node(index);
+      const bool may_be_replica = node.primary == kSelf || (node.is_primary() && !node.is_voter());
+      if (may_be_replica && links(index).can_send() && !health(index).ping_pending())
+        uses_.heartbeats.ping(index, now);
+    });
+  }
+  pending_handover_.reset();
   const auto end = [&](std::string why) {
     uses_.decisions.decide(
         EventLevel::kNotice, name_of(choice.verdict),
@@ -324,6 +353,7 @@ void ManualFailover::begin_handover(Now now, std::span<const AcknowledgedOffset>
 
 void ManualFailover::abandon_handover(Now now) {
   is_leaving_ = false;
+  pending_handover_.reset();
   if (!uses_.mf_state.successor().is_none()) {
     // The shutdown was aborted after the handover, so this node becomes a replica, as nodes.conf already
     // says.

@@ -56,6 +56,13 @@ class ManualFailover final : public Part {
   }
 
  private:
+  // A shutdown handover that has not chosen its replica yet.
+  struct PendingHandover {
+    std::vector<AcknowledgedOffset> acknowledged;
+    MonoTime deadline;
+  };
+  void choose_handover_target(Now now);
+  [[nodiscard]] bool may_get_eligible_replica(std::span<const AcknowledgedOffset> acknowledged) const;
   [[nodiscard]] bool is_primary_down() const;
   [[nodiscard]] bool finish_joining(Now now);
   void override_record(Now now);
@@ -64,6 +71,7 @@ class ManualFailover final : public Part {
   void send_paused(MonoTime now);
 
   const Uses uses_;
+  std::optional<PendingHandover> pending_handover_;
   // When the manual failover was requested. Set only until MFSTART is sent.
   std::optional<MonoTime> unsent_since_;
   std::vector<NodeId> introduced_to_;  // The nodes that were sent MEET to prepare for this failover.
