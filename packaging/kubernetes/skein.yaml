@@ -29,7 +29,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: skein}
     spec:
-      # A primary hands over to its replica, and then saves.
+      # A primary has up to --shutdown-timeout to hand over to a replica, and then saves.
       terminationGracePeriodSeconds: 300
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -58,6 +58,7 @@ spec:
             --cluster-announce-hostname, "$(POD_NAME).skein.$(POD_NAMESPACE).svc.cluster.local",
             --availability-zone, "$(NODE_NAME)",
             --cluster-failback, "yes",
+            --shutdown-timeout, "240",
             --sync-replication, "yes",
             --redis-compat-version, "7.4",
             --appendonly, "yes",

@@ -79,8 +79,8 @@ std::optional<Problem> failing_over(const NodeCondition& node) {
 std::optional<Problem> shutting_down(const NodeCondition& node) {
   if (!node.shutdown_in) return std::nullopt;
   return Problem{
-      fmt::format("this server is shutting down: writes are paused for up to {} s more while replicas catch "
-                  "up",
+      fmt::format("this server is shutting down: it waits for replicas for up to {} s more, and pauses "
+                  "writes while they catch up",
                   whole_seconds(*node.shutdown_in)),
       "SHUTDOWN ABORT resumes writes; SHUTDOWN NOW exits without waiting for replicas"};
 }

@@ -81,6 +81,7 @@ void Member::on_tick(Now now) {
   name_search.on_tick(now.mono);
   forming.advance(now);
   spare_search.on_tick(now);
+  removal_check.on_tick(forming.is_introducing_itself(), now);
   write_lease.renew_lease(now);
   manual_failover.update(now);
   elections.run_election(now);
@@ -95,7 +96,7 @@ void Member::on_tick(Now now) {
     proposals.on_tick(now);
     if (shared_.ticks % 10 == 0) {
       records.drop_unknown_nodes();
-      sync_report.log_findings(now);
+      if (!removal_check.is_removed()) sync_report.log_findings(now);
     }
   }
   settle_input(now);

@@ -33,6 +33,7 @@
 #include "members/node_editor.h"
 #include "members/own_address.h"
 #include "members/removal.h"
+#include "members/removal_check.h"
 #include "members/seeds.h"
 #include "members/spare_search.h"
 #include "members/unverified_nodes.h"
@@ -109,6 +110,7 @@ class Member final : private KnowledgeOwner, public Part {
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
   SpareSearch spare_search{owned, {heartbeats}};
+  RemovalCheck removal_check{owned, {heartbeats}};
   Owners owners{owned, {decisions, unverified}};
   Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state, records}};
   Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, records, votes}};
@@ -136,12 +138,14 @@ class Member final : private KnowledgeOwner, public Part {
                    roles, rows}};
   Discovery discovery{owned,
                       {addresses, bans, bus_links, decisions, unverified, heartbeats, places, removal, rows}};
-  Forming forming{owned, {decisions, epochs, discovery, owners, roles, seeds}};
+  Forming forming{owned, {decisions, epochs, discovery, owners, roles, seeds, removal_check}};
   Handover handover{owned,
                     {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                      write_lease}};
   MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks}};
-  Examination examination{owned, {guard_state, decisions, forming, sync_report, handover}};
+  Examination examination{owned,
+                          {guard_state, decisions, forming, sync_report, handover, removal_check,
+                           spare_search}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records}};

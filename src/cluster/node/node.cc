@@ -94,6 +94,9 @@ Result<void> ClusterNode::failover(Args options, Now now) {
 }
 bool ClusterNode::has_joined() const { return member_->forming.has_joined(); }
 bool ClusterNode::expects_replica(MonoTime now) const { return member_->spare_search.expects_replica(now); }
+bool ClusterNode::awaits_replacement(MonoTime now) const {
+  return member_->spare_search.awaits_replacement(now);
+}
 void ClusterNode::start_spare_search(Now now) { member_->spare_search.start(now); }
 void ClusterNode::stop_spare_search() { member_->spare_search.stop(); }
 BootstrapOutcome ClusterNode::bootstrap(const BootstrapRequest& order, Now now) {

@@ -46,6 +46,7 @@ void Member::register_packet_handlers() {
   packets.on(kAnswer, records, &ShardRecords::on_answer);
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
   packets.on(kAnswer, role_checker, &RoleChecker::on_answer);
+  packets.on(kAnswer, removal_check, &RemovalCheck::on_answer);
   packets.on(kAnswer, detector, &FailureDetector::on_pong);
 
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {

@@ -75,6 +75,8 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
              gauge("redis_cluster_inbound_only_peers"));
     to.state("cluster_failback_state", from.services.cluster->failback_state(),
              gauge("skein_failback_state"));
+    if (from.services.cluster->awaits_replacement(from.now.mono))
+      to.field("cluster_shutdown_awaits_replica", 1);
     write_sync_replication(from, to);
     findings.add(from.services.cluster->count_findings(from.now));
   }

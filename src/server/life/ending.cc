@@ -20,6 +20,7 @@ Ending::Step Ending::begin(const ShutdownRequest& request, const EndingFacts& fa
 Ending::Step Ending::hand_over(MonoTime now) {
   stage_ = Stage::kHandingOver;
   has_handed_over_ = true;
+  replica_has_left_ = false;
   handover_until_ = std::min(deadline_, now + kHandoverTime);
   return Step::kHandOver;
 }
@@ -43,7 +44,8 @@ Ending::Step Ending::judge(const EndingFacts& facts, MonoTime now) {
       if (facts.can_ask_sentinel && !has_handed_over_ && may_hand_over()) return hand_over(now);
       // The new replica takes over even if the connection of a dead one is still open.
       if (has_expected_replica_ && facts.can_hand_over) return hand_over(now);
-      if (has_expected_replica_ && facts.expects_replica) return Step::kNothing;
+      if (facts.expects_replica && may_hand_over())
+        return has_expected_replica_ ? Step::kNothing : wait_or_end(facts, now);
       if (facts.replicas_lag) return Step::kNothing;
       return facts.can_hand_over && !has_handed_over_ && may_hand_over() ? hand_over(now) : Step::kEnd;
   }
@@ -51,7 +53,7 @@ Ending::Step Ending::judge(const EndingFacts& facts, MonoTime now) {
 }
 
 Ending::Step Ending::wait_or_end(const EndingFacts& facts, MonoTime now) {
-  has_expected_replica_ = facts.expects_replica && !has_handed_over_ && may_hand_over();
+  has_expected_replica_ = facts.expects_replica && may_hand_over();
   if ((!facts.replicas_lag && !has_expected_replica_) || now >= deadline_ || request_.now) return Step::kEnd;
   stage_ = Stage::kWaitingForReplicas;
   return Step::kWait;

@@ -5,8 +5,7 @@
 //     |                  v
 //     +--------> waiting for replicas --all have everything, or shutdown-timeout--> over
 //     |                  |
-//     |                  +-- a replica got its data only now, or a Sentinel can be asked --> handing over,
-//     once
+//     |                  +-- a replica got its data only now, or a Sentinel can be asked --> handing over
 //     |
 //     +--> over, when it is to end now or there is nobody to wait for
 //
@@ -54,6 +53,7 @@ class Ending {
   [[nodiscard]] bool is_under_way() const { return stage_ != Stage::kNone; }
   // Whether the wait for replicas began with EndingFacts::expects_replica.
   [[nodiscard]] bool has_expected_replica() const { return has_expected_replica_; }
+  [[nodiscard]] bool has_tried_handover() const { return has_handed_over_; }
   [[nodiscard]] const ShutdownRequest& request() const { return request_; }
   [[nodiscard]] MonoTime deadline() const { return deadline_; }
 

@@ -24,14 +24,25 @@ Result<void> FinalSave::save(const ShutdownRequest& request) {
   return saved ? flush_aof(request) : saved;
 }
 
+bool FinalSave::wants_rdb(const ShutdownRequest& request) const {
+  return request.save || (!request.nosave && !parts_.config->save.empty());
+}
+
+bool FinalSave::relies_on_rdb(const ShutdownRequest& request) const {
+  return wants_rdb(request) && !parts_.config->appendonly;
+}
+
+void FinalSave::save_in_advance() {
+  if (!is_rdb_current()) parts_.snapshots.schedule_save();
+}
+
 Result<void> FinalSave::save_rdb(const ShutdownRequest& request) {
   if (parts_.snapshots.has_child()) {
     parts_.log.warning("There is a child saving an .rdb. Killing it!");
     parts_.snapshots.kill_child();
   }
-  const bool wanted = request.save || (!request.nosave && !parts_.config->save.empty());
   // A partly loaded dataset must not overwrite the RDB file that is being loaded.
-  if (!wanted || parts_.loading.is_loading()) return {};
+  if (!wants_rdb(request) || parts_.loading.is_loading()) return {};
   parts_.log.notice("Saving the final RDB snapshot before exiting.");
   notify_supervisor(parts_.process.supervised, "STATUS=Saving the final RDB snapshot\n");
   const auto saved = parts_.snapshots.save_for_shutdown();

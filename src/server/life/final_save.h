@@ -41,6 +41,10 @@ class FinalSave {
 
   // Returns an error if the server must not exit. The error text is the reply to SHUTDOWN.
   [[nodiscard]] Result<void> save(const ShutdownRequest& request);
+  // Whether recent writes reach the disk only through the RDB file that `save` writes.
+  [[nodiscard]] bool relies_on_rdb(const ShutdownRequest& request) const;
+  // Schedules a background save, in case the process is killed before it gets to `save`.
+  void save_in_advance();
   // Returns true, once, when the file that made `save` fail has been written or is no longer wanted.
   [[nodiscard]] bool take_recovery();
 
@@ -48,6 +52,7 @@ class FinalSave {
   enum class Failure : std::uint8_t { kNone, kRdb, kAof };
 
   [[nodiscard]] bool has_recovered();
+  [[nodiscard]] bool wants_rdb(const ShutdownRequest& request) const;
   [[nodiscard]] Result<void> save_rdb(const ShutdownRequest& request);
   [[nodiscard]] Result<void> flush_aof(const ShutdownRequest& request);
   [[nodiscard]] bool is_data_elsewhere() const;

@@ -91,13 +91,16 @@ EndingFacts Shutdown::ending_facts() {
   const ShutdownReplicas replicas = shutdown_replicas();
   const bool wants_handover = (parts_.config->cluster_handover_on_shutdown || is_failover_requested_) &&
                               parts_.role.is_in_cluster() &&
-                              parts_.role.cluster().node().state() == ClusterState::kOk &&
                               parts_.role.cluster().node().topology().self().is_voter();
-  return {.can_hand_over = wants_handover && replicas.any_can_catch_up(),
+  const bool may_fail_over = wants_handover && parts_.role.cluster().node().state() == ClusterState::kOk;
+  // A failover in another shard takes the cluster down for a moment, which must not end a wait that has
+  // begun.
+  const bool may_wait = may_fail_over || (wants_handover && parts_.stopping.ending.has_expected_replica());
+  return {.can_hand_over = may_fail_over && replicas.any_can_catch_up(),
           .can_ask_sentinel = parts_.sentinels.is_under_way() || can_ask_sentinel(replicas),
           .replicas_lag = replicas.any_lags(),
           .timeout = std::chrono::duration_cast<milliseconds>(as_timeout(parts_.config->shutdown_timeout)),
-          .expects_replica = wants_handover && !replicas.any_can_catch_up() &&
+          .expects_replica = may_wait && !replicas.any_can_catch_up() &&
                              parts_.role.cluster().node().expects_replica(read_boot_clock())};
 }
 
@@ -167,6 +170,7 @@ void Shutdown::take_step_later(Ending::Step step) {
 
 void Shutdown::update() {
   if (!parts_.stopping.ending.is_under_way() || parts_.stopping.has_new_primary()) return;
+  update_replacement_wait();
   const bool hands_over = parts_.stopping.is_handing_over();
   const Ending::Step step = parts_.stopping.ending.judge(ending_facts(), read_boot_clock());
   if (hands_over && step != Ending::Step::kNothing)
@@ -246,6 +250,8 @@ void Shutdown::exit_after_writers() {
 void Shutdown::on_not_handed_over(std::string_view why) {
   parts_.log.warning(fmt::format("Shutting down without a handover to a replica: {}", why));
   retract_announcement();
+  // Writes are not paused while a cluster node chooses its successor.
+  if (parts_.role.is_in_cluster()) last_offset_ = parts_.replication.offset();
   take_step_later(parts_.stopping.ending.on_not_handed_over(ending_facts(), read_boot_clock()));
 }
 
@@ -260,6 +266,7 @@ void Shutdown::abandon_handover() {
 }
 
 void Shutdown::wait_for_replicas() {
+  awaits_replacement_ = false;
   parts_.gatekeeper.pause_writes(GateCause::kShutdown, true);
   last_offset_ = parts_.replication.ask_for_last_acknowledgements();
   parts_.log.notice("Waiting for replicas before shutting down.");
@@ -278,6 +285,24 @@ void Shutdown::wait_for_replicas() {
       fmt::format("{} replicas have not completed a full sync. Syncing them now, before shutting down. "
                   "'shutdown-timeout' bounds the wait, SHUTDOWN NOW ends it.",
                   without));
+}
+
+// A replacement may take minutes to start, so the node accepts writes until one connects. There are two
+// exceptions. After a failed handover, the replica may still win its election. And a supervisor may kill the
+// process during the wait, so a node that has only snapshots saves now and accepts nothing after that.
+void Shutdown::update_replacement_wait() {
+  const Ending& ending = parts_.stopping.ending;
+  if (!ending.has_expected_replica() || parts_.stopping.is_final) return;
+  const ShutdownReplicas replicas = shutdown_replicas();
+  const bool awaits = replicas.count_unsynced() == 0 && !replicas.any_can_catch_up() &&
+                      parts_.role.cluster().node().awaits_replacement(read_boot_clock());
+  if (std::exchange(awaits_replacement_, awaits) == awaits) return;
+  if (parts_.final_save.relies_on_rdb(ending.request())) {
+    if (awaits) parts_.final_save.save_in_advance();
+  } else if (!ending.has_tried_handover()) {
+    parts_.gatekeeper.pause_writes(GateCause::kShutdown, !awaits);
+    last_offset_ = parts_.replication.offset();
+  }
 }
 
 void Shutdown::on_cluster_changed() {

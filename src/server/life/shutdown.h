@@ -92,6 +92,7 @@ class Shutdown {
   void abandon_handover();
 
   void wait_for_replicas();
+  void update_replacement_wait();
   void log_lagging_replicas();
   void exit_after_writers();
   [[nodiscard]] Result<void> end(const ShutdownRequest& request);
@@ -102,7 +103,8 @@ class Shutdown {
   bool is_announced_ = false;    // The shutdown has been announced to the Sentinels.
   bool handover_begun_ = false;  // The cluster code has been asked to start the handover.
   bool is_failover_requested_ = false;
-  ReplOffset last_offset_;  // Replicas must acknowledge this offset to be in sync.
+  bool awaits_replacement_ = false;  // The shard has lost its replicas, and no new one has connected yet.
+  ReplOffset last_offset_;           // Replicas must acknowledge this offset to be in sync.
   std::shared_ptr<TakeoverRequest> takeover_request_;
 };
 

@@ -160,6 +160,10 @@ class WithoutVolumes(Kubernetes):
         self.create()
         self.roll(keeps_volumes=False)
         self.assert_has_all_keys()
+        # A primary may use most of the grace period to wait for a replica, but needs the rest to save.
+        grace_period = self.set["template"]["spec"]["terminationGracePeriodSeconds"]
+        with self.pods[0].connect() as connection:
+            self.assertIn(int(connection.ask("CONFIG", "GET", "shutdown-timeout")[1][1]), range(grace_period // 2, grace_period - 30))
 
     def test_the_cluster_cannot_form_without_parallel_pods(self):
         del self.set["podManagementPolicy"]

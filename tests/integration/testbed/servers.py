@@ -1,5 +1,6 @@
 """Servers under test and their reference, each in a temporary folder, ended by its own pid."""
 
+import contextlib
 import os
 import pathlib
 import re
@@ -161,8 +162,12 @@ class Server:
         if self.running():
             self.process.send_signal(signal.SIGCONT)
             self.process.send_signal(signal.SIGTERM)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self.process.wait(1)
+            if self.running() and "and waits for a replica" in self.log()[-2000:]:
+                self.process.send_signal(signal.SIGINT)  # This ends the wait, as SHUTDOWN NOW does.
             try:
-                self.process.wait(10)
+                self.process.wait(9)
             except subprocess.TimeoutExpired:
                 self.process.kill()
                 self.process.wait()

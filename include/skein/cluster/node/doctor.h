@@ -122,7 +122,6 @@ struct Patient {
 // Of these the bus ports that nobody reaches, this node's or others': kSourceNat, kBusPortClosed and
 // kOwnBusPortClosed.
 [[nodiscard]] std::vector<Finding> examine_bus_ports(const Patient& patient);
-[[nodiscard]] FindingCounts count_findings(std::span<const Finding> findings);
 
 // Returns the other primaries that own slots and report having function libraries, reachable ones first.
 [[nodiscard]] std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology,

@@ -121,6 +121,8 @@ class ClusterNode {
   [[nodiscard]] bool expects_replica(MonoTime now) const;
   void start_spare_search(Now now);
   void stop_spare_search();
+  // Whether the search is waiting for a lost replica to be restarted or replaced.
+  [[nodiscard]] bool awaits_replacement(MonoTime now) const;
 
   // This node is about to end: its most advanced replica is to take over first. Ends with
   // HandoverEnded, at once when there is nobody to hand over to.

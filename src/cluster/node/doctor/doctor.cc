@@ -176,12 +176,6 @@ Severity severity_of(Ailment ailment) {
   }
 }
 
-FindingCounts count_findings(std::span<const Finding> findings) {
-  FindingCounts counts;
-  for (const Finding& finding : findings) counts.add(severity_of(finding.ailment));
-  return counts;
-}
-
 std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology, const HealthTable& health) {
   std::vector<NodeIndex> found;
   topology.for_each_node([&](NodeIndex index, const Node& node) {

@@ -10,6 +10,7 @@
 
 #include "members/discovery.h"
 #include "members/forming.h"
+#include "members/removal_check.h"
 #include "members/seeds.h"
 #include "shown/decisions.h"
 #include "slots/epochs.h"
@@ -94,6 +95,8 @@ forming::Answer Forming::own_status() const {
     if (const NodeIndex owner = topology_.owner({slot}); !owner.is_none())
       answer.cluster = topology_.node(owner).id;
   }
+  // A new node that joined through a removed one would bring it back into the cluster by gossip.
+  if (uses_.removal_check.is_removed()) answer.cluster = {};
   if (wish.seeds.empty()) return answer;
   answer.seeds = wish.seeds.size();
   answer.seeds_digest = forming::digest_of(wish.seeds);
@@ -172,7 +175,7 @@ void Forming::advance(Now now) {
     if (is_manual()) complete(std::string("This node is in a cluster now\n"), now.mono);
   }
   std::optional<forming::Question> question;
-  if (seeks || state_.stage == Stage::kPlanned || state_.stage == Stage::kJoining) {
+  if (seeks || is_introducing_itself()) {
     question = planner_.question();
     question->asker = self().id;
     question->has_agreed_plan = state_.stage == Stage::kPlanned;

@@ -17,6 +17,7 @@ class Decisions;
 class Epochs;
 class Discovery;
 class Owners;
+class RemovalCheck;
 class Roles;
 class Seeds;
 
@@ -29,6 +30,7 @@ class Forming final : public Part {
     Owners& owners;
     Roles& roles;
     Seeds& seeds;
+    const RemovalCheck& removal_check;
   };
   Forming(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -49,6 +51,9 @@ class Forming final : public Part {
 
   // Returns whether this node has finished joining its cluster. See ClusterNode::has_joined.
   [[nodiscard]] bool has_joined() const;
+  [[nodiscard]] bool is_introducing_itself() const {
+    return state_.stage == forming::Stage::kPlanned || state_.stage == forming::Stage::kJoining;
+  }
 
  private:
   struct Request {

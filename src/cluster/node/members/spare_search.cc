@@ -15,14 +15,16 @@ namespace skein::member {
 
 namespace {
 
-// The search ends this long after its start, or after a spare last agreed. A joining node waits up to three
-// seconds for seeds that do not answer.
+// The search ends this long after its start, after a spare last agreed, or after a missing replica has
+// appeared. A joining node waits up to three seconds for seeds that do not answer.
 constexpr seconds kSpareSearchTimeout{5};
 // A joining node queries its seeds once a second.
 constexpr seconds kJoinerTimeout{2};
 constexpr seconds kSpareReplyTimeout{2};
 // A node that has just started answers clients before its first query has reached its seeds.
 constexpr milliseconds kFirstQueryDelay{500};
+// Nodes that stop within this time of each other are assumed to have been stopped together.
+constexpr seconds kJointStopWindow{1};
 
 }  // namespace
 
@@ -50,7 +52,60 @@ NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
   return chosen;
 }
 
+// Returns the other nodes of this shard. The primary that this node has replaced is listed as a primary
+// without slots until it returns.
+std::vector<NodeIndex> SpareSearch::shard_peers() const {
+  std::vector<NodeIndex> peers = topology_.replicas_of(kSelf);
+  const NodeIndex former = shared_.replaced ? topology_.find(shared_.replaced->id) : kNoNode;
+  if (!former.is_none() && topology_.node(former).is_primary() && !topology_.node(former).is_voter())
+    peers.push_back(former);
+  return peers;
+}
+
+bool SpareSearch::expects_replacement(MonoTime now) const {
+  const std::vector<NodeIndex> peers = shard_peers();
+  // A replica that is loading its files answers on the bus long before it can connect.
+  const auto has_started = [&](NodeIndex peer) {
+    return is_reachable(peer, now) && health_.at(peer).offset != DataStatus::kUnknownOffset;
+  };
+  return !peers.empty() && std::ranges::none_of(peers, has_started) && !is_cluster_stopping(now);
+}
+
+// A node is not told why it is being stopped. A rolling update leaves the other shards mostly complete, so
+// the whole cluster is assumed to be stopping if one of them is gone or most are down to their last node.
+// Shards are counted instead of nodes, because nodes that were replaced long ago may still be listed.
+bool SpareSearch::is_cluster_stopping(MonoTime now) const {
+  std::size_t shards = 0;
+  std::size_t reduced = 0;
+  bool is_one_gone = false;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == kSelf || !node.is_voter()) return;
+    std::vector<NodeIndex> shard = topology_.replicas_of(index);
+    const bool had_replica = !shard.empty() || node.flags.has(NodeFlag::kMigrateTo);
+    shard.push_back(index);
+    const auto running = std::ranges::count_if(shard, [&](NodeIndex one) { return is_reachable(one, now); });
+    ++shards;
+    reduced += had_replica && running == 1 ? 1 : 0;
+    is_one_gone = is_one_gone || running == 0;
+  });
+  if (shards > 0) return is_one_gone || 2 * reduced > shards;
+  // In a cluster of one shard, only the timing tells the two cases apart.
+  const MonoTime begun = search_ ? search_->begun : now;
+  return std::ranges::any_of(shard_peers(),
+                             [&](NodeIndex peer) { return begun - links(peer).out_lost < kJointStopWindow; });
+}
+
+std::vector<Diagnosis> SpareSearch::findings(MonoTime now) const {
+  if (!awaits_replacement(now)) return {};
+  return {
+      {"kAwaitingReplica", Severity::kWarning,
+       "This primary is shutting down with the only running copy of its data, and waits for a replica until "
+       "'shutdown-timeout'",
+       "Start its replica, or a new node with cluster-seeds. SHUTDOWN NOW exits without a handover"}};
+}
+
 bool SpareSearch::expects_replica(MonoTime now) const {
+  if (expects_replacement(now)) return true;
   if (search_ && now >= search_->deadline) return false;
   const bool has_just_begun = !search_ || now < search_->begun + kFirstQueryDelay;
   if (has_just_begun && !settings_.wish.seeds.empty() && keys_.total_keys() > 0) return true;
@@ -64,7 +119,17 @@ bool SpareSearch::expects_replica(MonoTime now) const {
 }
 
 void SpareSearch::on_tick(Now now) {
-  if (!search_ || now.mono >= search_->deadline || !self().is_voter() || data_.replicas_syncing > 0) return;
+  if (!search_) return;
+  // A host that has vanished looks reachable until a ping to it is overdue.
+  for (const NodeIndex peer : shard_peers()) {
+    if (links(peer).out_is_up && !health(peer).ping_pending()) uses_.heartbeats.ping(peer, now);
+  }
+  if (awaits_replacement(now.mono)) search_->deadline = now.mono + kSpareSearchTimeout;
+  for (const Diagnosis& wait : findings(now.mono)) {
+    if (!std::exchange(search_->is_wait_logged, true))
+      log(EventLevel::kWarning, fmt::format("{}. {}", wait.text, wait.cure));
+  }
+  if (now.mono >= search_->deadline || !self().is_voter() || data_.replicas_syncing > 0) return;
   const NodeIndex index = choose_node_to_ask(now.mono);
   if (index.is_none() || topology_.node(index).is_replica()) return;
   const NodeId& id = topology_.node(index).id;

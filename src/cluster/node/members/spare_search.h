@@ -1,11 +1,15 @@
 // Finds a replica for a primary that is shutting down with the only copy of its data.
 //
 // The primary asks the nodes without slots, one at a time, to replicate it. Only a spare agrees (forming.h).
-// The full sync and the handover that follow are the ordinary ones.
+// The full sync and the handover that follow are the ordinary ones. If the shard has lost its replicas,
+// the search continues until a replacement starts, unless the whole cluster is being stopped.
 #pragma once
 
 #include <optional>
 #include <set>
+#include <vector>
+
+#include <skein/doctor/finding.h>
 
 #include "member_part.h"
 
@@ -26,9 +30,12 @@ class SpareSearch final : public Part {
   // Handles heartbeats from both cluster members and unknown peers.
   void on_heartbeat(const Arrival& arrival);
 
-  // Whether a replica may connect soon: a node that is joining, one that may be a spare, or a replica of this
-  // node that is reachable on the bus. Also valid before `start`.
+  // Whether a replica may connect soon: a node that is joining, one that may be a spare, a replica of this
+  // node that is reachable on the bus, or the replacement of one that is not. Also valid before `start`.
   [[nodiscard]] bool expects_replica(MonoTime now) const;
+  // Whether a search is running and has to wait for a node to start.
+  [[nodiscard]] bool awaits_replacement(MonoTime now) const { return search_ && expects_replacement(now); }
+  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
 
  private:
   struct Search {
@@ -37,8 +44,12 @@ class SpareSearch final : public Part {
     NodeId asked{};
     bool has_agreed = false;  // The node in `asked` has agreed to become a replica.
     std::set<NodeId> declined{};
+    bool is_wait_logged = false;
   };
   [[nodiscard]] bool is_reachable(NodeIndex index, MonoTime now) const;
+  [[nodiscard]] std::vector<NodeIndex> shard_peers() const;
+  [[nodiscard]] bool expects_replacement(MonoTime now) const;
+  [[nodiscard]] bool is_cluster_stopping(MonoTime now) const;
   [[nodiscard]] NodeIndex choose_node_to_ask(MonoTime now) const;
 
   const Uses uses_;

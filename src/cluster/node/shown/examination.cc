@@ -2,6 +2,8 @@
 
 #include "failover/lost_data/guard_state.h"
 #include "members/forming.h"
+#include "members/removal_check.h"
+#include "members/spare_search.h"
 #include "migration/handover.h"
 #include "shown/decisions.h"
 #include "shown/examination.h"
@@ -43,15 +45,27 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .now = now});
 }
 
+std::vector<Diagnosis> Examination::findings(MonoTime now) const {
+  // The other checks would mistake the effects of the removal for network faults and a lost shard.
+  if (uses_.removal_check.is_removed()) return {RemovalCheck::finding()};
+  std::vector<Diagnosis> all;
+  for (auto& found : look_at_self(now, [](const Patient& patient) { return examine(patient); })) {
+    all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
+                   std::move(found.text), std::move(found.cure)});
+  }
+  for (const auto& more :
+       {uses_.sync_report.findings(now), uses_.handover.findings(now), uses_.spare_search.findings(now)}) {
+    if (!more.empty()) all = join_findings(more, std::move(all));
+  }
+  return all;
+}
+
 FindingCounts Examination::count_own_findings(MonoTime now) const {
-  FindingCounts counts = skein::count_findings(uses_.sync_report.findings(now));
-  counts.add(skein::count_findings(uses_.handover.findings(now)));
-  counts.add(
-      look_at_self(now, [](const Patient& patient) { return skein::count_findings(examine(patient)); }));
-  return counts;
+  return skein::count_findings(findings(now));
 }
 
 std::vector<Finding> Examination::find_closed_ports(MonoTime now) const {
+  if (uses_.removal_check.is_removed()) return {};
   return look_at_self(now, [](const Patient& patient) { return examine_bus_ports(patient); });
 }
 
@@ -66,16 +80,8 @@ DoctorReport Examination::doctor_report(MonoTime now) const {
                       .nodes = topology_.node_count(),
                       .primaries_with_slots = topology_.voter_count(),
                       .current_epoch = voter_.current_epoch,
-                      .findings = {},
+                      .findings = findings(now),
                       .decisions = {}};
-  for (auto& found : look_at_self(now, [](const Patient& patient) { return examine(patient); })) {
-    report.findings.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
-                               std::move(found.text), std::move(found.cure)});
-  }
-  if (auto sync = uses_.sync_report.findings(now); !sync.empty())
-    report.findings = join_findings(std::move(sync), std::move(report.findings));
-  if (auto stalled = uses_.handover.findings(now); !stalled.empty())
-    report.findings = join_findings(std::move(stalled), std::move(report.findings));
   for (const Decisions::Decision& decision : uses_.decisions.last())
     report.decisions.push_back({decision.at, decision.verdict, decision.text});
   return report;

@@ -12,6 +12,8 @@ class GuardState;
 class Decisions;
 class Forming;
 class Handover;
+class RemovalCheck;
+class SpareSearch;
 class SyncReport;
 
 class Examination final : public Part {
@@ -22,6 +24,8 @@ class Examination final : public Part {
     const Forming& forming;
     const SyncReport& sync_report;
     const Handover& handover;
+    const RemovalCheck& removal_check;
+    const SpareSearch& spare_search;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -37,6 +41,7 @@ class Examination final : public Part {
   [[nodiscard]] LinkFacts link_facts(NodeIndex index) const;
   template <typename Look>
   auto look_at_self(MonoTime now, Look&& look) const;
+  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   [[nodiscard]] std::vector<Finding> find_closed_ports(MonoTime now) const;
 
   const Uses uses_;

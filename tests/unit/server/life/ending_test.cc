@@ -52,7 +52,9 @@ TEST(EndingTest, WaitsForAnExpectedReplicaWithinTheTimeout) {
   EXPECT_EQ(ending.judge(expecting, kNow + 10s), Step::kEnd);
   EXPECT_EQ(ending.judge(facts(false, false), kNow + 1s), Step::kEnd);
   EXPECT_EQ(ending.judge(facts(true, true), kNow + 2s), Step::kHandOver) << "a dead replica may still lag";
-  EXPECT_EQ(ending.on_not_handed_over(expecting, kNow + 3s), Step::kEnd);
+  EXPECT_EQ(ending.on_not_handed_over(expecting, kNow + 3s), Step::kWait) << "that replica has stopped too";
+  EXPECT_EQ(ending.judge(facts(true, false), kNow + 4s), Step::kHandOver);
+  EXPECT_EQ(ending.on_not_handed_over(facts(true, false), kNow + 5s), Step::kEnd);
 }
 
 TEST(EndingTest, TriesToHandOverOnce) {

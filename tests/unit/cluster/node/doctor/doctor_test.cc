@@ -388,7 +388,8 @@ TEST_F(Doctor, CountsBySeverity) {
   flag('b', NodeFlag::kFail);
   state_ = ClusterState::kFail;
   flag('f', NodeFlag::kFail);
-  const auto counts = count_findings(examined());
+  FindingCounts counts;
+  for (const Finding& finding : examined()) counts.add(severity_of(finding.ailment));
   EXPECT_EQ(counts.critical, 2u) << "kStateFail, kFailedPrimary";
   EXPECT_EQ(counts.warning, 1u) << "kNoReplica";
   EXPECT_EQ(counts.all, 4u) << "and kFailedNodeKnown";
