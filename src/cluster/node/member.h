@@ -142,7 +142,7 @@ class Member final : private KnowledgeOwner, public Part {
   Handover handover{owned,
                     {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                      write_lease}};
-  MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks}};
+  MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
   Examination examination{owned,
                           {guard_state, decisions, forming, sync_report, handover, removal_check,
                            spare_search}};

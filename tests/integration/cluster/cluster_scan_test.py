@@ -165,6 +165,7 @@ class Scanning(MigrationTest):
         self.assertEqual(self.keys, scan(self.source))
         self.assertEqual(1000, len(scan(self.source, "SLOT", BIG_SLOT, after_step=lambda _: move_keys(10))))
         wait_caught_up(self.source, replica)
+        self.assertEqual(self.keys, scan(replica))
         clients[self.target.address].ask("ASKING")
         self.assertRegex(clients[self.target.address].request("CLUSTERSCAN", f"0-{{{tag_of_slot(BIG_SLOT)}}}-0"), b"^-TRYAGAIN")
         self.assertEqual(self.keys, scan(self.source, after_step=finish_during_the_targets_part))

@@ -127,6 +127,9 @@ std::optional<Slot> MigrationJobs::find_leaving_slot(Slot from) const {
   };
   for (const OpenSlot& open : topology_.migrating()) consider(open.slot);
   if (!self().is_replica()) return found;
+  for (const ShownSlot& open : uses_.moves.shown_slots()) {
+    if (!open.arrives) consider(open.slot);
+  }
   // The deletion of an exported slot's keys can reach a replica before the new owner's claim does.
   if (marks().phase == MigrationPhase::kReleased) marks().slots.for_each(consider);
   return found;

@@ -23,6 +23,7 @@ class MigrationJobs final : public Part, public SlotMigrator {
     Handover& handover;
     const ManualFailoverState& mf_state;
     MarkStore& store;
+    const SlotMoves& moves;
   };
   MigrationJobs(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
