@@ -1,6 +1,7 @@
-// Checks permissions without touching the file.
+// Checks permissions and free space without touching the file.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include <skein/base/result.h>
@@ -11,5 +12,7 @@ namespace skein {
 [[nodiscard]] Result<void> check_creatable(const std::string& path);
 // Returns the system's error if this process could neither open `path` for writing nor create it.
 [[nodiscard]] Result<void> check_writable(const std::string& path);
+// Returns true if the file system of `path` reports that this process could not add a file of `bytes`.
+[[nodiscard]] bool lacks_disk_space(const std::string& path, std::uint64_t bytes);
 
 }  // namespace skein

@@ -57,7 +57,6 @@ class SlotMigrationActions {
     UnixMillis last_ack{};
     std::uint64_t cow_bytes = 0;
     std::uint64_t queued_bytes = 0;
-    bool waits_for_save = false;
   };
   [[nodiscard]] virtual LinkFigures link_figures() const = 0;
 
@@ -69,7 +68,7 @@ class SlotMigrationActions {
 
   // Handles MIGRATESLOTS CHECK. After a success, the caller must suspend the client, which is answered later.
   virtual Result<void> check_step(Session& client, const NodeId& target, const SlotBitmap& slots) = 0;
-  // Handles SYNCSLOTS CHECK.
+  // Handles SYNCSLOTS CHECK. With empty slots, it checks a node that is neither source nor target.
   virtual void check_import(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
                             ReplyWriter& reply) = 0;
 

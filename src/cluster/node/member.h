@@ -144,8 +144,8 @@ class Member final : private KnowledgeOwner, public Part {
                      write_lease}};
   MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
   Examination examination{owned,
-                          {guard_state, decisions, forming, sync_report, handover, removal_check,
-                           spare_search}};
+                          {guard_state, decisions, forming, sync_report, handover, migration_jobs,
+                           removal_check, spare_search}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records}};

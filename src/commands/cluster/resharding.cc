@@ -115,7 +115,11 @@ void getslotmigrations(Call& call, ClusterNode& member) {
   call.reply.array(jobs.size());
   for (const MigrationJob* const job : jobs) {
     SlotMigrationActions::LinkFigures link{.last_ack = job->updated};
-    if (job == member.migrator().current_job()) link = services_of(call).slot_migrations->link_figures();
+    std::string wait;
+    if (job == member.migrator().current_job()) {
+      link = services_of(call).slot_migrations->link_figures();
+      wait = member.migrator().describe_wait();
+    }
     call.reply.map(12);
     text("name", job->id.view());
     text("operation", job->is_export ? "EXPORT" : "IMPORT");
@@ -126,7 +130,7 @@ void getslotmigrations(Call& call, ClusterNode& member) {
     number("last_update_time", job->updated.value / 1000);
     number("last_ack_time", link.last_ack.value / 1000);
     text("state", job->state_name());
-    text("message", link.waits_for_save ? "waiting for the target to save the keys" : job->message);
+    text("message", wait.empty() ? job->message : wait);
     number("cow_size", link.cow_bytes);
     number("remaining_repl_size", link.queued_bytes);
   }

@@ -77,6 +77,8 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
              gauge("skein_failback_state"));
     if (from.services.cluster->awaits_replacement(from.now.mono))
       to.field("cluster_shutdown_awaits_replica", 1);
+    if (const std::string wait = from.services.cluster->migrator().describe_wait(); !wait.empty())
+      to.field("cluster_slot_migration_wait", wait);
     write_sync_replication(from, to);
     findings.add(from.services.cluster->count_findings(from.now));
   }

@@ -63,6 +63,13 @@ Result<void> DryRuns::check_plan(Session& client, const RebalancePlan& plan, boo
     if (move.source != self) probe_permission(run, move.source, {"CLUSTER", "GETSLOTMIGRATIONS"});
     delegate_step(run, move.source, move.target, move.slots);
   }
+  // Every node must save the new owners. Errors are ignored, because the real run makes no such request.
+  parts_.check.check_member(run.reports[self]);
+  topology.for_each_node([&](NodeIndex index, const Node& member) {
+    if (index == kSelf || member.in_handshake() || member.has_failed()) return;
+    ask(run, member.id, {"CLUSTER", "SYNCSLOTS", "CHECK", self.str(), "", "0", "0", "0"},
+        [&run, id = member.id](const Reply& reply) { run.reports[id].merge(reply); });
+  });
   if (plan.drained.is_none()) return {};
   topology.for_each_node([&](NodeIndex index, const Node& member) {
     if (index != kSelf && member.primary != kSelf && !member.in_handshake())

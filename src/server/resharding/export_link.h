@@ -47,6 +47,7 @@ class ExportLink final : private EffectTap {
   void close();
 
   [[nodiscard]] bool has_snapshot_child() const { return stage_ == Stage::kSnapshot; }
+  [[nodiscard]] bool waits_for_fork() const { return stage_ == Stage::kWaitingForFork; }
   [[nodiscard]] bool waits_for_save() const { return save_requested_at_.has_value(); }
   [[nodiscard]] bool is_caught_up() const;
   [[nodiscard]] std::size_t buffered() const { return unsent_.behind(); }

@@ -7,6 +7,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
 #include <skein/cluster/node/doctor.h>
+#include <skein/disk/writable.h>
 #include <skein/net/resp_client.h>
 #include <skein/scripting/functions.h>
 #include <skein/server/append_only/append_only.h>
@@ -83,6 +84,46 @@ void MigrationCheck::add_problem(std::string_view text, CheckReport& report) con
       fmt::format("{}: {}", name_node(parts_.role.cluster().node().topology().self()), text));
 }
 
+void MigrationCheck::add_warning(std::string_view text, CheckReport& report) const {
+  report.warnings.insert(
+      fmt::format("{}: {}", name_node(parts_.role.cluster().node().topology().self()), text));
+}
+
+Result<void> MigrationCheck::check_nodes_file() const {
+  constexpr std::uint64_t kMinFreeBytes = std::uint64_t{64} << 10;
+  const std::string& path = parts_.settings.cluster_config_file;
+  const auto failure = [&](std::string_view cause) {
+    return Error(fmt::format("cannot save {} ({}). Free disk space there, or make the directory writable",
+                             path, cause));
+  };
+  if (lacks_disk_space(path, kMinFreeBytes)) return failure("the disk is full");
+  // A file that cannot be replaced is overwritten in place.
+  if (const auto creatable = check_creatable(path); !creatable && !check_writable(path))
+    return failure(creatable.error().message());
+  if (!parts_.role.cluster().is_saved()) return failure("see its log");
+  return {};
+}
+
+void MigrationCheck::check_member(CheckReport& report) const {
+  const auto disk = check_nodes_file();
+  if (disk) return;
+  // A run continues without a replica, once that replica has been marked FAIL.
+  const std::string text = "This node " + disk.error().message();
+  parts_.role.is_replica() ? add_warning(text, report) : add_problem(text, report);
+}
+
+void MigrationCheck::check_replicas(CheckReport& report) const {
+  const Topology& topology = parts_.role.cluster().node().topology();
+  const auto replicas = std::ranges::count_if(topology.replicas_of(kSelf), [&](NodeIndex replica) {
+    return !topology.node(replica).has_failed();
+  });
+  if (parts_.replication.replicas().count() >= static_cast<std::size_t>(replicas)) return;
+  // With synchronous replication, a job waits only for the in-sync set, which drops such a replica.
+  const std::string_view text =
+      "A replica of this node is not connected to it. See CLUSTER DOCTOR on that replica";
+  parts_.settings.sync_replication ? add_warning(text, report) : add_problem(text, report);
+}
+
 void MigrationCheck::check_either_end(bool is_export, const NodeId& other, const SlotBitmap& slots,
                                       CheckReport& report) const {
   ClusterNode& node = parts_.role.cluster().node();
@@ -92,11 +133,8 @@ void MigrationCheck::check_either_end(bool is_export, const NodeId& other, const
                          .source = is_export ? node.id() : other,
                          .target = is_export ? other : node.id()};
   for (const std::string& obstacle : node.migrator().check_job(job)) add_problem(obstacle, report);
-  const auto replicas = std::ranges::count_if(node.topology().replicas_of(kSelf), [&](NodeIndex replica) {
-    return !node.topology().node(replica).has_failed();
-  });
-  if (parts_.replication.replicas().count() < static_cast<std::size_t>(replicas))
-    add_problem("A replica of this node is not connected to it. See CLUSTER DOCTOR on that replica", report);
+  check_member(report);
+  check_replicas(report);
   for (const auto& [name, library] : parts_.functions.libraries().all()) {
     const std::string checksum = std::to_string(crc64(0, *library.code));
     report.names["library " + name].insert(checksum);
@@ -123,6 +161,9 @@ void MigrationCheck::check_target(const NodeId& source, const SlotBitmap& slots,
   if (!settings.appendonly && !settings.save.empty() &&
       (!parts_.snapshots.persistence_facts().last_background_ok || ::access(settings.dir.c_str(), W_OK) != 0))
     add_problem("This node cannot save its RDB file. Check its log and its dir, and run BGSAVE", report);
+  // Keys usually take less space on disk than in memory, so the run may still succeed.
+  if ((settings.appendonly || !settings.save.empty()) && lacks_disk_space(settings.dir, sizes.total))
+    add_warning("The imported keys may not fit on this node's disk. Free disk space", report);
 }
 
 void MigrationCheck::check_memory(const SlotSizes& sizes, CheckReport& report) const {
@@ -148,8 +189,7 @@ void MigrationCheck::check_memory(const SlotSizes& sizes, CheckReport& report) c
                             to_mebibytes(sizes.largest_job)),
                 report);
   } else if (sizes.total > available) {
-    report.warnings.insert(name_node(topology.self()) +
-                           ": This node will evict keys to stay within maxmemory");
+    add_warning("This node will evict keys to stay within maxmemory", report);
   }
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include <skein/base/ids.h>
+#include <skein/base/result.h>
 
 #include "slot_sizes.h"
 
@@ -61,12 +62,19 @@ class MigrationCheck {
   void check_target(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
                     CheckReport& report) const;
   void check_new_replica(CheckReport& report) const;
+  // Checks what a migration needs from every node of the cluster.
+  void check_member(CheckReport& report) const;
+  // Returns an error if nodes.conf could not be saved now. A job must not start then, because a node is
+  // silent on the cluster bus until it has saved a change, and would be marked FAIL. The text has no subject.
+  [[nodiscard]] Result<void> check_nodes_file() const;
 
  private:
   void check_either_end(bool is_export, const NodeId& other, const SlotBitmap& slots,
                         CheckReport& report) const;
+  void check_replicas(CheckReport& report) const;
   void check_memory(const SlotSizes& sizes, CheckReport& report) const;
   void add_problem(std::string_view text, CheckReport& report) const;
+  void add_warning(std::string_view text, CheckReport& report) const;
 
   Parts parts_;
 };

@@ -77,6 +77,9 @@ Result<std::string> Rebalancer::start(const RebalanceRequest& request, Session& 
 
   is_drain_ = request.is_drain;
   pairings_.assign(plan->pairings.begin(), plan->pairings.end());
+  first_replicas_.clear();
+  for (const NodeIndex replica : topology.replicas_of(kSelf))
+    first_replicas_.push_back(topology.node(replica).id);
   jobs_.clear();
   for (const RebalancePlan::Move& move : plan->moves) split_into_jobs(move, jobs_);
   expected_owners_.clear();
@@ -109,6 +112,7 @@ RebalanceStatus Rebalancer::status() const {
   status.slots_moved = slots_moved_;
   status.slots_total = slots_total_;
   status.message = message_;
+  if (!job_wait_.empty()) status.message += ". Waiting: " + job_wait_;
   if (state_ == State::kDone) status.time_left = seconds{0};
   if (slots_moved_ == 0) return status;
   const std::chrono::duration<double> elapsed =
@@ -189,7 +193,9 @@ void Rebalancer::await_job(MonoTime ask_at) {
     const RebalancePlan::Move& job = jobs_.front();
     if (job.source == node().id()) {
       for (const MigrationJob* const own : node().migrator().jobs()) {
-        if (own->is_export && own->slots == job.slots) return on_job_state(own->state_name(), own->message);
+        if (!own->is_export || own->slots != job.slots) continue;
+        const bool is_current = own == node().migrator().current_job();
+        return on_job_state(own->state_name(), is_current ? node().migrator().describe_wait() : own->message);
       }
       return on_job_state({}, {});
     }
@@ -210,6 +216,7 @@ void Rebalancer::await_job(MonoTime ask_at) {
 void Rebalancer::on_job_state(std::string_view state, std::string_view message) {
   const RebalancePlan::Move& job = jobs_.front();
   const MonoTime now = read_boot_clock();
+  job_wait_ = message;
   if (state == "failed" || state == "cancelled")
     return finish(State::kFailed, fmt::format("{} failed: {}", message_, message));
   if (!state.empty() && state != "success") {
@@ -250,8 +257,25 @@ void Rebalancer::remove_shard() {
     if (member.in_handshake() || std::ranges::find(shard, index) != shard.end()) return;
     for (const NodeIndex removed : shard) removals_.emplace_back(member.id, topology.node(removed).id);
   });
+  removed_names_ += describe_departed_replicas();
   message_ = "Removing this shard from the other nodes";
   forget_next();
+}
+
+// A replica that was not in sync knows nothing of the last job, and follows the slots' new owner as in Redis.
+// It is not removed, because that shard may depend on it by now.
+std::string Rebalancer::describe_departed_replicas() const {
+  const Topology& topology = node().topology();
+  std::string text;
+  for (const NodeId& id : first_replicas_) {
+    const NodeIndex index = topology.find(id);
+    if (index.is_none() || topology.node(index).primary == kSelf) continue;
+    text += fmt::format(
+        ". The replica {} has joined another shard and is still a member. Keep it, or remove it "
+        "with redis-cli --cluster del-node",
+        name_of(id));
+  }
+  return text;
 }
 
 void Rebalancer::forget_next() {
@@ -311,6 +335,7 @@ void Rebalancer::finish(State state, std::string message) {
   state_ = state;
   message_ = std::move(message);
   client_.reset();
+  job_wait_.clear();
   pairing_retries_ = 0;
   job_ended_at_ = {};
   node().migrator().set_draining(false);

@@ -56,6 +56,7 @@ class Rebalancer {
   void on_job_state(std::string_view state, std::string_view message);
   void remove_shard();
   void forget_next();
+  [[nodiscard]] std::string describe_departed_replicas() const;
 
   // Sends a command to another node. A failed connection or a timeout arrives as an error reply.
   void ask(const NodeId& id, const std::vector<std::string>& command, OnReply on_reply);
@@ -68,6 +69,7 @@ class Rebalancer {
   std::uint64_t timer_generation_ = 0;
   State state_ = State::kNone;
   std::string message_;
+  std::string job_wait_;  // Why the current job is waiting, if it is.
   bool is_drain_ = false;
   std::deque<RebalancePlan::Pairing> pairings_;
   std::deque<RebalancePlan::Move> jobs_;
@@ -81,6 +83,7 @@ class Rebalancer {
   std::deque<std::pair<NodeId, NodeId>> removals_;  // A member, and the node that it must forget.
   std::string failed_removals_;
   std::string removed_names_;
+  std::vector<NodeId> first_replicas_;  // This node's replicas when the run started.
 
   std::unique_ptr<NodeClient> client_;
   NodeId client_node_;

@@ -58,7 +58,16 @@ MigrationOwnerStatus SlotMigrations::status() const {
           .fsynced = parts_.replication.replicas().fsynced(),
           .is_caught_up = export_ != nullptr && export_->is_caught_up(),
           .max_finished_jobs = static_cast<std::size_t>(parts_.settings.cluster_slot_migration_log_max_len),
-          .is_saving_import = saver_.is_pending() && read_boot_clock() < confirms_at_};
+          .is_saving_import = saver_.is_pending() && read_boot_clock() < confirms_at_,
+          .link_wait = describe_link_wait()};
+}
+
+std::string_view SlotMigrations::describe_link_wait() const {
+  if (export_ != nullptr && export_->waits_for_fork() && parts_.snapshots.has_child())
+    return "the source must first finish a save or an AOF rewrite or a full sync";
+  if (export_ != nullptr ? export_->waits_for_save() : import_ != nullptr && saver_.is_pending())
+    return "the target has not saved the keys yet";
+  return import_ != nullptr && do_replicas_lag_ ? "a replica of the target is lagging" : "";
 }
 
 void SlotMigrations::advance() {
@@ -151,6 +160,8 @@ void SlotMigrations::perform(const MigrationStep& step) {
   switch (step.kind) {
     case Kind::kReplicateMarks: parts_.replication.send_migration_marks(step.text); return wake_after({});
     case Kind::kConnect:
+      if (const auto disk = check_.check_nodes_file(); !disk)
+        return migrator().on_link_failed("the source " + disk.error().message(), read_clocks());
       parts_.keyspace.context().events.listen(*this, 0);
       export_ = std::make_shared<ExportLink>(ExportLink::Parts{parts_.loop, parts_.settings, parts_.log,
                                                                parts_.role.cluster().node(), parts_.keyspace,
@@ -230,6 +241,8 @@ void SlotMigrations::accept_link(Session& session) {
   import_ = std::make_shared<ImportLink>(ImportLink::Parts{parts_.settings, parts_.keyspace,
                                                            parts_.dispatcher, parts_.memory, saver_, *this},
                                          session, slots, parts_.facts.now.mono);
+  if (const auto disk = check_.check_nodes_file(); !disk)
+    migrator().on_link_failed("the target " + disk.error().message(), read_clocks());
   advance();
 }
 
@@ -297,7 +310,7 @@ std::string SlotMigrations::redirect_from_leaving_slot(Slot slot, const Session&
 void SlotMigrations::check_import(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
                                   ReplyWriter& reply) {
   CheckReport report;
-  check_.check_target(source, slots, sizes, report);
+  slots.empty() ? check_.check_member(report) : check_.check_target(source, slots, sizes, report);
   report.write(reply);
 }
 
@@ -309,8 +322,7 @@ SlotMigrations::LinkFigures SlotMigrations::link_figures() const {
   const bool has_child = export_ != nullptr && export_->has_snapshot_child();
   return {.last_ack = now.wall + std::chrono::duration_cast<milliseconds>(heard - now.mono),
           .cow_bytes = has_child ? parts_.snapshots.persistence_facts().cow_now : 0,
-          .queued_bytes = buffered(),
-          .waits_for_save = export_ != nullptr && export_->waits_for_save()};
+          .queued_bytes = buffered()};
 }
 
 }  // namespace skein

@@ -90,6 +90,7 @@ class SlotMigrations final : public SlotMigrationActions,
   [[nodiscard]] SlotMigrator& migrator() const;
   [[nodiscard]] bool may_write() const;
   [[nodiscard]] MigrationOwnerStatus status() const;
+  [[nodiscard]] std::string_view describe_link_wait() const;
   void run_machine();
   void apply_access();
   void perform(const MigrationStep& step);

@@ -69,7 +69,7 @@ class Durability(MigrationTest):
         with self.source.connect() as client:
             client.ask("SET", KEY, "newer")
             client.ask("SAVE")
-        self.assertIn("target to save", jobs(self.source)[0]["message"])
+        self.assertIn("target has not saved", jobs(self.source)[0]["message"])
         resume(self.target)
         self.assertEqual("success", wait_finished(self.source)["state"])
         self.kill_all()

@@ -3,7 +3,9 @@
 
 import logging
 import os
+import pathlib
 import re
+import resource
 import sys
 import threading
 import unittest
@@ -16,7 +18,9 @@ from testbed import request_bytes, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.common_data import LIBRARY  # noqa: E402
 from testbed.findings import findings  # noqa: E402
-from testbed.migration import MigrationTest, Router, digest, fill, jobs, own_slots, rebalance_status, wait_rebalanced  # noqa: E402
+from testbed.migration import (MigrationTest, Router, digest, fill, jobs, own_slots, rebalance_status,  # noqa: E402
+                               start_migration, wait_finished, wait_rebalanced)
+from testbed.mounts import after, needs_mounts  # noqa: E402
 from testbed.node_writer import NodeWriter  # noqa: E402
 from testbed.shards import find_shards  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
@@ -72,6 +76,20 @@ class Rebalancing(MigrationTest):
         status = wait_rebalanced(server)
         self.assertEqual(("done", 100, 0), (status["state"], status["percent"], status["seconds_left"]), status)
         return status
+
+    def disconnect_replica(self, primary):
+        """Breaks the replication link until masterauth is cleared. The replica still answers on the cluster bus."""
+        replica = self.replica_of[primary]
+        replica.ask("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong")
+        primary.ask("CLIENT", "KILL", "TYPE", "replica")
+        wait_until(lambda: primary.info()["connected_slaves"] == "0", 30, "the replica to be disconnected")
+        return replica
+
+    def assert_wait_is_shown(self, server, cause):
+        wait_until(lambda: f"is waiting, because {cause}" in server.log(), 30, f"the log to say that {cause}")
+        self.assertIn(cause, findings(server)["kMigrationWaiting"]["text"])
+        self.assertIn(cause, server.info()["cluster_slot_migration_wait"])
+        self.assertIn(cause, jobs(server)[0]["message"])
 
     def current_primaries(self):
         return [server for server in self.cluster.alive() if own_slots(server)]
@@ -179,6 +197,37 @@ class Operating(Rebalancing):
         for primary in self.primaries:
             fill(primary, 1, own_slots(primary)[-1:])
 
+    def test_waits_for_saves_are_explained(self):
+        self.start(replicas=0, save="3600 1")
+        fill(self.source, 1, range(0, 5461, 100))
+        for server in self.primaries:
+            server.ask("CONFIG", "SET", "rdb-key-save-delay", 600_000_000)
+            fill(server, 1, own_slots(server)[:1])
+            server.ask("BGSAVE")
+            server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+        self.source.ask("CLUSTER", "DRAIN", "FORCE")
+        self.assert_wait_is_shown(self.source, "the source must first finish a save")
+        self.source.ask("BGSAVE", "CANCEL")
+        for server in filter(jobs, self.primaries):
+            self.assert_wait_is_shown(server, "the target has not saved the keys")
+        wait_until(lambda: "has not saved" in rebalance_status(self.source)["message"], 30, "the status to show the wait")
+        for server in self.primaries[1:]:
+            server.ask("BGSAVE", "CANCEL")
+        self.assertEqual("done", wait_rebalanced(self.source)["state"])
+        for server in self.primaries:
+            self.assertNotIn("kMigrationWaiting", findings(server))
+            self.assertNotIn("cluster_slot_migration_wait", server.info())
+
+    def test_a_drain_names_a_replica_that_was_not_in_sync(self):
+        self.start(sync_replication="yes")
+        wait_until(lambda: self.source.info().get("sync_replicas_in_sync") == "1", 30, "the replica to be in sync")
+        replica = self.disconnect_replica(self.source)
+        self.assertRegex(self.source.ask_text("CLUSTER", "DRAIN", "FORCE", "DRYRUN"), "Warning: .*not connected.*\nNo problems")
+        # The replica follows the last slot's new owner. It is removed only if its primary has not heard of that yet.
+        message = self.run_to_end(self.source, "DRAIN", "FORCE")["message"]
+        self.assertIn(replica.address, message)
+        self.assertEqual(own_id(replica) in nodes(self.target), "is still a member" in message)
+
     def test_a_full_cache_is_drained_by_evicting(self):
         self.start(replicas=0, maxmemory_policy="allkeys-lru")
         self.target.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
@@ -258,6 +307,62 @@ class DryRuns(Rebalancing):
         self.run_to_end(self.source, "REBALANCE")
         third.kill()
         self.assertIn(third.address, self.problems("DRAIN"))
+
+    def test_a_disconnected_replica(self):
+        self.start()
+        replica = self.disconnect_replica(self.source)
+        self.assertRegex(self.problems("DRAIN", "FORCE"), f"{self.source.address}.*is not connected")
+        self.source.ask("CLUSTER", "DRAIN", "FORCE")
+        self.assert_wait_is_shown(self.source, f"replica {replica.address}")
+        replica.ask("CONFIG", "SET", "masterauth", "")
+        self.assertEqual("done", wait_rebalanced(self.source)["state"])
+
+    def test_a_target_that_cannot_write_its_data_files(self):
+        self.start(replicas=0, save="3600 1")
+        obstacle = self.target.folder / "dump.rdb"
+        obstacle.mkdir()
+        self.target.ask("BGSAVE")
+        wait_until(lambda: "cannot save its RDB file" in self.problems("DRAIN", "FORCE"), 30, "the save to fail")
+        obstacle.rmdir()
+        self.target.ask("SAVE")
+        self.assertEqual("", self.problems("DRAIN", "FORCE"))
+
+        self.target.kill()
+        self.target.options["appendonly"] = "yes"
+        self.target.prefix = ["env", "--ignore-signal=XFSZ"]
+        self.target.start()
+        self.cluster.wait_agreed()
+        resource.prlimit(self.target.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
+        self.enterContext(self.target.connect()).send(request_bytes("SET", tag_of_slot(6000), "v" * 200_000))
+        wait_until(lambda: "cannot write its AOF" in self.problems("DRAIN", "FORCE"), 30, "the write to fail")
+        resource.prlimit(self.target.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+        wait_until(lambda: not self.problems("DRAIN", "FORCE"), 30, "the AOF to recover")
+        self.run_to_end(self.source, "DRAIN", "FORCE")
+
+    @needs_mounts
+    def test_a_full_disk_is_found_before_any_write_has_failed(self):
+        self.start(replicas=0, cluster_replicas=0, save="3600 1")
+        folder = self.target.folder
+        self.target.kill()
+        self.target.prefix = after(f"exec 3<nodes.conf && mount -t tmpfs -o size=1m none {folder} && cat <&3 >{folder}/nodes.conf")
+        self.target.start()
+        self.add_nodes(1)
+        self.source.ask("SET", tag_of_slot(0), "v" * 2_000_000)
+        self.source.ask("SET", tag_of_slot(5460), "v" * 2_000_000)
+        self.assertRegex(self.source.ask_text("CLUSTER", "DRAIN", "FORCE", "DRYRUN"), "may not fit.*\nNo problems")
+
+        # A few blocks stay free, so that a save of nodes.conf that is still due succeeds.
+        filler = pathlib.Path(f"/proc/{self.target.pid}/root{folder}/filler")
+        filler.write_bytes(bytes(1_000_000))
+        for command in (["DRAIN", "FORCE"], ["REBALANCE"], ["REBALANCE", "EXCEPT", own_id(self.target)]):
+            self.assertRegex(self.problems(*command), f"^Problem: {self.target.address}.*the disk is full.*$")
+        for source, target, role in ((self.source, self.target, "target"), (self.target, self.source, "source")):
+            start_migration(source, target, own_slots(source)[1], own_slots(source)[1])
+            self.assertIn(f"the {role} cannot save nodes.conf", wait_finished(source)["message"])
+        self.assertEqual(b"OK", self.target.ask("SET", tag_of_slot(6000), 1))
+        filler.unlink()
+        self.assertEqual("", self.problems("REBALANCE"))
+        self.run_to_end(self.source, "REBALANCE")
 
     def test_the_number_of_waiting_dry_runs_is_limited(self):
         self.start(replicas=0, cluster_node_timeout=600_000)

@@ -22,7 +22,7 @@ Diagnosis RemovalCheck::finding() {
       "This node has been removed from the cluster, as by CLUSTER DRAIN or CLUSTER FORGET: the primaries "
       "no longer know it. Its shard owns no slots",
       "Stop it. To use it again, run CLUSTER RESET HARD here, and then either CLUSTER BOOTSTRAP COMMIT, if "
-      "it has cluster-seeds, or redis-cli --cluster add-node"};
+      "its cluster-seeds names a current member, or redis-cli --cluster add-node"};
 }
 
 bool RemovalCheck::may_be_removed() const {

@@ -48,6 +48,16 @@ using Step = MigrationStep::Kind;
 constexpr seconds kMaxWritePause{1};
 // Before the pause, a job waits this long for the replicas and the AOF of either end.
 constexpr seconds kMaxCatchUp{60};
+// The log and DOCTOR report a waiting job when it has been in one state for this long.
+constexpr seconds kReportWaitAfter{3};
+
+std::string name_job(const MigrationJob& job, const Topology& topology) {
+  const NodeId& other_id = job.is_export ? job.target : job.source;
+  const NodeIndex other = topology.find(other_id);
+  return fmt::format("The migration of slots {} {} {}", describe_slots(job.slots),
+                     job.is_export ? "to" : "from",
+                     other.is_none() ? other_id.str() : name_node(topology.node(other)));
+}
 
 std::string describe_stray_keys(Slot slot) {
   return fmt::format("The target has keys in slot {}. See redis-cli --cluster check", slot.value);
@@ -266,6 +276,40 @@ std::vector<const MigrationJob*> MigrationJobs::jobs() const {
   return all;
 }
 
+std::string MigrationJobs::describe_wait() const {
+  if (!job_ || job_->state >= State::kPaused) return {};
+  const Handover& handover = uses_.handover;
+  if (!handover.may_write()) return "writes are paused on this primary";
+  if (!last_status_.link_wait.empty()) return std::string(last_status_.link_wait);
+  switch (job_->state) {
+    case State::kConnecting: return "the target has not accepted the job";
+    case State::kCopying: return last_status_.is_caught_up ? "the target has not confirmed the snapshot" : "";
+    case State::kPauseRequested: return "the source has not begun the handover";
+    default: break;
+  }
+  if (!handover.is_durable()) return handover.describe_wait();
+  return job_->is_export ? "the target has not received the latest writes" : "the AOF has not been fsynced";
+}
+
+std::vector<Diagnosis> MigrationJobs::findings(MonoTime now) const {
+  if (!job_ || now - entered_at_ < kReportWaitAfter) return {};
+  const std::string cause = describe_wait();
+  if (cause.empty()) return {};
+  return {{"kMigrationWaiting", Severity::kNotice,
+           fmt::format("{} is waiting, because {}", name_job(*job_, topology_), cause),
+           "the job continues by itself when the cause has ended. See also CLUSTER DOCTOR on the other "
+           "primary. CLUSTER CANCELSLOTMIGRATIONS on the source ends the job"}};
+}
+
+void MigrationJobs::log_wait(MonoTime now) {
+  if (now < checks_wait_at_) return;
+  checks_wait_at_ = now + kClusterTick;
+  for (const Diagnosis& wait : findings(now)) {
+    if (logged_waits_.insert(wait.text).second)
+      log(EventLevel::kNotice, fmt::format("{}. Fix: {}", wait.text, wait.cure));
+  }
+}
+
 std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& status, Now now) {
   Handover& handover = uses_.handover;
   if (job_ && has_link()) {
@@ -288,6 +332,8 @@ std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& st
   if (!job_) start_next(now);
   while (finished_.size() > status.max_finished_jobs) finished_.pop_front();
   handover.publish(steps_, now);
+  last_status_ = status;
+  log_wait(now.mono);
   return std::exchange(steps_, {});
 }
 
@@ -419,15 +465,12 @@ void MigrationJobs::finish_current(State state, std::string message, Now now) {
   steps_.push_back({.kind = Step::kCloseLink, .text = has_link() ? message : ""});
   MigrationJob job = std::move(*job_);
   job_.reset();
+  logged_waits_.clear();
   finish(std::move(job), state, std::move(message), now);
 }
 
 void MigrationJobs::finish(MigrationJob job, State state, std::string message, Now now) {
-  const NodeId& other_id = job.is_export ? job.target : job.source;
-  const NodeIndex other = topology_.find(other_id);
-  const std::string what =
-      fmt::format("The migration of slots {} {} {}", describe_slots(job.slots), job.is_export ? "to" : "from",
-                  other.is_none() ? other_id.str() : name_node(topology_.node(other)));
+  const std::string what = name_job(job, topology_);
   if (state == State::kSucceeded) {
     log(EventLevel::kNotice, fmt::format("{} finished in {} ms", what, (now.wall - job.created).count()));
   } else {

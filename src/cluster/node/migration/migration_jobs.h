@@ -3,8 +3,10 @@
 #pragma once
 
 #include <deque>
+#include <set>
 
 #include <skein/cluster/node/migration/migrator.h>
+#include <skein/doctor/finding.h>
 
 #include "member_part.h"
 
@@ -44,6 +46,9 @@ class MigrationJobs final : public Part, public SlotMigrator {
   [[nodiscard]] const SlotAccess& slot_access() const override;
   [[nodiscard]] const MigrationJob* current_job() const override { return job_ ? &*job_ : nullptr; }
   [[nodiscard]] std::vector<const MigrationJob*> jobs() const override;
+  [[nodiscard]] std::string describe_wait() const override;
+
+  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
 
  private:
   using State = MigrationJob::State;
@@ -56,6 +61,7 @@ class MigrationJobs final : public Part, public SlotMigrator {
   [[nodiscard]] std::string check_ownership(const SlotBitmap& slots) const;
   [[nodiscard]] std::optional<Slot> find_slot_with_keys(const SlotBitmap& slots) const;
 
+  void log_wait(MonoTime now);
   void start_next(Now now);
   void adopt_marks(Now now);
   void continue_export(MigrationJob& job, const MigrationOwnerStatus& status, Now now);
@@ -77,6 +83,9 @@ class MigrationJobs final : public Part, public SlotMigrator {
   bool is_state_new_ = false;  // The action that begins this state has not been taken yet.
   ShardId other_shard_;
   ReplOffset must_be_fsynced_;
+  MigrationOwnerStatus last_status_;
+  MonoTime checks_wait_at_{};
+  std::set<std::string> logged_waits_;  // Each cause is logged once per job.
 };
 
 }  // namespace skein::member

@@ -5,6 +5,7 @@
 #include "members/removal_check.h"
 #include "members/spare_search.h"
 #include "migration/handover.h"
+#include "migration/migration_jobs.h"
 #include "shown/decisions.h"
 #include "shown/examination.h"
 #include "sync/sync_report.h"
@@ -53,8 +54,8 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
     all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
                    std::move(found.text), std::move(found.cure)});
   }
-  for (const auto& more :
-       {uses_.sync_report.findings(now), uses_.handover.findings(now), uses_.spare_search.findings(now)}) {
+  for (const auto& more : {uses_.sync_report.findings(now), uses_.handover.findings(now),
+                           uses_.migration_jobs.findings(now), uses_.spare_search.findings(now)}) {
     if (!more.empty()) all = join_findings(more, std::move(all));
   }
   return all;

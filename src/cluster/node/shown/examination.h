@@ -12,6 +12,7 @@ class GuardState;
 class Decisions;
 class Forming;
 class Handover;
+class MigrationJobs;
 class RemovalCheck;
 class SpareSearch;
 class SyncReport;
@@ -24,6 +25,7 @@ class Examination final : public Part {
     const Forming& forming;
     const SyncReport& sync_report;
     const Handover& handover;
+    const MigrationJobs& migration_jobs;
     const RemovalCheck& removal_check;
     const SpareSearch& spare_search;
   };

@@ -62,6 +62,7 @@ struct MigrationOwnerStatus {
   std::size_t max_finished_jobs = 1000;
   bool is_saving_import =
       false;  // This replica must not confirm its marks until it has saved the imported keys.
+  std::string_view link_wait{};  // Why the link is waiting, if it is. It must be a string literal.
 };
 
 // How a job affects access to the keys.
@@ -140,6 +141,8 @@ class SlotMigrator {
   [[nodiscard]] virtual bool is_busy() const = 0;
   [[nodiscard]] virtual const SlotAccess& slot_access() const = 0;
   [[nodiscard]] virtual const MigrationJob* current_job() const = 0;
+  // Returns why the current job is waiting before its handover, or an empty string.
+  [[nodiscard]] virtual std::string describe_wait() const = 0;
   // Returns the queued, running and finished jobs, the newest first.
   [[nodiscard]] virtual std::vector<const MigrationJob*> jobs() const = 0;
 };
