@@ -285,7 +285,6 @@ class RedisPy(ClientTests, unittest.TestCase):
 
 
 def node_driver(name):
-    # The folder is named after the versions because node_packages() does not upgrade what is already installed.
     modules = node_packages((f"redis@{NODE_REDIS}", f"@valkey/valkey-glide@{GLIDE}"), f"node-redis-{NODE_REDIS}-glide-{GLIDE}")
     return Driver(["node", FOLDER / "node_driver.js", name], {"NODE_PATH": str(modules)})
 

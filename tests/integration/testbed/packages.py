@@ -41,11 +41,14 @@ def node_packages(packages=("ioredis@5", "redis@5"), folder_name="node"):
     """
     folder = BUILD / folder_name
     with _locked(folder):
-        names = [package.rpartition("@")[0] for package in packages]
-        if not all((folder / "node_modules" / name / "package.json").exists() for name in names):
+        # An interrupted installation leaves incomplete packages, so only this file shows that it has finished.
+        installed = folder / "node_modules" / ".installed"
+        if not installed.exists() or installed.read_text() != " ".join(packages):
+            shutil.rmtree(installed.parent, ignore_errors=True)
             _install(["npm", "install", "--prefix", str(folder), "--no-audit", "--no-fund", "--no-save", "--ignore-scripts",
                       "--fetch-retries=1", "--fetch-retry-mintimeout=1000", *packages],
-                     r"ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|ETIMEDOUT", 120)
+                     r"ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|ETIMEDOUT", 480)
+            installed.write_text(" ".join(packages))
     return folder / "node_modules"
 
 
