@@ -31,7 +31,7 @@ skein_layer(dispatch SEES base resp config stats keyspace command/table acl sess
 skein_layer(listening SEES base resp config keyspace command/table session command)
 skein_layer(scripting/engine SEES base resp LIBS skein_lua crypto FOLDERS libraries debugger)
 skein_layer(scripting SEES base resp config keyspace command/table command scripting/engine)
-skein_layer(services SEES base doctor config stats keyspace command/table session command listening scripting dispatch sentinel cluster/topology cluster/node)
+skein_layer(services SEES base resp doctor config stats keyspace command/table session command listening scripting dispatch sentinel cluster/topology cluster/node)
 
 # Commands, a family a folder. Those of data see their keyspace and nothing of the node.
 skein_layer(commands/strings SEES base resp keyspace command/table command)
