@@ -6,6 +6,7 @@
 
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
+#include <skein/command/handling/typed_key.h>
 #include <skein/services/slot_migration_actions.h>
 
 #include "family.h"
@@ -14,34 +15,40 @@ namespace skein {
 
 namespace {
 
-// Parses "SLOTSRANGE first last [first last ...]" at `at`, and moves `at` past it.
-Result<SlotBitmap> parse_slotsrange(const Call& call, std::size_t& at) {
+// Parses "SLOTSRANGE first last [first last ...]" at `at`, and moves `at` past it. Replies with an error and
+// returns nothing if the ranges are invalid. Valkey's tools recognize these errors by their text.
+std::optional<SlotBitmap> read_slotsrange(Call& call, std::size_t& at) {
+  const auto refuse = [&](std::string_view error) {
+    call.reply.error(error);
+    return std::nullopt;
+  };
   // valkey-cli 9.1 sends the word with a trailing zero byte.
   std::string_view word = at < call.size() ? call.arg(at++) : "";
-  if (!equals_ignore_case(take_until('\0', word), "slotsrange")) return Error(std::string(errors::kSyntax));
+  if (!equals_ignore_case(take_until('\0', word), "slotsrange")) return refuse(errors::kSyntax);
   SlotBitmap slots;
-  // Valkey's tools recognize these errors by their text.
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> ranges;
+  std::vector<std::pair<Slot, Slot>> ranges;
   for (; at < call.size() && parse_int64(call.arg(at)); at += 2) {
-    if (at + 1 == call.size()) return Error("ERR No end slot for final slot range");
-    const std::uint64_t first = parse_uint64(call.arg(at)).value_or(kSlotCount);
-    const std::uint64_t last = parse_uint64(call.arg(at + 1)).value_or(kSlotCount);
-    if (first >= kSlotCount || last >= kSlotCount) return Error("ERR Invalid or out of range slot");
-    if (first > last)
-      return Error(fmt::format("ERR Start slot number {} is greater than end slot number {}.", first, last));
-    for (Slot slot{static_cast<std::uint16_t>(first)}; slot.value <= last; ++slot.value) {
+    if (at + 1 == call.size()) return refuse("ERR No end slot for final slot range");
+    const auto first = read_slot(call, at);
+    if (!first) return std::nullopt;
+    const auto last = read_slot(call, at + 1);
+    if (!last) return std::nullopt;
+    if (*first > *last)
+      return refuse(fmt::format("ERR Start slot number {} is greater than end slot number {}.", first->value,
+                                last->value));
+    for (Slot slot = *first; slot <= *last; ++slot.value) {
       if (slots.has(slot)) {
         const auto earlier = std::ranges::find_if(ranges, [&](const auto& range) {
           return range.first <= last && first <= range.second;
         });
-        return Error(fmt::format("ERR Slot range {}-{} overlaps with previous range {}-{}.", first, last,
-                                 earlier->first, earlier->second));
+        return refuse(fmt::format("ERR Slot range {}-{} overlaps with previous range {}-{}.", first->value,
+                                  last->value, earlier->first.value, earlier->second.value));
       }
       slots.set(slot);
     }
-    ranges.emplace_back(first, last);
+    ranges.emplace_back(*first, *last);
   }
-  if (slots.empty()) return Error("ERR No slot ranges specified");
+  if (slots.empty()) return refuse("ERR No slot ranges specified");
   return slots;
 }
 
@@ -87,8 +94,8 @@ void migrateslots(Call& call, ClusterNode& member) {
   if (call.is_word(2, "check")) return check_step(call);
   std::vector<MigrationRequest> requests;
   for (std::size_t at = 2; at < call.size();) {
-    const auto slots = parse_slotsrange(call, at);
-    if (!slots) return call.reply.error(slots.error().message());
+    const auto slots = read_slotsrange(call, at);
+    if (!slots) return;
     const auto target = parse_id_option(call, at, "node");
     if (!target) return call.reply.error(target.error().message());
     if (requests.size() == kSlotCount) return call.reply.error("ERR Too many slot ranges");
@@ -136,29 +143,29 @@ void getslotmigrations(Call& call, ClusterNode& member) {
   }
 }
 
-Result<void> establish_import(const Call& call, ClusterNode& member) {
+void establish_import(Call& call, ClusterNode& member) {
   // The link handles all later messages, so this connection has none.
   if (!call.is_word(2, "establish"))
-    return Error(
+    return call.reply.error(
         "ERR CLUSTER SYNCSLOTS is sent by the source of a slot migration, and must begin with ESTABLISH");
   if (call.session.is_replica() || call.session.shuts(gate::kListens))
-    return Error("ERR This connection cannot be used for a slot migration");
+    return call.reply.error("ERR This connection cannot be used for a slot migration");
   std::size_t at = 3;
   const auto source = parse_id_option(call, at, "source");
-  if (!source) return source.error();
+  if (!source) return call.reply.error(source.error().message());
   const auto job = parse_id_option(call, at, "name");
-  if (!job) return job.error();
-  const auto slots = parse_slotsrange(call, at);
-  if (!slots) return slots.error();
-  if (at != call.size()) return Error(std::string(errors::kSyntax));
-  return member.migrator().start_import(*source, *job, *slots, call.now);
+  if (!job) return call.reply.error(job.error().message());
+  const auto slots = read_slotsrange(call, at);
+  if (!slots) return;
+  if (at != call.size()) return call.reply.error(errors::kSyntax);
+  const auto started = member.migrator().start_import(*source, *job, *slots, call.now);
+  if (!started) return call.reply.error(started.error().message());
+  services_of(call).slot_migrations->accept_link(call.session);
 }
 
 void syncslots(Call& call, ClusterNode& member) {
   if (call.is_word(2, "check")) return check_import(call);
-  const auto started = establish_import(call, member);
-  if (!started) return call.reply.error(started.error().message());
-  services_of(call).slot_migrations->accept_link(call.session);
+  establish_import(call, member);
 }
 
 void reply_with_plan(Call& call, const RebalanceRequest& request) {
