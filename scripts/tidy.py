@@ -19,7 +19,7 @@ import subprocess
 import sys
 from typing import NamedTuple
 
-# A file is new if it was added to one of these directories after the commit.
+# A file is new if it was added to one of these directories after the commit. A moved file keeps its age.
 BASELINES = {"8eb3cfa5": ("src", "include"), "413ed43c": ("tests",)}
 ROOT = pathlib.Path.cwd()
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "skein" / "tidy"
@@ -37,12 +37,28 @@ def output_of(*command: str | pathlib.Path) -> str:
     return subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE).stdout
 
 
+def find_old_files(baseline: str) -> set[str]:
+    """Returns the current names of the files that existed at `baseline`.
+
+    Renames are followed commit by commit, because git no longer recognizes a moved file after large edits.
+    """
+    names = set(output_of("git", "ls-tree", "-r", "--name-only", baseline).splitlines())
+    options = ["-M", "-l0", "--diff-filter=DR", "--name-status"]
+    changes = output_of("git", "log", "--reverse", "--first-parent", "--format=", *options, f"{baseline}..HEAD")
+    for change in (changes + output_of("git", "diff", *options, "HEAD")).splitlines():
+        _, name, *new_name = change.split("\t")
+        if name in names:
+            names.remove(name)
+            names.update(new_name)
+    return names
+
+
 def find_new_files() -> list[str]:
-    names = []
+    names: set[str] = set()
     for commit, folders in BASELINES.items():
-        names += output_of("git", "diff", "-M", "-l0", "--diff-filter=A", "--name-only", commit, "--", *folders).splitlines()
-        names += output_of("git", "ls-files", "--others", "--exclude-standard", "--", *folders).splitlines()
-    return [name for name in names if name.endswith((".cc", ".h"))]
+        present = output_of("git", "ls-files", "--cached", "--others", "--exclude-standard", "--", *folders)
+        names |= set(present.splitlines()) - find_old_files(commit)
+    return sorted(name for name in names if name.endswith((".cc", ".h")) and os.path.exists(name))
 
 
 @functools.cache

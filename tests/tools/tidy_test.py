@@ -55,6 +55,15 @@ class Tidy(unittest.TestCase):
             for name in names:
                 self.assertIn(f"{name}:1:", output)
 
+    def test_a_moved_file_stays_old_after_it_is_rewritten(self):
+        self.git("mv", "src/old.cc", "src/moved.cc")
+        commands = "build/compile_commands.json"
+        self.commit({commands: (self.root / commands).read_text().replace("old.cc", "moved.cc")})
+        functions = "".join(UNUSED_PARAMETER.format(f"rewritten_{number}") for number in range(20))
+        self.commit({"src/moved.cc": '#include "../include/skein/new.h"\n' + functions})
+        status, output = self.tidy()
+        self.assertEqual(0, status, output)
+
     def test_a_file_that_cannot_be_checked_is_an_error(self):
         for name, text, message in (("src/new.cc", "not C++", "could not analyze"), ("src/unused.h", "", "cannot check")):
             self.commit({name: text})
