@@ -28,10 +28,10 @@ skein_layer(acl SEES base config command/table)
 skein_layer(session SEES base resp config keyspace command/table acl)
 skein_layer(command SEES base resp config keyspace command/table session)
 skein_layer(dispatch SEES base resp config stats keyspace command/table acl session command cluster/topology cluster/router)
-skein_layer(listening SEES base resp config keyspace command/table session command)
+skein_layer(pubsub SEES base resp config keyspace command/table session command)
 skein_layer(scripting/engine SEES base resp LIBS skein_lua crypto FOLDERS libraries debugger)
 skein_layer(scripting SEES base resp config keyspace command/table command scripting/engine)
-skein_layer(services SEES base resp doctor config stats keyspace command/table session command listening scripting dispatch sentinel cluster/topology cluster/node)
+skein_layer(services SEES base resp doctor config stats keyspace command/table session command pubsub scripting dispatch sentinel cluster/topology cluster/node)
 
 # Commands, a family a folder. Those of data see their keyspace and nothing of the node.
 skein_layer(commands/strings SEES base resp keyspace command/table command)
@@ -46,16 +46,16 @@ skein_layer(commands/geo SEES base resp keyspace keyspace/values command/table c
 skein_layer(commands/keys SEES base resp config keyspace command/table acl session command services)
 skein_layer(commands/transfer SEES base resp keyspace persist command/table command services)
 skein_layer(commands/transactions SEES base resp keyspace command/table session command dispatch services)
-skein_layer(commands/scripting SEES base resp config stats keyspace persist command/table session command listening dispatch scripting/engine scripting services)
-skein_layer(commands/connection SEES base resp config stats keyspace command/table session command listening services)
-skein_layer(commands/pubsub SEES base resp command/table command listening services)
+skein_layer(commands/scripting SEES base resp config stats keyspace persist command/table session command pubsub dispatch scripting/engine scripting services)
+skein_layer(commands/connection SEES base resp config stats keyspace command/table session command pubsub services)
+skein_layer(commands/pubsub SEES base resp command/table command pubsub services)
 skein_layer(commands/introspection SELDOM SEES base resp command/table command services)
 skein_layer(commands/replication SELDOM SEES base resp command/table session command services cluster/topology cluster/node)
 skein_layer(commands/cluster SELDOM SEES base doctor resp stats keyspace command/table command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
-skein_layer(commands/server SELDOM SEES base resp config stats keyspace command/table acl session command listening scripting services)
+skein_layer(commands/server SELDOM SEES base resp config stats keyspace command/table acl session command pubsub scripting services)
 skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command/table command scripting services LIBS crypto)
-skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command/table session command listening scripting services sentinel cluster/node)
+skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command/table session command pubsub scripting services sentinel cluster/node)
 skein_layer(commands/sentinel SELDOM SEES base resp command/table command services sentinel)
 skein_layer(commands SEES base config command/table command commands/strings commands/hashes commands/sets commands/lists commands/zsets
                           commands/streams commands/bitmaps commands/hyperloglogs commands/geo commands/keys commands/transfer commands/transactions
@@ -80,12 +80,12 @@ skein_layer(server/append_only SEES base resp config stats keyspace persist appe
             FOLDERS life)
 skein_layer(server/checking SELDOM SEES base resp config keyspace persist append_only command/table acl command dispatch scripting commands disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
-skein_layer(server/cluster SEES base config keyspace listening doctor cluster/bus cluster/node dispatch services net disk server/process)
+skein_layer(server/cluster SEES base config keyspace pubsub doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
-skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command listening dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
+skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
                         append_only backup
-            FOLDERS node life owners reports resharding backup monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
+            FOLDERS adapters gates keyspace life ports scripting settings reports resharding backup monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
 skein_embed_files(skein_server ${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 # Boost has its own copy of asio, so the HTTP parser is compiled apart from everything that uses the standalone one.
 set_source_files_properties(src/server/monitoring/http_request.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)

@@ -2,7 +2,7 @@
 // them, so a test can build a whole node in process.
 //
 // Members are declared in dependency order: each one receives references only to members above it. Calls in
-// the other direction go through a callback or an adapter (owners/adapter.h), and only after construction.
+// the other direction go through a callback or an adapter (adapters/adapter.h), and only after construction.
 #pragma once
 
 #include <memory>
@@ -12,11 +12,11 @@
 #include <skein/base/clock.h>
 #include <skein/config/parse.h>
 #include <skein/dispatch/dispatcher.h>
-#include <skein/listening/channels.h>
-#include <skein/listening/key_notices.h>
-#include <skein/listening/monitors.h>
-#include <skein/listening/tracking.h>
 #include <skein/net/tls.h>
+#include <skein/pubsub/channels.h>
+#include <skein/pubsub/key_notices.h>
+#include <skein/pubsub/monitors.h>
+#include <skein/pubsub/tracking.h>
 #include <skein/scripting/scripts.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/clients/client_turns.h>
@@ -35,9 +35,17 @@
 #include <skein/stats/command_stats.h>
 #include <skein/stats/slowlog.h>
 
-#include "client_acceptor.h"
+#include "adapters/adapter.h"
 #include "cron.h"
+#include "gates/gatekeeper.h"
+#include "gates/lease_watch.h"
+#include "gates/sync_commit.h"
+#include "keyspace/active_defrag.h"
+#include "keyspace/active_expiry.h"
+#include "keyspace/lazy_free.h"
+#include "keyspace/memory_limit.h"
 #include "life/final_save.h"
+#include "life/role.h"
 #include "life/role_changes.h"
 #include "life/service_status.h"
 #include "life/shutdown.h"
@@ -47,25 +55,17 @@
 #include "monitoring/http_endpoints.h"
 #include "monitoring/http_server.h"
 #include "monitoring/node_history.h"
-#include "node/active_defrag.h"
-#include "node/active_expiry.h"
-#include "node/certificates.h"
-#include "node/forked_debugging.h"
-#include "node/function_copy.h"
-#include "node/gatekeeper.h"
-#include "node/lazy_free.h"
-#include "node/lease_watch.h"
-#include "node/long_call.h"
-#include "node/memory_limit.h"
-#include "node/process_tuning.h"
-#include "node/role.h"
-#include "node/sync_commit.h"
-#include "owners/adapter.h"
+#include "ports/certificates.h"
+#include "ports/client_acceptor.h"
 #include "process_info.h"
 #include "reports/condition_source.h"
 #include "reports/info_source.h"
 #include "resharding/slot_migrations.h"
-#include "setting_effects.h"
+#include "scripting/forked_debugging.h"
+#include "scripting/function_copy.h"
+#include "scripting/long_call.h"
+#include "settings/process_tuning.h"
+#include "settings/setting_effects.h"
 
 namespace skein {
 

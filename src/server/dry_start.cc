@@ -9,8 +9,8 @@
 #include <skein/server/sentinel/config_lines.h>
 
 #include "config_files.h"
-#include "listen_settings.h"
-#include "node/certificates.h"
+#include "ports/certificates.h"
+#include "ports/listen_settings.h"
 
 namespace skein {
 

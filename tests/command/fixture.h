@@ -26,9 +26,9 @@
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
-#include <skein/listening/channels.h>
-#include <skein/listening/monitors.h>
-#include <skein/listening/tracking.h>
+#include <skein/pubsub/channels.h>
+#include <skein/pubsub/monitors.h>
+#include <skein/pubsub/tracking.h>
 #include <skein/scripting/scripts.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/cluster_actions.h>

@@ -20,7 +20,7 @@
 #include <string>
 #include <string_view>
 
-#include <skein/listening/key_notices.h>
+#include <skein/pubsub/key_notices.h>
 
 #include "fixture.h"
 

@@ -1,4 +1,4 @@
-// What a session listens to. Plain state: who is sent what is listening/channels.h's.
+// What a session listens to. Plain state: who is sent what is pubsub/channels.h's.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // How a session has its cache invalidated (CLIENT TRACKING). Plain state: who is told what is
-// listening/tracking.h's.
+// pubsub/tracking.h's.
 #pragma once
 
 #include <cstdint>

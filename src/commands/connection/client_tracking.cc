@@ -5,7 +5,7 @@
 #include <span>
 
 #include <skein/command/table/grammar.h>
-#include <skein/listening/tracking.h>
+#include <skein/pubsub/tracking.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/services.h>
 #include <skein/session/session_registry.h>

@@ -2,9 +2,9 @@
 // auth.cc, CLIENT in client*.cc.
 #include <skein/base/text.h>
 #include <skein/commands/connection/specs.h>
-#include <skein/listening/channels.h>
-#include <skein/listening/monitors.h>
-#include <skein/listening/tracking.h>
+#include <skein/pubsub/channels.h>
+#include <skein/pubsub/monitors.h>
+#include <skein/pubsub/tracking.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/services.h>
 #include <skein/session/access.h>

@@ -3,7 +3,7 @@
 #include <skein/command/node_facts.h>
 #include <skein/command/table/grammar.h>
 #include <skein/commands/pubsub/specs.h>
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/services.h>

@@ -4,7 +4,7 @@
 #include <skein/base/text.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/table/grammar.h>
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 #include <skein/services/services.h>
 
 #include "family.h"

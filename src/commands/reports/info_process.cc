@@ -4,7 +4,7 @@
 #include <skein/base/redis_version.h>
 #include <skein/base/wire_words.h>
 #include <skein/config/config.h>
-#include <skein/listening/tracking.h>
+#include <skein/pubsub/tracking.h>
 #include <skein/scripting/scripts.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/replication_actions.h>

@@ -5,8 +5,8 @@
 
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
-#include <skein/listening/channels.h>
-#include <skein/listening/tracking.h>
+#include <skein/pubsub/channels.h>
+#include <skein/pubsub/tracking.h>
 #include <skein/scripting/scripts.h>
 #include <skein/services/append_only_actions.h>
 #include <skein/services/replication_actions.h>

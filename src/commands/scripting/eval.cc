@@ -1,6 +1,6 @@
 // EVAL and EVALSHA, and the forms of both that only read.
 #include <skein/dispatch/dispatcher.h>
-#include <skein/listening/monitors.h>
+#include <skein/pubsub/monitors.h>
 #include <skein/scripting/first_line.h>
 #include <skein/scripting/refusals.h>
 #include <skein/services/debug_forks.h>

@@ -6,8 +6,8 @@
 #include <skein/command/handling/peer_limits.h>
 #include <skein/command/node_facts.h>
 #include <skein/dispatch/nested_calls.h>
-#include <skein/listening/monitors.h>
 #include <skein/persist/dump_payload.h>
+#include <skein/pubsub/monitors.h>
 #include <skein/resp/key_errors.h>
 #include <skein/scripting/refusals.h>
 #include <skein/services/process_actions.h>

@@ -2,7 +2,7 @@
 #include <skein/acl/rules.h>
 #include <skein/command/table/grammar.h>
 #include <skein/config/edited_text.h>
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/config_actions.h>
 #include <skein/services/process_actions.h>

@@ -1,5 +1,5 @@
-// MONITOR: shows a client every call as it runs. The lines that are shown come from listening/monitors.h.
-#include <skein/listening/monitors.h>
+// MONITOR: shows a client every call as it runs. The lines that are shown come from pubsub/monitors.h.
+#include <skein/pubsub/monitors.h>
 #include <skein/services/services.h>
 
 #include "family.h"

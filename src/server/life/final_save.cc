@@ -13,8 +13,8 @@
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "node/role.h"
 #include "process_info.h"
+#include "role.h"
 #include "shutdown_state.h"
 
 namespace skein {

@@ -8,7 +8,7 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
-#include <skein/listening/key_notices.h>
+#include <skein/pubsub/key_notices.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
@@ -16,8 +16,8 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "node/gatekeeper.h"
-#include "node/role.h"
+#include "gates/gatekeeper.h"
+#include "role.h"
 #include "shutdown_state.h"
 #include "slots_with_keys.h"
 

@@ -12,8 +12,8 @@
 #include <skein/server/snapshots/loading.h>
 
 #include "final_save.h"
-#include "node/role.h"
 #include "process_info.h"
+#include "role.h"
 #include "shutdown_state.h"
 
 namespace skein {

@@ -9,7 +9,7 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/cluster/cluster_runner.h>
@@ -20,11 +20,11 @@
 #include <skein/server/replication/takeover_request.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 
-#include "client_acceptor.h"
 #include "final_save.h"
-#include "node/gatekeeper.h"
-#include "node/role.h"
+#include "gates/gatekeeper.h"
+#include "ports/client_acceptor.h"
 #include "process_info.h"
+#include "role.h"
 #include "role_changes.h"
 #include "shutdown_state.h"
 

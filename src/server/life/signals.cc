@@ -11,9 +11,9 @@
 #include <skein/server/process/process.h>
 #include <skein/server/process/stop_signals.h>
 
-#include "node/role.h"
+#include "role.h"
 #include "service_status.h"
-#include "setting_effects.h"
+#include "settings/setting_effects.h"
 #include "shutdown.h"
 #include "shutdown_state.h"
 

@@ -24,8 +24,8 @@
 #include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "node/role.h"
 #include "resharding/slot_migrations.h"
+#include "role.h"
 #include "slots_with_keys.h"
 
 namespace skein {

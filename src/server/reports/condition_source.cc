@@ -20,12 +20,12 @@
 #include <skein/services/long_calls.h>
 #include <skein/session/access.h>
 
-#include "client_acceptor.h"
+#include "keyspace/active_defrag.h"
+#include "keyspace/memory_limit.h"
+#include "life/role.h"
 #include "life/shutdown_state.h"
-#include "node/active_defrag.h"
-#include "node/certificates.h"
-#include "node/memory_limit.h"
-#include "node/role.h"
+#include "ports/certificates.h"
+#include "ports/client_acceptor.h"
 #include "process_info.h"
 
 namespace skein {

@@ -21,17 +21,17 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "client_acceptor.h"
 #include "cron.h"
+#include "gates/sync_commit.h"
+#include "keyspace/active_defrag.h"
+#include "keyspace/active_expiry.h"
+#include "keyspace/lazy_free.h"
+#include "keyspace/memory_limit.h"
+#include "life/role.h"
 #include "life/service_status.h"
 #include "life/shutdown_state.h"
-#include "node/active_defrag.h"
-#include "node/active_expiry.h"
-#include "node/certificates.h"
-#include "node/lazy_free.h"
-#include "node/memory_limit.h"
-#include "node/role.h"
-#include "node/sync_commit.h"
+#include "ports/certificates.h"
+#include "ports/client_acceptor.h"
 #include "process_info.h"
 
 namespace skein {

@@ -9,7 +9,7 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/session/waiting_room.h>
 
-#include "node/role.h"
+#include "life/role.h"
 
 namespace skein {
 

@@ -9,7 +9,7 @@
 #include <skein/resp/request_text.h>
 
 #include "import_saver.h"
-#include "node/memory_limit.h"
+#include "keyspace/memory_limit.h"
 
 namespace skein {
 

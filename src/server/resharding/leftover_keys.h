@@ -5,7 +5,7 @@
 
 #include <skein/cluster/topology/slot_bitmap.h>
 
-#include "node/slice_timer.h"
+#include "keyspace/slice_timer.h"
 
 namespace skein {
 

@@ -15,8 +15,8 @@
 #include <skein/server/replication/replication.h>
 
 #include "import_link.h"
-#include "node/memory_limit.h"
-#include "node/role.h"
+#include "keyspace/memory_limit.h"
+#include "life/role.h"
 
 namespace skein {
 

@@ -12,7 +12,7 @@
 #include <skein/server/log/log.h>
 
 #include "dry_runs.h"
-#include "node/role.h"
+#include "life/role.h"
 
 namespace skein {
 

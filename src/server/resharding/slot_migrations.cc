@@ -9,9 +9,9 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
 
+#include "gates/gatekeeper.h"
+#include "life/role.h"
 #include "life/role_changes.h"
-#include "node/gatekeeper.h"
-#include "node/role.h"
 
 namespace skein {
 

@@ -20,9 +20,9 @@
 #include <skein/dispatch/cluster_router.h>
 #include <skein/doctor/condition.h>
 #include <skein/keyspace/keyspace.h>
-#include <skein/listening/key_notices.h>
 #include <skein/net/bus_link.h>
 #include <skein/net/name_lookup.h>
+#include <skein/pubsub/key_notices.h>
 #include <skein/server/cluster/cluster_owner.h>
 #include <skein/server/cluster/nodes_file.h>
 #include <skein/server/process/job_thread.h>

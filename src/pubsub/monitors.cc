@@ -1,4 +1,4 @@
-#include <skein/listening/monitors.h>
+#include <skein/pubsub/monitors.h>
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/active_defrag.h"
+#include "keyspace/active_defrag.h"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
 // What becomes of keys, told on channels: which of it, on which, and at what cost where nobody listens.
-#include <skein/listening/key_notices.h>
+#include <skein/pubsub/key_notices.h>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <skein/config/settings.h>
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 
 namespace skein {
 namespace {

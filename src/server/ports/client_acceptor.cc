@@ -12,8 +12,8 @@
 #include <skein/services/info_facts.h>
 #include <skein/session/access.h>
 
+#include "life/role.h"
 #include "listen_settings.h"
-#include "node/role.h"
 
 namespace skein {
 

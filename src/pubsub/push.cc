@@ -1,4 +1,4 @@
-#include <skein/listening/push.h>
+#include <skein/pubsub/push.h>
 
 #include <algorithm>
 #include <string>

@@ -8,7 +8,7 @@
 #include <skein/server/replication/replication.h>
 
 #include "lease_watch.h"
-#include "role.h"
+#include "life/role.h"
 
 namespace skein {
 

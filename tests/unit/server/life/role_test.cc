@@ -2,7 +2,7 @@
 #include <memory>
 #include <string>
 
-#include "node/role.h"
+#include "life/role.h"
 #include "peers/cluster_fixture.h"
 
 namespace skein {

@@ -10,7 +10,7 @@
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/process_actions.h>
 
-#include "node/memory_limit.h"
+#include "keyspace/memory_limit.h"
 
 namespace skein {
 

@@ -24,14 +24,14 @@
 #include <skein/session/access.h>
 #include <skein/stats/command_stats.h>
 
-#include "client_acceptor.h"
 #include "config_files.h"
+#include "keyspace/memory_limit.h"
+#include "life/role.h"
 #include "monitoring/http_server.h"
-#include "node/certificates.h"
-#include "node/memory_limit.h"
-#include "node/process_tuning.h"
-#include "node/role.h"
+#include "ports/certificates.h"
+#include "ports/client_acceptor.h"
 #include "process_info.h"
+#include "process_tuning.h"
 
 namespace skein {
 

@@ -13,10 +13,10 @@
 #include <skein/server/replication/replication.h>
 #include <skein/session/access.h>
 
-#include "active_expiry.h"
+#include "keyspace/active_expiry.h"
 #include "lease_watch.h"
-#include "process_tuning.h"
-#include "role.h"
+#include "life/role.h"
+#include "settings/process_tuning.h"
 
 namespace skein {
 

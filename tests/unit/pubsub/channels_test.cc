@@ -1,5 +1,5 @@
 // Who is sent what is published, and what becomes of the lists of listeners as they come and go.
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

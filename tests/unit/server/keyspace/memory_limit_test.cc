@@ -6,7 +6,7 @@
 
 #include <skein/base/memory.h>
 
-#include "node/memory_limit.h"
+#include "keyspace/memory_limit.h"
 #include "peers/wired_fixture.h"
 
 namespace skein {

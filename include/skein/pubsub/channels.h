@@ -20,7 +20,7 @@
 
 #include <skein/base/hash.h>
 #include <skein/base/ids.h>
-#include <skein/listening/push.h>
+#include <skein/pubsub/push.h>
 #include <skein/session/session.h>
 #include <skein/session/subscriptions.h>
 

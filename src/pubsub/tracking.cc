@@ -1,4 +1,4 @@
-#include <skein/listening/tracking.h>
+#include <skein/pubsub/tracking.h>
 
 #include <algorithm>
 #include <iterator>
@@ -6,7 +6,7 @@
 
 #include <skein/command/call.h>
 #include <skein/command/table/key_finder.h>
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 
 namespace skein {
 

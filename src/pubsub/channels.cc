@@ -1,4 +1,4 @@
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 
 #include <algorithm>
 #include <utility>

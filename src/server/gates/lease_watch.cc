@@ -6,7 +6,7 @@
 #include <skein/server/clients/gate_mask.h>
 #include <skein/server/cluster/cluster_runner.h>
 
-#include "role.h"
+#include "life/role.h"
 
 namespace skein {
 

@@ -17,7 +17,7 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 
-#include "role.h"
+#include "life/role.h"
 
 namespace skein {
 

@@ -1,11 +1,11 @@
-#include <skein/listening/key_notices.h>
+#include <skein/pubsub/key_notices.h>
 
 #include <array>
 #include <string_view>
 
 #include <skein/base/text.h>
 #include <skein/config/settings.h>
-#include <skein/listening/channels.h>
+#include <skein/pubsub/channels.h>
 
 namespace skein {
 
