@@ -64,7 +64,7 @@ SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::st
     call.reply.null_array();
     return nullptr;
   }
-  std::vector<KeyPlace> places;
+  std::vector<DbKey> places;
   for (const std::string_view key : keys)
     places.push_back({call.session.db, std::string(key), call.db().ref(key).hash});
   SuspendedCall& wait = call.suspend(SuspendReason::kKeys);
@@ -73,8 +73,8 @@ SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::st
   return &wait;
 }
 
-std::optional<PopWish> read_pop_wish(Call& call, std::size_t at, std::string_view first_end,
-                                     std::string_view second_end) {
+std::optional<MultiPopOptions> read_pop_wish(Call& call, std::size_t at, std::string_view first_end,
+                                             std::string_view second_end) {
   const auto refuse = [&](std::string_view error) {
     call.reply.error(error);
     return std::nullopt;
@@ -82,7 +82,7 @@ std::optional<PopWish> read_pop_wish(Call& call, std::size_t at, std::string_vie
   const auto keys = parse_int64(call.arg(at));
   if (!keys || *keys < 1) return refuse(errors::kNoKeys);
   if (static_cast<std::size_t>(*keys) >= call.size() - at - 1) return refuse(errors::kSyntax);
-  PopWish wish{.first_key = at + 1, .keys = static_cast<std::size_t>(*keys)};
+  MultiPopOptions wish{.first_key = at + 1, .keys = static_cast<std::size_t>(*keys)};
   const std::size_t end = wish.first_key + wish.keys;
   wish.is_second_end = call.is_word(end, second_end);
   if (!wish.is_second_end && !call.is_word(end, first_end)) return refuse(errors::kSyntax);

@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/system_filter.h>
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 #include <skein/disk/folder_sync.h>
 #include <skein/disk/leftovers.h>
 

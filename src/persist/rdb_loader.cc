@@ -1,6 +1,6 @@
 // The loader's place in the file and what each record does there. Where records end is
 // rdb_framer.h's business, what values look like rdb_types.h's, how keys get into the keyspace
-// key_intake.h's, what AUX fields mean records/file_facts.h's.
+// key_intake.h's, what AUX fields mean records/file_metadata.h's.
 #include <skein/persist/rdb_loader.h>
 
 #include <algorithm>
@@ -15,7 +15,7 @@
 #include "left_out.h"
 #include "rdb_framer.h"
 #include "rdb_refusals.h"
-#include "records/file_facts.h"
+#include "records/file_metadata.h"
 #include "records/long_operands.h"
 
 namespace skein {
@@ -68,7 +68,7 @@ class RdbLoader::State {
   [[nodiscard]] std::uint64_t loaded() const { return intake_.loaded(); }
   [[nodiscard]] std::uint64_t expired() const { return intake_.expired(); }
   [[nodiscard]] std::uint64_t expiring() const { return expiring_; }
-  [[nodiscard]] const RdbFacts& facts() const { return file_facts_.facts(); }
+  [[nodiscard]] const RdbFacts& facts() const { return file_metadata_.facts(); }
   [[nodiscard]] std::string skipped() const { return unsupported_.summary(); }
   [[nodiscard]] std::vector<std::string> remarks() const {
     std::vector<std::string> lines = intake_.losses().lines();
@@ -267,7 +267,7 @@ class RdbLoader::State {
       case opcode::kFrequency: use_.frequency = reader.little_endian<std::uint8_t>(); break;
       case opcode::kAux: on_aux(reader, size); break;
       case opcode::kFunction:
-        if (const auto code_text = reader.text()) file_facts_.take_library(*code_text);
+        if (const auto code_text = reader.text()) file_metadata_.take_library(*code_text);
         break;
       case opcode::kBlessed: losses_.add(rdb::Loss::kBlessing); break;
       case opcode::kReplicatedCommand:
@@ -354,7 +354,7 @@ class RdbLoader::State {
       options_.tell(taken_ + size,
                     fmt::format("AUX FIELD {} = '{}'", rdb::show_text(name), rdb::show_text(*value)));
     }
-    file_facts_.take_aux(name, *value, database_limit());
+    file_metadata_.take_aux(name, *value, database_limit());
   }
 
   // A record that is a key, up to `size`, and as much of its value as has come.
@@ -528,7 +528,7 @@ class RdbLoader::State {
   int db_ = 0;
   std::optional<UnixMillis> expiry_;
   KnownUse use_;
-  rdb::FileFacts file_facts_;
+  rdb::FileMetadata file_metadata_;
   std::uint64_t expiring_ = 0;
 };
 

@@ -9,7 +9,7 @@ namespace skein {
 void KeyWaits::enter(SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
   if (waits_.empty()) wanted.keyspace.context().events.listen(*this);
-  for (const KeyPlace& place : wanted.keys) waits_[place].by_arrival.emplace(wait.arrival, &wait);
+  for (const DbKey& place : wanted.keys) waits_[place].by_arrival.emplace(wait.arrival, &wait);
   if (wanted.is_polled) polled_.insert(&wait);
 }
 
@@ -20,7 +20,7 @@ void KeyWaits::poll(SuspendedCall& wait) {
 
 void KeyWaits::leave(const SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
-  for (const KeyPlace& place : wanted.keys) {
+  for (const DbKey& place : wanted.keys) {
     const auto at = waits_.find(place);
     // It may have been named twice.
     if (at == waits_.end()) continue;
@@ -33,7 +33,7 @@ void KeyWaits::leave(const SuspendedCall& wait) {
 
 void KeyWaits::wake_polled() {
   for (const SuspendedCall* wait : polled_) {
-    for (const KeyPlace& place : wait->wanted_keys->keys) note(place, waits_.at(place));
+    for (const DbKey& place : wait->wanted_keys->keys) note(place, waits_.at(place));
   }
 }
 
@@ -45,12 +45,12 @@ std::size_t KeyWaits::count_keys_needed() const {
   }));
 }
 
-void KeyWaits::note(const KeyPlace& place, Waits& waits) {
+void KeyWaits::note(const DbKey& place, Waits& waits) {
   if (!std::exchange(waits.is_noted, true)) ready_.push_back(place);
 }
 
 void KeyWaits::on_changed(const KeyChange& change) {
-  const auto at = waits_.find(KeyPlaceView{change.db, change.key.bytes, change.key.hash});
+  const auto at = waits_.find(DbKeyView{change.db, change.key.bytes, change.key.hash});
   if (at != waits_.end()) note(at->first, at->second);
 }
 
@@ -66,7 +66,7 @@ void KeyWaits::on_swapped(int a, int b) {
   }
 }
 
-SuspendedCall* KeyWaits::next(const KeyPlace& place, std::uint64_t& served) {
+SuspendedCall* KeyWaits::next(const DbKey& place, std::uint64_t& served) {
   const auto at = waits_.find(place);
   if (at == waits_.end()) return nullptr;
   // What changes it from here on is one more change.

@@ -6,7 +6,7 @@
 
 namespace skein {
 
-KeyPlaceView WatchTable::place_of(int db, std::string_view key) const {
+DbKeyView WatchTable::place_of(int db, std::string_view key) const {
   return {db, key, hash_key(key, keyspace_.context().rules.hash_seed)};
 }
 
@@ -52,7 +52,7 @@ bool WatchTable::is_broken(const Session& session) const {
 }
 
 void WatchTable::on_changed(const KeyChange& change) {
-  const auto at = watchers_.find(KeyPlaceView{change.db, change.key.bytes, change.key.hash});
+  const auto at = watchers_.find(DbKeyView{change.db, change.key.bytes, change.key.hash});
   if (at == watchers_.end()) return;
   for (const Watcher& watcher : at->second) {
     if (change.event == KeyEvent::kExpired && watcher.was_expired) continue;

@@ -96,25 +96,25 @@ Result<void> add_ca_directories(X509_STORE* store, const std::string& list) {
   return {};
 }
 
-// The CertificateFacts are of the authority in `file` that is valid longest.
-Result<std::optional<CertificateFacts>> add_authorities(X509_STORE* store, const TlsFile& file,
-                                                        const std::string& folder) {
+// The CertificateInfo are of the authority in `file` that is valid longest.
+Result<std::optional<CertificateInfo>> add_authorities(X509_STORE* store, const TlsFile& file,
+                                                       const std::string& folder) {
   if (auto added = add_ca_directories(store, folder); !added) return added.error();
-  std::optional<CertificateFacts> longest;
+  std::optional<CertificateInfo> longest;
   if (file.name.empty()) return longest;
   const auto certificates = pem::parse_certificates(file);
   if (!certificates) return certificates.error();
   for (const pem::Certificate& certificate : *certificates) {
     if (X509_STORE_add_cert(store, certificate.get()) != 1) return file.error(pem::take_error());
-    CertificateFacts facts = pem::facts_of(*certificate, file);
+    CertificateInfo facts = pem::facts_of(*certificate, file);
     if (!longest || facts.valid_until.value > longest->valid_until.value) longest = std::move(facts);
   }
   return longest;
 }
 
 // The authorities must be there already.
-Result<CertificateFacts> set_identity(SSL_CTX* context, const TlsFile& certificate_file,
-                                      const TlsFile& key_file, const std::string& password) {
+Result<CertificateInfo> set_identity(SSL_CTX* context, const TlsFile& certificate_file,
+                                     const TlsFile& key_file, const std::string& password) {
   const auto chain = pem::parse_certificates(certificate_file);
   if (!chain) return chain.error();
   const auto key = pem::parse_key(key_file, password);

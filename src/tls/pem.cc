@@ -79,7 +79,7 @@ Result<Key> parse_dh_parameters(const TlsFile& file) {
   return parameters;
 }
 
-CertificateFacts facts_of(X509& certificate, const TlsFile& file) {
+CertificateInfo facts_of(X509& certificate, const TlsFile& file) {
   return {.file = file.name,
           .subject = name_text(X509_get_subject_name(&certificate)),
           .serial = serial_of(certificate),

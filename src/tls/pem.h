@@ -24,7 +24,7 @@ using Key = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
 [[nodiscard]] Result<Key> parse_key(const TlsFile& file, const std::string& password);
 [[nodiscard]] Result<Key> parse_dh_parameters(const TlsFile& file);
 
-[[nodiscard]] CertificateFacts facts_of(X509& certificate, const TlsFile& file);
+[[nodiscard]] CertificateInfo facts_of(X509& certificate, const TlsFile& file);
 // Printable, whatever the certificate has in it.
 [[nodiscard]] std::string name_text(const X509_NAME* name);
 // The first of this thread's errors, which is the cause of the others. None is left.

@@ -86,12 +86,12 @@ class RecordedSnapshots : public SnapshotActions {
 
 class RecordedAppendOnly : public AppendOnlyActions {
  public:
-  AppendOnlyFacts facts;
+  AofStatus facts;
   Rewrite outcome = Rewrite::kStarted;
   std::optional<std::string> refusal;
   std::vector<bool> asked_later;
 
-  AppendOnlyFacts append_only_facts() override { return facts; }
+  AofStatus append_only_facts() override { return facts; }
   Rewrite rewrite(bool later) override {
     asked_later.push_back(later);
     return outcome;

@@ -64,7 +64,7 @@ struct OwedRemoval {
 };
 
 // Work that the databases leave to their owner. Each list stays empty unless the owner collects it.
-struct KeyspaceDebts {
+struct DeferredWork {
   // Replicas have to hear of these.
   std::vector<OwedRemoval> removals;
   bool collects_removals = false;
@@ -120,7 +120,7 @@ struct KeyspaceContext {
   KeyEvents events;
   UnsavedChanges unsaved;
   KeyspaceCounters counters;
-  KeyspaceDebts owed;
+  DeferredWork owed;
   FlyingKeys flying;  // neither expire nor are evicted
   HiddenSlots hidden;
   Random random{0};

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include <skein/keyspace/library_codes.h>
-#include <skein/scripting/engine_place.h>
+#include <skein/scripting/lazy_engine.h>
 
 namespace skein {
 
@@ -89,7 +89,7 @@ class Functions {
   Keyspace& keyspace_;
   LibraryCodes& codes_;
   Warn warn_;
-  EnginePlace place_;
+  LazyEngine place_;
   LibrarySet set_;
   std::uint64_t revision_ = 0;  // of the codes that `set_` was made from
 };

@@ -13,7 +13,7 @@
 #include <unordered_map>
 
 #include <skein/scripting/engine/sha1.h>
-#include <skein/scripting/engine_place.h>
+#include <skein/scripting/lazy_engine.h>
 
 namespace skein {
 
@@ -66,7 +66,7 @@ class ScriptCache {
   void make_room();
 
   const Settings& settings_;
-  EnginePlace place_;
+  LazyEngine place_;
   std::unordered_map<Sha1, CachedScript, Hash> scripts_;
   std::array<std::list<const Sha1*>, 2> by_age_;  // the oldest first
   std::size_t forgettable_bytes_ = 0;

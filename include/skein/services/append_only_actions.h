@@ -11,7 +11,7 @@
 
 namespace skein {
 
-struct AppendOnlyFacts {
+struct AofStatus {
   bool on = false;
   bool rewrite_scheduled = false;
   // The child waits for a sync to end; or it has written its part, and the manifest does not say so yet.
@@ -32,7 +32,7 @@ struct AppendOnlyFacts {
 class AppendOnlyActions {
  public:
   virtual ~AppendOnlyActions() = default;
-  [[nodiscard]] virtual AppendOnlyFacts append_only_facts() = 0;
+  [[nodiscard]] virtual AofStatus append_only_facts() = 0;
   // BGREWRITEAOF. `later`: not before the call is over.
   enum class Rewrite : std::uint8_t { kStarted, kScheduled, kUnderWay, kFailed };
   virtual Rewrite rewrite(bool later) = 0;

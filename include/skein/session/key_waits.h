@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include <skein/keyspace/key_place.h>
+#include <skein/keyspace/db_key.h>
 #include <skein/keyspace/keyspace.h>
 
 namespace skein {
@@ -30,7 +30,7 @@ struct WantedKeys {
   Keyspace& keyspace;
   ValueType type;
   KeyLoss loss;
-  std::vector<KeyPlace> keys;
+  std::vector<DbKey> keys;
   // Whether a value of that type has something for the call; empty: any has. Who would only find that
   // somebody else was first need not run for it.
   std::function<bool(const Entry&)> has_some{};
@@ -61,7 +61,7 @@ class KeyWaits final : public KeyListener {
   template <typename Run>
   void serve(Run&& run) {
     while (!ready_.empty()) {
-      const KeyPlace place = std::move(ready_.front());
+      const DbKey place = std::move(ready_.front());
       ready_.pop_front();
       std::uint64_t served = 0;
       while (SuspendedCall* const wait = next(place, served)) run(*wait, std::string_view(place.key));
@@ -80,11 +80,11 @@ class KeyWaits final : public KeyListener {
   };
 
   // The first that came after `served` and for whom there is something; `served` is his arrival then.
-  [[nodiscard]] SuspendedCall* next(const KeyPlace& place, std::uint64_t& served);
-  void note(const KeyPlace& place, Waits& waits);
+  [[nodiscard]] SuspendedCall* next(const DbKey& place, std::uint64_t& served);
+  void note(const DbKey& place, Waits& waits);
 
-  KeyPlaceMap<Waits> waits_;
-  std::deque<KeyPlace> ready_;
+  DbKeyMap<Waits> waits_;
+  std::deque<DbKey> ready_;
   std::set<const SuspendedCall*> polled_;
 };
 

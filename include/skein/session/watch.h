@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/keyspace/key_place.h>
+#include <skein/keyspace/db_key.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/session/session.h>
 
@@ -38,10 +38,10 @@ class WatchTable : public KeyListener {
   };
   using Watchers = std::vector<Watcher>;
 
-  [[nodiscard]] KeyPlaceView place_of(int db, std::string_view key) const;
+  [[nodiscard]] DbKeyView place_of(int db, std::string_view key) const;
 
   Keyspace& keyspace_;
-  KeyPlaceMap<Watchers> watchers_;
+  DbKeyMap<Watchers> watchers_;
 };
 
 // Ends the session's transaction, and its watching.

@@ -16,7 +16,7 @@ struct ssl_ctx_st;
 
 namespace skein {
 
-struct CertificateFacts {
+struct CertificateInfo {
   std::string file;  // directive and path
   std::string subject;
   std::string serial;  // hexadecimal
@@ -31,10 +31,10 @@ class TlsContext {
   [[nodiscard]] static Result<std::shared_ptr<const TlsContext>> make(const TlsOptions& options,
                                                                       const TlsFiles& files);
 
-  [[nodiscard]] const CertificateFacts& server_certificate() const { return server_certificate_; }
-  [[nodiscard]] const CertificateFacts& client_certificate() const { return client_certificate_; }
+  [[nodiscard]] const CertificateInfo& server_certificate() const { return server_certificate_; }
+  [[nodiscard]] const CertificateInfo& client_certificate() const { return client_certificate_; }
   // The one of `tls-ca-cert-file` that is valid longest: bundles have ended ones that nobody needs.
-  [[nodiscard]] const std::optional<CertificateFacts>& authority() const { return authority_; }
+  [[nodiscard]] const std::optional<CertificateInfo>& authority() const { return authority_; }
 
  private:
   friend class TlsSession;
@@ -47,9 +47,9 @@ class TlsContext {
   std::unique_ptr<ssl_ctx_st, Free> accepting_;
   std::unique_ptr<ssl_ctx_st, Free> calling_;
   bool verifies_host_ = false;
-  CertificateFacts server_certificate_;
-  CertificateFacts client_certificate_;
-  std::optional<CertificateFacts> authority_;
+  CertificateInfo server_certificate_;
+  CertificateInfo client_certificate_;
+  std::optional<CertificateInfo> authority_;
 };
 
 }  // namespace skein

@@ -179,17 +179,17 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
                                 .is_ahead = (flags & wire::kDataIsAhead) != 0,
                                 .is_loading = (flags & wire::kDataIsLoading) != 0,
                                 .keys = wire::number(held.keys)};
-  } else if (type == static_cast<std::uint16_t>(wire::Extension::kDataPlace)) {
-    if (value.size() < sizeof(wire::DataPlace)) return false;
-    const auto& place = wire::view<wire::DataPlace>(value);
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kDataPosition)) {
+    if (value.size() < sizeof(wire::DataPosition)) return false;
+    const auto& place = wire::view<wire::DataPosition>(value);
     const auto history = ReplicationId::parse(wire::text(place.history));
     if (!history) return false;
     const std::uint64_t offset = wire::number(place.offset);
     const std::uint64_t running = wire::number(place.running_ms);
     constexpr std::uint64_t kMost = std::uint64_t{1} << 62;
     if (offset > kMost || running > kMost) return false;
-    packet.data_place = {*history, ReplOffset{static_cast<std::int64_t>(offset)},
-                         milliseconds{static_cast<std::int64_t>(running)}};
+    packet.data_position = {*history, ReplOffset{static_cast<std::int64_t>(offset)},
+                            milliseconds{static_cast<std::int64_t>(running)}};
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kHeirQuestion)) {
     if (value.size() < sizeof(wire::HeirQuestion)) return false;
     const auto& question = wire::view<wire::HeirQuestion>(value);

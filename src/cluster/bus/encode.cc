@@ -242,12 +242,12 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
                      {reinterpret_cast<const char*>(&value), sizeof(value)});
     ++count;
   }
-  if (extensions.data_place) {
-    wire::DataPlace value{};
-    wire::set_text(value.history, extensions.data_place->history.view());
-    wire::set_number(value.offset, static_cast<std::uint64_t>(extensions.data_place->offset.value));
-    wire::set_number(value.running_ms, static_cast<std::uint64_t>(extensions.data_place->running.count()));
-    append_extension_of(bytes, wire::Extension::kDataPlace, value);
+  if (extensions.data_position) {
+    wire::DataPosition value{};
+    wire::set_text(value.history, extensions.data_position->history.view());
+    wire::set_number(value.offset, static_cast<std::uint64_t>(extensions.data_position->offset.value));
+    wire::set_number(value.running_ms, static_cast<std::uint64_t>(extensions.data_position->running.count()));
+    append_extension_of(bytes, wire::Extension::kDataPosition, value);
     ++count;
   }
   return count + append_open_slots(bytes, extensions.open_slots);

@@ -129,12 +129,12 @@ struct HeldData {
 };
 static_assert(sizeof(HeldData) == 16);
 
-struct DataPlace {
+struct DataPosition {
   Bytes<40> history;
   Bytes<8> offset;
   Bytes<8> running_ms;
 };
-static_assert(sizeof(DataPlace) == 56);
+static_assert(sizeof(DataPosition) == 56);
 
 struct HeirQuestion {
   Bytes<8> number;
@@ -204,7 +204,7 @@ enum class Extension : std::uint16_t {
   kValkeyZone = 8,
   kOpenSlots = 0x5301,
   kHeldData = 0x5304,
-  kDataPlace = 0x5305,
+  kDataPosition = 0x5305,
   kHeirQuestion = 0x5302,
   kHeirAnswer = 0x5303,
   kDoubts = 0x5306,

@@ -86,8 +86,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                         .forgotten = forgotten,
                         .open_slots = open_slots,
                         .held_data = is_replica_answer ? extras.held : uses_.guard_state.held_data_for(to),
-                        .data_place = extras.held ? uses_.guard_state.own_position()
-                                                  : uses_.guard_state.position_for(to),
+                        .data_position = extras.held ? uses_.guard_state.own_position()
+                                                     : uses_.guard_state.position_for(to),
                         .heir_question = extras.question,
                         .heir_answer = extras.answer,
                         .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},

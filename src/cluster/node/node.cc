@@ -114,7 +114,7 @@ void ClusterNode::hold_back_without_data(Now now) {
   member_->guard.on_empty_start(now);
   member_->settle_input(now);
 }
-void ClusterNode::compare_data(const DataPlace& place, Now now) {
+void ClusterNode::compare_data(const DataPosition& place, Now now) {
   member_->guard.compare_data(place, now);
   member_->settle_input(now);
 }

@@ -1,6 +1,6 @@
 // Places within an area: GEOSEARCH and GEOSEARCHSTORE, and the older GEORADIUS with its relatives.
 #include "family.h"
-#include "search_wish.h"
+#include "search_options.h"
 
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/zset_entry.h>
@@ -10,18 +10,18 @@ namespace skein {
 
 namespace {
 
-struct FoundPlace {
+struct GeoMatch {
   std::string member;
   double score;
   geo::Point point;
   double distance;  // from the centre, in metres
 };
 
-std::vector<FoundPlace> find_places(const ZsetView& places, const SearchWish& wish) {
+std::vector<GeoMatch> find_places(const ZsetView& places, const GeoSearchOptions& wish) {
   const std::size_t enough = wish.takes_any ? wish.count : SIZE_MAX;
   // Between two looks at whether there are enough.
   const std::size_t step = std::min<std::size_t>(enough, 64);
-  std::vector<FoundPlace> found;
+  std::vector<GeoMatch> found;
   found.reserve(step);
   const geo::Cover cover = geo::cover(wish.area);
   const geo::AreaTest area(wish.area);
@@ -42,11 +42,11 @@ std::vector<FoundPlace> find_places(const ZsetView& places, const SearchWish& wi
   return found;
 }
 
-void put_in_order(std::vector<FoundPlace>& places, const SearchWish& wish) {
+void put_in_order(std::vector<GeoMatch>& places, const GeoSearchOptions& wish) {
   const std::size_t count = wish.count == 0 ? places.size() : std::min(wish.count, places.size());
-  if (wish.order != SearchWish::Order::kNone) {
-    const bool is_ascending = wish.order == SearchWish::Order::kNearest;
-    const auto is_before = [is_ascending](const FoundPlace& a, const FoundPlace& b) {
+  if (wish.order != GeoSearchOptions::Order::kNone) {
+    const bool is_ascending = wish.order == GeoSearchOptions::Order::kNearest;
+    const auto is_before = [is_ascending](const GeoMatch& a, const GeoMatch& b) {
       return is_ascending ? a.distance < b.distance : a.distance > b.distance;
     };
     if (count < places.size()) {
@@ -59,11 +59,11 @@ void put_in_order(std::vector<FoundPlace>& places, const SearchWish& wish) {
   places.resize(count);
 }
 
-void reply_places(Call& call, const std::vector<FoundPlace>& places, const SearchWish& wish) {
+void reply_places(Call& call, const std::vector<GeoMatch>& places, const GeoSearchOptions& wish) {
   const std::size_t parts =
       1U + (wish.with_distance ? 1 : 0) + (wish.with_code ? 1 : 0) + (wish.with_point ? 1 : 0);
   call.reply.array(places.size());
-  for (const FoundPlace& place : places) {
+  for (const GeoMatch& place : places) {
     if (parts > 1) call.reply.array(parts);
     call.reply.bulk(place.member);
     if (wish.with_distance) reply_distance(call.reply, place.distance / wish.unit);
@@ -72,11 +72,12 @@ void reply_places(Call& call, const std::vector<FoundPlace>& places, const Searc
   }
 }
 
-void store_places(Call& call, const std::vector<FoundPlace>& places, const SearchWish& wish, KeyEvent event) {
+void store_places(Call& call, const std::vector<GeoMatch>& places, const GeoSearchOptions& wish,
+                  KeyEvent event) {
   const KeyRef target = call.key(wish.target_at);
   std::vector<ScoredMember> members;
   members.reserve(places.size());
-  for (const FoundPlace& place : places)
+  for (const GeoMatch& place : places)
     members.push_back({wish.stores_distance ? place.distance / wish.unit : place.score, place.member});
   OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
   if (store_value(call, target, std::move(made), event, places.size())) wish.odd.propagate(call);
@@ -88,7 +89,7 @@ void search(Call& call, const SearchKind& kind) {
   if (entry != nullptr && !is_of_type(call, *entry, ValueType::kZset)) return;
   const auto wish = read_search(call, kind, entry);
   if (!wish) return;
-  std::vector<FoundPlace> places;
+  std::vector<GeoMatch> places;
   if (entry != nullptr) places = find_places(ZsetView(*entry), *wish);
   put_in_order(places, *wish);
   if (wish->target_at == 0) return reply_places(call, places, *wish);

@@ -19,17 +19,17 @@ constexpr TimeForm kMillisLeft{.in_seconds = false, .from_now = true};
 constexpr TimeForm kUnixSeconds{.in_seconds = true, .from_now = false};
 constexpr TimeForm kUnixMillis{.in_seconds = false, .from_now = false};
 
-struct ExpiryWish {
+struct HexpireOptions {
   UnixMillis time;
   ExpiryCondition condition;
   FieldNames fields;
 };
 
 // Conditions may stand behind the fields, too. Nothing once the call was refused.
-std::optional<ExpiryWish> read_expiry_wish(Call& call, TimeForm form) {
+std::optional<HexpireOptions> read_expiry_wish(Call& call, TimeForm form) {
   const FieldMoment moment = field_moment(call, {.position = 2, .form = form});
   if (!moment.refusal.empty()) return refuse_field_call(call, moment.refusal);
-  ExpiryWish wish{.time = moment.time};
+  HexpireOptions wish{.time = moment.time};
   ExpiryCondition& condition = wish.condition;
   for (std::size_t i = 3; i < call.size(); ++i) {
     if (call.is_word(i, "fields")) {

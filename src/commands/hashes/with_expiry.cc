@@ -10,7 +10,7 @@ namespace skein {
 namespace {
 
 // The words of HGETEX or HSETEX, which may stand in any order.
-struct FieldWish {
+struct FieldOptions {
   enum class If : std::uint8_t { kAlways, kMissing, kPresent };
 
   FieldNames words;  // fields; for HSETEX each with its value
@@ -20,12 +20,12 @@ struct FieldWish {
   If key_is = If::kAlways;
 };
 
-class FieldWishReader {
+class FieldOptionsReader {
  public:
-  FieldWishReader(const Call& call, bool sets) : call_(call), sets_(sets) {}
+  FieldOptionsReader(const Call& call, bool sets) : call_(call), sets_(sets) {}
 
   // The words to refuse the call with; none where `wish` is whole.
-  std::string read(FieldWish& wish) {
+  std::string read(FieldOptions& wish) {
     std::string refusal;
     for (at_ = 2; at_ < call_.size() && refusal.empty(); ++at_) refusal = read_option(wish);
     return refusal.empty() && wish.words.empty() ? std::string(kFieldsMissing) : refusal;
@@ -34,7 +34,7 @@ class FieldWishReader {
  private:
   [[nodiscard]] bool is(std::string_view word) const { return call_.is_word(at_, word); }
 
-  std::string read_option(FieldWish& wish) {
+  std::string read_option(FieldOptions& wish) {
     if (is("fields")) return read_fields(wish);
     const bool is_time = is("ex") || is("px") || is("exat") || is("pxat");
     if (is_time || is(sets_ ? "keepttl" : "persist")) {
@@ -47,20 +47,20 @@ class FieldWishReader {
       return is_time ? read_time(wish) : "";
     }
     if (sets_ && (is("fnx") || is("fxx"))) {
-      if (wish.fields_are != FieldWish::If::kAlways)
+      if (wish.fields_are != FieldOptions::If::kAlways)
         return "ERR Only one of FXX or FNX arguments can be specified";
-      wish.fields_are = is("fnx") ? FieldWish::If::kMissing : FieldWish::If::kPresent;
+      wish.fields_are = is("fnx") ? FieldOptions::If::kMissing : FieldOptions::If::kPresent;
       return {};
     }
     if (sets_ && (is("nx") || is("xx"))) {
-      if (wish.key_is != FieldWish::If::kAlways) return std::string(errors::kSyntax);
-      wish.key_is = is("nx") ? FieldWish::If::kMissing : FieldWish::If::kPresent;
+      if (wish.key_is != FieldOptions::If::kAlways) return std::string(errors::kSyntax);
+      wish.key_is = is("nx") ? FieldOptions::If::kMissing : FieldOptions::If::kPresent;
       return {};
     }
     return unknown_argument(call_.arg(at_));
   }
 
-  std::string read_time(FieldWish& wish) {
+  std::string read_time(FieldOptions& wish) {
     const TimeForm form = expiry_form(call_.arg(at_));
     if (++at_ == call_.size()) return "ERR missing expire time";
     FieldMoment moment = field_moment(call_, {.position = at_, .form = form});
@@ -68,7 +68,7 @@ class FieldWishReader {
     return std::move(moment.refusal);
   }
 
-  std::string read_fields(FieldWish& wish) {
+  std::string read_fields(FieldOptions& wish) {
     if (!wish.words.empty()) return std::string(kFieldsTwice);
     if (at_ + 1 >= call_.size()) return errors::wrong_arity(call_.command.name);
     const std::int64_t count = parse_int64(call_.arg(at_ + 1)).value_or(0);
@@ -103,8 +103,8 @@ bool get_fields_and(Call& call, KeyEvent event, FieldNames fields, Then&& then) 
 }
 
 void hgetex(Call& call) {
-  FieldWish wish;
-  if (const std::string refusal = FieldWishReader(call, false).read(wish); !refusal.empty()) {
+  FieldOptions wish;
+  if (const std::string refusal = FieldOptionsReader(call, false).read(wish); !refusal.empty()) {
     refuse_field_call(call, refusal);
     return;
   }
@@ -161,12 +161,12 @@ constexpr CommandSpec kHgetdel{
     .handler = hgetdel,
 };
 
-bool meets_conditions(const HashEditor& hash, const FieldWish& wish) {
-  const auto is_met = [](FieldWish::If condition, bool is_present) {
-    return condition == FieldWish::If::kAlways || is_present == (condition == FieldWish::If::kPresent);
+bool meets_conditions(const HashEditor& hash, const FieldOptions& wish) {
+  const auto is_met = [](FieldOptions::If condition, bool is_present) {
+    return condition == FieldOptions::If::kAlways || is_present == (condition == FieldOptions::If::kPresent);
   };
   if (!is_met(wish.key_is, !hash.empty())) return false;
-  for (std::size_t i = 0; i < wish.words.size() && wish.fields_are != FieldWish::If::kAlways; i += 2) {
+  for (std::size_t i = 0; i < wish.words.size() && wish.fields_are != FieldOptions::If::kAlways; i += 2) {
     HashView::Scratch scratch;
     if (!is_met(wish.fields_are, hash.find(wish.words[i], scratch).has_value())) return false;
   }
@@ -192,8 +192,8 @@ KeptExpiries put_keeping_expiries(HashEditor& hash, FieldNames pairs) {
 }
 
 void hsetex(Call& call) {
-  FieldWish wish;
-  if (const std::string refusal = FieldWishReader(call, true).read(wish); !refusal.empty())
+  FieldOptions wish;
+  if (const std::string refusal = FieldOptionsReader(call, true).read(wish); !refusal.empty())
     return call.reply.error(refusal);
   ExpiryChange change(call, wish.expiry);
   if (!change.is_allowed()) return;

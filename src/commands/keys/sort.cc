@@ -29,7 +29,7 @@ namespace skein {
 
 namespace {
 
-struct SortWish {
+struct SortOptions {
   std::optional<std::string_view> by;  // a pattern with a star in it
   bool keeps_order = false;            // BY a word without one
   std::vector<std::string_view> gets;
@@ -89,7 +89,7 @@ bool stays_in_slot(std::string_view pattern, std::string_view key) {
   return hash_tag(fixed).size() < fixed.size() && slot_of_key(fixed) == slot_of_key(key);
 }
 
-std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
+std::optional<SortOptions> read_sort_options(Call& call, bool may_store) {
   const auto refuse = [&](std::string_view error) {
     call.reply.error(error);
     return std::nullopt;
@@ -101,7 +101,7 @@ std::optional<SortWish> read_sort_options(Call& call, bool may_store) {
   const bool is_cluster = call.keyspace.context().rules.cluster_mode;
   const bool may_read_others = !call.session.shuts(gate::kRights) ||
                                may_read_any_key_in(*call.session.user, call.command, call.arguments);
-  SortWish wish;
+  SortOptions wish;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - i - 1;
     if (call.is_word(i, "asc") || call.is_word(i, "desc")) {
@@ -166,7 +166,7 @@ std::optional<std::string> look_up(Call& call, std::string_view pattern, std::st
 
 // The range that LIMIT leaves of `size` elements.
 struct Range {
-  Range(const SortWish& wish, std::size_t size) {
+  Range(const SortOptions& wish, std::size_t size) {
     const auto all = static_cast<std::int64_t>(size);
     const std::int64_t from = std::clamp<std::int64_t>(wish.offset, 0, all);
     first = static_cast<std::size_t>(from);
@@ -220,7 +220,7 @@ std::optional<double> weight_of(std::string_view text) {
 }
 
 // False when an element has no weight that is a number.
-bool weigh(Call& call, const SortWish& wish, SortElements& elements) {
+bool weigh(Call& call, const SortOptions& wish, SortElements& elements) {
   bool are_numbers = true;
   if (wish.by_text && wish.by) elements.words.resize(elements.all.size());
   if (wish.by_text && !wish.by) return true;
@@ -247,7 +247,7 @@ int compare_text(std::string_view a, std::string_view b, bool by_bytes) {
 }
 
 // Leaves the elements within LIMIT, in order. Equal elements keep the order they had.
-void put_in_order(SortElements& elements, const SortWish& wish) {
+void put_in_order(SortElements& elements, const SortOptions& wish) {
   const Range range(wish, elements.all.size());
   const bool by_bytes = wish.target_at != 0;
   const auto compare = [&](const SortElement& a, const SortElement& b) {
@@ -275,7 +275,7 @@ void put_in_order(SortElements& elements, const SortWish& wish) {
   all.erase(all.begin(), first);
 }
 
-void reply_sorted(Call& call, const SortWish& wish, const std::vector<SortElement>& elements) {
+void reply_sorted(Call& call, const SortOptions& wish, const std::vector<SortElement>& elements) {
   call.reply.array(elements.size() * std::max<std::size_t>(wish.gets.size(), 1));
   for (const SortElement& element : elements) {
     if (wish.gets.empty()) call.reply.bulk(element.text);
@@ -289,7 +289,7 @@ void reply_sorted(Call& call, const SortWish& wish, const std::vector<SortElemen
 // Whether replicas are sent the list in place of the call. A redis-server 7.0 refuses patterns in a cluster,
 // later servers refuse odd numbers, and every replica would read the fields that have expired and are not
 // removed yet.
-bool is_told_as_list(const Call& call, const SortWish& wish, const SortElements& elements) {
+bool is_told_as_list(const Call& call, const SortOptions& wish, const SortElements& elements) {
   if (call.effects == nullptr) return false;
   // Ties keep the order of the set's hash table, which differs between servers.
   if (elements.is_set && wish.by_text && wish.by) return true;
@@ -308,7 +308,7 @@ void propagate_list(Call& call, std::string_view target, const std::vector<std::
   }
 }
 
-void store_sorted(Call& call, const SortWish& wish, const SortElements& elements) {
+void store_sorted(Call& call, const SortOptions& wish, const SortElements& elements) {
   const KeyRef target = call.key(wish.target_at);
   ListEditor list(target.bytes, nullptr, call.db().value_rules());
   const bool tells_list = is_told_as_list(call, wish, elements);

@@ -139,7 +139,7 @@ constexpr CommandSpec kBrpop{
 };
 
 // False when no list has any, and nothing has been said.
-bool pop_some(Call& call, const PopWish& wish) {
+bool pop_some(Call& call, const MultiPopOptions& wish) {
   const ListEnd end = wish.is_second_end ? ListEnd::kTail : ListEnd::kHead;
   const std::size_t behind = wish.first_key + wish.keys;
   return take_from_first(call, wish.first_key, behind, ValueType::kList, [&](const KeyRef& key) {

@@ -37,7 +37,7 @@ void write_loading(const PersistenceFacts& facts, std::int64_t now, InfoText& to
                         : static_cast<std::int64_t>(static_cast<double>(elapsed) * remaining / (loaded + 1)));
 }
 
-void write_append_only(const PersistenceFacts& children, const AppendOnlyFacts& facts, InfoText& to) {
+void write_append_only(const PersistenceFacts& children, const AofStatus& facts, InfoText& to) {
   to.field("aof_enabled", facts.on, gauge("redis_aof_enabled"));
   to.field("aof_rewrite_in_progress", children.rewriting || facts.is_rewriting_without_child,
            gauge("redis_aof_rewrite_in_progress"));
@@ -108,7 +108,7 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   to.field("rdb_last_cow_size", facts.last_cow, gauge("redis_rdb_last_cow_size_bytes"));
   to.field("rdb_last_load_keys_expired", facts.last_load_expired);
   to.field("rdb_last_load_keys_loaded", facts.last_load_loaded);
-  const AppendOnlyFacts append_only = from.services.append_only.append_only_facts();
+  const AofStatus append_only = from.services.append_only.append_only_facts();
   const auto& kept = append_only.kept.empty() ? facts.kept : append_only.kept;
   to.field("kept_copies", facts.kept.size() + append_only.kept.size(), gauge("skein_kept_copies"));
   if (!kept.empty()) to.field("kept_copy", kept.back());

@@ -197,7 +197,7 @@ void xnack(Call& call) {
   if (!request) return;
   StreamGroup& group = *at->group;
   const EffectUnit unit(call);
-  ToldClaims claims(call, call.arg(1), call.arg(2), group);
+  ClaimPropagator claims(call, call.arg(1), call.arg(2), group);
   std::int64_t released = 0;
   for (const StreamId id : request->ids) {
     const bool is_pending = group.find_pending(id) != nullptr;

@@ -16,7 +16,7 @@ namespace skein {
 namespace {
 
 // MAXLEN and MINID with their company.
-struct TrimWish {
+struct TrimOptions {
   bool is_wanted = false;
   bool by_id = false;
   std::size_t threshold_at = 0;  // position
@@ -24,7 +24,7 @@ struct TrimWish {
   std::optional<References> references;
 };
 
-struct AddWish {
+struct XaddOptions {
   std::optional<StreamId> id;   // not given: the next there is
   bool has_seq = true;          // else the next there is of these milliseconds
   bool may_make = true;         // NOMKSTREAM
@@ -43,7 +43,7 @@ std::size_t usual_trim_limit(const ValueRules& rules) {
 class OptionReader {
  public:
   // `add` is null for XTRIM.
-  OptionReader(Call& call, TrimWish& trim, AddWish* add) : call_(call), trim_(trim), add_(add) {}
+  OptionReader(Call& call, TrimOptions& trim, XaddOptions* add) : call_(call), trim_(trim), add_(add) {}
 
   // The position of the id, or the end of the call; nothing once it was refused.
   std::optional<std::size_t> read() {
@@ -154,13 +154,13 @@ class OptionReader {
   }
 
   Call& call_;
-  TrimWish& trim_;
-  AddWish* add_;
+  TrimOptions& trim_;
+  XaddOptions* add_;
   std::optional<std::size_t> limit_;
 };
 
 // The call as replicas carry it out: with the id that the entry has got, and what was trimmed about exactly.
-void tell_exactly(Call& call, const Stream& stream, const TrimWish& trim, std::size_t id_at) {
+void tell_exactly(Call& call, const Stream& stream, const TrimOptions& trim, std::size_t id_at) {
   std::vector<std::string_view> words(call.arguments.begin(), call.arguments.end());
   const StreamIdText id(stream.last_id());
   if (id_at < words.size()) words[id_at] = id;
@@ -174,7 +174,7 @@ void tell_exactly(Call& call, const Stream& stream, const TrimWish& trim, std::s
 }
 
 // Trims with KEEPREF, DELREF or ACKED, and returns the number of entries that were removed.
-std::size_t trim_with_references(Call& call, Stream& stream, const TrimWish& trim) {
+std::size_t trim_with_references(Call& call, Stream& stream, const TrimOptions& trim) {
   EntryRemoval removal(call, stream, *trim.references);
   removal.trim(trim.trim);
   removal.propagate();
@@ -182,7 +182,7 @@ std::size_t trim_with_references(Call& call, Stream& stream, const TrimWish& tri
 }
 
 // Replicas get an XADD without options, followed by the effects of the trim.
-std::size_t trim_after_add(Call& call, Stream& stream, const TrimWish& trim,
+std::size_t trim_after_add(Call& call, Stream& stream, const TrimOptions& trim,
                            std::span<const std::string_view> pairs) {
   const EffectUnit unit(call);
   const StreamIdText id(stream.last_id());
@@ -193,7 +193,7 @@ std::size_t trim_after_add(Call& call, Stream& stream, const TrimWish& trim,
 }
 
 // The id that the next entry gets. Nothing where it would not be the greatest.
-std::optional<StreamId> next_id(const Call& call, const Stream& stream, const AddWish& wish) {
+std::optional<StreamId> next_id(const Call& call, const Stream& stream, const XaddOptions& wish) {
   const StreamId last = stream.last_id();
   StreamId id;
   if (!wish.id) {
@@ -209,8 +209,8 @@ std::optional<StreamId> next_id(const Call& call, const Stream& stream, const Ad
 }
 
 void xadd(Call& call) {
-  TrimWish trim;
-  AddWish wish;
+  TrimOptions trim;
+  XaddOptions wish;
   const auto id_at = OptionReader(call, trim, &wish).read();
   if (!id_at) return;
   const auto pairs = call.arguments.subspan(std::min(*id_at + 1, call.size()));
@@ -291,7 +291,7 @@ constexpr CommandSpec kXadd{
 };
 
 void xtrim(Call& call) {
-  TrimWish trim;
+  TrimOptions trim;
   if (!OptionReader(call, trim, nullptr).read()) return;
   std::size_t gone = 0;
   const bool done =

@@ -7,7 +7,7 @@
 
 namespace skein {
 
-void ToldClaims::add(const PendingEntry& entry) {
+void ClaimPropagator::add(const PendingEntry& entry) {
   // A call takes so many arguments.
   constexpr std::size_t kMost = 1000;
   const bool goes_with = entry.consumer == like_.consumer && entry.delivered == like_.delivered &&
@@ -17,7 +17,7 @@ void ToldClaims::add(const PendingEntry& entry) {
   ids_.emplace_back(entry.id);
 }
 
-void ToldClaims::finish() {
+void ClaimPropagator::finish() {
   if (ids_.empty()) return;
   const Digits time(like_.delivered.value);
   const Digits deliveries(static_cast<std::int64_t>(like_.deliveries));
@@ -253,12 +253,12 @@ class Claim {
   const Stream& stream_;
   StreamGroup& group_;
   StreamConsumer* consumer_ = nullptr;
-  ToldClaims told_;
+  ClaimPropagator told_;
   std::vector<StreamId> taken_;
   std::vector<StreamId> gone_;
 };
 
-struct ClaimWish {
+struct XclaimOptions {
   std::vector<StreamId> ids;
   std::int64_t idle = 0;
   std::int64_t delivered = 0;
@@ -281,8 +281,8 @@ constexpr ArgSpec kXclaimArgs[] = {key_arg(),
                                    optional(text_arg("id", "LASTID"))};
 constexpr OptionTable kClaimOptions(kXclaimArgs);
 
-std::optional<ClaimWish> read_claim(Call& call) {
-  ClaimWish wish{.delivered = call.now.wall.value};
+std::optional<XclaimOptions> read_claim(Call& call) {
+  XclaimOptions wish{.delivered = call.now.wall.value};
   const auto idle = read_idle(call, "ERR Invalid min-idle-time argument for XCLAIM");
   if (!idle) return std::nullopt;
   wish.idle = *idle;

@@ -61,9 +61,9 @@ void tell_progress(Call& call, std::string_view key, std::string_view group_name
 void tell_new_consumer(Call& call, std::string_view key, std::string_view group,
                        std::string_view consumer);  // claim.cc
 // Entries that are a consumer's from now on. Entries with equal facts go together.
-class ToldClaims {
+class ClaimPropagator {
  public:
-  ToldClaims(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group)
+  ClaimPropagator(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group)
       : call_(call), key_(key), group_name_(group_name), group_(group) {}
   void add(const PendingEntry& entry);
   // Once all are in.

@@ -17,7 +17,7 @@ namespace {
 // Of those who waited without saying how many they take.
 constexpr std::size_t kMostAfterWait = 1000;
 
-struct ReadWish {
+struct XreadOptions {
   std::size_t first_key = 0;
   std::size_t streams = 0;
   std::size_t count = 0;                   // 0: any number
@@ -40,12 +40,12 @@ struct Asked {
   [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
 };
 
-std::optional<ReadWish> read_wish(Call& call, bool is_group) {
+std::optional<XreadOptions> read_wish(Call& call, bool is_group) {
   const auto refuse = [&](std::string_view error) {
     call.reply.error(error);
     return std::nullopt;
   };
-  ReadWish wish;
+  XreadOptions wish;
   for (std::size_t i = 1; i < call.size() && wish.first_key == 0; ++i) {
     const std::size_t more = call.size() - i - 1;
     if (more >= 1 && call.is_word(i, "block")) {
@@ -91,7 +91,7 @@ bool serves_ready_key(const Call& call) {
 }
 
 // The stream itself, and its group where there has to be one. False once the call was refused.
-bool find(Call& call, const ReadWish& wish, Asked& asked) {
+bool find(Call& call, const XreadOptions& wish, Asked& asked) {
   const bool has_waited = serves_ready_key(call);
   asked.entry = call.db().find(call.db().ref(asked.key), Use::kRead);
   if (has_waited && (asked.entry == nullptr || asked.entry->type() != ValueType::kStream)) {
@@ -116,7 +116,7 @@ bool find(Call& call, const ReadWish& wish, Asked& asked) {
 }
 
 // Behind which entry it is to begin. False once the call was refused.
-bool read_start(Call& call, const ReadWish& wish, std::size_t position, Asked& asked) {
+bool read_start(Call& call, const XreadOptions& wish, std::size_t position, Asked& asked) {
   const std::string_view given = errors::shown(call.arg(position));
   if (given == "$" || given == "+") {
     if (wish.group_at != 0) {
@@ -158,7 +158,7 @@ std::vector<StreamId> find_claimable(const Stream& stream, StreamGroup& group, U
 }
 
 // Whether there is something for it now: who comes behind another in a call may find that he has got it.
-bool has_something(Call& call, const ReadWish& wish, Asked& asked) {
+bool has_something(Call& call, const XreadOptions& wish, Asked& asked) {
   // As redis, which looks for it once more.
   if (asked.entry == nullptr) call.db().miss(call.db().ref(asked.key));
   if (asked.takes_new) asked.after = asked.group->last_id;
@@ -184,7 +184,7 @@ struct Answer {
   std::vector<Part> parts;  // of a group
 };
 
-std::vector<Answer::Part> read_new(const ReadWish& wish, const Asked& asked) {
+std::vector<Answer::Part> read_new(const XreadOptions& wish, const Asked& asked) {
   std::vector<Answer::Part> parts;
   const std::size_t most = wish.count != 0 ? wish.count - asked.claimed.size() : SIZE_MAX;
   if (most == 0 || !has_behind(asked.stream(), asked.after)) return parts;
@@ -197,7 +197,7 @@ std::vector<Answer::Part> read_new(const ReadWish& wish, const Asked& asked) {
 }
 
 // The entries that the consumer has not acknowledged, once more.
-std::vector<Answer::Part> read_history(Call& call, const ReadWish& wish, const Asked& asked,
+std::vector<Answer::Part> read_history(Call& call, const XreadOptions& wish, const Asked& asked,
                                        const StreamConsumer& consumer) {
   std::vector<Answer::Part> parts;
   const auto from = next_of(asked.after);
@@ -206,7 +206,7 @@ std::vector<Answer::Part> read_history(Call& call, const ReadWish& wish, const A
     parts.push_back({own.id, std::nullopt});
     return parts.size() != wish.count;
   });
-  ToldClaims claims(call, asked.key, call.arg(wish.group_at), *asked.group);
+  ClaimPropagator claims(call, asked.key, call.arg(wish.group_at), *asked.group);
   for (Answer::Part& part : parts) {
     asked.stream().walk(part.id, part.id, [&](const Stream::Entry& entry) {
       part.entry = entry;
@@ -222,10 +222,10 @@ std::vector<Answer::Part> read_history(Call& call, const ReadWish& wish, const A
   return parts;
 }
 
-std::vector<Answer::Part> claim_idle_entries(Call& call, const ReadWish& wish, const Asked& asked,
+std::vector<Answer::Part> claim_idle_entries(Call& call, const XreadOptions& wish, const Asked& asked,
                                              StreamConsumer& consumer) {
   StreamGroup& group = *asked.group;
-  ToldClaims claims(call, asked.key, call.arg(wish.group_at), group);
+  ClaimPropagator claims(call, asked.key, call.arg(wish.group_at), group);
   std::vector<Answer::Part> parts;
   for (const StreamId id : asked.claimed) {
     PendingEntry& pending = *group.find_pending(id);
@@ -243,11 +243,11 @@ std::vector<Answer::Part> claim_idle_entries(Call& call, const ReadWish& wish, c
   return parts;
 }
 
-void deliver(Call& call, const ReadWish& wish, const Asked& asked, StreamConsumer& consumer,
+void deliver(Call& call, const XreadOptions& wish, const Asked& asked, StreamConsumer& consumer,
              const std::vector<Answer::Part>& parts) {
   StreamGroup& group = *asked.group;
   const std::string_view name = call.arg(wish.group_at);
-  ToldClaims claims(call, asked.key, name, group);
+  ClaimPropagator claims(call, asked.key, name, group);
   for (const Answer::Part& part : parts) {
     asked.stream().advance(group, part.id, call.compat().recounts_entries_read);
     if (wish.acknowledges) continue;
@@ -267,7 +267,7 @@ void deliver(Call& call, const ReadWish& wish, const Asked& asked, StreamConsume
   if (!parts.empty()) tell_progress(call, asked.key, name, group);
 }
 
-Answer answer_of(Call& call, const ReadWish& wish, const Asked& asked) {
+Answer answer_of(Call& call, const XreadOptions& wish, const Asked& asked) {
   if (asked.group == nullptr) return {&asked, {}};
   bool is_new = false;
   const std::string_view name = call.arg(wish.group_at + 1);
@@ -300,7 +300,7 @@ void reply_parts(ReplyWriter& reply, const std::vector<Answer::Part>& parts, boo
   }
 }
 
-void reply_answers(Call& call, const ReadWish& wish, std::span<const Answer> answers) {
+void reply_answers(Call& call, const XreadOptions& wish, std::span<const Answer> answers) {
   const bool is_flat = call.reply.protocol() == 2;
   is_flat ? call.reply.array(answers.size()) : call.reply.map(answers.size());
   for (const Answer& answer : answers) {
@@ -325,7 +325,7 @@ bool has_some_for(Stream& stream, std::string_view name, UnixMillis now,
 }
 
 // New entries are those that come from now on, so "$" becomes the id that it stands for now.
-void wait(Call& call, const ReadWish& wish, std::span<const Asked> all) {
+void wait(Call& call, const XreadOptions& wish, std::span<const Asked> all) {
   const auto loss = wish.group_at != 0 ? KeyLoss::kEndsWait : KeyLoss::kWaitsOn;
   SuspendedCall* const waiting =
       wait_for_keys(call, ValueType::kStream, call.arguments.subspan(wish.first_key, wish.streams),

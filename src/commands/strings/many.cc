@@ -117,7 +117,7 @@ constexpr OptionTable kMsetexOptions(kMsetexArgs);
 // The same rows, of which none excludes another: of `EX 1 EX 2` Redis hands on `EX 1 PXAT <moment>`.
 constexpr OptionTable kMsetexOptionsOfPrimaries(kMsetexWords);
 
-struct MsetexWish {
+struct MsetexOptions {
   std::size_t end = 0;  // the position behind the last value
   std::optional<bool> wants_present;
   OldExpiry old_expiry = OldExpiry::kDrop;
@@ -125,13 +125,13 @@ struct MsetexWish {
 };
 
 // Nothing once it was refused.
-std::optional<MsetexWish> read_msetex(Call& call) {
+std::optional<MsetexOptions> read_msetex(Call& call) {
   const auto count = parse_int64(call.arg(1));
   if (!count || *count < 1 || *count > INT32_MAX) {
     call.reply.error("ERR invalid numkeys value");
     return std::nullopt;
   }
-  MsetexWish wish{.end = 2 + 2 * static_cast<std::size_t>(*count)};
+  MsetexOptions wish{.end = 2 + 2 * static_cast<std::size_t>(*count)};
   if (wish.end > call.size()) {
     call.reply.error("ERR wrong number of key-value pairs");
     return std::nullopt;
@@ -153,7 +153,7 @@ std::optional<MsetexWish> read_msetex(Call& call) {
   return wish.expiry ? std::optional(wish) : std::nullopt;
 }
 
-void set_as_wished(Call& call, const MsetexWish& wish, std::size_t position) {
+void set_as_wished(Call& call, const MsetexOptions& wish, std::size_t position) {
   const KeyRef key = call.key(position);
   const std::string_view value = call.arg(position + 1);
   if (wish.expiry) {

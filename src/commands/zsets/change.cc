@@ -13,7 +13,7 @@ namespace skein {
 
 namespace {
 
-struct AddWish {
+struct ZaddOptions {
   bool only_new = false;      // NX
   bool only_there = false;    // XX
   bool only_greater = false;  // GT
@@ -24,8 +24,8 @@ struct AddWish {
 };
 
 // Options stand in front of the first pair, in any order. Nothing once it was refused.
-std::optional<AddWish> read_add_wish(Call& call, bool adds_up) {
-  AddWish wish{.adds_up = adds_up};
+std::optional<ZaddOptions> read_add_wish(Call& call, bool adds_up) {
+  ZaddOptions wish{.adds_up = adds_up};
   for (; wish.first < call.size(); ++wish.first) {
     if (call.is_word(wish.first, "nx")) {
       wish.only_new = true;
@@ -66,7 +66,7 @@ struct Added {
   bool is_refused = false;
 };
 
-void add_one(Call& call, const AddWish& wish, ZsetEditor& set, std::string_view member, double score,
+void add_one(Call& call, const ZaddOptions& wish, ZsetEditor& set, std::string_view member, double score,
              Added& done) {
   const auto before = set.score(member);
   if (before ? wish.only_new : wish.only_there) return;

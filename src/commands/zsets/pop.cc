@@ -135,7 +135,7 @@ constexpr CommandSpec kBzpopmax{
 };
 
 // False when no sorted set has any, and nothing has been said.
-bool pop_some(Call& call, const PopWish& wish) {
+bool pop_some(Call& call, const MultiPopOptions& wish) {
   const ZsetEnd end = wish.is_second_end ? ZsetEnd::kMax : ZsetEnd::kMin;
   const std::size_t behind = wish.first_key + wish.keys;
   return take_from_first(call, wish.first_key, behind, ValueType::kZset, [&](const KeyRef& key) {

@@ -16,7 +16,7 @@ struct RangeKind {
   bool stores = false;
 };
 
-struct RangeWish {
+struct ZrangeOptions {
   RangeBy by = RangeBy::kRank;
   bool backwards = false;
   bool with_scores = false;
@@ -26,10 +26,10 @@ struct RangeWish {
 };
 
 // Options from `first` on. Nothing once it was refused.
-std::optional<RangeWish> read_options(Call& call, std::size_t first, const RangeKind& kind) {
+std::optional<ZrangeOptions> read_options(Call& call, std::size_t first, const RangeKind& kind) {
   std::optional<RangeBy> by = kind.by;
   std::optional<bool> backwards = kind.backwards;
-  RangeWish wish;
+  ZrangeOptions wish;
   for (std::size_t i = first; i < call.size(); ++i) {
     if (!kind.stores && call.is_word(i, "withscores")) {
       wish.with_scores = true;
@@ -66,7 +66,7 @@ std::optional<RangeWish> read_options(Call& call, std::size_t first, const Range
 
 // The range that LIMIT leaves, counted from the first member or from the last. By rank LIMIT is taken only
 // with a count of -1, and then ignored, as in redis.
-RankRange limited(const RankRange& range, const RangeWish& wish) {
+RankRange limited(const RankRange& range, const ZrangeOptions& wish) {
   if (wish.by == RangeBy::kRank) return range;
   if (wish.offset < 0 || static_cast<std::size_t>(wish.offset) >= range.count) return {};
   const std::size_t left = range.count - static_cast<std::size_t>(wish.offset);
@@ -82,7 +82,7 @@ void walk(const ZsetView& set, const RankRange& range, bool backwards, Visit&& v
 }
 
 // The members of `from` in the range, as a sorted set for `target`.
-void store(Call& call, const Entry* from, const ZsetBounds& bounds, const RangeWish& wish) {
+void store(Call& call, const Entry* from, const ZsetBounds& bounds, const ZrangeOptions& wish) {
   const KeyRef target = call.key(1);
   ZsetEditor result(target.bytes, nullptr, call.db().value_rules());
   if (from != nullptr) {

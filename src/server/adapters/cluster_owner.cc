@@ -94,7 +94,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     return facts;
   }
 
-  [[nodiscard]] bool continues_from(const DataPlace& place) const override {
+  [[nodiscard]] bool continues_from(const DataPosition& place) const override {
     return node_->replication.last_write() > place.offset &&
            node_->replication.history().includes(place.history, place.offset);
   }

@@ -146,7 +146,7 @@ bool AppendOnly::refuses_dirty_reads() const { return state_->files.stream().ref
 
 bool AppendOnly::is_being_replaced() const { return state_->machine().status().is_being_replaced; }
 
-AppendOnlyFacts AppendOnly::append_only_facts() {
+AofStatus AppendOnly::append_only_facts() {
   const RewriteMachine::Status status = state_->machine().status();
   AofFiles& files = state_->files;
   const AofWriter& stream = files.stream();

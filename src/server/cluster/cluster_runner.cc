@@ -316,7 +316,7 @@ void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view 
 
 std::uint64_t ClusterRunner::keys_in(Slot slot) const { return keyspace_.db(0).count_in_slot(slot); }
 std::uint64_t ClusterRunner::total_keys() const { return keyspace_.total_keys(); }
-bool ClusterRunner::is_ahead_of(const DataPlace& place) const { return owner_.continues_from(place); }
+bool ClusterRunner::is_ahead_of(const DataPosition& place) const { return owner_.continues_from(place); }
 
 void ClusterRunner::carry_out(const OpenLink& effect) {
   bus_.open(effect.link.value(), effect.ip, effect.bus_port, effect.tls_name);

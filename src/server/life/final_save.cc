@@ -85,7 +85,7 @@ bool FinalSave::take_recovery() {
 bool FinalSave::has_recovered() {
   if (failure_ == Failure::kRdb)
     return parts_.config->save.empty() || parts_.snapshots.dumps().last() != dump_at_failure_;
-  const AppendOnlyFacts aof = parts_.append_only.append_only_facts();
+  const AofStatus aof = parts_.append_only.append_only_facts();
   return !parts_.config->appendonly ||
          (aof.trouble.empty() && aof.unwritten_told == 0 && aof.rewrites_failed_in_a_row == 0);
 }

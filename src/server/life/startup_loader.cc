@@ -11,7 +11,7 @@
 #include <skein/base/clock.h>
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 #include <skein/disk/leftovers.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
@@ -33,7 +33,7 @@ namespace skein {
 void StartupLoader::prepare() {
   const Settings& settings = parts_.config.settings();
   remove_unfinished_dumps(settings.dir, settings.dbfilename);
-  if (const DumpPlace place(parts_.snapshots.path()); place.kind() == DumpPlace::Kind::kOwnLink)
+  if (const DumpTarget place(parts_.snapshots.path()); place.kind() == DumpTarget::Kind::kOwnLink)
     remove_unfinished_dumps(place.folder(), place.file().substr(place.folder().size()));
   if (parts_.role.is_sentinel()) return;
   parts_.snapshots.look_at_place();

@@ -36,7 +36,7 @@ std::string date_text(UnixMillis time) {
 }
 
 // Returns an error message if the certificate has expired or is not yet valid, and otherwise an empty string.
-std::string check_dates(const CertificateFacts& certificate) {
+std::string check_dates(const CertificateInfo& certificate) {
   const UnixMillis now = read_wall_clock();
   if (now > certificate.valid_until)
     return fmt::format("{}: the certificate has expired on {}", certificate.file,
@@ -48,7 +48,7 @@ std::string check_dates(const CertificateFacts& certificate) {
   return {};
 }
 
-bool is_same(const CertificateFacts& one, const CertificateFacts& other) {
+bool is_same(const CertificateInfo& one, const CertificateInfo& other) {
   return one.serial == other.serial && one.subject == other.subject && one.valid_until == other.valid_until;
 }
 
@@ -73,7 +73,7 @@ Certificates::Loaded Certificates::read_files(const TlsOptions& options, const s
 void Certificates::reject_bad_dates(Loaded& found) const {
   for (const auto which : {&TlsContext::server_certificate, &TlsContext::client_certificate}) {
     if (found.context == nullptr || context_ == nullptr) return;
-    const CertificateFacts& next = (*found.context.*which)();
+    const CertificateInfo& next = (*found.context.*which)();
     if (is_same(next, (*context_.*which)())) continue;
     found.error = check_dates(next);
     if (!found.error.empty()) found.context.reset();
@@ -91,8 +91,8 @@ void Certificates::use(Loaded found) {
 }
 
 void Certificates::log_loaded(const TlsContext& context) {
-  const CertificateFacts& server = context.server_certificate();
-  const CertificateFacts& client = context.client_certificate();
+  const CertificateInfo& server = context.server_certificate();
+  const CertificateInfo& client = context.client_certificate();
   parts_.log.notice(fmt::format("TLS certificate of '{}' loaded: serial {}, valid until {}", server.subject,
                                 server.serial, date_text(server.valid_until)));
   if (const std::string fault = check_dates(server); !fault.empty()) parts_.log.warning(fault);

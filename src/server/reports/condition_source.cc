@@ -56,7 +56,7 @@ NodeCondition ConditionSource::condition() {
 void ConditionSource::fill_persistence(NodeCondition& node) {
   node.folder = parts_.config->dir;
   const PersistenceFacts files = parts_.snapshots.persistence_facts();
-  const AppendOnlyFacts append_only = parts_.append_only.append_only_facts();
+  const AofStatus append_only = parts_.append_only.append_only_facts();
   node.aof_error = append_only.trouble;
   node.aof_unwritten_bytes = append_only.unwritten_told;
   node.kept_copies = files.kept;
@@ -117,7 +117,7 @@ void ConditionSource::fill_encryption(NodeCondition& node) const {
   }
   const TlsContext* const context = parts_.certificates.context();
   if (context == nullptr) return;
-  const auto note = [&, now = read_wall_clock()](const CertificateFacts& certificate) {
+  const auto note = [&, now = read_wall_clock()](const CertificateInfo& certificate) {
     node.certificates.push_back({certificate.file, std::chrono::ceil<seconds>(certificate.valid_from - now),
                                  std::chrono::floor<seconds>(certificate.valid_until - now)});
   };

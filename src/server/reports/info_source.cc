@@ -171,7 +171,7 @@ void InfoSource::fill_encryption(InfoFacts& facts) const {
   }
   const TlsContext* const context = parts_.certificates.context();
   if (context == nullptr) return;
-  const auto note = [&, now = read_wall_clock()](std::string_view use, const CertificateFacts& certificate) {
+  const auto note = [&, now = read_wall_clock()](std::string_view use, const CertificateInfo& certificate) {
     const seconds left = std::chrono::floor<seconds>(certificate.valid_until - now);
     facts.certificates.push_back({use, certificate.serial, std::max<std::int64_t>(left.count(), 0)});
   };

@@ -20,7 +20,7 @@
 namespace skein {
 
 DumpFile::DumpFile(const Config& config, Log& log) : config_(config), log_(log) {
-  const DumpPlace place(path());
+  const DumpTarget place(path());
   for (const KeptCopy& copy : find_copies(place.file())) kept_.push_back(place.folder() + copy.name);
 }
 
@@ -44,7 +44,7 @@ Result<void> DumpFile::make_room(const std::string& path, std::uint64_t keys, co
 Result<void> DumpFile::keep_original(const std::string& path) {
   // If the path is a symbolic link to a file that this server does not own, the target needs no copy, because
   // a save never modifies it.
-  const std::string file = DumpPlace(path).file();
+  const std::string file = DumpTarget(path).file();
   const auto kept = keep_copy(file, read_wall_clock());
   if (!kept) return kept.error();
   log_copies(file, "which was only partly loaded, contains unsupported data");
@@ -64,11 +64,11 @@ void DumpFile::look_at_place() {
 }
 
 std::string DumpFile::find_dump() {
-  const DumpPlace place(path());
+  const DumpTarget place(path());
   if (::access(place.whole_copy().c_str(), F_OK) != 0) return path();
   repair_mounted_dump();
   if (Loading::check_file(path(), load_options(true))) {
-    if (place.kind() == DumpPlace::Kind::kMounted) ::unlink(place.whole_copy().c_str());
+    if (place.kind() == DumpTarget::Kind::kMounted) ::unlink(place.whole_copy().c_str());
     return path();
   }
   log_.warning(fmt::format("{} is incomplete after an interrupted save: loading {} instead", path(),
@@ -88,20 +88,20 @@ RdbLoadOptions DumpFile::load_options(bool drops_expired) const {
           .allows_scraps = true};
 }
 
-DumpPlace DumpFile::place_of_next_dump() const {
-  DumpPlace place(path());
-  if (place.kind() == DumpPlace::Kind::kOtherLink) log_.warning(symlink_warning(path()));
+DumpTarget DumpFile::place_of_next_dump() const {
+  DumpTarget place(path());
+  if (place.kind() == DumpTarget::Kind::kOtherLink) log_.warning(symlink_warning(path()));
   return place;
 }
 
 std::string DumpFile::explain_failed_save(const Error& error) const {
-  return error.within(path()).message() + (DumpPlace(path()).kind() == DumpPlace::Kind::kMounted
+  return error.within(path()).message() + (DumpTarget(path()).kind() == DumpTarget::Kind::kMounted
                                                ? fmt::format(". {}", kMountedRdbAdvice)
                                                : std::string());
 }
 
 void DumpFile::repair_mounted_dump() {
-  const DumpPlace place(path());
+  const DumpTarget place(path());
   if (!place.is_half_written()) return;
   const auto mended = place.copy_in();
   keeper_.note(path(), std::nullopt);

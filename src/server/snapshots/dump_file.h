@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <skein/base/result.h>
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 #include <skein/disk/name_claim.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/snapshots/dump_keeper.h>
@@ -40,7 +40,7 @@ class DumpFile {
   [[nodiscard]] std::vector<std::string> kept_copies() const;
 
   // Returns the destination of the next save, and logs a warning if the save will replace a symbolic link.
-  [[nodiscard]] DumpPlace place_of_next_dump() const;
+  [[nodiscard]] DumpTarget place_of_next_dump() const;
   void note_saved(const std::string& path, std::uint64_t keys);
   [[nodiscard]] std::string explain_failed_save(const Error& error) const;
   // Repairs a partly overwritten, bind-mounted RDB file from the complete copy next to it. That copy is not

@@ -14,7 +14,7 @@
 #include <asio/posix/stream_descriptor.hpp>
 
 #include <skein/append_only/base_writer.h>
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 #include <skein/disk/new_file.h>
 #include <skein/server/process/process.h>
 #include <skein/server/process/stop_signals.h>

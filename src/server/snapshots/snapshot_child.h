@@ -17,7 +17,7 @@
 namespace skein {
 
 class DumpKeeper;
-class DumpPlace;
+class DumpTarget;
 class Keyspace;
 
 // The plan of what to write, all of it decided before the fork.
@@ -32,7 +32,7 @@ struct SnapshotPlan {
   bool with_time = false;    // of it: append_only::BaseOptions
   // Of a dump: it may take the place of somebody else's, of a link or of a mounted file.
   const DumpKeeper* keeper = nullptr;
-  const DumpPlace* place = nullptr;
+  const DumpTarget* place = nullptr;
   std::span<const Slot> slots{};  // If there are any, only their keys are written, as commands.
 };
 

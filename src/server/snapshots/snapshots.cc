@@ -12,7 +12,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
@@ -95,7 +95,7 @@ class Snapshots::State {
   }
 
   Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb) {
-    const DumpPlace place(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
+    const DumpTarget place(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
     if (is_in_rdb) {
       const auto linked = keep_copy(place.file(), read_wall_clock());
       if (!linked) return linked.error();
@@ -141,7 +141,7 @@ class Snapshots::State {
     if (config_->dbfilename.empty()) return refuse_without_name("Write error saving DB on disk");
     const MonoTime begun = read_boot_clock();
     SnapshotPlan what = plan(own_form(), "");
-    const DumpPlace place = dump_.place_of_next_dump();
+    const DumpTarget place = dump_.place_of_next_dump();
     what.keeper = &dump_.keeper();
     what.place = &place;
     if (auto written = write_snapshot_file(what, place.file()); !written) {

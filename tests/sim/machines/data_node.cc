@@ -69,11 +69,11 @@ void DataNode::start(Dataset saved, bool as_primary) {
   if (as_primary || data_.history() == 0) data_.begin_history(random_.next() | 1, true);
 }
 
-DataPlace DataNode::position_of(const Dataset& file) {
+DataPosition DataNode::position_of(const Dataset& file) {
   return {replication_id_of(file.history()), file.offset()};
 }
 
-bool DataNode::is_ahead_of(const DataPlace& place) const {
+bool DataNode::is_ahead_of(const DataPosition& place) const {
   return data_.offset() > place.offset &&
          data_.includes(std::stoull(place.history.str(), nullptr, 16), place.offset);
 }

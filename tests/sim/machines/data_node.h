@@ -76,7 +76,7 @@ class DataNode final : public Peer, public SlotKeys {
   [[nodiscard]] MigrationLink& migration() { return migration_; }
   [[nodiscard]] const Dataset& data() const { return data_; }
   // The replication ID and offset at which a data file ends.
-  [[nodiscard]] static DataPlace position_of(const Dataset& file);
+  [[nodiscard]] static DataPosition position_of(const Dataset& file);
   // Whether it holds what its primary has sent it since it began to follow.
   [[nodiscard]] bool is_in_sync() const { return source_ && is_in_sync_; }
   [[nodiscard]] std::size_t replicas_in_sync() const { return replicas_.size(); }
@@ -84,7 +84,7 @@ class DataNode final : public Peer, public SlotKeys {
 
   [[nodiscard]] std::uint64_t keys_in(Slot slot) const override { return data_.keys(slot).size(); }
   [[nodiscard]] std::uint64_t total_keys() const override { return data_.total_keys(); }
-  [[nodiscard]] bool is_ahead_of(const DataPlace& place) const override;
+  [[nodiscard]] bool is_ahead_of(const DataPosition& place) const override;
 
   void link_up(LinkId link) override;
   void link_down(LinkId link) override;

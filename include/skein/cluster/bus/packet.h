@@ -100,7 +100,8 @@ struct HeldData {
   bool is_lost = false;     // of a primary: its replicas keep what they have, and one may take its place
   bool is_whole = false;    // of a replica: nothing of it is still being loaded, or was cut off
   bool is_current = false;  // of a replica: it has come from the shard's primary since this node was started
-  bool is_ahead = false;  // of a replica: it goes on where the data of the primary end that asked (DataPlace)
+  bool is_ahead =
+      false;  // of a replica: it goes on where the data of the primary end that asked (DataPosition)
   bool is_loading = false;  // The replica cannot compare its data until it has loaded it.
   std::uint64_t keys = 0;   // in the shard's slots
   friend bool operator==(const HeldData&, const HeldData&) = default;
@@ -108,11 +109,11 @@ struct HeldData {
 
 // Up to where a primary that has just started has its data from its disk. It asks its replicas by it whether
 // they have more.
-struct DataPlace {
+struct DataPosition {
   ReplicationId history;
   ReplOffset offset;
   milliseconds running{0};  // since the primary's start
-  friend bool operator==(const DataPlace&, const DataPlace&) = default;
+  friend bool operator==(const DataPosition&, const DataPosition&) = default;
 };
 
 // A primary that may have been replaced unheard asks with its pings, and is told with the pongs
@@ -203,7 +204,7 @@ struct Packet : PacketHeader {
   NodeId shard;  // Redis before 7.2 sends none.
   PublicIdentity identity;
   std::optional<HeldData> held_data;
-  std::optional<DataPlace> data_place;
+  std::optional<DataPosition> data_position;
   std::optional<HeirQuestion> heir_question;
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
@@ -248,7 +249,7 @@ struct Extensions {
   std::span<const ForgottenNode> forgotten;
   std::span<const ShownSlot> open_slots;
   std::optional<HeldData> held_data = std::nullopt;
-  std::optional<DataPlace> data_place = std::nullopt;
+  std::optional<DataPosition> data_position = std::nullopt;
   std::optional<HeirQuestion> heir_question{};
   std::optional<HeirAnswer> heir_answer{};
   Doubts doubts{};

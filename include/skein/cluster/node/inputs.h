@@ -14,7 +14,7 @@
 
 namespace skein {
 
-struct DataPlace;
+struct DataPosition;
 
 inline constexpr milliseconds kClusterTick{100};
 
@@ -25,7 +25,7 @@ class SlotKeys {
   [[nodiscard]] virtual std::uint64_t keys_in(Slot slot) const = 0;
   [[nodiscard]] virtual std::uint64_t total_keys() const = 0;
   // Returns whether this node's dataset contains later writes of the same replication stream as `place`.
-  [[nodiscard]] virtual bool is_ahead_of(const DataPlace& /*place*/) const { return false; }
+  [[nodiscard]] virtual bool is_ahead_of(const DataPosition& /*place*/) const { return false; }
 };
 
 // The connection on which a packet arrived.

@@ -154,7 +154,7 @@ class ClusterNode {
   void hold_back_without_data(Now now);
   // The owner has loaded data that end there. A replica that has more of the same history is offered
   // this node's place, instead of copying the older data.
-  void compare_data(const DataPlace& place, Now now);
+  void compare_data(const DataPosition& place, Now now);
   // Replicas would overwrite what they have: it holds back, or they have not told yet.
   [[nodiscard]] bool refuses_replicas() const;
   // This node holds back now: no replica is served, no client's keys.

@@ -49,14 +49,15 @@ SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::st
                              MonoTime until, KeyLoss loss = KeyLoss::kWaitsOn);
 
 // The arguments of LMPOP, ZMPOP and their blocking forms.
-struct PopWish {
+struct MultiPopOptions {
   std::size_t first_key;
   std::size_t keys;
   bool is_second_end = false;  // of the two ends there are
   std::size_t count = 1;
 };
 // numkeys key... end [COUNT count], from `at` on. Nothing once it was refused.
-[[nodiscard]] std::optional<PopWish> read_pop_wish(Call& call, std::size_t at, std::string_view first_end,
-                                                   std::string_view second_end);
+[[nodiscard]] std::optional<MultiPopOptions> read_pop_wish(Call& call, std::size_t at,
+                                                           std::string_view first_end,
+                                                           std::string_view second_end);
 
 }  // namespace skein

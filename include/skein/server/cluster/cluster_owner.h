@@ -30,7 +30,7 @@ class ClusterOwner {
   // packet.
   [[nodiscard]] virtual DataStatus data_facts() const = 0;
   // Returns whether this node's data continues the replication stream that ended at `place`.
-  [[nodiscard]] virtual bool continues_from(const DataPlace& place) const = 0;
+  [[nodiscard]] virtual bool continues_from(const DataPosition& place) const = 0;
   // Called just before deleting the keys of a slot that this node no longer owns.
   virtual void on_slot_lost(Slot slot) = 0;
   // CLUSTER RESET has made this replica a primary. Deletes its keys and functions, in memory and on disk.

@@ -143,7 +143,7 @@ class ClusterRunner final : public ClusterActions,
 
   [[nodiscard]] std::uint64_t keys_in(Slot slot) const override;
   [[nodiscard]] std::uint64_t total_keys() const override;
-  [[nodiscard]] bool is_ahead_of(const DataPlace& place) const override;
+  [[nodiscard]] bool is_ahead_of(const DataPosition& place) const override;
 
   [[nodiscard]] NodeSettings member_settings() const;
   void tick_later();

@@ -22,7 +22,7 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, Lineage>) return std::tie(s.current, s.abandoned);
   if constexpr (std::is_same_v<T, Request>) return std::tie(s.ballot, s.value, s.is_forced);
   if constexpr (std::is_same_v<T, ReplOffset>) return std::tie(s.value);
-  if constexpr (std::is_same_v<T, DataPlace>) return std::tie(s.history, s.offset);
+  if constexpr (std::is_same_v<T, DataPosition>) return std::tie(s.history, s.offset);
   if constexpr (std::is_same_v<T, Candidacy>)
     return std::tie(s.offset, s.has_data, s.is_loading, s.is_comparable, s.can_be_elected, s.is_recovering,
                     s.loaded_position);

@@ -96,8 +96,8 @@ class ShardRecords final : public Part {
   // Returns whether this node has changed shards and still has the data of the former one.
   [[nodiscard]] bool has_foreign_data() const { return has_foreign_data_; }
   // Where the files that a restarted primary has loaded end.
-  [[nodiscard]] const std::optional<DataPlace>& loaded_position() const { return loaded_position_; }
-  void set_loaded_position(const std::optional<DataPlace>& position) { loaded_position_ = position; }
+  [[nodiscard]] const std::optional<DataPosition>& loaded_position() const { return loaded_position_; }
+  void set_loaded_position(const std::optional<DataPosition>& position) { loaded_position_ = position; }
 
   // Adopts a chosen record if it is newer than the known one.
   void learn(const insync::Record& record);
@@ -136,7 +136,7 @@ class ShardRecords final : public Part {
   insync::Incarnation incarnation_ = 0;
   std::optional<insync::Request> request_;
   std::optional<insync::Candidacy> candidacy_;
-  std::optional<DataPlace> loaded_position_;
+  std::optional<DataPosition> loaded_position_;
   SyncToken synced_token_;
   std::uint64_t barrier_ = 0;
   std::uint64_t revision_ = 0;

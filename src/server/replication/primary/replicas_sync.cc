@@ -9,7 +9,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 #include <skein/server/replication/effect_feed.h>
 
 namespace skein {
@@ -142,7 +142,7 @@ bool Replicas::State::removes_sync_files() const {
   const Settings& settings = parts_.config.settings();
   if (settings.dbfilename.empty()) return true;  // there is no name under which it could stay
   // The next save would write into it while it is sent.
-  if (DumpPlace(parts_.snapshots.path()).kind() == DumpPlace::Kind::kMounted) return true;
+  if (DumpTarget(parts_.snapshots.path()).kind() == DumpTarget::Kind::kMounted) return true;
   return settings.rdb_del_sync_files && settings.save.empty() && !settings.appendonly;
 }
 

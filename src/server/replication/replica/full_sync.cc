@@ -45,8 +45,8 @@ FullSync::Way choose_way(DisklessLoad load, const Keyspace& keyspace) {
 
 // Why no received file can become the dump; empty: one can. A full disk is no such reason: it may have room
 // again soon, and memory may have none for two data sets.
-std::string refuse_file(const DumpPlace& place) {
-  if (place.kind() == DumpPlace::Kind::kMounted)
+std::string refuse_file(const DumpTarget& place) {
+  if (place.kind() == DumpTarget::Kind::kMounted)
     return fmt::format("{} is mounted as a single file", place.file());
   if (can_write_folder(place.folder())) return {};
   return fmt::format("{} cannot be written", place.folder());
@@ -144,7 +144,7 @@ void FullSync::complete(std::function<void(Installed)> done) {
   // A dump that is newer than the append-only folder's note counts as one of the new data.
   end_snapshot();
   // Saved over later, the old dump would be known as this server's own.
-  if (auto kept = keep_old_files(DumpPlace(parts_.snapshots.path()).file()); !kept)
+  if (auto kept = keep_old_files(DumpTarget(parts_.snapshots.path()).file()); !kept)
     parts_.logger.warning(kept.error().message());
   parts_.node.before_new_data({.is_in_dump = false, .is_emptier = is_emptier_});
   if (way_ == Way::kBeside) swap_in();

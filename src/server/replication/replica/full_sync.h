@@ -20,7 +20,7 @@
 #include <skein/base/result.h>
 #include <skein/command/table/flags.h>
 #include <skein/command/table/gates.h>
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/replication/history.h>
@@ -105,7 +105,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   // The old data is an earlier state of what comes, and is served meanwhile.
   bool same_history_;
   UnixMillis now_;
-  DumpPlace place_;
+  DumpTarget place_;
   Way way_;
   Stage stage_ = Stage::kReceiving;
   SyncFailure trouble_ = SyncFailure::kInterrupted;

@@ -303,20 +303,20 @@ TEST(Packet, HeldDataThereAndBack) {
 
 TEST(Packet, WhereDataEndThereAndBack) {
   const auto slots = some_slots();
-  const DataPlace place{*ReplicationId::parse(std::string(40, 'a')), ReplOffset{258}, milliseconds{7}};
-  const auto with = [&](const DataPlace& told) {
+  const DataPosition place{*ReplicationId::parse(std::string(40, 'a')), ReplOffset{258}, milliseconds{7}};
+  const auto with = [&](const DataPosition& told) {
     return encode_heartbeat(header_of(MessageType::kPing, slots), {},
-                            {.hostname = {}, .forgotten = {}, .open_slots = {}, .data_place = told});
+                            {.hostname = {}, .forgotten = {}, .open_slots = {}, .data_position = told});
   };
-  EXPECT_EQ(decoded(with(place)).data_place, place);
+  EXPECT_EQ(decoded(with(place)).data_position, place);
   EXPECT_EQ(fault_of(with({place.history, ReplOffset{-1}, place.running})), PacketFault::kExtension);
   auto of_later_version =
       encode_heartbeat(header_of(MessageType::kPing, slots), {},
-                       {.hostname = {}, .forgotten = {}, .open_slots = {}, .data_place = place}, false) +
+                       {.hostname = {}, .forgotten = {}, .open_slots = {}, .data_position = place}, false) +
       std::string(8, '\7');
   put(of_later_version, 4, std::string_view("\0\0\x09\x18", 4));
   put(of_later_version, 2259, "H");  // 72 bytes with their type and length
-  EXPECT_EQ(decoded(of_later_version).data_place, place);
+  EXPECT_EQ(decoded(of_later_version).data_position, place);
 }
 
 TEST(Packet, ReadsWhatRedisSends) {

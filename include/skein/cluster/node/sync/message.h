@@ -20,7 +20,7 @@ struct Candidacy {
   bool is_comparable = false;
   bool can_be_elected = false;  // The node owns the shard's slots, or may run an election for them.
   bool is_recovering = false;   // The node has heard that all members have restarted and loaded their files.
-  std::optional<DataPlace> loaded_position;  // Where the files of a restarted primary end.
+  std::optional<DataPosition> loaded_position;  // Where the files of a restarted primary end.
 
   friend bool operator==(const Candidacy&, const Candidacy&) = default;
 };

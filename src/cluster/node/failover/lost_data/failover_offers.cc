@@ -49,7 +49,7 @@ void RestartGuard::learn_held_data(const Arrival& arrival) {
   report.held = held;
   if (arrival.packet.type != MessageType::kPong) return;
   const bool had_compared = std::exchange(report.has_compared, !held->is_loading);
-  report.position = arrival.packet.data_place;
+  report.position = arrival.packet.data_position;
   if (!held->is_ahead) return;
   if (!lacks_writes_of(report.position, uses_.guard_state.position())) {
     report.is_ahead = true;
@@ -61,8 +61,8 @@ void RestartGuard::learn_held_data(const Arrival& arrival) {
   }
 }
 
-bool RestartGuard::lacks_writes_of(const std::optional<DataPlace>& position,
-                                   const std::optional<DataPlace>& other) const {
+bool RestartGuard::lacks_writes_of(const std::optional<DataPosition>& position,
+                                   const std::optional<DataPosition>& other) const {
   return position && other && served_ids_.has_writes_after(position->history, other->history, other->offset);
 }
 

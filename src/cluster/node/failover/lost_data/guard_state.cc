@@ -46,11 +46,11 @@ void GuardState::learn_loss(const Arrival& arrival) {
   if (!held && arrival.packet.type == MessageType::kPing) lost_primary_ = {};
 }
 
-std::optional<DataPlace> GuardState::position_for(NodeIndex to) const {
+std::optional<DataPosition> GuardState::position_for(NodeIndex to) const {
   if (!position_ || to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets)
     return std::nullopt;
   if (topology_.node(to).primary != kSelf) return std::nullopt;
-  DataPlace place = *position_;
+  DataPosition place = *position_;
   const MonoTime now = std::max(shared_.last_tick, shared_.started);
   place.running = std::chrono::duration_cast<milliseconds>(now - shared_.started);
   return place;
@@ -78,7 +78,7 @@ bool GuardState::predates_last_sync(const ReplicationId& id) const {
 // followed the primary's last save. So a replica with a higher offset also counts as ahead if it was
 // replicating until the primary went down, or if it had the loaded ID itself before its last sync.
 std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) const {
-  const auto& place = arrival.packet.data_place;
+  const auto& place = arrival.packet.data_position;
   if (!arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
   if (!place) return arrival.packet.held_data ? held_data_for(arrival.sender) : std::nullopt;
   HeldData held = own_held_data();
@@ -101,9 +101,9 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
   return held;
 }
 
-std::optional<DataPlace> GuardState::own_position() const {
+std::optional<DataPosition> GuardState::own_position() const {
   if (data_.replication_id.is_none() || data_.offset == DataStatus::kUnknownOffset) return std::nullopt;
-  return DataPlace{data_.replication_id, data_.offset};
+  return DataPosition{data_.replication_id, data_.offset};
 }
 
 }  // namespace skein::member

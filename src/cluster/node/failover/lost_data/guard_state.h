@@ -14,8 +14,8 @@ class GuardState final : public Part {
 
   [[nodiscard]] CautiousStart& start() { return start_; }
   [[nodiscard]] bool has_position() const { return position_.has_value(); }
-  [[nodiscard]] const std::optional<DataPlace>& position() const { return position_; }
-  void set_position(const std::optional<DataPlace>& place) { position_ = place; }
+  [[nodiscard]] const std::optional<DataPosition>& position() const { return position_; }
+  void set_position(const std::optional<DataPosition>& place) { position_ = place; }
 
   [[nodiscard]] bool is_active() const { return start_.is_holding_back(); }
   [[nodiscard]] bool is_silent() const { return start_.is_silent(); }
@@ -24,9 +24,9 @@ class GuardState final : public Part {
   // Returns the description of this node's data for a heartbeat to `to`. Only a primary that has lost data
   // and its replicas exchange these descriptions.
   [[nodiscard]] std::optional<HeldData> held_data_for(NodeIndex to) const;
-  [[nodiscard]] std::optional<DataPlace> position_for(NodeIndex to) const;
+  [[nodiscard]] std::optional<DataPosition> position_for(NodeIndex to) const;
   [[nodiscard]] std::optional<HeldData> answer_about_data(const Arrival& arrival) const;
-  [[nodiscard]] std::optional<DataPlace> own_position() const;
+  [[nodiscard]] std::optional<DataPosition> own_position() const;
   // Remembers the replication IDs that the server has reported.
   void on_data(bool is_synced);
   // Records whether this replica's primary reports in its heartbeat that it has lost data.
@@ -45,7 +45,7 @@ class GuardState final : public Part {
 
   CautiousStart start_;
   // The replication position of the data that this primary loaded from disk. Cleared once it serves clients.
-  std::optional<DataPlace> position_;
+  std::optional<DataPosition> position_;
   // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
   std::vector<ReplicationId> known_ids_;  // The newest IDs that this node's data has had since it started.

@@ -23,7 +23,7 @@ constexpr milliseconds kAnswerLimit{2000};
 
 }  // namespace
 
-void RestartGuard::compare_data(const DataPlace& place, Now now) {
+void RestartGuard::compare_data(const DataPosition& place, Now now) {
   has_loaded_ = true;
   if (self().is_primary()) uses_.records.set_loaded_position(place);
   is_deferred_ = uses_.records.is_on();

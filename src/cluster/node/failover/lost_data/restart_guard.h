@@ -41,7 +41,7 @@ class RestartGuard final : public Part {
   // guard starts after all.
   void follow_record(Now now);
   // Starts asking the replicas whether they have newer data than this node loaded from disk (old_data.cc).
-  void compare_data(const DataPlace& place, Now now);
+  void compare_data(const DataPosition& place, Now now);
   // Returns whether clients must be refused because a replica has newer data or has yet to answer.
   [[nodiscard]] bool is_comparing(MonoTime now) const;
   [[nodiscard]] bool refuses_replicas() const;
@@ -64,7 +64,7 @@ class RestartGuard final : public Part {
     std::optional<HeldData> held;
     bool is_ahead = false;      // The replica has newer data than this primary loaded from disk.
     bool has_compared = false;  // It has answered a ping that carried the loaded position.
-    std::optional<DataPlace> position{};
+    std::optional<DataPosition> position{};
     int refusals = 0;
   };
 
@@ -84,8 +84,8 @@ class RestartGuard final : public Part {
   [[nodiscard]] bool waits_for_answers(MonoTime now) const;
 
   [[nodiscard]] bool waits_for_load(MonoTime now) const;
-  [[nodiscard]] bool lacks_writes_of(const std::optional<DataPlace>& position,
-                                     const std::optional<DataPlace>& other) const;
+  [[nodiscard]] bool lacks_writes_of(const std::optional<DataPosition>& position,
+                                     const std::optional<DataPosition>& other) const;
   [[nodiscard]] std::vector<FormerReplica> without_diverged(std::span<const FormerReplica> known) const;
   Report& report_of(const NodeId& replica);
   void ask_replicas(Now now);

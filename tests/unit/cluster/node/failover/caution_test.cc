@@ -30,7 +30,7 @@ class Caution : public testing::Test {
     net.node(kPrimary).hold_back_without_data(net.now());
     net.pump();
   }
-  static DataPlace data_up_to(std::int64_t offset) {
+  static DataPosition data_up_to(std::int64_t offset) {
     return {.history = *ReplicationId::parse(std::string(40, 'a')), .offset = ReplOffset{offset}};
   }
   static constexpr std::size_t kPrimary = 0;

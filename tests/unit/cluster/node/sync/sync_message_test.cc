@@ -20,7 +20,7 @@ Record sample_record(std::uint64_t number) {
 Message sample_message() {
   const Record record = sample_record(4);
   return {{UINT64_MAX, true, false, record.id, record.id,
-           Candidacy{.offset = {77}, .has_data = true, .loaded_position = DataPlace{}}},
+           Candidacy{.offset = {77}, .has_data = true, .loaded_position = DataPosition{}}},
           record,
           record,
           Request{{2, 9}, sample_record(5), true},

@@ -1,4 +1,4 @@
-#include "file_facts.h"
+#include "file_metadata.h"
 
 #include <algorithm>
 #include <cctype>
@@ -20,7 +20,7 @@ std::optional<std::int64_t> offset_of(std::string_view text) {
 
 }  // namespace
 
-void FileFacts::take_aux(std::string_view name, std::string_view value, std::uint64_t databases) {
+void FileMetadata::take_aux(std::string_view name, std::string_view value, std::uint64_t databases) {
   if (name == "repl-id") {
     replication_id_ = ReplicationId::parse(value);
   } else if (name == "repl-offset") {

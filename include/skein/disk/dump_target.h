@@ -20,12 +20,12 @@ class NewFile;
 // False where rights or a read-only mount forbid new files there. Empty: where the process is.
 [[nodiscard]] bool can_write_folder(const std::string& folder);
 
-class DumpPlace {
+class DumpTarget {
  public:
   enum class Kind : std::uint8_t { kPlain, kOwnLink, kOtherLink, kMounted };
 
   // As it is at this moment. `name` is the path of `dbfilename` in `dir`.
-  explicit DumpPlace(std::string name);
+  explicit DumpTarget(std::string name);
 
   [[nodiscard]] Kind kind() const { return kind_; }
   // The path that a new dump replaces, and its folder, which ends with '/' or is empty.

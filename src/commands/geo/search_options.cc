@@ -1,4 +1,4 @@
-#include "search_wish.h"
+#include "search_options.h"
 
 #include <skein/keyspace/zset_entry.h>
 #include <skein/resp/key_errors.h>
@@ -14,7 +14,7 @@ class SearchReader {
   SearchReader(Call& call, const SearchKind& kind, const Entry* places)
       : call_(call), kind_(kind), places_(places) {}
 
-  std::optional<SearchWish> read() {
+  std::optional<GeoSearchOptions> read() {
     std::size_t at = 2;
     if (kind_.stores) {
       wish_.target_at = 1;
@@ -34,8 +34,8 @@ class SearchReader {
     }
     if (!is_sound()) return std::nullopt;
     // The nearest ones are meant.
-    if (wish_.count != 0 && wish_.order == SearchWish::Order::kNone && !wish_.takes_any)
-      wish_.order = SearchWish::Order::kNearest;
+    if (wish_.count != 0 && wish_.order == GeoSearchOptions::Order::kNone && !wish_.takes_any)
+      wish_.order = GeoSearchOptions::Order::kNearest;
     return wish_;
   }
 
@@ -113,7 +113,7 @@ class SearchReader {
     if (is("withcoord")) return wish_.with_point = true;
     if (is("any")) return wish_.takes_any = true;
     if (is("asc") || is("desc")) {
-      wish_.order = is("asc") ? SearchWish::Order::kNearest : SearchWish::Order::kFarthest;
+      wish_.order = is("asc") ? GeoSearchOptions::Order::kNearest : GeoSearchOptions::Order::kFarthest;
       return true;
     }
     if (is("count") && has_more(at, 1)) {
@@ -175,13 +175,13 @@ class SearchReader {
   Call& call_;
   const SearchKind& kind_;
   const Entry* places_;
-  SearchWish wish_;
+  GeoSearchOptions wish_;
   bool is_from_point_ = false;
 };
 
 }  // namespace
 
-std::optional<SearchWish> read_search(Call& call, const SearchKind& kind, const Entry* places) {
+std::optional<GeoSearchOptions> read_search(Call& call, const SearchKind& kind, const Entry* places) {
   return SearchReader(call, kind, places).read();
 }
 

@@ -8,9 +8,9 @@
 
 namespace skein {
 
-class EnginePlace {
+class LazyEngine {
  public:
-  EnginePlace(EngineOptions::Kind kind, const Settings& settings, ScriptChance& chance)
+  LazyEngine(EngineOptions::Kind kind, const Settings& settings, ScriptChance& chance)
       : kind_(kind), settings_(settings), chance_(chance) {}
 
   [[nodiscard]] Result<ScriptEngine*> open() {

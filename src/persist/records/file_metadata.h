@@ -10,7 +10,7 @@
 
 namespace skein::rdb {
 
-class FileFacts {
+class FileMetadata {
  public:
   // An AUX field without a sound value is passed over like an unknown one: it is no part of the data.
   // `databases`: how many the reader has.

@@ -9,25 +9,25 @@
 namespace skein {
 
 // Hashed as the keyspace hashes, by a seed that clients do not know: they choose the keys.
-struct KeyPlace {
+struct DbKey {
   int db;
   std::string key;
   std::uint64_t hash;
 };
-struct KeyPlaceView {
+struct DbKeyView {
   int db;
   std::string_view key;
   std::uint64_t hash;
 };
 
-struct KeyPlaceHash {
+struct DbKeyHash {
   using is_transparent = void;
   template <typename AnyPlace>
   std::size_t operator()(const AnyPlace& place) const {
     return place.hash + static_cast<std::size_t>(place.db);
   }
 };
-struct SameKeyPlace {
+struct DbKeyEqual {
   using is_transparent = void;
   template <typename One, typename Other>
   bool operator()(const One& one, const Other& other) const {
@@ -36,6 +36,6 @@ struct SameKeyPlace {
 };
 
 template <typename T>
-using KeyPlaceMap = std::unordered_map<KeyPlace, T, KeyPlaceHash, SameKeyPlace>;
+using DbKeyMap = std::unordered_map<DbKey, T, DbKeyHash, DbKeyEqual>;
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// SearchWish: the area and options of a search for places, read from the arguments of its call.
+// GeoSearchOptions: the area and options of a search for places, read from the arguments of its call.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct SearchKind {
   bool may_store = false;  // with the options STORE and STOREDIST
 };
 
-struct SearchWish {
+struct GeoSearchOptions {
   geo::Area area;
   double unit = 1;  // in metres
   bool has_centre = false;
@@ -36,6 +36,7 @@ struct SearchWish {
 };
 
 // `places` is null where there are none. Nothing once the call was refused.
-[[nodiscard]] std::optional<SearchWish> read_search(Call& call, const SearchKind& kind, const Entry* places);
+[[nodiscard]] std::optional<GeoSearchOptions> read_search(Call& call, const SearchKind& kind,
+                                                          const Entry* places);
 
 }  // namespace skein

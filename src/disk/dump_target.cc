@@ -1,4 +1,4 @@
-#include <skein/disk/dump_place.h>
+#include <skein/disk/dump_target.h>
 
 #include <algorithm>
 #include <array>
@@ -110,7 +110,7 @@ bool can_write_folder(const std::string& folder) {
   return ::access(folder.empty() ? "." : folder.c_str(), W_OK) == 0 || errno == ENOENT;
 }
 
-DumpPlace::DumpPlace(std::string name) : name_(std::move(name)), file_(name_) {
+DumpTarget::DumpTarget(std::string name) : name_(std::move(name)), file_(name_) {
   struct stat facts {};
   if (::lstat(name_.c_str(), &facts) != 0) return;
   if (S_ISREG(facts.st_mode) && mount_of(name_) != mount_of(parent_of(name_))) kind_ = Kind::kMounted;
@@ -125,9 +125,9 @@ DumpPlace::DumpPlace(std::string name) : name_(std::move(name)), file_(name_) {
   file_ = *target;
 }
 
-std::string DumpPlace::folder() const { return file_.substr(0, file_.rfind('/') + 1); }
+std::string DumpTarget::folder() const { return file_.substr(0, file_.rfind('/') + 1); }
 
-Result<void> DumpPlace::put(NewFile& fresh) const {
+Result<void> DumpTarget::put(NewFile& fresh) const {
   if (kind_ != Kind::kMounted) {
     note_as_own(fresh.path());
     return fresh.commit(file_);
@@ -136,14 +136,14 @@ Result<void> DumpPlace::put(NewFile& fresh) const {
   return copy_in();
 }
 
-bool DumpPlace::is_half_written() const {
+bool DumpTarget::is_half_written() const {
   std::array<char, kBlank.size()> head{};
   std::error_code unknown;
   const auto file = FileReader::open(file_);
   return fs::exists(whole_copy(), unknown) && file && file->read_at(0, head) && head == kBlankHead;
 }
 
-Result<void> DumpPlace::copy_in() const {
+Result<void> DumpTarget::copy_in() const {
   const auto copy = FileReader::open(whole_copy());
   if (!copy) return copy.error();
   auto done = overwrite(file_, *copy);
@@ -153,10 +153,10 @@ Result<void> DumpPlace::copy_in() const {
   return done ? sync_folder_of(name_) : done;
 }
 
-std::string DumpPlace::note_attribute() const { return "user.skein." + fs::path(name_).filename().string(); }
+std::string DumpTarget::note_attribute() const { return "user.skein." + fs::path(name_).filename().string(); }
 
 // Servers of other folders may have links to the same target.
-std::string DumpPlace::note_beside(const std::string& target) const {
+std::string DumpTarget::note_beside(const std::string& target) const {
   return fmt::format("{}/.{}.{:08x}.saved", parent_of(target), fs::path(target).filename().string(),
                      crc32c(0, name_));
 }
@@ -164,7 +164,7 @@ std::string DumpPlace::note_beside(const std::string& target) const {
 // The note is an attribute of the folder, which clutters nobody's; where that cannot be set it is a file
 // beside the link's target. It names the target's old dump, too: a kill may come before the rename. Without
 // the note a link is replaced, and nothing is lost.
-void DumpPlace::note_as_own(const std::string& path) const {
+void DumpTarget::note_as_own(const std::string& path) const {
   const bool is_linked = kind_ == Kind::kOwnLink;
   const std::string note = stamp_of(path) + (is_linked ? stamp_of(file_) : "");
   if (::setxattr(parent_of(name_).c_str(), note_attribute().c_str(), note.data(), note.size(), 0) == 0)
@@ -174,7 +174,7 @@ void DumpPlace::note_as_own(const std::string& path) const {
   if (file && file->write(note)) (void)file->commit(note_beside(file_));
 }
 
-bool DumpPlace::is_noted(const std::string& target) const {
+bool DumpTarget::is_noted(const std::string& target) const {
   std::array<char, 256> bytes{};
   const ssize_t size =
       ::getxattr(parent_of(name_).c_str(), note_attribute().c_str(), bytes.data(), bytes.size());
