@@ -1,8 +1,8 @@
 // A nodes.conf that is read gives a member that writes the same again; one that is refused
 // says where and why.
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/node/failover/epochs.h>
-#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/rules/epochs.h>
+#include <skein/cluster/node/types/saved_state.h>
 
 #include <algorithm>
 #include <utility>

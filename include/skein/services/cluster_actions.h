@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include <skein/cluster/node/effects.h>
+#include <skein/cluster/node/types/effects.h>
 
 namespace skein {
 

@@ -5,27 +5,27 @@
 
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
-#include <skein/cluster/node/failover/epochs.h>
+#include <skein/cluster/node/rules/epochs.h>
 
 #include "commands.h"
-#include "heartbeats.h"
-#include "members/bans.h"
+#include "elections/roles.h"
+#include "failover/sync_source.h"
+#include "links/heartbeats.h"
+#include "links/unverified_nodes.h"
 #include "members/discovery.h"
 #include "members/forgetting.h"
 #include "members/forming.h"
-#include "members/node_editor.h"
 #include "members/removal.h"
-#include "members/unverified_nodes.h"
-#include "migration/mark_store.h"
-#include "shown/decisions.h"
-#include "shown/node_lines.h"
-#include "shown/views.h"
-#include "slots/epochs.h"
 #include "slots/owners.h"
-#include "slots/roles.h"
 #include "slots/slot_moves.h"
-#include "slots/sync_source.h"
+#include "state/bans.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
+#include "state/mark_store.h"
+#include "state/node_editor.h"
+#include "state/views.h"
 #include "sync/shard_records.h"
+#include "types/node_lines.h"
 
 namespace skein::member {
 

@@ -1,8 +1,8 @@
 // The operator's commands, with redis's refusals. Taking over is failover/manual_failover.h's.
 #pragma once
 
-#include "member_part.h"
-#include "members/bans.h"
+#include "state/bans.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -2,7 +2,7 @@
 #include <skein/cluster/node/node.h>
 
 #include <skein/cluster/gossip/hosts.h>
-#include <skein/cluster/node/failover/epochs.h>
+#include <skein/cluster/node/rules/epochs.h>
 
 #include "member.h"
 

@@ -4,15 +4,15 @@
 #include <limits>
 
 #include <skein/cluster/gossip/judgement.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 
-#include "failover/failure_detector.h"
-#include "members/links.h"
-#include "members/unverified_nodes.h"
+#include "links/links.h"
+#include "links/unverified_nodes.h"
+#include "members/failure_detector.h"
 #include "packets.h"
-#include "shown/decisions.h"
-#include "shown/views.h"
-#include "slots/epochs.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
+#include "state/views.h"
 
 namespace skein::member {
 

@@ -5,8 +5,8 @@
 
 #include <skein/base/log_limiter.h>
 
-#include "member_part.h"
 #include "packet_drops.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

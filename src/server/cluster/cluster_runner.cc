@@ -8,8 +8,8 @@
 #include <asio/ip/host_name.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/doctor.h>
-#include <skein/cluster/node/slot_changes.h>
+#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/types/slot_changes.h>
 #include <skein/net/bus_probe.h>
 #include <skein/server/process/process.h>
 

@@ -6,8 +6,8 @@
 
 #include <skein/base/host_text.h>
 #include <skein/base/random.h>
-#include <skein/cluster/node/saved_state.h>
-#include <skein/cluster/node/twin_probe.h>
+#include <skein/cluster/node/links/twin_probe.h>
+#include <skein/cluster/node/types/saved_state.h>
 #include <skein/config/bus_secrets.h>
 #include <skein/config/settings.h>
 #include <skein/disk/file_reader.h>

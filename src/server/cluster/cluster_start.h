@@ -7,7 +7,7 @@
 #include <vector>
 
 #include <skein/base/result.h>
-#include <skein/cluster/node/settings.h>
+#include <skein/cluster/node/types/settings.h>
 #include <skein/net/bus_link.h>
 
 namespace skein {

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/slot_changes.h>
+#include <skein/cluster/node/types/slot_changes.h>
 
 namespace skein {
 

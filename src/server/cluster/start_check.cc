@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/types/saved_state.h>
 #include <skein/config/settings.h>
 #include <skein/disk/writable.h>
 #include <skein/net/listeners.h>

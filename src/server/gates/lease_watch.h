@@ -1,7 +1,7 @@
 // Applies a cluster primary's write lease to clients: it blocks writes and holds their replies while the
 // lease is expired.
 //
-// The cluster node computes when the lease ends (skein/cluster/node/failover/lease.h). This class compares
+// The cluster node computes when the lease ends (skein/cluster/node/rules/lease.h). This class compares
 // that time with the clock before an event loop iteration executes commands. It compares them again before
 // write replies are sent, because the process may have been paused in between.
 #pragma once

@@ -9,7 +9,7 @@
 
 #include <asio/io_context.hpp>
 
-#include <skein/cluster/node/effects.h>
+#include <skein/cluster/node/types/effects.h>
 #include <skein/sentinel/address.h>
 
 #include "ending.h"

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/config/config.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/process_actions.h>

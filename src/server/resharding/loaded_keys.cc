@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/server/log/log.h>

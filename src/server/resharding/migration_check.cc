@@ -6,7 +6,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/disk/writable.h>
 #include <skein/net/resp_client.h>
 #include <skein/scripting/functions.h>

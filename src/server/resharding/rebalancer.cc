@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/redis_version.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/cluster/node/effects.h>
 #include <skein/cluster/node/migration/migrator.h>
+#include <skein/cluster/node/types/effects.h>
 
 #include "dataset.h"
 

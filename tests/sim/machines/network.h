@@ -7,7 +7,7 @@
 #pragma once
 
 #include <skein/base/random.h>
-#include <skein/cluster/node/effects.h>
+#include <skein/cluster/node/types/effects.h>
 
 #include <cstdint>
 #include <map>

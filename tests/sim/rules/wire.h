@@ -6,7 +6,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/cluster/bus/message_type.h>
-#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/types/saved_state.h>
 #include <skein/cluster/topology/slot_bitmap.h>
 #include <skein/cluster/topology/topology.h>
 

@@ -117,7 +117,7 @@ struct DataPosition {
 };
 
 // A primary that may have been replaced unheard asks with its pings, and is told with the pongs
-// (failover/role_check.h).
+// (rules/role_check.h).
 struct HeirQuestion {
   std::uint64_t number = 0;      // the answer repeats it
   std::uint64_t electorate = 0;  // the asker's replicas and all voters, as a sum over their ids
@@ -128,14 +128,14 @@ struct HeirAnswer {
   bool stands = false;      // the one who answers may win an election at any moment
 };
 
-// The primaries that may have been replaced unheard, as far as the sender of a pong knows (failover/lease.h).
+// The primaries that may have been replaced unheard, as far as the sender of a pong knows (rules/lease.h).
 struct Doubts {
   bool is_unsure = false;         // of its own place
   std::vector<NodeId> voted_out;  // it has voted for a replica of each, and does not know who won
   friend bool operator==(const Doubts&, const Doubts&) = default;
 };
 
-// The sender's availability zone, and whether it is ready to fail back (failover/host_balance.h).
+// The sender's availability zone, and whether it is ready to fail back (rules/host_balance.h).
 struct Placement {
   static constexpr std::size_t kMaxZone = 255;
   FailbackMode failback = FailbackMode::kNo;
@@ -210,7 +210,7 @@ struct Packet : PacketHeader {
   Doubts doubts;
   std::optional<Placement> placement;
   std::string_view sync;       // Encoded by cluster/node/sync/message.h.
-  std::string_view migration;  // Encoded by cluster/node/migration/marks.h.
+  std::string_view migration;  // Encoded by cluster/node/types/migration_marks.h.
   std::string_view forming;    // a question or its answer: cluster/forming/protocol.h
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>

@@ -24,16 +24,16 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/node/bootstrap.h>
-#include <skein/cluster/node/doctor_report.h>
-#include <skein/cluster/node/effects.h>
-#include <skein/cluster/node/failover/lease.h>
-#include <skein/cluster/node/inputs.h>
+#include <skein/cluster/node/doctor/doctor_report.h>
 #include <skein/cluster/node/migration/migrator.h>
-#include <skein/cluster/node/saved_state.h>
-#include <skein/cluster/node/settings.h>
+#include <skein/cluster/node/rules/lease.h>
 #include <skein/cluster/node/sync/commit.h>
-#include <skein/cluster/node/views.h>
+#include <skein/cluster/node/types/bootstrap.h>
+#include <skein/cluster/node/types/effects.h>
+#include <skein/cluster/node/types/inputs.h>
+#include <skein/cluster/node/types/saved_state.h>
+#include <skein/cluster/node/types/settings.h>
+#include <skein/cluster/node/types/views.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -129,7 +129,7 @@ class ClusterNode {
   void begin_handover(Now now, std::span<const AcknowledgedOffset> replicas = {});
   void abandon_handover(Now now);
 
-  // Until when this node, as a primary, may execute and acknowledge writes: failover/lease.h.
+  // Until when this node, as a primary, may execute and acknowledge writes: rules/lease.h.
   // MonoTime::max() when nobody could replace it; in the past while in doubt.
   [[nodiscard]] MonoTime write_lease_end() const;
   [[nodiscard]] LeaseFigures lease_figures() const;
@@ -150,7 +150,7 @@ class ClusterNode {
   // Grows whenever writes may go on that could not before.
   [[nodiscard]] std::uint64_t lease_renewals() const;
   // The owner has found no data to load, before the first tick or once that is known. With slots
-  // and replicas the node lets itself be replaced (failover/cautious_start.h); else nothing.
+  // and replicas the node lets itself be replaced (rules/cautious_start.h); else nothing.
   void hold_back_without_data(Now now);
   // The owner has loaded data that end there. A replica that has more of the same history is offered
   // this node's place, instead of copying the older data.

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include <skein/cluster/node/inputs.h>
+#include <skein/cluster/node/types/inputs.h>
 
 namespace skein {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include <skein/base/result.h>
-#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/types/saved_state.h>
 #include <skein/disk/note_file.h>
 #include <skein/disk/safe_file.h>
 

@@ -4,7 +4,7 @@
 
 #include <skein/cluster/forming/survey.h>
 #include <skein/cluster/gossip/health.h>
-#include <skein/cluster/node/failover/cautious_start.h>
+#include <skein/cluster/node/rules/cautious_start.h>
 
 #include "doctor_parts.h"
 

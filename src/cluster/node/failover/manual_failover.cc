@@ -6,20 +6,20 @@
 #include <utility>
 
 #include <skein/base/text.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 
-#include "failover/elections.h"
-#include "failover/lost_data/guard_state.h"
-#include "failover/lost_data/restart_guard.h"
+#include "elections/elections.h"
+#include "elections/roles.h"
 #include "failover/manual_failover.h"
-#include "failover/manual_failover_state.h"
 #include "failover/promotion.h"
 #include "failover/write_lease.h"
-#include "heartbeats.h"
-#include "members/links.h"
-#include "shown/decisions.h"
-#include "slots/epochs.h"
-#include "slots/roles.h"
+#include "links/heartbeats.h"
+#include "links/links.h"
+#include "restart_guard/restart_guard.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
+#include "state/guard_state.h"
+#include "state/manual_failover_state.h"
 #include "sync/in_sync_set.h"
 #include "sync/shard_records.h"
 

@@ -1,7 +1,7 @@
 // Runs CLUSTER FAILOVER on both the replica and the primary, and the handover before a primary shuts down.
 #pragma once
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -4,18 +4,18 @@
 
 #include <skein/cluster/topology/slot_ranges.h>
 
-#include "failover/confirmations.h"
-#include "failover/elections.h"
-#include "failover/manual_failover_state.h"
+#include "elections/confirmations.h"
+#include "elections/elections.h"
+#include "elections/roles.h"
 #include "failover/promotion.h"
-#include "heartbeats.h"
-#include "migration/mark_store.h"
-#include "slots/epochs.h"
+#include "links/heartbeats.h"
 #include "slots/owners.h"
-#include "slots/roles.h"
 #include "slots/slot_moves.h"
-#include "slots/state_tracker.h"
-#include "slots/sync_source.h"
+#include "state/epochs.h"
+#include "state/manual_failover_state.h"
+#include "state/mark_store.h"
+#include "state_tracker.h"
+#include "sync_source.h"
 
 namespace skein::member {
 

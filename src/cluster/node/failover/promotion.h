@@ -1,7 +1,7 @@
 // Promotes this replica to primary, after it wins an election (elections.h) or on CLUSTER FAILOVER TAKEOVER.
 #pragma once
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

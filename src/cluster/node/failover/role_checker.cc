@@ -1,8 +1,8 @@
 #include "failover/role_checker.h"
-#include "failover/elections.h"
-#include "failover/lost_data/guard_state.h"
-#include "failover/manual_failover_state.h"
-#include "heartbeats.h"
+#include "elections/elections.h"
+#include "links/heartbeats.h"
+#include "state/guard_state.h"
+#include "state/manual_failover_state.h"
 
 namespace skein::member {
 

@@ -3,9 +3,9 @@
 
 #include <optional>
 
-#include <skein/cluster/node/failover/role_check.h>
+#include <skein/cluster/node/rules/role_check.h>
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "failover/confirmations.h"
-#include "failover/lost_data/guard_state.h"
-#include "failover/manual_failover_state.h"
+#include "elections/confirmations.h"
 #include "failover/role_checker.h"
 #include "failover/write_lease.h"
-#include "heartbeats.h"
-#include "members/links.h"
-#include "shown/decisions.h"
-#include "slots/epochs.h"
-#include "slots/state_tracker.h"
+#include "links/heartbeats.h"
+#include "links/links.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
+#include "state/guard_state.h"
+#include "state/manual_failover_state.h"
+#include "state_tracker.h"
 #include "sync/in_sync_set.h"
 
 namespace skein::member {

@@ -2,7 +2,7 @@
 // answered its pings.
 #pragma once
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

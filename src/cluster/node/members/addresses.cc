@@ -2,11 +2,11 @@
 // known to be wrong when a node with a different ID answers there.
 #include <fmt/format.h>
 
+#include "links/links.h"
+#include "links/own_address.h"
 #include "members/addresses.h"
-#include "members/links.h"
-#include "members/node_editor.h"
-#include "members/own_address.h"
-#include "shown/decisions.h"
+#include "state/decisions.h"
+#include "state/node_editor.h"
 
 #include <skein/base/host_text.h>
 

@@ -1,7 +1,7 @@
 // Decides when to accept a new address for another node. own_address.h handles this node's address.
 #pragma once
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

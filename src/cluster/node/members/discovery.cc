@@ -7,16 +7,16 @@
 #include <skein/base/host_text.h>
 #include <skein/cluster/gossip/judgement.h>
 
-#include "heartbeats.h"
+#include "links/heartbeats.h"
+#include "links/links.h"
+#include "links/unverified_nodes.h"
 #include "members/addresses.h"
-#include "members/bans.h"
 #include "members/discovery.h"
 #include "members/handshake_places.h"
-#include "members/links.h"
-#include "members/node_editor.h"
 #include "members/removal.h"
-#include "members/unverified_nodes.h"
-#include "shown/decisions.h"
+#include "state/bans.h"
+#include "state/decisions.h"
+#include "state/node_editor.h"
 
 namespace skein::member {
 

@@ -2,10 +2,10 @@
 // (unverified_nodes.h).
 #pragma once
 
-#include "member_part.h"
-#include "members/bans.h"
 #include "members/handshake_places.h"
 #include "members/hearsay_rate.h"
+#include "state/bans.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -7,12 +7,12 @@
 
 #include <skein/cluster/gossip/judgement.h>
 
-#include "heartbeats.h"
-#include "members/bans.h"
+#include "links/heartbeats.h"
 #include "members/discovery.h"
 #include "members/forgetting.h"
 #include "members/removal.h"
-#include "shown/decisions.h"
+#include "state/bans.h"
+#include "state/decisions.h"
 
 namespace skein::member {
 

@@ -5,8 +5,8 @@
 // it.
 #pragma once
 
-#include "member_part.h"
-#include "members/bans.h"
+#include "state/bans.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

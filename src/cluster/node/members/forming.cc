@@ -5,17 +5,17 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
+#include "elections/roles.h"
 #include "members/discovery.h"
 #include "members/forming.h"
 #include "members/removal_check.h"
 #include "members/seeds.h"
-#include "shown/decisions.h"
-#include "slots/epochs.h"
 #include "slots/owners.h"
-#include "slots/roles.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
 
 namespace skein::member {
 

@@ -7,9 +7,9 @@
 #include <string>
 
 #include <skein/cluster/forming/agreement.h>
-#include <skein/cluster/node/bootstrap.h>
+#include <skein/cluster/node/types/bootstrap.h>
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -2,10 +2,10 @@
 #include <memory>
 #include <utility>
 
-#include <skein/cluster/node/twin_probe.h>
+#include <skein/cluster/node/links/twin_probe.h>
 
+#include "links/links.h"
 #include "members/addresses.h"
-#include "members/links.h"
 #include "members/name_search.h"
 
 namespace skein::member {

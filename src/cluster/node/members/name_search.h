@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

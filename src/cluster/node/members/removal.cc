@@ -1,14 +1,14 @@
 #include "members/removal.h"
-#include "failover/open_votes.h"
+#include "elections/roles.h"
 #include "failover/role_checker.h"
+#include "links/links.h"
+#include "links/pubsub_relay.h"
+#include "links/unverified_nodes.h"
 #include "members/handshake_places.h"
-#include "members/links.h"
-#include "members/node_editor.h"
-#include "members/unverified_nodes.h"
-#include "pubsub_relay.h"
-#include "shown/decisions.h"
-#include "slots/epochs.h"
-#include "slots/roles.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
+#include "state/node_editor.h"
+#include "state/open_votes.h"
 
 namespace skein::member {
 

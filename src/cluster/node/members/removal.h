@@ -2,8 +2,8 @@
 // reused.
 #pragma once
 
-#include "member_part.h"
 #include "members/handshake_places.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

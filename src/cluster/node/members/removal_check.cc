@@ -6,7 +6,7 @@
 
 #include <skein/cluster/forming/protocol.h>
 
-#include "heartbeats.h"
+#include "links/heartbeats.h"
 
 namespace skein::member {
 

@@ -9,7 +9,7 @@
 
 #include <skein/doctor/finding.h>
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

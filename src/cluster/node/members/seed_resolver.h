@@ -8,7 +8,7 @@
 
 #include <skein/cluster/forming/survey.h>
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -5,10 +5,10 @@
 
 #include <skein/base/host_text.h>
 #include <skein/cluster/forming/seed_names.h>
-#include <skein/cluster/node/twin_probe.h>
+#include <skein/cluster/node/links/twin_probe.h>
 
+#include "links/links.h"
 #include "members/addresses.h"
-#include "members/links.h"
 #include "members/seeds.h"
 
 namespace skein::member {

@@ -9,8 +9,8 @@
 
 #include <skein/cluster/forming/survey.h>
 
-#include "member_part.h"
 #include "members/seed_resolver.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/forming/protocol.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 
-#include "heartbeats.h"
+#include "links/heartbeats.h"
 
 namespace skein::member {
 

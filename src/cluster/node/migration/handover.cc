@@ -4,17 +4,17 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
-#include "failover/lost_data/restart_guard.h"
+#include "elections/roles.h"
 #include "failover/write_lease.h"
-#include "heartbeats.h"
-#include "migration/mark_store.h"
-#include "shown/decisions.h"
-#include "slots/epochs.h"
+#include "links/heartbeats.h"
+#include "restart_guard/restart_guard.h"
 #include "slots/owners.h"
-#include "slots/roles.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
+#include "state/mark_store.h"
 #include "sync/in_sync_set.h"
 #include "sync/shard_records.h"
 

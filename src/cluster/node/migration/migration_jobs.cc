@@ -5,14 +5,14 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
-#include "failover/manual_failover_state.h"
 #include "migration/handover.h"
-#include "migration/mark_store.h"
-#include "shown/decisions.h"
 #include "slots/slot_moves.h"
+#include "state/decisions.h"
+#include "state/manual_failover_state.h"
+#include "state/mark_store.h"
 
 namespace skein {
 

@@ -8,7 +8,7 @@
 #include <skein/cluster/node/migration/migrator.h>
 #include <skein/doctor/finding.h>
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

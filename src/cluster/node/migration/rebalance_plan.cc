@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/forming/plan.h>
-#include <skein/cluster/node/doctor.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 namespace skein {

@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "members/unverified_nodes.h"
-#include "shown/decisions.h"
+#include "links/unverified_nodes.h"
 #include "slots/owners.h"
+#include "state/decisions.h"
 
 namespace skein::member {
 

@@ -2,7 +2,7 @@
 // (claims.h, slot_moves.h and the CLUSTER commands) decide whether a slot should move.
 #pragma once
 
-#include "member_part.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -8,12 +8,12 @@
 
 #include <algorithm>
 
-#include "heartbeats.h"
-#include "migration/mark_store.h"
-#include "shown/decisions.h"
-#include "slots/open_slots.h"
+#include "links/heartbeats.h"
 #include "slots/owners.h"
 #include "slots/slot_moves.h"
+#include "state/decisions.h"
+#include "state/mark_store.h"
+#include "state/open_slots.h"
 
 namespace skein::member {
 

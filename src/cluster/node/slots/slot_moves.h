@@ -1,8 +1,8 @@
 // A slot on its way, and what becomes of it when one of its ends is replaced.
 #pragma once
 
-#include "member_part.h"
 #include "slots/streamed_moves.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -10,7 +10,7 @@
 #include <map>
 #include <string>
 
-#include <skein/cluster/node/inputs.h>
+#include <skein/cluster/node/types/inputs.h>
 #include <skein/cluster/topology/slot_bitmap.h>
 
 namespace skein::member {

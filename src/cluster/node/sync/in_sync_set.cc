@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "migration/mark_store.h"
+#include "state/mark_store.h"
 
 namespace skein::member {
 

@@ -2,7 +2,7 @@
 // sooner than the regular heartbeats would bring it.
 #pragma once
 
-#include "heartbeats.h"
+#include "links/heartbeats.h"
 #include "shard_records.h"
 
 namespace skein::member {

@@ -8,8 +8,8 @@
 #include <skein/base/sync_token.h>
 #include <skein/cluster/node/sync/message.h>
 
-#include "failover/manual_failover_state.h"
-#include "member_part.h"
+#include "state/manual_failover_state.h"
+#include "state/member_part.h"
 
 namespace skein::member {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor.h>
-#include <skein/cluster/node/failover/cautious_start.h>
+#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/rules/cautious_start.h>
 
 namespace skein::member {
 

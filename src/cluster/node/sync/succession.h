@@ -5,13 +5,13 @@
 
 #include <set>
 
-#include "failover/elections.h"
-#include "members/bans.h"
+#include "elections/elections.h"
+#include "elections/roles.h"
 #include "proposals.h"
-#include "shown/decisions.h"
 #include "slots/owners.h"
-#include "slots/roles.h"
 #include "slots/slot_moves.h"
+#include "state/bans.h"
+#include "state/decisions.h"
 
 namespace skein::member {
 

@@ -1,4 +1,4 @@
-#include <skein/cluster/node/failover/cautious_start.h>
+#include <skein/cluster/node/rules/cautious_start.h>
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include <skein/cluster/node/failover/data_age.h>
+#include <skein/cluster/node/rules/data_age.h>
 
 namespace skein {
 namespace data_age_test {

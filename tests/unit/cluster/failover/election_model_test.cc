@@ -1,8 +1,8 @@
 // Many elections at once, by the machines alone: candidates, voters with one vote an epoch,
 // and messages and saves that take a while.
 #include <skein/base/random.h>
-#include <skein/cluster/node/failover/election.h>
-#include <skein/cluster/node/failover/election_queue.h>
+#include <skein/cluster/node/rules/election.h>
+#include <skein/cluster/node/rules/election_queue.h>
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include <skein/base/random.h>
-#include <skein/cluster/node/failover/election.h>
-#include <skein/cluster/node/failover/election_queue.h>
+#include <skein/cluster/node/rules/election.h>
+#include <skein/cluster/node/rules/election_queue.h>
 
 #include <gtest/gtest.h>
 

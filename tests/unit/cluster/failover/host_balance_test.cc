@@ -7,7 +7,7 @@
 #include <vector>
 
 #include <skein/base/random.h>
-#include <skein/cluster/node/failover/host_balance.h>
+#include <skein/cluster/node/rules/host_balance.h>
 
 namespace skein::host_balance_test {
 

@@ -1,4 +1,4 @@
-#include <skein/cluster/node/failover/lease.h>
+#include <skein/cluster/node/rules/lease.h>
 
 #include <algorithm>
 #include <deque>

@@ -1,4 +1,4 @@
-#include <skein/cluster/node/failover/role_check.h>
+#include <skein/cluster/node/rules/role_check.h>
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
-#include <skein/cluster/node/failover/orphans.h>
-#include <skein/cluster/node/failover/takeover.h>
+#include <skein/cluster/node/rules/orphans.h>
+#include <skein/cluster/node/rules/takeover.h>
 
 #include <gtest/gtest.h>
 

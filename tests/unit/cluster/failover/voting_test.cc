@@ -1,5 +1,5 @@
-#include <skein/cluster/node/failover/epochs.h>
-#include <skein/cluster/node/failover/voting.h>
+#include <skein/cluster/node/rules/epochs.h>
+#include <skein/cluster/node/rules/voting.h>
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include <skein/cluster/node/saved_state.h>
-#include <skein/cluster/node/settings.h>
+#include <skein/cluster/node/types/saved_state.h>
+#include <skein/cluster/node/types/settings.h>
 
 namespace skein::ports_test {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include <skein/cluster/node/migration/marks.h>
 #include <skein/cluster/node/migration/rebalance_plan.h>
+#include <skein/cluster/node/types/migration_marks.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 namespace skein {

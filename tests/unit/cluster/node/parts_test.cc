@@ -111,7 +111,8 @@ std::string find_circle(Dependencies left) {
 
 TEST(MemberParts, FormNoCircle) {
   const Dependencies dependencies = find_dependencies(read_member_sources());
-  ASSERT_TRUE(dependencies.at("slots/claims").contains("slots/owners")) << "the sources were not understood";
+  ASSERT_TRUE(dependencies.at("failover/claims").contains("slots/owners"))
+      << "the sources were not understood";
   EXPECT_EQ(find_circle(dependencies), "");
 }
 

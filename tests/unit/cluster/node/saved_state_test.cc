@@ -1,4 +1,4 @@
-#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/types/saved_state.h>
 
 #include <gtest/gtest.h>
 

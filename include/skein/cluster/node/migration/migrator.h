@@ -16,7 +16,7 @@
 
 #include <skein/base/result.h>
 #include <skein/base/time.h>
-#include <skein/cluster/node/migration/marks.h>
+#include <skein/cluster/node/types/migration_marks.h>
 
 namespace skein {
 

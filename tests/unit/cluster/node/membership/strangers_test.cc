@@ -10,10 +10,10 @@
 #include <skein/cluster/bus/packet.h>
 
 #include "loopback.h"
-#include "members/bans.h"
 #include "members/handshake_places.h"
 #include "members/hearsay_rate.h"
 #include "packet_drops.h"
+#include "state/bans.h"
 
 namespace skein {
 namespace {

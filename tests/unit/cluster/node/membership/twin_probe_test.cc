@@ -1,4 +1,4 @@
-#include <skein/cluster/node/twin_probe.h>
+#include <skein/cluster/node/links/twin_probe.h>
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // What is noted of a few slots in place of the whole nodes.conf.
-#include <skein/cluster/node/slot_changes.h>
+#include <skein/cluster/node/types/slot_changes.h>
 
 #include <array>
 
@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <skein/base/random.h>
-#include <skein/cluster/node/saved_state.h>
+#include <skein/cluster/node/types/saved_state.h>
 
 namespace skein {
 namespace {

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include <skein/cluster/node/saved_state.h>
 #include <skein/cluster/node/sync/message.h>
+#include <skein/cluster/node/types/saved_state.h>
 
 namespace skein::insync {
 

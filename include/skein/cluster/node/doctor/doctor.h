@@ -1,0 +1,135 @@
+// A cluster's faults, as far as one member can tell, and their cures.
+//
+// A pure examination of what the member knows; it asks nobody and changes nothing. Which
+// findings make a node log or act is not decided here: they are for the reader of CLUSTER
+// DOCTOR. A healthy cluster has none.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <skein/base/time.h>
+#include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/types/inputs.h>
+#include <skein/cluster/node/types/settings.h>
+#include <skein/cluster/topology/topology.h>
+#include <skein/doctor/finding.h>
+
+namespace skein {
+
+class HealthTable;
+namespace forming {
+struct SurveyFinding;
+}
+
+// In the order in which they are told: what stops service first.
+enum class Ailment {
+  kStateFail,
+  kMinority,
+  kNotFormed,
+  kSlotsWithoutOwner,
+  kFailedPrimary,
+  kHoldingBack,
+  kNoWriteLease,
+  kDuplicateId,
+  kSourceNat,
+  kBusPortClosed,
+  kOwnBusPortClosed,
+  kUnansweredMeet,
+  kAddressUnknown,
+  kLoopbackAnnounced,
+  kAnnouncedNameIsNoAddress,
+  kSuspected,
+  kPrimaryLinkDown,
+  kReplicaWithoutData,
+  kReplicaLags,
+  kReplicasNotInSync,
+  kOpenSlots,
+  kOpenSlotsElsewhere,
+  kEqualEpochs,
+  kForgetDeferred,
+  kNoReplica,
+  kSameHost,
+  kMajorityOnOneHost,
+  kTooFewPrimaries,
+  kFailedNodeKnown,
+  kNoFunctions,
+  kNodeTimeoutLow  // the last one
+};
+[[nodiscard]] std::string_view ailment_name(Ailment ailment);
+
+[[nodiscard]] Severity severity_of(Ailment ailment);
+
+struct Finding {
+  Ailment ailment;
+  std::string text;
+  std::string cure;           // a command wherever there is one
+  NodeIndex about = kNoNode;  // where it is about one node's bus port
+};
+
+// A member's bus connections: opened by this node, and by the member.
+struct LinkFacts {
+  bool out_is_up = false;
+  bool in_exists = false;
+  MonoTime out_created{};
+  MonoTime out_lost{};  // when this node's, having been up, last broke
+  // The slots that the member shows as on their way, as far as everybody is told, and since when that is so.
+  std::span<const ShownSlot> open_slots = {};
+  MonoTime open_since{};
+  std::optional<MonoTime> out_failing_since{};  // set while the member answers only on its own link
+};
+
+// A MEET that nobody answered, or not as a node of a cluster does.
+struct LostHandshake {
+  NodeAddress address;
+  bool connected = false;  // somebody accepted the connection
+  MonoTime at;
+  bool by_stranger = false;  // he began it, by a MEET of his own
+};
+
+// One id was seen at two places.
+struct TwinSighting {
+  NodeId id;
+  std::string one;
+  std::string other;
+  MonoTime at;
+};
+
+struct Patient {
+  const Topology& topology;
+  const HealthTable& health;
+  const NodeSettings& settings;
+  ClusterState state = ClusterState::kFail;
+  DataStatus data;
+  MonoTime write_lease_end = MonoTime::max();
+  std::span<const NodeIndex> voted_out = {};  // rules/lease.h
+  bool holding_back = false;
+  bool has_old_data = false;   // and not none at all
+  bool compares_data = false;  // The node has restarted, and asks whether its replicas have newer data.
+  std::function<LinkFacts(NodeIndex)> links;
+  std::span<const LostHandshake> lost_handshakes;
+  std::span<const TwinSighting> twins;
+  const forming::SurveyFinding* not_formed = nullptr;  // why the node waits for its seeds
+  MonoTime started;
+  MonoTime now;
+};
+
+[[nodiscard]] std::vector<Finding> examine(const Patient& patient);
+// Of these the bus ports that nobody reaches, this node's or others': kSourceNat, kBusPortClosed and
+// kOwnBusPortClosed.
+[[nodiscard]] std::vector<Finding> examine_bus_ports(const Patient& patient);
+
+// Returns the other primaries that own slots and report having function libraries, reachable ones first.
+[[nodiscard]] std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology,
+                                                                   const HealthTable& health);
+
+// "127.0.0.1:7001 (9cf28549)": a node as findings name it.
+[[nodiscard]] std::string name_node(const Node& node);
+// "0-49,100": slots as people write them.
+[[nodiscard]] std::string describe_slots(const SlotBitmap& slots);
+
+}  // namespace skein

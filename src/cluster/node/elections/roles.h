@@ -1,0 +1,54 @@
+// Makes all changes to node roles and to each replica's primary, and resets failover and migration state when
+// this node switches primary. The callers (claims.h, replica_migration.h and the CLUSTER commands) choose the
+// primary.
+#pragma once
+
+#include "state/member_part.h"
+
+namespace skein::member {
+
+class Elections;
+class UnverifiedNodes;
+class OpenSlots;
+class Owners;
+class SlotMoves;
+class ManualFailoverState;
+class UrgentGossip;
+
+class Roles final : public Editor {
+ public:
+  struct Uses {
+    Elections& elections;
+    UnverifiedNodes& unverified;
+    SlotMoves& moves;
+    UrgentGossip& news;
+    OpenSlots& open_slots;
+    Owners& owners;
+    ManualFailoverState& mf_state;
+  };
+  Roles(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
+
+  void learn_role(const Arrival& arrival);
+  void set_primary(NodeIndex index);
+  void become_replica_of(NodeIndex primary, Successor successor, MonoTime now);
+
+  // Records that a former replica in this node's shard has taken over slots of the shard.
+  void set_successor(NodeIndex index) { promoted_ = {index, shared_.last_tick}; }
+  [[nodiscard]] NodeIndex find_successor() const;
+  void forget(NodeIndex index) {
+    if (promoted_.index == index) promoted_ = {};
+  }
+
+ private:
+  struct Promoted {
+    NodeIndex index = kNoNode;
+    MonoTime since{};
+  };
+  void set_replica_of(NodeIndex index, NodeIndex primary);
+  [[nodiscard]] nanoseconds primary_dead_for(MonoTime now) const;
+
+  const Uses uses_;
+  Promoted promoted_;
+};
+
+}  // namespace skein::member

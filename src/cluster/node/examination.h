@@ -1,0 +1,53 @@
+// The member lays itself open to CLUSTER DOCTOR, and watches by it whether its bus port is reached.
+#pragma once
+
+#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/doctor/doctor_report.h>
+
+#include "state/member_part.h"
+
+namespace skein::member {
+
+class GuardState;
+class Decisions;
+class Forming;
+class Handover;
+class MigrationJobs;
+class RemovalCheck;
+class SpareSearch;
+class SyncReport;
+
+class Examination final : public Part {
+ public:
+  struct Uses {
+    const GuardState& guard_state;
+    Decisions& decisions;
+    const Forming& forming;
+    const SyncReport& sync_report;
+    const Handover& handover;
+    const MigrationJobs& migration_jobs;
+    const RemovalCheck& removal_check;
+    const SpareSearch& spare_search;
+  };
+  Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  [[nodiscard]] DoctorReport doctor_report(MonoTime now) const;
+  [[nodiscard]] FindingCounts count_own_findings(MonoTime now) const;
+  void watch_ports(Now now);  // port_watch.cc, each tick
+
+ private:
+  struct ClosedPort {
+    NodeId id;
+    bool is_told;
+  };
+  [[nodiscard]] LinkFacts link_facts(NodeIndex index) const;
+  template <typename Look>
+  auto look_at_self(MonoTime now, Look&& look) const;
+  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  [[nodiscard]] std::vector<Finding> find_closed_ports(MonoTime now) const;
+
+  const Uses uses_;
+  std::vector<ClosedPort> closed_ports_;  // as found at the last look
+};
+
+}  // namespace skein::member

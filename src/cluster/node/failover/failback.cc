@@ -1,0 +1,199 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "failback.h"
+#include "links/heartbeats.h"
+#include "manual_failover.h"
+#include "state/decisions.h"
+#include "state/manual_failover_state.h"
+
+#include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/node/rules/host_balance.h>
+
+namespace skein::member {
+
+namespace {
+
+constexpr std::uint64_t kTicksPerFailbackCheck = 5;
+// How long the cluster must have been stable. The longer time keeps roles off a host that is flapping; a node
+// that was restarted on purpose waits only until the others have heard that it is ready.
+constexpr milliseconds kStableAfterRestart{2000};
+constexpr milliseconds kStableAfterFailure{60'000};
+// A replica that lags for this long postpones its failback, so that other replicas can go first.
+constexpr milliseconds kLongestCatchUp{30'000};
+
+}  // namespace
+
+void Failback::apply_zone() {
+  health(kSelf).zone = settings_.availability_zone.substr(0, Placement::kMaxZone);
+}
+
+// Redis does not tell a returning node that it was marked FAIL, so a handover to Redis is final.
+void Failback::remember_handover(MonoTime now) {
+  const NodeId& successor = uses_.mf_state.successor();
+  if (successor.is_none()) return;
+  const NodeIndex index = topology_.find(successor);
+  if (index.is_none() || !health(index).marks_packets) return;
+  handed_over_to_ = successor;
+  handed_over_at_ = followed_at_ = now;
+}
+
+void Failback::forget_handover() {
+  handed_over_to_ = {};
+  save_lazily();
+}
+
+void Failback::review_handover(Now now) {
+  if (handed_over_to_.is_none()) return;
+  const NodeIndex successor = topology_.find(handed_over_to_);
+  if (successor.is_none() || self().primary.is_none()) return forget_handover();
+  if (health(kSelf).failed_at > handed_over_at_) {
+    if (settings_.failback == FailbackMode::kRestart) {
+      uses_.decisions.decide(
+          EventLevel::kNotice, "kNoFailback",
+          "This node was marked FAIL after its shutdown, so it stays a replica. Send it CLUSTER FAILOVER to make it the primary again",
+          now);
+    }
+    return forget_handover();
+  }
+  if (self().primary == successor) {
+    followed_at_ = now.mono;
+    return;
+  }
+  // This node follows another primary now. If the successor still has slots, this node has changed shards.
+  // If it became a replica without going down, an operator has moved the role.
+  const Node& node = topology_.node(successor);
+  const bool went_down = !links(successor).can_send() || links(successor).out_lost > followed_at_;
+  if (node.is_voter() || (node.is_replica() && !went_down)) return forget_handover();
+  if (!went_down) return;
+  handed_over_to_ = topology_.node(self().primary).id;
+  save_lazily();
+}
+
+FailbackMode Failback::applicable_mode() const {
+  if (settings_.failback == FailbackMode::kNo || settings_.replica_no_failover || self().primary.is_none())
+    return FailbackMode::kNo;
+  if (topology_.node(self().primary).id == handed_over_to_) return FailbackMode::kRestart;
+  return settings_.failback == FailbackMode::kYes ? FailbackMode::kYes : FailbackMode::kNo;
+}
+
+bool Failback::is_in_sync() const {
+  return data_.primary_link_up && data_.is_whole && !data_.awaits_full_sync && !data_.disk_fails &&
+         !data_.lacks_writes;
+}
+
+// A node that has long been FAIL and owns no slots does not count, or it would prevent failback for good.
+bool Failback::is_cluster_stable() {
+  bool is_stable = std::exchange(stable_revision_, topology_.revision()) == topology_.revision() &&
+                   shared_.state == ClusterState::kOk && topology_.census().suspected == 0 &&
+                   topology_.census().failed_owners == 0 && !uses_.mf_state.has_bid();
+  each_other([&](NodeIndex index) {
+    if (!topology_.node(index).is_voter()) return;
+    const NodeLinks& link = links(index);
+    is_stable = is_stable && link.accepts_connections() && !link.in.is_none() && link.open_slots.empty();
+  });
+  return is_stable;
+}
+
+// Chooses the replica that fails back next. Replicas that are ready under `cluster-failback restart` are
+// always considered, and those under `yes` only if `widest` is kYes.
+std::optional<NodeId> Failback::choose_replica(FailbackMode widest) const {
+  const HostNames hosts(topology_, health_);
+  PrimariesByHost primaries;
+  std::vector<RoleMove> moves;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.is_voter()) ++primaries[hosts.of(index)];
+    const FailbackMode mode = health_.at(index).failback;
+    if (mode == FailbackMode::kNo || mode > widest || node.has_failed() || hosts.of(index).empty()) return;
+    if (!node.primary.is_none() && topology_.node(node.primary).is_voter())
+      moves.push_back({node.id, hosts.of(node.primary), hosts.of(index)});
+  });
+  return choose_failback(primaries, moves);
+}
+
+void Failback::on_tick(Now now) {
+  if (!uses_.mf_state.successor().is_none()) return;
+  review_handover(now);
+  if (shared_.ticks % kTicksPerFailbackCheck != 0) return;
+  state_ = advance(now);
+  announce(now);
+}
+
+Failback::State Failback::advance(Now now) {
+  if (applicable_mode() == FailbackMode::kNo) {
+    stable_since_ = chosen_since_ = now.mono;
+    backoff_.reset();
+    return State::kNone;
+  }
+  if (state_ == State::kInProgress)
+    return uses_.mf_state.has_bid() ? state_ : back_off("the manual failover did not complete", now);
+  if (!is_cluster_stable() || !is_in_sync()) stable_since_ = now.mono;
+  if (now.mono < backoff_.retry_at()) return State::kBackoff;
+  if (!is_in_sync()) return State::kSyncing;
+
+  const auto restarted = choose_replica(FailbackMode::kRestart);
+  const auto chosen = restarted ? restarted : choose_replica(FailbackMode::kYes);
+  if (chosen != self().id) {
+    chosen_since_ = now.mono;
+    const bool has_announced = health(kSelf).failback != FailbackMode::kNo;
+    return chosen || !has_announced ? State::kWaiting : State::kBalanced;
+  }
+  const MonoTime due = std::max(chosen_since_ + kStableAfterRestart,
+                                stable_since_ + (restarted ? kStableAfterRestart : kStableAfterFailure));
+  const NodeIndex primary = self().primary;
+  if (now.mono < due || health(primary).ping_pending() || data_.offset < health(primary).offset) {
+    if (now.mono > due + kLongestCatchUp) return back_off("this replica lags behind its primary", now);
+    // The primary's PONG carries the offset that this replica must have reached at the next check.
+    if (links(primary).can_send() && !health(primary).ping_pending()) uses_.heartbeats.ping(primary, now);
+    return State::kWaiting;
+  }
+  uses_.decisions.decide(
+      EventLevel::kNotice, "kFailback",
+      fmt::format(
+          "Starting a manual failover from {} to even out the primaries across hosts. Set cluster-failback to no to keep roles where they are",
+          name_node(topology_.node(primary))),
+      now);
+  uses_.manual_failover.request_failover(now);
+  return State::kInProgress;
+}
+
+Failback::State Failback::back_off(std::string_view reason, Now now) {
+  const seconds delay = backoff_.on_failure(now.mono);
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kFailbackPostponed",
+      fmt::format(
+          "Failback is postponed by {} s because {}. The primaries stay unevenly spread; CLUSTER FAILOVER here retries at once",
+          delay.count(), reason),
+      now);
+  return State::kBackoff;
+}
+
+// Announces a change in this node's readiness to fail back. Only replicas choose who fails back, so only they
+// are notified before the next heartbeat.
+void Failback::announce(Now now) {
+  const bool is_ready = state_ != State::kSyncing && state_ != State::kBackoff;
+  const FailbackMode mode = is_ready ? applicable_mode() : FailbackMode::kNo;
+  if (std::exchange(health(kSelf).failback, mode) == mode) return;
+  each_other([&](NodeIndex index) {
+    if (topology_.node(index).is_replica() && health(index).marks_packets && links(index).can_send())
+      uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
+  });
+}
+
+std::string_view Failback::state_name() const {
+  if (applicable_mode() == FailbackMode::kNo) return "none";
+  switch (state_) {
+    case State::kNone:  // The first check is still to come.
+    case State::kSyncing: return "syncing";
+    case State::kBalanced: return "balanced";
+    case State::kWaiting: return "waiting";
+    case State::kInProgress: return "in-progress";
+    case State::kBackoff: return "backoff";
+  }
+  return "";
+}
+
+}  // namespace skein::member

@@ -1,0 +1,67 @@
+#include <fmt/format.h>
+
+#include "restart_guard/restart_guard.h"
+#include "state/guard_state.h"
+#include "state_tracker.h"
+#include "sync/in_sync_set.h"
+
+namespace skein::member {
+
+namespace {
+
+// A primary waits this long after startup before serving clients, so that it can first learn of any failover
+// that happened while it was down.
+constexpr milliseconds kStartDelay{2000};
+
+}  // namespace
+
+bool StateTracker::is_starting(MonoTime now) const {
+  return now - shared_.started < kStartDelay && shared_.promoted == MonoTime{} &&
+         shared_.unchallenged_at < shared_.started;
+}
+
+bool StateTracker::is_rejoining(MonoTime now) const {
+  return self().is_primary() && shared_.minority_at != MonoTime{} &&
+         now - shared_.minority_at < rejoin_delay(settings_.node_timeout) &&
+         shared_.unchallenged_at < shared_.minority_at;
+}
+
+// A new node is excluded: it cannot have been replaced, and it needs the full startup delay to open its
+// links.
+bool StateTracker::is_unconfirmed(MonoTime now) const {
+  const Census& all = topology_.census();
+  const bool is_new = shared_.restarted == MonoTime{} && !shared_.has_served;
+  return shared_.state == ClusterState::kFail && self().is_voter() && !is_new &&
+         all.reachable_voters >= all.voters / 2 + 1 && (is_starting(now) || is_rejoining(now));
+}
+
+void StateTracker::refresh_state(MonoTime now) {
+  const ClusterState next = compute_state(now);
+  if (next == shared_.state) return;
+  shared_.state = next;
+  shared_.has_served = shared_.has_served || next == ClusterState::kOk;
+  log(EventLevel::kWarning,
+      fmt::format("Cluster state changed: {}", next == ClusterState::kOk ? "ok" : "fail"));
+  outbox_.push(StateChanged{next});
+}
+
+ClusterState StateTracker::compute_state(MonoTime now) {
+  if (uses_.guard_state.is_active() || uses_.guard.is_comparing(now) || uses_.in_sync.refuses_clients(now))
+    return ClusterState::kFail;
+  // A new node that has just learned through its seeds who owns every slot has no stale view to wait out.
+  // Nodes that are joined by hand keep the delay, because scripts written for Redis rely on it.
+  const bool only_redirects = !settings_.wish.seeds.empty() && shared_.restarted == MonoTime{} &&
+                              self().slot_count == 0 && topology_.assigned_slots() == kSlotCount;
+  if (self().is_primary() && !only_redirects && shared_.state == ClusterState::kFail && is_starting(now))
+    return shared_.state;
+
+  const Census& all = topology_.census();
+  const bool covered = all.assigned_slots == kSlotCount && all.failed_owners == 0;
+  const bool minority = all.reachable_voters < all.voters / 2 + 1;
+  if (minority) shared_.minority_at = now;
+  if (minority || (settings_.require_full_coverage && !covered)) return ClusterState::kFail;
+
+  return is_rejoining(now) ? shared_.state : ClusterState::kOk;
+}
+
+}  // namespace skein::member

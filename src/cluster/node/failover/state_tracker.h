@@ -1,0 +1,35 @@
+// Computes `cluster_state` (ok or fail), which decides whether this node serves any slots.
+#pragma once
+
+#include "state/member_part.h"
+
+namespace skein::member {
+
+class RestartGuard;
+class GuardState;
+class InSyncSet;
+
+class StateTracker final : public Part {
+ public:
+  struct Uses {
+    const RestartGuard& guard;
+    const GuardState& guard_state;
+    const InSyncSet& in_sync;
+  };
+  StateTracker(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  // Recomputes the cluster state. This is cheap enough to follow every input, so nothing is cached.
+  void refresh_state(MonoTime now);
+  [[nodiscard]] bool is_starting(MonoTime now) const;
+  // Returns whether this primary reaches a majority but still refuses clients, in case it learns that it was
+  // replaced.
+  [[nodiscard]] bool is_unconfirmed(MonoTime now) const;
+
+ private:
+  [[nodiscard]] ClusterState compute_state(MonoTime now);
+  [[nodiscard]] bool is_rejoining(MonoTime now) const;
+
+  const Uses uses_;
+};
+
+}  // namespace skein::member

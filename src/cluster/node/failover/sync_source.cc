@@ -1,0 +1,81 @@
+#include <algorithm>
+
+#include "restart_guard/restart_guard.h"
+#include "state/guard_state.h"
+#include "state/manual_failover_state.h"
+#include "state/views.h"
+#include "sync/shard_records.h"
+#include "sync/succession.h"
+#include "sync_source.h"
+#include "write_lease.h"
+
+namespace skein::member {
+
+// A new term ends the link (rule 9), but only once its primary owns the slots. Until then the old link is
+// harmless, because this replica has acknowledged nothing in the new term.
+SyncToken SyncSource::token_for(const NodeId& source) const {
+  const insync::Record* record = uses_.records.record();
+  if (record == nullptr) return {};
+  const insync::Member expected = uses_.succession.copy_source().value_or(record->primary());
+  const SyncToken token = uses_.records.token_for(expected);
+  const bool keeps_link = expected.node != source && replicating_ && replicating_->primary == source &&
+                          replicating_->token.replica == token.replica;
+  return keeps_link ? replicating_->token : token;
+}
+
+void SyncSource::refresh_replication() {
+  if (!uses_.mf_state.successor().is_none()) return;
+  NodeIndex source = self().is_primary() ? uses_.guard.copies_from() : self().primary;
+  if (const auto& copy = uses_.succession.copy_source()) source = topology_.find(copy->node);
+  if (self().is_primary() && source.is_none()) {
+    if (!replicating_) return;
+    replicating_.reset();
+    outbox_.push(StopReplicating{});
+    return;
+  }
+  if (source.is_none()) return;
+  const Node& primary = topology_.node(source);
+  // If the primary's address is unknown, replication starts once it is learned.
+  if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
+  const std::uint16_t port = primary.address.port_for(settings_.replication_port_kind());
+  const SyncToken token = token_for(primary.id);
+  if (replicating_ && replicating_->primary == primary.id && replicating_->token == token &&
+      replicating_->ip == primary.address.ip && replicating_->port == port) {
+    return;
+  }
+  replicating_ = ReplicateFrom{primary.id, primary.address.ip, port, token};
+  source_is_pending_ = true;
+  data_age_.on_new_link();
+  outbox_.push(*replicating_);
+}
+
+void SyncSource::note_data(MonoTime now) {
+  if (const NodeIndex primary = self().primary; !primary.is_none()) {
+    note_progress(health(kSelf), data_.offset, uses_.views.shown_offset(primary), now);
+    if (!source_is_pending_ && data_.primary_silence != milliseconds::max())
+      links(primary).offset_as_replica.reset();
+  }
+  const bool is_synced = !source_is_pending_ && data_.primary_link_up && data_.is_whole &&
+                         data_.primary_silence != milliseconds::max();
+  uses_.guard_state.on_data(is_synced);
+  uses_.records.on_data(replicating_ && is_synced ? std::optional(replicating_->token) : std::nullopt);
+  if (!data_.is_whole) {
+    data_age_.on_lost();
+  } else if (self().is_replica()) {
+    // Ignore the link's idle time while it still refers to the previous primary.
+    if (!source_is_pending_) data_age_.on_silence(data_.primary_silence, now);
+  } else if (self().slot_count > 0 && !uses_.guard_state.is_active() &&
+             uses_.write_lease.write_lease_end() > now) {
+    data_age_.on_serving(now);
+  }
+}
+
+void SyncSource::on_taken(const Effects& effects) {
+  if (!source_is_pending_) return;
+  source_is_pending_ = std::none_of(effects.begin(), effects.end(), [&](const Effect& effect) {
+    const auto* source = std::get_if<ReplicateFrom>(&effect);
+    return source != nullptr && (!replicating_ || source->token == replicating_->token);
+  });
+}
+
+}  // namespace skein::member

@@ -1,0 +1,43 @@
+// Instructs the server which node to replicate from, and tracks how stale this node's data is.
+#pragma once
+
+#include "state/member_part.h"
+
+namespace skein::member {
+
+class RestartGuard;
+class GuardState;
+class ManualFailoverState;
+class Views;
+class WriteLease;
+class ShardRecords;
+class Succession;
+
+class SyncSource final : public Part {
+ public:
+  struct Uses {
+    const RestartGuard& guard;
+    GuardState& guard_state;
+    const ManualFailoverState& mf_state;
+    const Views& views;
+    const WriteLease& write_lease;
+    ShardRecords& records;
+    const Succession& succession;
+  };
+  SyncSource(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void refresh_replication();
+  void note_data(MonoTime now);  // Called when the server has reported a new replication status.
+  void on_taken(const Effects& effects);
+
+ private:
+  [[nodiscard]] SyncToken token_for(const NodeId& source) const;
+
+  const Uses uses_;
+  std::optional<ReplicateFrom> replicating_;
+  // The server has not received the latest ReplicateFrom effect, so it still replicates from the previous
+  // primary.
+  bool source_is_pending_ = false;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,155 @@
+#include <algorithm>
+
+#include "heartbeats.h"
+#include "pubsub_relay.h"
+#include "state/manual_failover_state.h"
+
+namespace skein::member {
+
+namespace {
+
+// Messages beyond this many unsent bytes are dropped. One command can raise notifications for a million keys,
+// and the server sends nothing until it finishes.
+constexpr std::size_t kMaxUnsentBytes = std::size_t{256} * 1024 * 1024;
+// The size and age limits of the queue for a node without a link. Connecting is normally immediate, or takes
+// about a second if the SYN has to be retransmitted.
+constexpr std::size_t kMaxQueuedBytes = std::size_t{1024} * 1024;
+constexpr milliseconds kLongestWait{2000};
+// This long after connecting to a peer, assume that it knows this node even if it has not connected back.
+constexpr milliseconds kKnownAfter{1000};
+
+}  // namespace
+
+bool PubSubRelay::is_for(NodeIndex index, Audience audience) const {
+  const Node& node = topology_.node(index);
+  if (audience == Audience::kKeyEventSubscribers) return health_.at(index).hears_key_events;
+  if (audience == Audience::kEverybody) return true;
+  const NodeIndex primary = self().is_replica() ? self().primary : kSelf;
+  return node.is_replica() ? node.primary == primary : index == primary;
+}
+
+// Pub/Sub packets do not wait for nodes.conf to be saved, so their headers carry the last saved epochs.
+PacketHeader PubSubRelay::header(MessageType type) {
+  PacketHeader header = uses_.heartbeats.own_header(type);
+  if (!outbox_.has_barrier()) {
+    current_epoch_ = header.current_epoch;
+    config_epoch_ = header.config_epoch;
+  }
+  header.current_epoch = current_epoch_;
+  header.config_epoch = config_epoch_;
+  return header;
+}
+
+bool PubSubRelay::can_receive(NodeIndex index) const {
+  const NodeLinks& link = links(index);
+  return link.out_is_up && link.is_known_there && !health_.at(index).hearsay;
+}
+
+// Returns whether to queue messages for the node. A PFAIL or FAIL node is unlikely to reconnect in time.
+bool PubSubRelay::should_queue(NodeIndex index) const {
+  const Node& node = topology_.node(index);
+  return !node.is_suspected() && !node.has_failed() && node.address.is_known() &&
+         uses_.mf_state.successor().is_none();
+}
+
+PubSubRelay::Queue* PubSubRelay::queue_for(NodeIndex index) {
+  const auto at =
+      std::find_if(queues_.begin(), queues_.end(), [&](const Queue& queue) { return queue.to == index; });
+  return at == queues_.end() ? nullptr : &*at;
+}
+
+void PubSubRelay::enqueue(NodeIndex index, MessageType type, const PacketBytes& bytes) {
+  Queue* queue = queue_for(index);
+  if (queue == nullptr) queue = &queues_.emplace_back(Queue{.to = index});
+  if (queue->size > 0 && queue->size + bytes->size() > kMaxQueuedBytes) {
+    ++dropped_;
+    return;
+  }
+  queue->size += bytes->size();
+  queue->messages.push_back({type, bytes, shared_.last_tick});
+}
+
+void PubSubRelay::publish(const PublishBody& message, Audience audience) {
+  if (unsent_ > kMaxUnsentBytes) {
+    ++dropped_;
+    return;
+  }
+  const MessageType type = audience == Audience::kShard ? MessageType::kPublishShard : MessageType::kPublish;
+  PacketBytes bytes;
+  each_other([&](NodeIndex index) {
+    if (topology_.node(index).in_handshake() || !is_for(index, audience)) return;
+    // If messages are already queued for the node, queue this one too to preserve their order.
+    const bool send_now = can_receive(index) && (queues_.empty() || queue_for(index) == nullptr);
+    if (!send_now && !should_queue(index)) return;
+    if (bytes == nullptr) {
+      bytes =
+          std::make_shared<const std::string>(encode_publish(header(type), message, settings_.mark_packets));
+      unsent_ += bytes->size();
+    }
+    send_now ? uses_.heartbeats.send_at_once(links(index).out, type, bytes) : enqueue(index, type, bytes);
+  });
+}
+
+// Records which peers will accept this node's messages. A peer does so once it has received a PONG on the
+// link that it opened. Messages use the other link, so allow one tick for that PONG to arrive first.
+void PubSubRelay::note_who_knows_us(MonoTime now) {
+  each_other([&](NodeIndex index) {
+    auto& link = links(index);
+    if (link.is_known_there || !link.out_is_up) return;
+    link.is_known_there = (!link.in.is_none() && now - link.in_created >= kClusterTick) ||
+                          now - link.out_created >= kKnownAfter;
+  });
+}
+
+void PubSubRelay::send_waiting(MonoTime now) {
+  for (Queue& queue : queues_) {
+    auto& messages = queue.messages;
+    if (can_receive(queue.to)) {
+      for (const Waiting& message : messages)
+        uses_.heartbeats.send_at_once(links(queue.to).out, message.type, message.bytes);
+      messages.clear();
+    }
+    while (!messages.empty() && now - messages.front().since > kLongestWait) {
+      queue.size -= messages.front().bytes->size();
+      messages.pop_front();
+      ++dropped_;
+    }
+  }
+  std::erase_if(queues_, [](const Queue& queue) { return queue.messages.empty(); });
+}
+
+void PubSubRelay::forget(NodeIndex index) {
+  std::erase_if(queues_, [&](const Queue& queue) { return queue.to == index; });
+}
+
+void PubSubRelay::on_message(const Arrival& arrival) {
+  const auto& message = std::get<PublishBody>(arrival.packet.body);
+  outbox_.push_at_once(MessageHeard{.channel = std::string(message.channel),
+                                    .text = std::string(message.message),
+                                    .to_shard = arrival.packet.type == MessageType::kPublishShard});
+}
+
+bool PubSubRelay::primary_tells_key_events() const {
+  return !self().primary.is_none() && health_.at(self().primary).marks_packets;
+}
+
+void PubSubRelay::on_heartbeat(const Arrival& arrival) {
+  health(arrival.sender).hears_key_events = arrival.packet.hears_key_events;
+  has_key_event_listeners_ = has_key_event_listeners_ || arrival.packet.hears_key_events;
+}
+
+void PubSubRelay::on_tick(Now now) {
+  note_who_knows_us(now.mono);
+  send_waiting(now.mono);
+  if (announced_ != uses_.heartbeats.hears_key_events()) {
+    announced_ = uses_.heartbeats.hears_key_events();
+    uses_.heartbeats.broadcast_pong(now);
+  }
+  if (!has_key_event_listeners_) return;
+  has_key_event_listeners_ = false;
+  each_other([&](NodeIndex index) {
+    has_key_event_listeners_ = has_key_event_listeners_ || health(index).hears_key_events;
+  });
+}
+
+}  // namespace skein::member

@@ -1,0 +1,48 @@
+// The state of a manual failover: `bid` is the replica's side and `yield` is the primary's. Heartbeats,
+// elections and the write lease read it, and a role change resets it. manual_failover.h drives it.
+#pragma once
+
+#include <skein/cluster/node/rules/takeover.h>
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class ManualFailoverState final : public Part {
+ public:
+  using Part::Part;
+
+  [[nodiscard]] TakeoverBid& bid() { return bid_; }
+  [[nodiscard]] TakeoverYield& yield() { return yield_; }
+
+  // Starts a manual failover from this primary, which has lost data, to `replica`. No catch-up is needed.
+  void offer_failover(NodeIndex replica, Now now);
+  void on_asked(NodeIndex candidate) { yield_.on_asked(candidate); }
+  // Completes a shutdown handover once `claimant` has taken all of this node's slots.
+  void on_all_slots_lost_to(NodeIndex claimant);
+  void end_failover();  // Ends any manual failover. Called when this node's role changes.
+  // Lets this node send packets again when its shutdown is aborted after the handover.
+  void cancel_shutdown() { successor_ = {}; }
+
+  [[nodiscard]] bool has_bid() const { return bid_.is_under_way(); }
+  [[nodiscard]] bool may_elect() const { return bid_.may_elect(); }
+  [[nodiscard]] bool is_paused_towards(NodeIndex to) const { return yield_.is_paused_towards(to); }
+  [[nodiscard]] bool is_yielding() const { return yield_.is_under_way() || !successor_.is_none(); }
+  // Returns whether the replica in this primary's latest manual failover has requested votes.
+  [[nodiscard]] bool has_asked_for_votes() const { return yield_.has_asked(); }
+  // Returns the epoch in which this primary agreed to the manual failover in progress, if there is one. The
+  // replica may be elected in any later epoch.
+  [[nodiscard]] std::optional<Epoch> yields_since() const {
+    return yield_.is_under_way() ? std::optional(yield_.begun_in()) : std::nullopt;
+  }
+  [[nodiscard]] bool is_handing_over() const { return yield_.is_handover(); }
+  // Returns the replica that took over in a shutdown handover. While it is set, this node sends no packets.
+  [[nodiscard]] const NodeId& successor() const { return successor_; }
+
+ private:
+  TakeoverBid bid_;
+  TakeoverYield yield_;
+  NodeId successor_;
+};
+
+}  // namespace skein::member

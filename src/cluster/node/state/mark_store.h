@@ -1,0 +1,112 @@
+// Keeps this node's migration marks, and what heartbeats have reported about the marks of other nodes.
+// Handover (handover.h) decides how the marks change.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include <skein/cluster/node/types/migration_marks.h>
+#include <skein/cluster/node/types/saved_state.h>
+
+#include "member_part.h"
+
+namespace skein::member {
+
+class MarkStore final : public Part {
+ public:
+  // Holds the other shard's reports on the current job.
+  struct Reports {
+    std::optional<MigrationPhase> phase;
+    NodeId sender;  // The node that reported `phase`.
+    Epoch epoch;    // The highest config epoch of a primary that has reported.
+    // The phase in the last answer to a question with the current nonce.
+    std::optional<MigrationPhase> fresh_phase;
+    std::set<NodeId> in_other_shards;
+    bool is_asked = false;
+  };
+
+  using Part::Part;
+
+  [[nodiscard]] const MigrationMarks& marks() const { return marks_; }
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
+  [[nodiscard]] bool has_job() const { return marks_.phase != MigrationPhase::kNone; }
+  // Returns whether the source has granted the slots, so that either shard may own them.
+  [[nodiscard]] bool is_handing_over() const;
+  [[nodiscard]] bool is_handing_over(Slot slot) const { return is_handing_over() && marks_.slots.has(slot); }
+  // Returns the primary of the other shard, or kNoNode.
+  [[nodiscard]] NodeIndex other_primary() const;
+
+  void restore(const SavedState& saved);
+  // Replaces the marks, and holds later packets until they are saved.
+  void set(MigrationMarks marks);
+  // This flag is saved, but not replicated. It says that this node wrote the phase `taken`, and that no node
+  // of the shard has claimed the slots since.
+  void set_unclaimed(bool is_unclaimed);
+  [[nodiscard]] bool is_unclaimed() const { return is_unclaimed_; }
+
+  // Refuses CLUSTER SETSLOT for a slot of the job. If the handover is overdue, SETSLOT NODE is accepted and
+  // recorded as the operator's decision.
+  Result<void> on_set_slot(Slot slot, NodeIndex new_owner);
+  [[nodiscard]] const std::optional<NodeId>& operators_choice() const { return operators_choice_; }
+  void set_overdue(bool is_overdue) { is_overdue_ = is_overdue; }
+  // Deletes the slot's leftover keys, because an operator is bringing the slot back to this node.
+  void delete_leftovers(Slot slot);
+
+  // Returns false if the replica has shown that it does not support migration.
+  [[nodiscard]] bool may_keep_marks(NodeIndex replica) const;
+  // Returns whether the replica has saved the current marks, and agrees on who owns a finished job's slots.
+  [[nodiscard]] bool is_confirmed_by(NodeIndex replica) const;
+  [[nodiscard]] bool has_other_marks(NodeIndex replica) const;
+  // Returns false if the replica may lack the marks of a running job.
+  [[nodiscard]] bool is_up_to_date(const NodeId& replica) const;
+  void forget_confirmations() { replicas_.clear(); }
+  // Keeps this replica from confirming its marks to its primary.
+  void withhold_confirmation(bool withholds) { withholds_confirmation_ = withholds; }
+
+  // Sets the phase that heartbeats report to the other shard, and whether they ask for that shard's phase.
+  // Returns true if either has changed.
+  bool announce(std::optional<MigrationPhase> phase, bool asks);
+  // Discards the freshness of earlier answers.
+  void renew_nonce();
+  [[nodiscard]] const Reports& reports() const { return reports_; }
+  // Returns the nodes of the other shard that this node knows.
+  [[nodiscard]] std::vector<NodeIndex> find_peers() const;
+  // Returns the nodes whose question has an answer that was not sent yet, and forgets old questions.
+  std::vector<NodeIndex> take_unanswered(MonoTime now);
+  [[nodiscard]] bool has_questions() const { return !questions_.empty(); }
+
+  [[nodiscard]] std::string message_for(NodeIndex to, MonoTime now) const;
+  void on_heartbeat(const Arrival& arrival);
+
+ private:
+  struct Confirmation {
+    std::uint64_t digest = 0;
+    SlotBitmap slots;  // The slots of this node, as the replica sees them.
+  };
+  struct OpenQuestion {
+    MigrationMessage::Question question;
+    MonoTime asked_at{};
+    std::optional<MigrationPhase> answered;
+  };
+
+  void replace(MigrationMarks marks);
+  [[nodiscard]] std::optional<MigrationPhase> answer_to(const MigrationMessage::Question& question,
+                                                        MonoTime now) const;
+  void learn_phase(MigrationPhase phase, const Arrival& arrival);
+
+  MigrationMarks marks_;
+  std::uint64_t digest_ = 0;
+  std::uint64_t revision_ = 0;
+  bool is_unclaimed_ = false;
+  bool is_overdue_ = false;
+  bool withholds_confirmation_ = false;
+  std::optional<NodeId> operators_choice_;
+  std::optional<MigrationPhase> announced_;
+  bool asks_ = false;
+  std::uint64_t nonce_ = 0;
+  Reports reports_;
+  std::map<NodeId, Confirmation> replicas_;
+  std::map<NodeId, OpenQuestion> questions_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,225 @@
+// Knowledge, which the parts of a member share, and their base classes: a Part reads the topology and the
+// epochs, an Editor may change them.
+//
+// Each part holds its own state and decides on it. Its `Uses` are the parts that it calls, which all stand
+// before it in member.h.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <skein/base/random.h>
+#include <skein/cluster/bus/packet.h>
+#include <skein/cluster/gossip/health.h>
+#include <skein/cluster/node/rules/data_age.h>
+#include <skein/cluster/node/rules/lease.h>
+#include <skein/cluster/node/rules/voting.h>
+#include <skein/cluster/node/types/inputs.h>
+#include <skein/cluster/node/types/settings.h>
+
+#include "outbox.h"
+
+namespace skein::member {
+
+using Args = std::span<const std::string_view>;
+
+// A member's bus connections, and what its headers last claimed.
+struct NodeLinks {
+  LinkId out;
+  bool out_is_up = false;
+  MonoTime out_created{};
+  LinkId in;
+  MonoTime in_created{};
+  MonoTime refused_at{};  // When an outbound link last ended before the member had answered on it.
+  bool out_has_answered = false;
+  // This node's answer has reached it by its own link, so that it believes what this node sends.
+  bool is_known_there = false;
+  std::string in_at;   // at which address of this node it ends
+  NodeAddress not_at;  // another node has answered there
+  MonoTime not_at_since{};
+  MonoTime searched{};  // last, by its host name
+  // The last links in each direction by which a packet with Skein's checksum came.
+  LinkId marked_in;
+  LinkId marked_out;
+  // The last replication offset that it reported as a replica. Cleared once this node has synced from it.
+  std::optional<ReplOffset> offset_as_replica;
+  // The claim that changed nothing when it was last compared, with what it was compared to.
+  SlotRuns claim;
+  Epoch claim_epoch;
+  std::uint64_t claim_stamp = 0;      // 0: compare again
+  MonoTime claim_since{};             // when it first said so
+  Epoch told_epoch;                   // the newest config epoch in its own headers
+  MonoTime assigned{};                // when SETSLOT last gave it a slot here
+  MonoTime out_lost{};                // when `out`, having been up, last broke
+  std::vector<ShownSlot> open_slots;  // on their way, as it shows everybody
+  MonoTime open_since{};              // when that last changed
+  // Set while the member answers pings on the inbound link only: when `out` stopped delivering them.
+  std::optional<MonoTime> out_failing_since;
+  MonoTime in_probed{};  // when an overdue ping was last repeated on the inbound link
+
+  [[nodiscard]] bool sends_inbound() const { return out_failing_since && !in.is_none(); }
+  // The link for this node's pings, votes and announcements. Pub/Sub messages always use `out`, so that they
+  // stay in order.
+  [[nodiscard]] LinkId sending() const { return sends_inbound() ? in : out; }
+  [[nodiscard]] bool can_send() const { return out_is_up || sends_inbound(); }
+  [[nodiscard]] bool accepts_connections() const { return out_is_up && !out_failing_since; }
+};
+
+[[nodiscard]] inline LinkDirection direction_of(LinkId link) {
+  return link.is_inbound() ? LinkDirection::kInbound : LinkDirection::kOutbound;
+}
+
+// A packet of a member, as the handlers see it.
+struct Arrival {
+  const PacketOrigin& origin;
+  const Packet& packet;
+  NodeIndex sender = kNoNode;      // the member its id names; none: unknown
+  NodeIndex link_node = kNoNode;   // the member whose outbound link it came by; none: an inbound link
+  bool sender_is_settled = false;  // known, and past its handshake
+  Now now;
+
+  // The member that sent this PONG. `sender` is still none for the one that completes a handshake.
+  [[nodiscard]] NodeIndex responder() const { return link_node.is_none() ? sender : link_node; }
+  // The address that the sender announces, or else calls from.
+  // Only a Skein says of which kind its base port is; that of others is of the kind of the bus.
+  [[nodiscard]] NodeAddress sender_address(const NodeSettings& settings) const {
+    return {std::string(packet.ip.empty() ? origin.remote_ip : packet.ip), packet.port, packet.other_port,
+            packet.bus_port, packet.marked ? packet.port_is_tls : settings.tls_cluster};
+  }
+};
+
+// Slots that a node says are its own.
+struct Claim {
+  NodeIndex claimant = kNoNode;
+  Epoch epoch;
+  NodeIndex former = kNoNode;  // the primary that the claimant has followed until now
+  Now now;
+  std::uint64_t stamp = 0;  // of its own header: the map's, before it changes anything
+  bool wins_tie = false;    // A voter reports that it elected the claimant to replace `former`.
+};
+
+// An heir has the place, and so the data, of this node's former primary, or of this node.
+enum class Successor : std::uint8_t { kHeir, kStranger };
+
+struct Knowledge {
+  Knowledge(NodeSettings its_settings, Random its_random, const SlotKeys& its_keys, Topology its_topology)
+      : settings(std::move(its_settings)),
+        random(its_random),
+        keys(its_keys),
+        topology_(std::move(its_topology)) {}
+
+  [[nodiscard]] const Topology& topology() const { return topology_; }
+  [[nodiscard]] const Voter& voter() const { return voter_; }
+
+  NodeSettings settings;
+  Random random;
+  const SlotKeys& keys;
+  Outbox outbox;
+  HealthTable health;
+  std::vector<NodeLinks> links;
+  Lease lease;
+  DataStatus data;
+  DataAge data_age;
+
+  ClusterState state = ClusterState::kFail;
+  bool has_served = false;  // the state was ok before
+  MonoTime started{};
+  MonoTime restarted{};  // of a member that has lived before
+  MonoTime promoted{};   // of a replica that has taken over
+  struct Replaced {
+    NodeId id;
+    Epoch epoch;
+  };
+  // The ID that CLUSTER MYSHARDID and heartbeats report; if it is empty, they report this node's ID. A
+  // replica takes it from its primary, and keeps it when it is promoted.
+  NodeId shard_id;
+  NodeId shard_id_source;            // The primary that this node last followed.
+  std::optional<Replaced> replaced;  // the primary whose place it has taken, as it was then
+  MonoTime minority_at{};            // when too few voters were last in reach
+  MonoTime unchallenged_at{};        // when all who could have replaced it last said that nobody has
+  std::uint64_t epoch_changes = 0;
+  std::uint64_t ticks = 0;
+  MonoTime last_tick{};
+  MonoTime stood_still_at{};
+
+ private:
+  friend class Editor;
+
+  Topology topology_;
+  Voter voter_;
+};
+
+class Part {
+ public:
+  explicit Part(Knowledge& shared)
+      : shared_(shared),
+        settings_(shared.settings),
+        random_(shared.random),
+        keys_(shared.keys),
+        outbox_(shared.outbox),
+        topology_(shared.topology()),
+        health_(shared.health),
+        voter_(shared.voter()),
+        lease_(shared.lease),
+        data_(shared.data),
+        data_age_(shared.data_age) {}
+  Part(const Part&) = delete;
+  Part& operator=(const Part&) = delete;
+
+ protected:
+  ~Part() = default;
+
+  void save_lazily() { outbox_.want_save(); }
+  void save_first() { outbox_.mark_barrier(); }
+  void log(EventLevel level, std::string text) { outbox_.push(LogEvent{level, std::move(text)}); }
+  [[nodiscard]] const Node& self() const { return topology_.self(); }
+  [[nodiscard]] NodeHealth& health(NodeIndex index) { return health_.at(index); }
+  [[nodiscard]] NodeLinks& links(NodeIndex index) { return shared_.links[index.value]; }
+  [[nodiscard]] const NodeLinks& links(NodeIndex index) const { return shared_.links[index.value]; }
+  // Grows when a claim judged before might be judged otherwise now.
+  [[nodiscard]] std::uint64_t claim_stamp() const {
+    return topology_.slots_revision() + shared_.epoch_changes;
+  }
+  // Calls `visit(NodeIndex)` for every member but this one; `visit` may add and remove nodes.
+  template <typename Visit>
+  void each_other(Visit&& visit) {
+    for (std::size_t i = 1; i < topology_.index_limit(); ++i) {
+      const NodeIndex index{static_cast<std::uint16_t>(i)};
+      if (topology_.contains(index)) visit(index);
+    }
+  }
+
+  Knowledge& shared_;
+  NodeSettings& settings_;
+  Random& random_;
+  const SlotKeys& keys_;
+  Outbox& outbox_;
+  const Topology& topology_;
+  HealthTable& health_;
+  const Voter& voter_;
+  Lease& lease_;
+  DataStatus& data_;
+  DataAge& data_age_;
+};
+
+// A part that may change the topology and the epochs. Only these four can be one; all others ask them.
+class Editor : public Part {
+  friend class NodeEditor;  // members, their addresses and their failure flags
+  friend class Owners;      // owners of slots, and open slots
+  friend class Roles;       // primaries, replicas, and who follows whom
+  friend class Epochs;      // config epochs, the current epoch, and votes given
+
+  explicit Editor(Knowledge& shared)
+      : Part(shared), edited_topology_(shared.topology_), edited_voter_(shared.voter_) {}
+  ~Editor() = default;
+
+  Topology& edited_topology_;
+  Voter& edited_voter_;
+};
+
+}  // namespace skein::member
