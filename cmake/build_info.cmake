@@ -1,4 +1,4 @@
-# Writes OUTPUT, the values of src/server/build_info.h, from the state of the git tree in SOURCE. A file that says the
+# Writes OUTPUT, the values of skein/server/build_info.h, from the state of the git tree in SOURCE. A file that says the
 # same already is left alone, so that only a change links anew.
 function(ask_git variable default)
   execute_process(COMMAND git -C ${SOURCE} ${ARGN} OUTPUT_VARIABLE answer ERROR_QUIET RESULT_VARIABLE failed
@@ -16,7 +16,7 @@ set(modified false)
 if(changes)
   set(modified true)
 endif()
-set(text "#include \"build_info.h\"\n
+set(text "#include <skein/server/build_info.h>\n
 namespace skein {
 const BuildInfo kBuildInfo{\"${commit}\", ${modified}, \"${time}\"};
 }\n")

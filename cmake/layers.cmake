@@ -19,7 +19,6 @@ skein_layer(cluster/forming SELDOM SEES base cluster/topology)
 skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
             FOLDERS rules types doctor state links slots restart_guard elections sync failover members migration)
 skein_layer(cluster/router SEES base cluster/topology)
-skein_layer(backup SELDOM SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
 
 # Commands and their callers. A spec stores pointers to its handler functions, so command/table/flags.h forward-declares their
 # parameter types, Call and NodeView. This is the only place where a layer may name a type of a higher layer.
@@ -78,29 +77,34 @@ skein_layer(server/replication SEES base resp config stats keyspace persist repl
 skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication session command dispatch services disk
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
-skein_layer(server/checking SELDOM SEES base resp config keyspace persist append_only command/table acl command dispatch scripting commands disk server/append_only)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace pubsub doctor cluster/bus cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
-                        server/snapshots server/replication server/append_only server/checking server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
-                        append_only backup
-            FOLDERS adapters gates keyspace life ports scripting settings reports resharding backup monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
+                        server/snapshots server/replication server/append_only server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
+                        append_only
+            FOLDERS adapters gates keyspace life ports scripting settings reports resharding monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
 skein_embed_files(skein_server ${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 # Boost has its own copy of asio, so the HTTP parser is compiled apart from everything that uses the standalone one.
 set_source_files_properties(src/server/monitoring/http_request.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
-if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/main.cc)
+# Offline tools. The manifest reader is a separate layer so that its fuzzer does not need the server.
+skein_layer(tools/manifest SELDOM SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
+skein_layer(tools SELDOM SEES base resp config keyspace persist append_only replication cluster/topology command/table acl command dispatch scripting
+                              commands net disk server/append_only server tools/manifest
+            FOLDERS backup check)
+skein_layer(main SELDOM SEES base config server/process server tools)
+
+if(EXISTS ${CMAKE_SOURCE_DIR}/src/main/main.cc)
   set(build_info ${CMAKE_BINARY_DIR}/build_info.cc)
   add_custom_target(skein_build_info BYPRODUCTS ${build_info}
     COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${build_info}
             -P ${CMAKE_SOURCE_DIR}/cmake/build_info.cmake)
   # Written anew whenever the tree differs, so nothing else is compiled with it.
   set_source_files_properties(${build_info} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
-  add_executable(skein-server src/server/main.cc ${build_info})
+  add_executable(skein-server ${build_info})
   add_dependencies(skein-server skein_build_info)
-  target_include_directories(skein-server PRIVATE ${CMAKE_SOURCE_DIR}/src/server)
-  target_link_libraries(skein-server PRIVATE skein_server)
+  target_link_libraries(skein-server PRIVATE skein_main)
   target_link_options(skein-server PRIVATE LINKER:-z,relro,-z,now)
   if(JEMALLOC_LIBRARY)
     target_link_libraries(skein-server PRIVATE ${JEMALLOC_LIBRARY})

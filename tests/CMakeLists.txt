@@ -86,9 +86,9 @@ target_include_directories(unit_persist PRIVATE ${CMAKE_SOURCE_DIR}/src/persist)
 # Of the server what can be tested without sockets, some of it behind headers of its own.
 file(GLOB_RECURSE server_sources CONFIGURE_DEPENDS unit/server/*_test.cc)
 # The node without sockets that the command tests run on serves here, too.
-skein_test(unit_server AREA process SOURCES ${server_sources} command/fixture.cc LIBS skein_server)
+skein_test(unit_server AREA process SOURCES ${server_sources} command/fixture.cc LIBS skein_tools)
 target_include_directories(unit_server PRIVATE ${CMAKE_SOURCE_DIR}/src/server ${CMAKE_SOURCE_DIR}/src/server/log
-                                               unit/server)
+                                               ${CMAKE_SOURCE_DIR}/src/tools unit/server)
 
 file(GLOB layer_sources CONFIGURE_DEPENDS unit/*_test.cc)
 skein_test(unit_layers AREA lint SOURCES ${layer_sources} LIBS skein_base)

@@ -1,4 +1,4 @@
-#include "config_files.h"
+#include <skein/server/config_files.h>
 
 #include <fcntl.h>
 #include <glob.h>

@@ -1,4 +1,4 @@
-#include "dry_start.h"
+#include <skein/server/dry_start.h>
 
 #include <filesystem>
 
@@ -8,7 +8,7 @@
 #include <skein/server/cluster/start_check.h>
 #include <skein/server/sentinel/config_lines.h>
 
-#include "config_files.h"
+#include <skein/server/config_files.h>
 #include "ports/certificates.h"
 #include "ports/listen_settings.h"
 

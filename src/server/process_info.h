@@ -10,7 +10,7 @@
 #include <skein/base/time.h>
 #include <skein/config/command_line.h>
 
-#include "build_info.h"
+#include <skein/server/build_info.h>
 #include "io_thread_plan.h"
 
 namespace skein {

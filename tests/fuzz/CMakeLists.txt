@@ -9,7 +9,7 @@ list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc
 add_library(fuzz_targets STATIC ${fuzz_sources} member.cc ${CMAKE_SOURCE_DIR}/tests/command/fixture.cc)
 # They read specs, as their neighbours do not.
 set_source_files_properties(fuzz_keys.cc fuzz_calls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_link_libraries(fuzz_targets PUBLIC skein_commands skein_replication skein_append_only skein_backup skein_sentinel GTest::gmock GTest::gtest)
+target_link_libraries(fuzz_targets PUBLIC skein_commands skein_replication skein_append_only skein_tools_manifest skein_sentinel GTest::gmock GTest::gtest)
 if(SKEIN_FUZZ)
   target_precompile_headers(fuzz_targets REUSE_FROM skein_test_pch)
 else()

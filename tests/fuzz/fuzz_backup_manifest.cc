@@ -1,8 +1,8 @@
 // Fuzzes the readers of a backup's manifest.json and nodes.json.
 #include <set>
 
-#include <skein/backup/manifest.h>
 #include <skein/cluster/topology/slot_ranges.h>
+#include <skein/tools/manifest/manifest.h>
 
 #include "targets.h"
 

@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const std::set<std::string> kMayUseAsio = {"net", "disk", "server"};
+const std::set<std::string> kMayUseAsio = {"net", "disk", "server", "tools"};
 
 struct Layers {
   std::vector<std::string> in_order;
@@ -129,7 +129,7 @@ class LayersTest : public testing::Test {
 TEST_F(LayersTest, AreReadFromWhereTheBuildReadsThem) {
   ASSERT_FALSE(layers_.in_order.empty());
   EXPECT_EQ(layers_.in_order.front(), "base");
-  EXPECT_EQ(layers_.in_order.back(), "server");
+  EXPECT_EQ(layers_.in_order.back(), "main");
   EXPECT_GT(found_.includes.size(), 50u);
 }
 

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <skein/backup/restore_marker.h>
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
 #include <skein/command/node_facts.h>
@@ -14,6 +13,7 @@
 #include <skein/server/clients/gate_mask.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
+#include <skein/server/restore_marker.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>

@@ -24,7 +24,7 @@
 #include <skein/session/access.h>
 #include <skein/stats/command_stats.h>
 
-#include "config_files.h"
+#include <skein/server/config_files.h>
 #include "keyspace/memory_limit.h"
 #include "life/role.h"
 #include "monitoring/http_server.h"

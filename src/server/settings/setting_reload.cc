@@ -6,7 +6,7 @@
 #include <skein/session/access.h>
 #include <skein/session/session_registry.h>
 
-#include "config_files.h"
+#include <skein/server/config_files.h>
 #include "process_info.h"
 #include "setting_effects.h"
 

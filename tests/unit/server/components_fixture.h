@@ -16,7 +16,7 @@
 #include <gtest/gtest.h>
 
 #include <skein/base/clock.h>
-#include <skein/server/checking/config_check.h>
+#include "check/config_check.h"
 
 #include "components.h"
 #include "source_root.h"

@@ -1,4 +1,4 @@
-#include "build_info.h"
+#include <skein/server/build_info.h>
 
 #include <gtest/gtest.h>
 

@@ -1,12 +1,12 @@
 // skein-check-aof and skein-check-rdb: what they print, their exit codes, and what they leave of a file.
-#include <skein/server/checking/checking.h>
+#include <skein/tools/check/checking.h>
 
 #include <iostream>
 #include <sstream>
 #include <string>
 #include <vector>
 
-#include "checking/aof_repair.h"
+#include "check/aof_repair.h"
 #include "files/sealed_text.h"
 #include "life/driven_node.h"
 

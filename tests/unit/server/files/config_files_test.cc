@@ -1,5 +1,5 @@
 // The disk as the configuration parser sees it, from where the process is or from elsewhere.
-#include "config_files.h"
+#include <skein/server/config_files.h>
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-#include <skein/backup/manifest.h>
+#include <skein/tools/manifest/manifest.h>
 
 #include <set>
 #include <utility>

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <skein/backup/restore_marker.h>
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/persist/rdb_writer.h>
+#include <skein/server/restore_marker.h>
 
 #include "progress.h"
 

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include <skein/backup/manifest.h>
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
+#include <skein/tools/manifest/manifest.h>
 
 namespace skein {
 

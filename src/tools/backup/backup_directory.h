@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include <skein/backup/manifest.h>
+#include <skein/tools/manifest/manifest.h>
 
 namespace skein {
 

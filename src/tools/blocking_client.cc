@@ -9,8 +9,8 @@
 #include <skein/resp/reply_errors.h>
 #include <skein/resp/request_text.h>
 
-#include "config_files.h"
-#include "dry_start.h"
+#include <skein/server/config_files.h>
+#include <skein/server/dry_start.h>
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-#include <skein/server/checking/library_check.h>
+#include "library_check.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include <skein/server/checking/takeover_check.h>
+#include "takeover_check.h"
 
 #include <algorithm>
 #include <array>
@@ -15,7 +15,7 @@
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/config/later_directives.h>
-#include <skein/server/checking/library_check.h>
+#include "library_check.h"
 
 namespace skein {
 

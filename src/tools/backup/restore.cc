@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include <skein/backup/restore_marker.h>
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
+#include <skein/server/restore_marker.h>
 
 #include "find_sources.h"
 #include "libraries.h"

@@ -1,4 +1,4 @@
-#include <skein/server/checking/checking.h>
+#include <skein/tools/check/checking.h>
 
 #include <filesystem>
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include <skein/backup/manifest.h>
 #include <skein/server/append_only/read_only_replay.h>
+#include <skein/tools/manifest/manifest.h>
 
 #include "completeness.h"
 #include "dump_scanner.h"

@@ -17,18 +17,18 @@
 #include <skein/config/command_line.h>
 #include <skein/config/parse.h>
 #include <skein/config/title.h>
-#include <skein/server/checking/checking.h>
-#include <skein/server/checking/config_check.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/background.h>
 #include <skein/server/process/memory_test.h>
 #include <skein/server/process/pid_file.h>
 #include <skein/server/process/process.h>
 #include <skein/server/process/system_checks.h>
+#include <skein/tools/check/checking.h>
+#include "check/config_check.h"
 
-#include "build_info.h"
-#include "check_runs.h"
-#include "config_files.h"
+#include <skein/server/build_info.h>
+#include <skein/server/config_files.h>
+#include <skein/tools/tasks.h>
 #include "daemon.h"
 
 namespace skein {

@@ -1,4 +1,4 @@
-#include <skein/server/checking/config_check.h>
+#include "config_check.h"
 
 #include <skein/acl/declarations.h>
 #include <skein/acl/rules.h>

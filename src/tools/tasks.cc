@@ -1,4 +1,4 @@
-#include "check_runs.h"
+#include <skein/tools/tasks.h>
 
 #include <csignal>
 #include <filesystem>
@@ -6,14 +6,14 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
-#include <skein/server/checking/config_check.h>
-#include <skein/server/checking/takeover_check.h>
+#include "check/config_check.h"
+#include "check/takeover_check.h"
 
+#include <skein/server/config_files.h>
+#include <skein/server/dry_start.h>
 #include "backup/backup.h"
 #include "backup/restore.h"
 #include "blocking_client.h"
-#include "config_files.h"
-#include "dry_start.h"
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-#include "scratch_node.h"
+#include <skein/server/scratch_node.h>
 
 #include <algorithm>
 
