@@ -8,8 +8,8 @@
 #include <skein/base/memory.h>
 #include <skein/base/redis_version.h>
 #include <skein/disk/leftovers.h>
+#include <skein/server/dry_start.h>
 #include <skein/server/process/process.h>
-#include "check/config_check.h"
 
 namespace skein {
 

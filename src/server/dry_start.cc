@@ -2,6 +2,11 @@
 
 #include <filesystem>
 
+#include <skein/acl/declarations.h>
+#include <skein/acl/rules.h>
+#include <skein/command/table/command.h>
+#include <skein/commands/renaming.h>
+#include <skein/commands/table.h>
 #include <skein/config/command_line.h>
 #include <skein/disk/writable.h>
 #include <skein/net/listeners.h>
@@ -37,6 +42,23 @@ Result<void> check_aof_directory(const Settings& settings) {
 }
 
 }  // namespace
+
+std::span<const CommandSpec* const> commands_of(const CommandLine& command_line) {
+  return command_line.sentinel ? all_sentinel_specs() : all_command_specs();
+}
+
+Result<void> check_with_commands(LoadedConfig& loaded, const CommandLine& command_line) {
+  CommandTable commands(commands_of(command_line));
+  const auto warnings = rename_commands(commands, loaded.renamed_commands);
+  if (!warnings) return warnings.error();
+  loaded.warnings.insert(loaded.warnings.end(), warnings->begin(), warnings->end());
+  const auto users = users_at_start(loaded, commands);
+  if (!users) return users.error();
+  const Origin origin{loaded.user_lines.empty() ? loaded.config->aclfile : "user"};
+  for (std::string& text : describe_overlapping_rules(users->users, commands))
+    loaded.warnings.push_back({origin, std::move(text)});
+  return {};
+}
 
 Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_line,
                        const std::string& start_directory) {

@@ -1,12 +1,11 @@
-// From the words of the command line to a serving node.
+#include <skein/server/serve.h>
+
 #include <unistd.h>
 #include <array>
 #include <clocale>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <memory>
-#include <new>
 
 #include <fmt/format.h>
 
@@ -14,74 +13,21 @@
 #include <skein/base/memory.h>
 #include <skein/base/memory_growth.h>
 #include <skein/base/redis_version.h>
-#include <skein/config/command_line.h>
 #include <skein/config/parse.h>
 #include <skein/config/title.h>
+#include <skein/server/dry_start.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/background.h>
-#include <skein/server/process/memory_test.h>
 #include <skein/server/process/pid_file.h>
 #include <skein/server/process/process.h>
 #include <skein/server/process/system_checks.h>
-#include <skein/tools/check/checking.h>
-#include "check/config_check.h"
 
-#include <skein/server/build_info.h>
 #include <skein/server/config_files.h>
-#include <skein/tools/tasks.h>
 #include "daemon.h"
 
 namespace skein {
 
 namespace {
-
-int fail(std::string_view text) {
-  fmt::print(stderr, "{}\n", text);
-  return 1;
-}
-
-// A caller that starts the program as redis-server reads the version of redis from this line.
-void show_version(std::string_view program) {
-  const std::string build = fmt::format("sha={}:{} malloc={} bits=64 build=", kBuildInfo.commit,
-                                        kBuildInfo.modified ? 1 : 0, allocator_name());
-  const std::string id = build_id(kBuildInfo);
-  if (program.substr(program.rfind('/') + 1) == "redis-server") {
-    fmt::print("Redis server v={} {}skein-{}-{}\n", kDefaultCompat.version, build, SKEIN_VERSION, id);
-  } else {
-    fmt::print("Skein server v={} (compatible with Redis server v={}) {}{} time={}\n", SKEIN_VERSION,
-               kDefaultCompat.version, build, id, kBuildInfo.time);
-  }
-}
-
-int show_system_check() {
-  bool fine = true;
-  for (const auto& check : check_system(read_system_facts())) {
-    fmt::print("[{}]...{}\n", check.name, check.trouble.empty() ? "OK" : "WARNING:\n" + check.trouble);
-    fine = fine && check.trouble.empty();
-  }
-  return fine ? 0 : 1;
-}
-
-// Pages are the kernel's to give: with too few of them the process is killed and not answered.
-int try_memory(std::size_t megabytes) {
-  constexpr std::size_t kWordsPerMegabyte = 1024 * 1024 / sizeof(std::uint64_t);
-  if (megabytes == 0 || megabytes > SIZE_MAX / (1024 * 1024))
-    return fail("--test-memory needs a number of megabytes");
-  std::unique_ptr<std::uint64_t[]> words(new (std::nothrow) std::uint64_t[megabytes * kWordsPerMegabyte]);
-  if (words == nullptr)
-    return fail(fmt::format("Could not allocate {} megabytes for the memory test", megabytes));
-  const std::span<volatile std::uint64_t> all(words.get(), megabytes * kWordsPerMegabyte);
-  const auto fault = test_memory(all, [](std::string_view step) {
-    fmt::print("{}\n", step);
-    std::fflush(stdout);
-  });
-  if (!fault) {
-    fmt::print("{} megabytes passed the memory test\n", megabytes);
-    return 0;
-  }
-  return fail(fmt::format("*** MEMORY FAULT: the word at byte {} was written as {:016x} and read as {:016x}",
-                          fault->word * sizeof(std::uint64_t), fault->wrote, fault->read));
-}
 
 std::string title_of(const Settings& settings, const ProcessInfo& process) {
   TitleFacts facts;
@@ -99,12 +45,11 @@ std::string title_of(const Settings& settings, const ProcessInfo& process) {
   return expand_title(settings.proc_title_template, facts).value_or(process.program);
 }
 
-void announce(Log& log, const LoadedConfig& loaded, bool configured) {
+void announce(Log& log, const BuildInfo& build, const LoadedConfig& loaded, bool configured) {
   log.warning("oO0OoO0OoO0Oo Skein is starting oO0OoO0OoO0Oo");
   log.warning(fmt::format(
       "Skein version={} (compatible with Redis {}), bits=64, commit={}, modified={}, pid={}, just started",
-      SKEIN_VERSION, loaded.config->compat().version, kBuildInfo.commit, kBuildInfo.modified ? 1 : 0,
-      getpid()));
+      SKEIN_VERSION, loaded.config->compat().version, build.commit, build.modified ? 1 : 0, getpid()));
   if (configured) {
     log.warning("Configuration loaded");
   } else {
@@ -223,7 +168,21 @@ int run_daemon(LoadedConfig loaded, ProcessInfo process, bool background, Starte
   std::_Exit(code);
 }
 
-int serve(CommandLine command_line, ProcessInfo process) {
+std::string executable_path() {
+  std::array<char, 4096> path;
+  const ssize_t size = ::readlink("/proc/self/exe", path.data(), path.size());
+  return size > 0 ? std::string(path.data(), static_cast<std::size_t>(size)) : "";
+}
+
+}  // namespace
+
+Result<int> serve(const std::string& program, const BuildInfo& build, CommandLine command_line,
+                  std::optional<std::string> standard_input) {
+  ProcessInfo process;
+  process.build = build;
+  process.program = program;
+  process.executable = executable_path();
+  process.standard_input = std::move(standard_input);
   // Before `dir` changes what a relative path means.
   process.start_directory = DiskConfigFiles().directory();
   if (!command_line.config_file.empty()) {
@@ -233,7 +192,7 @@ int serve(CommandLine command_line, ProcessInfo process) {
   }
   process.command_line = std::move(command_line);
   auto loaded = load(process);
-  if (!loaded) return fail(loaded.error().message());
+  if (!loaded) return loaded.error();
   Config& config = loaded->config;
 
   process.supervised = detect_supervisor(config->supervised);
@@ -246,21 +205,21 @@ int serve(CommandLine command_line, ProcessInfo process) {
     // A warning may explain the failure, for example one about curly quotes around the path.
     for (const auto& warning : loaded->warnings)
       fmt::print(stderr, "{}: {}\n", warning.origin.str(), warning.text);
-    return fail(result.error().message());
+    return result.error();
   }
   Starter starter;
   if (background) {
     auto daemonized = daemonize();
-    if (!daemonized) return fail(daemonized.error().message());
+    if (!daemonized) return daemonized.error();
     starter = std::move(*daemonized);
   }
   count_this_thread();
   make_new_pages_ahead();
   const bool configured =
       !process.config_file.empty() || process.standard_input || !process.command_line.options.empty();
-  announce(log, *loaded, configured);
-  name_build(fmt::format("{} (commit {}{}, {}, build {})", SKEIN_VERSION, kBuildInfo.commit,
-                         kBuildInfo.modified ? "+" : "", kBuildInfo.time, build_id(kBuildInfo)));
+  announce(log, build, *loaded, configured);
+  name_build(fmt::format("{} (commit {}{}, {}, build {})", SKEIN_VERSION, build.commit,
+                         build.modified ? "+" : "", build.time, build_id(build)));
   install_crash_reports(log.descriptor(), config.settings());
   install_out_of_memory();
   std::signal(SIGPIPE, SIG_IGN);
@@ -268,44 +227,4 @@ int serve(CommandLine command_line, ProcessInfo process) {
   return run_daemon(std::move(*loaded), process, background, std::move(starter), log);
 }
 
-std::string executable_path() {
-  std::array<char, 4096> path;
-  const ssize_t size = ::readlink("/proc/self/exe", path.data(), path.size());
-  return size > 0 ? std::string(path.data(), static_cast<std::size_t>(size)) : "";
-}
-
-}  // namespace
-
-int run_server(int argc, char** argv) {
-  const std::vector<std::string> words(argv, argv + argc);
-  if (const auto checked = run_check(words)) return *checked;
-  prepare_title(argc, argv);
-  auto command_line = parse_command_line(words);
-  if (!command_line) return fail(command_line.error().message());
-  if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
-  ProcessInfo process;
-  if (command_line->config_from_stdin) {
-    auto text = read_config_text(STDIN_FILENO, "");
-    if (!text) return fail(text.error().within("standard input").message());
-    process.standard_input = std::move(*text);
-  }
-  switch (command_line->task) {
-    case CommandLine::Task::kShowVersion: show_version(words[0]); return 0;
-    case CommandLine::Task::kShowHelp: fmt::print("{}", help_text(words[0])); return 0;
-    case CommandLine::Task::kCheckSystem: return show_system_check();
-    case CommandLine::Task::kCheckConfig: return run_config_check(*command_line, process.standard_input);
-    case CommandLine::Task::kCheckTakeover: return run_takeover_check(*command_line, process.standard_input);
-    case CommandLine::Task::kBackup:
-    case CommandLine::Task::kRestore: return run_backup_task(*command_line, process.standard_input);
-    case CommandLine::Task::kTestMemory: return try_memory(command_line->test_megabytes);
-    case CommandLine::Task::kServe: break;
-  }
-  process.build = kBuildInfo;
-  process.program = words[0];
-  process.executable = executable_path();
-  return serve(std::move(*command_line), std::move(process));
-}
-
 }  // namespace skein
-
-int main(int argc, char** argv) { return skein::run_server(argc, argv); }

@@ -1,7 +1,8 @@
-// Runs the steps of a start that can fail, without their effects, for --check-config and --check-takeover.
+// Runs the steps of a start that can fail, without their effects. Startup and the offline tools use them.
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 
 #include <skein/base/result.h>
@@ -10,8 +11,16 @@ namespace skein {
 
 class TlsContext;
 struct CommandLine;
+struct CommandSpec;
 struct LoadedConfig;
 struct Settings;
+
+// Returns the commands that a process with this command line supports: a Sentinel's or a server's.
+[[nodiscard]] std::span<const CommandSpec* const> commands_of(const CommandLine& command_line);
+
+// Validates `rename-command` and the ACL users, both of which need the command table. Adds their warnings to
+// `loaded`.
+[[nodiscard]] Result<void> check_with_commands(LoadedConfig& loaded, const CommandLine& command_line);
 
 // Returns the first error that a start from `start_directory` would meet before it loads data. Writes and
 // locks nothing and accepts ports that are in use, because the server may be running. Changes the working

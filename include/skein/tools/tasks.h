@@ -1,4 +1,4 @@
-// Runs --check-config and --check-takeover against the real disk and network. Each function prints its
+// Runs --check-config, --check-takeover, --backup and --restore. Each function prints its
 // findings and returns the process exit code.
 #pragma once
 

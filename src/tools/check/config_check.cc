@@ -1,11 +1,7 @@
 #include "config_check.h"
 
-#include <skein/acl/declarations.h>
-#include <skein/acl/rules.h>
 #include <skein/base/text.h>
-#include <skein/command/table/command.h>
-#include <skein/commands/renaming.h>
-#include <skein/commands/table.h>
+#include <skein/server/dry_start.h>
 
 namespace skein {
 
@@ -25,23 +21,6 @@ bool blank_line(std::string& text, const std::string& file, std::string_view fau
 }
 
 }  // namespace
-
-std::span<const CommandSpec* const> commands_of(const CommandLine& command_line) {
-  return command_line.sentinel ? all_sentinel_specs() : all_command_specs();
-}
-
-Result<void> check_with_commands(LoadedConfig& loaded, const CommandLine& command_line) {
-  CommandTable commands(commands_of(command_line));
-  const auto warnings = rename_commands(commands, loaded.renamed_commands);
-  if (!warnings) return warnings.error();
-  loaded.warnings.insert(loaded.warnings.end(), warnings->begin(), warnings->end());
-  const auto users = users_at_start(loaded, commands);
-  if (!users) return users.error();
-  const Origin origin{loaded.user_lines.empty() ? loaded.config->aclfile : "user"};
-  for (std::string& text : describe_overlapping_rules(users->users, commands))
-    loaded.warnings.push_back({origin, std::move(text)});
-  return {};
-}
 
 CheckedConfig check_config(const CommandLine& command_line, const std::optional<std::string>& standard_input,
                            const std::function<std::unique_ptr<ConfigFiles>()>& files,

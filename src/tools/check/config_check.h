@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -12,15 +11,6 @@
 #include <skein/config/parse.h>
 
 namespace skein {
-
-struct CommandSpec;
-
-// Returns the commands that a process with this command line supports: a Sentinel's or a server's.
-[[nodiscard]] std::span<const CommandSpec* const> commands_of(const CommandLine& command_line);
-
-// Validates `rename-command` and the ACL users, both of which need the command table. Adds their warnings to
-// `loaded`.
-[[nodiscard]] Result<void> check_with_commands(LoadedConfig& loaded, const CommandLine& command_line);
 
 struct CheckedConfig {
   std::vector<std::string> faults;  // Each of these errors would prevent startup.

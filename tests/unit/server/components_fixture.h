@@ -16,7 +16,7 @@
 #include <gtest/gtest.h>
 
 #include <skein/base/clock.h>
-#include "check/config_check.h"
+#include <skein/server/dry_start.h>
 
 #include "components.h"
 #include "source_root.h"

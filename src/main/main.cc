@@ -1,0 +1,102 @@
+// Parses the command line, and runs the server or an offline tool.
+#include <unistd.h>
+#include <cstdlib>
+#include <memory>
+
+#include <fmt/format.h>
+
+#include <skein/base/compat.h>
+#include <skein/base/memory.h>
+#include <skein/server/config_files.h>
+#include <skein/server/process/memory_test.h>
+#include <skein/server/process/process.h>
+#include <skein/server/process/system_checks.h>
+#include <skein/server/serve.h>
+#include <skein/tools/check/checking.h>
+#include <skein/tools/tasks.h>
+
+namespace skein {
+
+namespace {
+
+int fail(std::string_view text) {
+  fmt::print(stderr, "{}\n", text);
+  return 1;
+}
+
+// A caller that starts the program as redis-server reads the version of redis from this line.
+void show_version(std::string_view program) {
+  const std::string build = fmt::format("sha={}:{} malloc={} bits=64 build=", kBuildInfo.commit,
+                                        kBuildInfo.modified ? 1 : 0, allocator_name());
+  const std::string id = build_id(kBuildInfo);
+  if (program.substr(program.rfind('/') + 1) == "redis-server") {
+    fmt::print("Redis server v={} {}skein-{}-{}\n", kDefaultCompat.version, build, SKEIN_VERSION, id);
+  } else {
+    fmt::print("Skein server v={} (compatible with Redis server v={}) {}{} time={}\n", SKEIN_VERSION,
+               kDefaultCompat.version, build, id, kBuildInfo.time);
+  }
+}
+
+int show_system_check() {
+  bool fine = true;
+  for (const auto& check : check_system(read_system_facts())) {
+    fmt::print("[{}]...{}\n", check.name, check.trouble.empty() ? "OK" : "WARNING:\n" + check.trouble);
+    fine = fine && check.trouble.empty();
+  }
+  return fine ? 0 : 1;
+}
+
+// If the kernel overcommits memory, a size that is too large kills the process instead of failing here.
+int try_memory(std::size_t megabytes) {
+  constexpr std::size_t kWordsPerMegabyte = 1024 * 1024 / sizeof(std::uint64_t);
+  if (megabytes == 0 || megabytes > SIZE_MAX / (1024 * 1024))
+    return fail("--test-memory needs a number of megabytes");
+  std::unique_ptr<std::uint64_t[]> words(new (std::nothrow) std::uint64_t[megabytes * kWordsPerMegabyte]);
+  if (words == nullptr)
+    return fail(fmt::format("Could not allocate {} megabytes for the memory test", megabytes));
+  const std::span<volatile std::uint64_t> all(words.get(), megabytes * kWordsPerMegabyte);
+  const auto fault = test_memory(all, [](std::string_view step) {
+    fmt::print("{}\n", step);
+    std::fflush(stdout);
+  });
+  if (!fault) {
+    fmt::print("{} megabytes passed the memory test\n", megabytes);
+    return 0;
+  }
+  return fail(fmt::format("*** MEMORY FAULT: the word at byte {} was written as {:016x} and read as {:016x}",
+                          fault->word * sizeof(std::uint64_t), fault->wrote, fault->read));
+}
+
+}  // namespace
+
+int run_program(int argc, char** argv) {
+  const std::vector<std::string> words(argv, argv + argc);
+  if (const auto checked = run_check(words)) return *checked;
+  prepare_title(argc, argv);
+  auto command_line = parse_command_line(words);
+  if (!command_line) return fail(command_line.error().message());
+  if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
+  std::optional<std::string> standard_input;
+  if (command_line->config_from_stdin) {
+    auto text = read_config_text(STDIN_FILENO, "");
+    if (!text) return fail(text.error().within("standard input").message());
+    standard_input = std::move(*text);
+  }
+  switch (command_line->task) {
+    case CommandLine::Task::kShowVersion: show_version(words[0]); return 0;
+    case CommandLine::Task::kShowHelp: fmt::print("{}", help_text(words[0])); return 0;
+    case CommandLine::Task::kCheckSystem: return show_system_check();
+    case CommandLine::Task::kCheckConfig: return run_config_check(*command_line, standard_input);
+    case CommandLine::Task::kCheckTakeover: return run_takeover_check(*command_line, standard_input);
+    case CommandLine::Task::kBackup:
+    case CommandLine::Task::kRestore: return run_backup_task(*command_line, standard_input);
+    case CommandLine::Task::kTestMemory: return try_memory(command_line->test_megabytes);
+    case CommandLine::Task::kServe: break;
+  }
+  const auto code = serve(words[0], kBuildInfo, std::move(*command_line), std::move(standard_input));
+  return code ? *code : fail(code.error().message());
+}
+
+}  // namespace skein
+
+int main(int argc, char** argv) { return skein::run_program(argc, argv); }
