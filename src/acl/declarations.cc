@@ -39,7 +39,8 @@ std::vector<std::string_view> split_at(char separator, std::string_view text) {
   }
 }
 
-// The ACL file knows no quotes, and words stand apart by single blanks. Its errors are redis's to the byte.
+// Parses an ACL file line by line. The format has no quoting, and single spaces separate the rules. Error
+// messages match Redis's exactly.
 class UserFileReader {
  public:
   UserFileReader(std::string_view file, RuleContext context) : file_(file), context_(context) {}
@@ -77,7 +78,7 @@ class UserFileReader {
     bool has_told_a_fault = false;
     for (const std::string& rule : joined.rules) {
       const RuleFault fault = apply_rule(user, rule, context_);
-      // Any other rule that is wrong may be a password, and is not shown.
+      // Quote the rule only if it names an unknown command. Other invalid rules may contain a password.
       if (fault == RuleFault::kUnknownName) {
         errors += fmt::format("{}:{}: Error in applying operation '{}': {}. ", file_, number_, rule,
                               text_of(fault));
@@ -93,7 +94,7 @@ class UserFileReader {
   int number_ = 0;
 };
 
-// The words behind `user` in a configuration.
+// Parses the arguments of a `user` directive: the user name, followed by its ACL rules.
 Result<User> read_user_line(const std::vector<std::string>& line, const RuleContext& context) {
   const std::vector<std::string_view> words(line.begin() + 1, line.end());
   if (!is_one_word(line[0])) return Error("Spaces not allowed in ACL usernames");

@@ -1,4 +1,4 @@
-// A user as rules. Each description is read back to the same rights, here and by redis-server.
+// Formats a user as ACL rules. Both Skein and redis-server parse the output back to the same permissions.
 #include <skein/acl/rules.h>
 
 #include <fmt/ranges.h>
@@ -17,7 +17,7 @@ RuleList key_rules(const Selector& selector) {
   if (selector.has_all_keys) return {"~*"};
   RuleList rules;
   for (const KeyPattern& pattern : selector.keys) {
-    // No pattern is taken behind "~*".
+    // The parser rejects patterns after "~*", so write "%RW~*" if more patterns follow.
     const bool would_end_the_list = pattern.text == "*" && &pattern != &selector.keys.back();
     const char* const rights = pattern.rights == key_right::kRead    ? "%R~"
                                : pattern.rights == key_right::kWrite ? "%W~"
@@ -49,7 +49,8 @@ RuleList selector_rules(const Selector& selector) {
   return rules;
 }
 
-// Between parentheses quotes have a meaning, and a word that ends with a parenthesis ends the selector.
+// Formats a selector. Rules that contain quotes or end with ')' are quoted, because the parser would
+// otherwise treat those characters as syntax.
 std::string in_parentheses(RuleList rules) {
   for (std::string& rule : rules) {
     if (rule.ends_with(')') || rule.find_first_of("\"'") != std::string::npos) rule = quote(rule);

@@ -1,4 +1,5 @@
-// Applies command/table/overlaps.h to ACL rules.
+// Handles ACL rules that deny a command but not a newer command with similar access. The pairs of commands
+// are listed in command/table/overlaps.h.
 #include <fmt/format.h>
 
 #include <skein/acl/rules.h>

@@ -5,7 +5,7 @@
 namespace skein {
 
 void RefusalLog::add(const Refusal& refusal, Now now, std::size_t most) {
-  // Both as in redis.
+  // As in Redis, a denial is merged only with one of the 10 newest entries, and only within 60 seconds.
   constexpr std::size_t kEntriesCompared = 10;
   constexpr seconds kRecent{60};
 

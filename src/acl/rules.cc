@@ -15,7 +15,7 @@ bool is_digest(std::string_view text) {
   return text.size() == kCharacters && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-// >password and #digest add one, <password and !digest take one away.
+// Adds a password for the rules >password and #hash, or removes one for <password and !hash.
 RuleFault change_passwords(User& user, char sign, std::string_view text) {
   const bool is_plain = sign == '>' || sign == '<';
   if (!is_plain && !is_digest(text)) return RuleFault::kBadDigest;
@@ -81,7 +81,7 @@ User new_user(std::string_view name, const RuleContext& context) {
 
 RuleFault apply_rule(User& user, std::string_view rule, const RuleContext& context) {
   const auto is = [&](std::string_view word) { return equals_ignore_case(rule, word); };
-  // Two blanks in a row of the ACL file have an empty rule between them.
+  // Consecutive spaces in the ACL file produce an empty rule, which is ignored.
   if (rule.empty()) return RuleFault::kNone;
   if (is("on") || is("off")) {
     user.is_on = is("on");

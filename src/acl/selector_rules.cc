@@ -23,7 +23,7 @@ KeyPattern key_pattern(std::string_view text, std::uint8_t rights) {
           .rights = rights};
 }
 
-// Of "R", "W", "RW" or "WR" in any case; 0 of anything else.
+// Parses "R", "W", "RW" or "WR", ignoring case, into permission bits. Returns 0 for invalid input.
 std::uint8_t parse_key_rights(std::string_view letters) {
   std::uint8_t rights = 0;
   for (const char letter : to_upper(letters)) {
@@ -34,7 +34,7 @@ std::uint8_t parse_key_rights(std::string_view letters) {
   return rights;
 }
 
-// ~pattern, %R~pattern, %W~pattern
+// Applies a rule of the form ~pattern, %R~pattern, %W~pattern or %RW~pattern.
 RuleFault add_key_pattern(Selector& selector, std::string_view rule) {
   if (selector.has_all_keys) return RuleFault::kKeyBehindAllKeys;
   const std::size_t tilde = std::min(rule.find('~'), rule.size());
@@ -67,7 +67,7 @@ void set_all_commands(Selector& selector, bool allowed) {
   selector.command_rules.clear();
 }
 
-// With its subcommands. False: nothing has changed.
+// Allows or denies a command and all of its subcommands. Returns whether the selector changed.
 bool set_command(Selector& selector, const Command& command, bool allowed) {
   bool changed = selector.commands[command.index] != allowed;
   selector.commands[command.index] = allowed;
@@ -77,7 +77,8 @@ bool set_command(Selector& selector, const Command& command, bool allowed) {
   return changed;
 }
 
-// An earlier rule about the same name, or about a part of it, has no effect left.
+// Appends a rule to the selector's list, and drops the earlier rules that it supersedes: those for the same
+// name or its subcommands.
 void note_rule(Selector& selector, bool allowed, const std::string& name) {
   const std::string parts = name + "|";
   std::erase_if(selector.command_rules, [&](std::string_view rule) {
@@ -116,7 +117,8 @@ RuleFault allow_first_argument(Selector& selector, const Command& command, std::
   return RuleFault::kNone;
 }
 
-// Module commands are known only by their prefix, so the rest of the name has to be safe to save.
+// Returns whether `name` is a known Redis, Valkey or module command that Skein lacks. Module commands match
+// by prefix only, so also check that all characters are safe to write to an ACL file.
 bool names_later_command(std::string_view name) {
   return find_later_command(name) != nullptr &&
          to_lower(name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-|") == std::string::npos;
@@ -129,7 +131,8 @@ bool has_rule_for_later_subcommand(const Selector& selector, const Command& cont
   });
 }
 
-// The text behind the sign: a category, a command, a subcommand, or a command with its first argument.
+// Applies a +name or -name rule. `name` is a category, a command, a subcommand, or a command with its first
+// argument.
 RuleFault set_commands(Selector& selector, std::string_view name, bool allowed, const RuleContext& context) {
   const CommandTable& commands = context.commands;
   if (name.starts_with('@')) return set_category(selector, name.substr(1), allowed, commands);
@@ -139,7 +142,8 @@ RuleFault set_commands(Selector& selector, std::string_view name, bool allowed, 
       note_rule(selector, allowed, command->name);
     return RuleFault::kNone;
   }
-  // The rule has no effect here. It is kept so that the saved file means the same to the server it came from.
+  // A rule for a command that Skein lacks has no effect. Keep it anyway, so that the saved ACL file still
+  // means the same to the Redis or Valkey server that it came from.
   if (names_later_command(name)) {
     note_rule(selector, allowed, to_lower(name));
     return RuleFault::kNone;
@@ -188,7 +192,7 @@ RuleFault apply_selector_rule(Selector& selector, std::string_view rule, const R
     const RuleFault fault = set_commands(selector, rule.substr(1), rule[0] == '+', context);
     inherit_denials(selector, context.commands);
     return fault;
-  } else if (!is("alldbs")) {  // Valkey 9.1 writes it for each user who is not confined to some databases
+  } else if (!is("alldbs")) {  // Valkey 9.1 writes `alldbs` for users with access to all databases.
     return RuleFault::kSyntax;
   }
   return RuleFault::kNone;

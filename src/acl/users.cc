@@ -11,7 +11,7 @@ namespace skein {
 
 namespace {
 
-// Of a user's description, whose words stand apart by one blank.
+// Returns a line in ACL LIST format with `nopass` and all password hashes removed.
 std::string without_passwords(std::string_view text) {
   std::string rest;
   while (!text.empty()) {
@@ -48,7 +48,7 @@ bool Users::remove(std::string_view name) {
   const auto found = by_name_.find(name);
   if (found == by_name_.end()) return false;
   found->second->selectors.assign(1, Selector{});
-  // Users that come and go must leave nothing behind.
+  // Record the deletion only for users declared in a file, so that temporary users do not leak memory.
   if (declared_.contains(name)) {
     changed_.insert(found->first);
   } else {
@@ -86,7 +86,7 @@ Users::Reread Users::take_changed(DeclaredUsers declared) {
       reread.kept.push_back(name);
       continue;
     }
-    // A new `requirepass` changes the password alone, as it does by CONFIG SET.
+    // If only `requirepass` was edited, change the password and keep the other rules, as CONFIG SET does.
     const bool is_by_requirepass = name == kDefaultUserName && !declared.names_default;
     if (is_by_requirepass && without_passwords(before.at(name)) == without_passwords(wanted)) {
       User changed = *holds;

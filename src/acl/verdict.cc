@@ -17,10 +17,10 @@ using CallWords = std::span<const std::string_view>;
 using Lack = Verdict::Lack;
 
 bool matches(const KeyPattern& pattern, std::string_view key) {
-  // In redis's rules no wildcard stands for an empty name.
+  // As in Redis, wildcards in an ACL pattern do not match the empty key.
   if (key.empty()) return pattern.text.empty();
   if (key.size() < pattern.literal) return false;
-  // Byte by byte, as prefixes are short and mostly differ early.
+  // Compare with a simple loop, because prefixes are short and usually differ in the first bytes.
   for (std::size_t i = 0; i < pattern.literal; ++i) {
     if (key[i] != pattern.text[i]) return false;
   }
@@ -29,8 +29,8 @@ bool matches(const KeyPattern& pattern, std::string_view key) {
   return glob_match(std::string_view(pattern.text).substr(pattern.literal), key.substr(pattern.literal));
 }
 
-// A use that neither shows nor changes the value (EXISTS, STRLEN) needs no right in particular: any pattern
-// will do.
+// Commands that neither return nor modify the value (EXISTS, STRLEN) need no read or write permission, so any
+// matching pattern allows them.
 bool allows_key(const Selector& selector, std::string_view key, std::uint32_t use) {
   if (selector.has_all_keys || (use & key_use::kNotKey) != 0) return true;
   const int needed =
@@ -42,7 +42,7 @@ bool allows_key(const Selector& selector, std::string_view key, std::uint32_t us
   return false;
 }
 
-// A pattern may be listened to where a rule has the very same one.
+// As in Redis, a PSUBSCRIBE pattern is allowed only if it is identical to one of the ACL channel patterns.
 bool allows_channel(const Selector& selector, std::string_view channel, bool is_pattern) {
   return selector.has_all_channels || std::ranges::any_of(selector.channels, [&](const std::string& allowed) {
            return is_pattern || channel.empty() ? allowed == channel : glob_match(allowed, channel);
@@ -72,13 +72,13 @@ Verdict judge_by_selector(const Selector& selector, const Command& command, Call
   return {};
 }
 
-// Not inlined: the short way of judge_call would pay for its frame.
+// Kept out of line so that the fast path of judge_call() does not set up this function's stack frame.
 [[gnu::noinline]] Verdict judge_by_selectors(std::span<const Selector> selectors, const Command& command,
                                              CallWords arguments) {
   std::vector<FoundKey> keys;
   FoundChannels channels;
   if (command.takes(arguments.size())) {
-    // A call whose keys cannot be found uses none: its handler refuses it.
+    // If malformed arguments prevent key extraction, check no keys. The command's handler will reject them.
     if (!find_keys(command, arguments, keys)) keys.clear();
     channels = find_channels(command, arguments);
   } else if (command.first_key_use != 0 && command.first_key < arguments.size()) {
@@ -103,8 +103,8 @@ bool reads_all_keys(const Selector& selector) {
 }  // namespace
 
 Verdict judge_call(const User& user, const Command& command, CallWords arguments) {
-  // Most calls have one key and are allowed, also for the most that their command may do with it (SET ...
-  // GET).
+  // Fast path for single-key commands: skip key extraction if the user has every permission that the command
+  // could need (for SET, that includes read access for its GET option).
   if (command.single_key && command.first_key < arguments.size() &&
       command.traits.channels == NamedChannels::kNone) {
     for (const Selector& selector : user.selectors) {

@@ -9,7 +9,7 @@ namespace skein {
 
 namespace {
 
-// Beyond it the clock would wrap round.
+// Timeouts are capped at 100 years so that the deadline cannot overflow the monotonic clock.
 constexpr milliseconds kLongest = std::chrono::hours{24 * 365 * 100};
 
 // Replies with an error if the deadline would not fit in 64 bits of Unix time.
@@ -29,7 +29,7 @@ std::optional<MonoTime> read_timeout(Call& call, std::size_t position) {
   }
   const long double wanted = std::ceil(*given * 1000);
   if (refuses_as_overflow(call, wanted)) return std::nullopt;
-  // A timeout that 64 bits cannot hold is refused by redis as if it were below zero.
+  // Like Redis, report a timeout that overflows 64 bits as negative.
   if (!(wanted >= 0 && wanted < 0x1p63L)) {
     call.reply.error(errors::kNegativeTimeout);
     return std::nullopt;

@@ -21,7 +21,7 @@ void OddNumbers::propagate_in_decimal(Call& call) const {
   for (const std::size_t position : positions_) {
     std::string& text = texts[position];
     const bool is_excluded = text.starts_with('(');
-    // fmt's shortest form is read back as the same double.
+    // No precision is lost, because fmt prints the shortest text that parses back to the same double.
     text = fmt::format("{}{}", is_excluded ? "(" : "",
                        std::strtod(text.c_str() + (is_excluded ? 1 : 0), nullptr));
   }

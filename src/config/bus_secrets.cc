@@ -9,10 +9,10 @@
 namespace skein {
 
 Result<std::vector<std::string>> parse_bus_secrets(std::string_view text) {
-  // A secret can be searched for offline, with one recorded packet.
+  // A short secret could be brute-forced offline from a single captured packet.
   constexpr std::size_t kShortest = 16;
   constexpr std::string_view kBetween = " \t\r\n";
-  // The nodes would differ in what nobody sees.
+  // Strip a byte order mark, which would make secrets that look identical differ between nodes.
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   std::vector<std::string> secrets;
   for (std::size_t at = text.find_first_not_of(kBetween); at != std::string_view::npos;

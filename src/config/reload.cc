@@ -11,7 +11,8 @@ namespace skein {
 
 namespace {
 
-// Each class of client-output-buffer-limit has a line of its own, of which only the changed ones act.
+// Merges an edit of client-output-buffer-limit into the running value. Only the client classes that were
+// edited in the file change.
 std::string merge_output_limits(const std::string& before, const std::string& wanted,
                                 const std::string& holds) {
   constexpr std::size_t kWordsOfClass = 4;
@@ -29,15 +30,15 @@ std::string merge_output_limits(const std::string& before, const std::string& wa
   return fmt::format("{}", fmt::join(merged, " "));
 }
 
-// Returns the running values without those that do not belong in the file: replicas lower `oldest-peer`, and
-// in a cluster nodes.conf names the primary.
+// Returns the running configuration without the values that the server sets automatically: `oldest-peer` as
+// lowered for an old replica, and `replicaof` in cluster mode, where nodes.conf records the primary.
 Config configured_values(Config config) {
   config.found_oldest_peer(PeerAge::kCurrent);
   if (config->cluster_enabled) config.found_primary({});
   return config;
 }
 
-// `text` must come from Config::text().
+// Sets a directive to a value previously returned by Config::text(), which is known to be valid.
 void restore_value(Config& config, const Directive& row, const std::string& text) {
   (void)config.set(row, row.name == "replicaof" && text.empty() ? "no one" : text);
 }

@@ -1,4 +1,4 @@
-// What a Sentinel keeps in its configuration file, or beside it.
+// Saves a Sentinel's state in its configuration file, or in a separate state file if that is not writable.
 #include <skein/base/text.h>
 #include <skein/config/rewrite.h>
 
@@ -16,8 +16,8 @@ namespace {
 
 using Statement = std::vector<std::string>;
 
-// Statements with the same subject may take each other's line: the setting, and whose it is. A value alone
-// follows the name of a setting that is for all.
+// Returns the key that matches a `sentinel` directive to its existing line: the option name, plus the
+// primary's name unless the option is global.
 std::string subject_of(const Statement& statement) {
   std::string subject = to_lower(statement.front());
   if (statement.size() > 2) subject += " " + statement[1];
@@ -30,7 +30,8 @@ bool is_plain(const std::string& word) {
   });
 }
 
-// Nobody says what is the default; who has it in his file keeps it there, as redis-sentinel does.
+// Returns whether a global option has its default value. Such a line is never added to the file, but an
+// existing one is preserved, as redis-sentinel does.
 bool holds_by_default(const std::pair<std::string, std::string>& setting) {
   const std::pair<std::string, std::string> defaults[] = {{"deny-scripts-reconfig", "yes"},
                                                           {"resolve-hostnames", "no"},
@@ -49,8 +50,8 @@ std::string line_of(const Statement& statement) {
   return line;
 }
 
-constexpr std::string_view kGiven = "#given ";  // before a line that the configuration had
-constexpr std::string_view kEnd = "#end";       // a file without it was cut
+constexpr std::string_view kGiven = "#given ";  // Marks a line copied from the configuration file.
+constexpr std::string_view kEnd = "#end";       // The last line of the state file, used to detect truncation.
 
 using BySubject = std::map<std::string, std::vector<Statement>>;
 
@@ -60,7 +61,7 @@ BySubject by_subject(const std::vector<Statement>& statements) {
   return sorted;
 }
 
-// Whose setting a statement is; empty: everybody's.
+// Returns the name of the primary that a directive applies to, or "" for a global option.
 std::string_view shard_of(const Statement& statement) {
   return statement.size() > 2 ? std::string_view(statement[1]) : std::string_view();
 }
@@ -79,12 +80,12 @@ std::string write_sentinel_state(const std::vector<Statement>& given,
 
 namespace {
 
-// monitor <name> <host> <port> <quorum>
+// Returns whether the directive has the form `monitor <name> <host> <port> <quorum>`.
 bool is_monitor(const Statement& statement) {
   return statement.size() == 5 && equals_ignore_case(statement[0], "monitor");
 }
 
-// Which of the configuration's settings have changed since the state was kept.
+// Detects which directives were edited in the configuration file since the state file was saved.
 class Changes {
  public:
   Changes(const std::vector<Statement>& then, const std::vector<Statement>& now)
@@ -98,7 +99,8 @@ class Changes {
     return here->second != there->second;
   }
 
-  // Its line says where a primary is, which failovers change, and the quorum, which they do not.
+  // Returns the configured quorum of a `monitor` line, unless the line's address was edited. Editing only the
+  // quorum must not discard an address that was learned from a failover.
   [[nodiscard]] std::optional<std::string> new_quorum(const Statement& monitor) const {
     const auto there = then_.find(subject_of(monitor));
     const auto here = now_.find(subject_of(monitor));
@@ -114,7 +116,7 @@ class Changes {
   const BySubject now_;
 };
 
-// What has been learnt about a primary that is elsewhere now.
+// Returns whether the directive holds discovered state that becomes stale if the primary's address is edited.
 bool is_of_place(const Statement& statement) {
   return equals_ignore_case(statement[0], "config-epoch") ||
          equals_ignore_case(statement[0], "known-replica") || is_own(statement);
@@ -140,7 +142,7 @@ Result<std::vector<Statement>> merge_sentinel_state(std::string_view kept,
   }
   const Changes changes(given_then, given);
   std::vector<Statement> merged;
-  std::set<std::string_view> moved;  // by the operator
+  std::set<std::string_view> moved;  // Primaries whose address the operator has edited.
   for (const Statement& statement : learnt) {
     if (!changes.has(statement)) {
       merged.push_back(statement);
@@ -158,7 +160,7 @@ Result<std::vector<Statement>> merge_sentinel_state(std::string_view kept,
     if (changes.has(statement) && !(is_monitor(statement) && changes.new_quorum(statement)))
       merged.push_back(statement);
   }
-  // Of a primary that is watched no longer nothing is left.
+  // Drop all directives for primaries that are no longer monitored.
   const auto is_watched = [&](std::string_view shard) {
     return std::any_of(merged.begin(), merged.end(), [&](const Statement& statement) {
       return equals_ignore_case(statement.front(), "monitor") && shard_of(statement) == shard;

@@ -25,8 +25,9 @@ bool has_digest(std::span<const std::string> rules) {
   return std::ranges::any_of(rules, [](const std::string& rule) { return rule.starts_with('#'); });
 }
 
-// Redis's CONFIG REWRITE writes such a line into every file, and a `requirepass` that is added later is to
-// hold. Redis 6.0 wrote no rule about channels; one who may do all commands could give himself those anyway.
+// Returns whether a `user default` line only restates the defaults. Redis's CONFIG REWRITE adds such a line
+// to every file, and it must not override a `requirepass` that is added later. `&*` is optional because Redis
+// 6.0 did not write it, and a user with +@all could grant it to itself anyway.
 bool adds_nothing_to_requirepass(std::string_view name, std::span<const std::string> rules,
                                  std::string_view requirepass) {
   if (name != "default") return false;
@@ -61,7 +62,7 @@ std::string user_line(const std::string& name, const std::vector<std::string>& r
   return line + "\n";
 }
 
-// By name, the lines that are to stand in the file.
+// Returns the lines that CONFIG REWRITE should write for each user, keyed by user name.
 std::map<std::string, std::string> wanted_user_lines(std::string_view old_text, const PresentUsers& users,
                                                      const std::vector<UserLine>& elsewhere,
                                                      std::string_view requirepass) {
@@ -69,7 +70,7 @@ std::map<std::string, std::string> wanted_user_lines(std::string_view old_text, 
   for (auto [name, rules] : users.rules) {
     if (adds_nothing_to_requirepass(name, rules, requirepass)) {
       if (requirepass.empty() ? has_nopass(rules) : has_digest(rules)) continue;
-      // This user lacks the password of `requirepass`, and the next start must not give it that.
+      // The user lacks the `requirepass` password. Add `resetpass` so that it does not gain it on restart.
       rules.insert(rules.begin(), "resetpass");
     }
     lines[name] = user_line(name, rules);
@@ -85,8 +86,8 @@ std::map<std::string, std::string> wanted_user_lines(std::string_view old_text, 
   return lines;
 }
 
-// The lines that are about no user, and in place of each `user` line the text that `in_place_of` gives for
-// its name.
+// Copies `old_text`, replacing each `user` line with `in_place_of(name)` and dropping the marker comments of
+// earlier rewrites.
 template <typename InPlaceOf>
 std::string replace_user_lines(std::string_view old_text, InPlaceOf&& in_place_of) {
   std::string text;
@@ -126,7 +127,8 @@ CountingUserLines counting_user_lines(std::vector<UserLine> lines, std::string_v
   if (!says(std::string(kInsteadOfUser))) return {std::move(lines), std::move(warnings)};
   std::erase_if(lines,
                 [&](const UserLine& line) { return line.is_elsewhere && says(comment_against(line)); });
-  // A line elsewhere that has been edited since the comment was written is the newer one.
+  // If an overridden line in an included file or on the command line has been edited since CONFIG REWRITE,
+  // the edit takes precedence over the saved rules.
   std::set<std::string> edited;
   for (const UserLine& line : lines) {
     if (!line.is_elsewhere || !says(comment_about(line.name()))) continue;

@@ -1,5 +1,5 @@
-// Records the calls that SLOWLOG, LATENCY, COMMANDLOG, CLUSTER SLOT-STATS and HOTKEYS want to see. Most calls
-// never get here; see stats/traffic_stats.h.
+// Records commands for SLOWLOG, LATENCY, COMMANDLOG, CLUSTER SLOT-STATS and HOTKEYS. Most commands skip this
+// slow path; see stats/traffic_stats.h.
 #include <skein/dispatch/dispatcher.h>
 
 #include <fmt/format.h>

@@ -18,7 +18,7 @@ NestedCalls::NestedCalls(Dispatcher& dispatcher, Call& caller)
 NestedCalls::~NestedCalls() {
   if (effects_ != nullptr) {
     effects_->end_unit();
-    // The calls' effects get their places in the stream only here. Without any there is nothing to wait for.
+    // The writes get their replication offsets only now. If there were any, record the offset for WAIT.
     if (effects_->position() != begins_at_) caller_.session.written = effects_->position();
   }
   --dispatcher_.depth_;
@@ -57,7 +57,7 @@ bool NestedCalls::refuses_by_rights(const Command& command, std::span<const std:
 
 void run_transaction(Dispatcher& dispatcher, Call& exec) {
   Session& session = exec.session;
-  // The transaction stays the session's until its calls have run: CLIENT INFO shows it.
+  // Stop queuing, but keep the transaction until its commands have run, because CLIENT INFO reports it.
   session.shut(gate::kMulti, false);
   const auto& calls = session.transaction->calls;
   exec.reply.array(calls.size());

@@ -20,7 +20,8 @@ bool is_for_what_keys_hold(const FailedCall& failed) {
   };
   if (!error.starts_with("ERR")) return true;
   if (failed.command->traits.compiles) return !is_among(errors::kOfLibraryWords);
-  // INCR and its relatives say this of a value; all other commands say it of an argument.
+  // For string commands such as INCR, these errors refer to the stored value. For all others, they refer to
+  // an argument.
   if (error == errors::kNotInteger || error == errors::kNotFloat)
     return failed.command->spec->group == Group::kString;
   return is_among(errors::kOfKeys);
@@ -35,7 +36,7 @@ bool is_passed_over(std::span<const std::string_view> words) {
            });
   };
   if (!is_at(0, {"cluster"}) || !is_at(1, {"syncslots"})) return false;
-  if (is_at(2, {"conf"})) return is_at(3, {"slot-info"});  // Redis
+  if (is_at(2, {"conf"})) return is_at(3, {"slot-info"});  // This form is sent by Redis.
   return is_at(2, {"ack", "snapshot-eof", "paused", "failover-granted"});
 }
 
@@ -43,7 +44,7 @@ bool names_producer(const Prepared& request) {
   const auto is_option = [](std::string_view word) {
     return equals_ignore_case(word, "idmp") || equals_ignore_case(word, "idmpauto");
   };
-  // A producer, an id, a field and a value follow the option.
+  // At least four arguments follow the option: a producer, an ID, a field and a value.
   const auto words = request.arguments;
   return request.command->spec->group == Group::kStream && words.size() > 6 &&
          std::any_of(words.begin() + 2, words.end() - 4, is_option);
@@ -54,9 +55,8 @@ std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
   if (command == nullptr) return fmt::format("unknown command {}", quote(request.arguments[0].substr(0, 64)));
   if (!command->takes(request.arguments.size()))
     return fmt::format("wrong number of arguments for '{}'", command->name);
-  // A command that may not stand in a transaction turns the connection into something else, or ends the node.
-  // An administrator's command (DEBUG, CONFIG, REPLICAOF) is never handed on, and the gates that guard it are
-  // not asked here.
+  // Commands that are forbidden in MULTI would change the connection's mode or stop the server. Admin
+  // commands (DEBUG, CONFIG, REPLICAOF) are never propagated, and would bypass their access checks here.
   const bool is_administrators =
       command->is(flag::kAdmin) && !command->is(flag::kWrite) && !command->traits.is_for_replicas;
   if (command->is(flag::kNoMulti) || is_administrators) return fmt::format("'{}', {}", command->name, nobody);
@@ -70,7 +70,7 @@ FailureVerdict judge_failure(const FailedCall& failed) {
   if (command.traits.is_for_replicas) return FailureVerdict::kHarmless;
   if (command.is(flag::kWrite))
     return is_for_what_keys_hold(failed) ? FailureVerdict::kDataDiffer : FailureVerdict::kNotUnderstood;
-  // Behind a SELECT that has failed, writes would go to another database.
+  // A failed SELECT is not harmless, because the following writes would go to the wrong database.
   return command.changes_connection ? FailureVerdict::kNotUnderstood : FailureVerdict::kHarmless;
 }
 

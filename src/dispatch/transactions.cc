@@ -10,7 +10,7 @@ namespace skein {
 void queue_in_transaction(Session& session, const Command& command,
                           std::span<const std::string_view> arguments) {
   Transaction& transaction = *session.transaction;
-  // A transaction that cannot succeed any more need not keep its calls.
+  // Do not store the command if EXEC is already certain to fail.
   if (!transaction.refused && !session.dirty_watch) {
     const std::size_t had_room = transaction.calls.capacity();
     OwnedCall& call = transaction.calls.emplace_back();

@@ -10,7 +10,7 @@ namespace skein {
 
 namespace {
 
-// Of the channels on which it is told what happens to keys.
+// The common prefix of the __keyspace@ and __keyevent@ notification channels.
 constexpr std::string_view kKeyEvents = "__key";
 
 bool hears_key_events(const Channel& channel) {
@@ -63,7 +63,7 @@ void Channels::subscribe(Session& session, ChannelKind kind, std::string_view na
   session.judge_listening();
 }
 
-// Whoever stood last takes the free place, so that a channel of many is left at once.
+// Removes a subscriber in constant time, by moving the channel's last subscriber into its position.
 void Channels::leave(Session& session, Channel& channel) {
   auto& own = session.subscriptions->of(channel.kind);
   const auto at = own.find(&channel);

@@ -17,7 +17,7 @@ struct Notice {
   std::string_view name;
 };
 
-// In the order of KeyEvent.
+// This table is indexed by KeyEvent, so its rows must follow the order of that enum.
 constexpr Notice kNotices[] = {
     {KeyEvent::kSet, kNotifyString, "set"},
     {KeyEvent::kIncrby, kNotifyString, "incrby"},
@@ -109,7 +109,7 @@ void KeyNotices::set(std::uint32_t classes) {
 }
 
 void KeyNotices::on_changed(const KeyChange& change) {
-  // The text is made for somebody alone.
+  // Skip building the notification if there are no local or remote subscribers.
   const bool is_heard_elsewhere = elsewhere_ != nullptr && elsewhere_->has_listeners();
   if (is_silent_ || (!channels_.has_listeners() && !is_heard_elsewhere)) return;
   if (hidden_ != nullptr && hidden_->has(change.key.slot)) return;

@@ -12,7 +12,7 @@ namespace skein {
 
 namespace {
 
-// Of a unix socket the path, without the port that it is given elsewhere.
+// Returns the client's address for MONITOR. A Unix socket is shown as "unix:<path>", without a port suffix.
 std::string shown_address(const Session& session) {
   if (!session.unix_socket) return session.address;
   return "unix:" + session.address.substr(0, session.address.rfind(':'));
@@ -35,7 +35,7 @@ void Monitors::forget(Session& session) {
   if (sessions_.empty()) calls_.stop(*this);
 }
 
-// What an operator does is shown to nobody.
+// As in Redis, MONITOR does not show admin commands.
 void Monitors::on_called(const Call& call) {
   if (!call.command.is(flag::kAdmin | flag::kSkipMonitor)) show(call);
 }

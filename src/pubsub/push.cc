@@ -11,8 +11,8 @@ namespace skein {
 
 namespace {
 
-// More than a pipeline of ordinary messages takes. A client that does not read keeps that much though it is
-// owed little; its socket has taken more by then.
+// The size of a shared message buffer, enough for a typical pipeline of messages. A slow subscriber can pin a
+// whole buffer with one pending message, but its socket buffer already holds more than that.
 constexpr std::size_t kRoom = 32 * 1024 - 1;
 
 void append_number(std::string& to, char kind, std::size_t value) {
@@ -21,7 +21,7 @@ void append_number(std::string& to, char kind, std::size_t value) {
   to += "\r\n";
 }
 
-// At most.
+// Returns an upper bound on the size of the message in RESP.
 std::size_t size_of(std::initializer_list<std::string_view> words) {
   constexpr std::size_t kHead = 24;
   std::size_t size = kHead;
@@ -34,13 +34,13 @@ std::size_t size_of(std::initializer_list<std::string_view> words) {
 Pushes::Place Pushes::write(std::size_t form, std::initializer_list<std::string_view> words) {
   const std::size_t size = size_of(words);
   SharedText text = recent_[form];
-  // Ours and the one here: everybody has sent what stands there.
+  // If only `recent_` and `text` reference the buffer, all its messages have been sent and it can be reused.
   if (text.users() == 2) text.writable().clear();
   if (text.room() < size) {
     std::string bytes;
     bytes.reserve(std::max(size, kRoom));
     text = SharedText(std::move(bytes));
-    // A large text is freed when it has been sent.
+    // Do not keep an oversized buffer for reuse, so that it is freed as soon as its message is sent.
     if (size <= kRoom) recent_[form] = text;
   }
   std::string& bytes = text.writable();

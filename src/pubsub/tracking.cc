@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kChannel = "__redis__:invalidate";
 
 constexpr std::size_t kMany = 16;
-constexpr std::size_t kSparse = 8;  // buckets for each key
+constexpr std::size_t kSparse = 8;  // The tracking table shrinks above this many buckets per key.
 
 }  // namespace
 
@@ -77,7 +77,7 @@ void Tracking::on_called(const Call& call) {
     remember_keys(call);
     if (call.is_of_script() && call.compat().tracks_declared_keys) remember_keys(*call.caller);
   }
-  // CLIENT CACHING, said of the next call, holds for a whole transaction.
+  // CLIENT CACHING applies only to the next command, but a whole transaction or script counts as one.
   if (call.origin == CallOrigin::kClient && call.session.transaction == nullptr)
     tracking->end_caching(call.command.container);
 }
@@ -95,13 +95,13 @@ void Tracking::remember(std::uint64_t session, const KeyRef& key) {
   Readers& readers = at->second;
   const auto place = std::lower_bound(readers.begin(), readers.end(), session);
   if (place != readers.end() && *place == session) return;
-  // Before there are twice as many: those that have gone make room.
+  // Remove disconnected clients from the vector before it has to grow.
   if (readers.size() == readers.capacity() && readers.size() >= kMany) {
     items_ -= std::erase_if(readers, [this](std::uint64_t id) { return sessions_.find(id) == nullptr; });
   }
   readers.insert(std::lower_bound(readers.begin(), readers.end(), session), session);
   ++items_;
-  // More than one, so that it ends.
+  // Clean up several keys for each one added, so that an oversized table eventually shrinks to its limit.
   forget_some(8);
 }
 
@@ -113,9 +113,9 @@ void Tracking::forget_some(std::size_t most) {
   }
 }
 
-// Any, as nobody knows which will be read again.
+// Evicts a random key from the tracking table and sends its invalidation messages.
 void Tracking::forget_any() {
-  // Empty buckets would be looked at in vain.
+  // Shrink a sparse table first, so that the search below does not scan many empty buckets.
   if (readers_.bucket_count() > kSparse * (readers_.size() + kMany)) readers_.rehash(0);
   std::size_t bucket = random_.below(readers_.bucket_count());
   while (readers_.bucket_size(bucket) == 0) bucket = (bucket + 1) % readers_.bucket_count();
@@ -129,8 +129,8 @@ void Tracking::forget_any() {
 
 void Tracking::on_changed(const KeyChange& change) {
   const std::uint64_t by = keyspace_.context().caller;
-  // To those who are told of prefixes, what has gone by time is nobody's doing, whoever came upon it. As with
-  // redis that does not hold for a key's readers.
+  // For BCAST with NOLOOP, an expiry is not attributed to the client whose command triggered it, so that
+  // client is notified too. As in Redis, the default tracking mode has no such exception.
   const std::uint64_t by_to_prefixes = (KeyEvents::only(change.event) & kEventsByTime) != 0 ? 0 : by;
   if (!prefixes_.empty()) note_prefixes(change.key.bytes, by_to_prefixes);
   const auto at = readers_.find(NameView{change.key.bytes, change.key.hash});
@@ -141,8 +141,9 @@ void Tracking::on_changed(const KeyChange& change) {
   tell_readers(readers, change.key.bytes, by);
 }
 
-// There may be thousands, and every write comes here: the longest that the key begins with stands right
-// before it, or what stands there says how much shorter the next can only be.
+// Queues a BCAST invalidation under each prefix that matches `key`. This runs on every write, so it avoids
+// scanning all prefixes: the key's predecessor in the sorted map is either the longest match, or shares a
+// common prefix with the key that limits the length of any match.
 void Tracking::note_prefixes(std::string_view key, std::uint64_t by) {
   std::string_view begin = key;
   for (auto next = prefixes_.upper_bound(begin); next != prefixes_.begin();
@@ -211,8 +212,8 @@ void Tracking::tell(Session& session, const std::vector<std::string_view>& keys)
       return;
     }
   }
-  // In RESP2 it comes as a message, so it takes a connection that is named for it and listens: be it this
-  // one.
+  // RESP2 has no push type, so invalidations are sent as Pub/Sub messages. That requires a REDIRECT target
+  // that is subscribed, which may be the tracking client itself.
   if (target->protocol() == 2 && (tracking.redirect == 0 || target->subscriptions == nullptr)) return;
   ReplyWriter writer(target->begin_push());
   writer.set_protocol(target->protocol());

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kFirstLineMark = "#!";
 
-// npos where the line does not end, or not within a length that may be split into words.
+// Returns the offset of the first newline, or npos if a NUL byte precedes it or it is not in the first 1 MiB.
 std::size_t end_of_first_line(std::string_view source) {
   constexpr std::size_t kLongest = 1024 * 1024;
   const std::size_t end = source.substr(0, kLongest).find_first_of(std::string_view("\n\0", 2));

@@ -36,7 +36,7 @@ Result<void> LibrarySet::check_names(const Library& library,
   return {};
 }
 
-// Of two functions in one library whose names differ in case only, the first is the one that is called.
+// If two functions in a library have names that differ only in case, FCALL runs the first one.
 void LibrarySet::add(std::string name, Library library) {
   const auto& [kept_name, kept] = *libraries_.emplace(std::move(name), std::move(library)).first;
   for (const RegisteredFunction& function : kept.functions)
@@ -89,7 +89,8 @@ Result<std::string> Functions::compile(LibraryCodes::Code code, LibrarySet& set,
   return std::move(head->name);
 }
 
-// A code that cannot be compiled stays in the data set: a later version, or another server, may run it.
+// Recompiles all libraries from their stored source. A library that fails to compile stays in the dataset,
+// because a later version or another server may be able to run it.
 void Functions::compile_codes() {
   set_ = {};
   place_.close();

@@ -9,7 +9,7 @@ namespace skein {
 
 namespace {
 
-// A node of the map with its link and hash; a node of a list with its two links.
+// The estimated sizes of a hash map node and of an LRU list node, for memory accounting.
 constexpr std::size_t kEntryBytes = sizeof(ScriptCache::Entry) + 2 * sizeof(void*);
 constexpr std::size_t kPlaceBytes = 3 * sizeof(void*);
 
@@ -21,13 +21,14 @@ Result<ScriptCache::Entry*> ScriptCache::add(const Sha1& name, std::string_view 
   const auto opened = place_.open();
   if (!opened) return opened.error();
   make_room();
-  // The view ends when the compiler yields to other clients.
+  // Copy the source first, because `source` becomes invalid if the compiler yields to other clients.
   std::string kept(source);
   const std::size_t size = source.size();
   const std::size_t before = engine_memory();
   const auto code = engine().compile(source.substr(head->code_at), host);
   if (!code) return code.error();
-  // The engine may have collected garbage meanwhile.
+  // Garbage collection during compilation can hide the heap growth, so count at least the source's size for
+  // the compiled code.
   const std::size_t bytes =
       kEntryBytes + size + std::max(engine_memory() - std::min(before, engine_memory()), size);
   Entry& entry = *scripts_
@@ -43,7 +44,8 @@ Result<ScriptCache::Entry*> ScriptCache::add(const Sha1& name, std::string_view 
   return &entry;
 }
 
-// Before a script is added, so that the newest is always there for the EVALSHA that follows.
+// Evicts scripts until the cache is within its limits. This runs before a script is added, so that the newest
+// script is always available to a following EVALSHA.
 void ScriptCache::make_room() {
   const std::uint64_t limit = settings_.lua_eval_cache_limit;
   const std::size_t most = settings_.compat().max_eval_scripts;

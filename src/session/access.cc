@@ -13,7 +13,7 @@ namespace skein {
 
 namespace {
 
-// A login's duration tells neither which of the passwords fits nor whether there is such a user.
+// Checks a password without revealing through timing which password matched, or whether the user exists.
 bool takes_password(const User* user, std::string_view password) {
   if (user != nullptr && user->takes_any_password) return true;
   const std::string digest = sha256_hex(password);
@@ -84,7 +84,7 @@ bool Access::log_in(Session& session, std::string_view name, std::string_view pa
     return true;
   }
   add_refusal(session, {RefusalLog::Reason::kAuth, refusal_context(session), "AUTH", name, {}}, now);
-  // A name that is no user's may be a password in the wrong place.
+  // Do not log an unknown user name, because it may be a password sent in the wrong argument.
   const std::string why = user == nullptr
                               ? "there is no such user"
                               : fmt::format("the user {} {}", quoted_briefly(name),

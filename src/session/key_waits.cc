@@ -22,7 +22,7 @@ void KeyWaits::leave(const SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
   for (const DbKey& place : wanted.keys) {
     const auto at = waits_.find(place);
-    // It may have been named twice.
+    // The entry may already be gone if the command listed the same key twice.
     if (at == waits_.end()) continue;
     at->second.by_arrival.erase(wait.arrival);
     if (at->second.by_arrival.empty()) waits_.erase(at);
@@ -69,7 +69,7 @@ void KeyWaits::on_swapped(int a, int b) {
 SuspendedCall* KeyWaits::next(const DbKey& place, std::uint64_t& served) {
   const auto at = waits_.find(place);
   if (at == waits_.end()) return nullptr;
-  // What changes it from here on is one more change.
+  // Clear the flag now, so that a further change to the key puts it back in the ready queue.
   at->second.is_noted = false;
   const auto& waits = at->second.by_arrival;
   auto wait = waits.upper_bound(served);

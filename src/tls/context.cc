@@ -25,7 +25,7 @@ constexpr Protocol kProtocols[] = {{"TLSv1", SSL_OP_NO_TLSv1},
                                    {"TLSv1.2", SSL_OP_NO_TLSv1_2},
                                    {"TLSv1.3", SSL_OP_NO_TLSv1_3}};
 
-// As the options that forbid the others.
+// Parses tls-protocols, and returns the SSL_OP_NO_* options that disable all versions not listed.
 Result<std::uint64_t> parse_protocols(const std::string& text) {
   std::uint64_t forbidden = SSL_OP_NO_SSL_MASK;
   std::istringstream words(text.empty() ? "TLSv1.2 TLSv1.3" : text);
@@ -47,7 +47,7 @@ Result<void> set_rules(SSL_CTX* context, const TlsOptions& options) {
   if (!forbidden) return forbidden.error();
   SSL_CTX_set_options(context, *forbidden | SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION);
   if (options.prefers_server_ciphers) SSL_CTX_set_options(context, SSL_OP_CIPHER_SERVER_PREFERENCE);
-  // An idle connection keeps no buffers, which are 34 KiB.
+  // Release OpenSSL's buffers while a connection is idle, which saves 34 KiB per connection.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   if (!options.ciphers.empty() && SSL_CTX_set_cipher_list(context, options.ciphers.c_str()) != 1)
     return Error(fmt::format("tls-ciphers {}: {}", options.ciphers, pem::take_error()));
@@ -61,7 +61,8 @@ void set_session_cache(SSL_CTX* context, const TlsOptions& options) {
                                  options.caches_sessions ? SSL_SESS_CACHE_SERVER : SSL_SESS_CACHE_OFF);
   SSL_CTX_sess_set_cache_size(context, options.session_cache_size);
   SSL_CTX_set_timeout(context, options.session_timeout.count());
-  // For each ticket OpenSSL parses the client's certificate anew, which costs as much as judging it.
+  // Issue at most one session ticket. OpenSSL parses the client's certificate again for each ticket, which
+  // costs as much as verifying it.
   SSL_CTX_set_num_tickets(context, options.caches_sessions ? 1 : 0);
   if (!options.caches_sessions) SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
 }
@@ -96,7 +97,7 @@ Result<void> add_ca_directories(X509_STORE* store, const std::string& list) {
   return {};
 }
 
-// The CertificateInfo are of the authority in `file` that is valid longest.
+// Adds the configured CAs to `store`. Returns the details of the certificate in `file` that expires last.
 Result<std::optional<CertificateInfo>> add_authorities(X509_STORE* store, const TlsFile& file,
                                                        const std::string& folder) {
   if (auto added = add_ca_directories(store, folder); !added) return added.error();
@@ -112,7 +113,8 @@ Result<std::optional<CertificateInfo>> add_authorities(X509_STORE* store, const 
   return longest;
 }
 
-// The authorities must be there already.
+// Installs a certificate chain and its private key. The CAs must already be loaded, because they may be
+// needed to build the chain.
 Result<CertificateInfo> set_identity(SSL_CTX* context, const TlsFile& certificate_file,
                                      const TlsFile& key_file, const std::string& password) {
   const auto chain = pem::parse_certificates(certificate_file);
@@ -130,7 +132,8 @@ Result<CertificateInfo> set_identity(SSL_CTX* context, const TlsFile& certificat
     if (SSL_CTX_add1_chain_cert(context, (*chain)[i].get()) != 1)
       return certificate_file.error(pem::take_error());
   }
-  // Of a lone certificate OpenSSL would build and verify the chain at each handshake. Peers have the root.
+  // If the file has only the leaf certificate, build its chain now, or OpenSSL would do so on every
+  // handshake. The root is omitted because peers already have it.
   if (chain->size() == 1) {
     SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_NO_ROOT | SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR);
     ERR_clear_error();

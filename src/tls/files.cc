@@ -15,13 +15,13 @@ namespace skein {
 
 namespace {
 
-// All public authorities together are a quarter of a megabyte.
+// This limit is generous: a bundle of all public CAs is only about 250 KB.
 constexpr std::size_t kLargestFile = 16 * 1024 * 1024;
 
 Result<void> read_into(TlsFile& file, std::string_view directive, const std::string& path) {
   if (path.empty()) return {};
   file.name = fmt::format("{} {}", directive, path);
-  // Opening a named pipe that nobody writes to would never return.
+  // Without O_NONBLOCK, opening a named pipe that has no writer would block forever.
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (descriptor < 0) return file.error(std::strerror(errno));
   ::fcntl(descriptor, F_SETFL, 0);

@@ -23,7 +23,7 @@ struct Password {
   bool was_asked_for = false;
 };
 
-// Without this function OpenSSL would ask at the terminal.
+// The password callback for encrypted PEM files. Without it, OpenSSL would prompt on the terminal.
 int give_password(char* into, int room, int /*for_writing*/, void* given) {
   auto& password = *static_cast<Password*>(given);
   password.was_asked_for = true;

@@ -1,4 +1,4 @@
-// Certificates, keys and parameters out of the text of their files, and OpenSSL's errors as words.
+// Parses certificates, private keys and DH parameters in PEM format, and formats OpenSSL errors.
 #pragma once
 
 #include <memory>
@@ -19,15 +19,15 @@ struct FreedBy {
 using Certificate = std::unique_ptr<X509, FreedBy<X509_free>>;
 using Key = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
 
-// At least one.
+// Returns all certificates in the file. Fails if there are none.
 [[nodiscard]] Result<std::vector<Certificate>> parse_certificates(const TlsFile& file);
 [[nodiscard]] Result<Key> parse_key(const TlsFile& file, const std::string& password);
 [[nodiscard]] Result<Key> parse_dh_parameters(const TlsFile& file);
 
 [[nodiscard]] CertificateInfo facts_of(X509& certificate, const TlsFile& file);
-// Printable, whatever the certificate has in it.
+// Formats an X.509 name for logging, with unprintable characters escaped.
 [[nodiscard]] std::string name_text(const X509_NAME* name);
-// The first of this thread's errors, which is the cause of the others. None is left.
+// Clears this thread's OpenSSL error queue and returns the text of its first error, which is the root cause.
 [[nodiscard]] std::string take_error();
 
 }  // namespace skein::pem

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kRecordHead = 5;
 
-// The values are OpenSSL's reasons.
+// An error category whose values are OpenSSL reason codes (SSL_R_*).
 class TlsErrors final : public std::error_category {
  public:
   [[nodiscard]] const char* name() const noexcept override { return "tls"; }
@@ -45,13 +45,14 @@ std::size_t record_size(std::string_view head) {
          static_cast<unsigned char>(head[4]);
 }
 
-// A key of no type keeps no numbers.
+// Frees the key material inside `key` by resetting its type. The object itself stays allocated.
 void empty_key(EVP_PKEY* key) {
   if (key != nullptr) EVP_PKEY_set_type(key, EVP_PKEY_NONE);
 }
 
-// An SSL keeps the chains and keys of its handshake, a third of its memory, though nothing reads them again:
-// renegotiation is off, and a resumed session is not verified anew.
+// Frees the certificate chains and ephemeral keys after the handshake, which saves a third of the
+// connection's memory. They are not needed again, because renegotiation is disabled and resumed sessions are
+// not reverified.
 void drop_handshake(SSL& ssl) {
   for (STACK_OF(X509)* const chain : {SSL_get_peer_cert_chain(&ssl), SSL_get0_verified_chain(&ssl)}) {
     while (sk_X509_num(chain) > 0) X509_free(sk_X509_pop(chain));
@@ -63,7 +64,8 @@ void drop_handshake(SSL& ssl) {
     empty_key(key);
     EVP_PKEY_free(key);
   }
-  // The session of an older version is in the cache, which threads share.
+  // Free the peer's public key only with TLS 1.3. Older versions store it in the session cache, which other
+  // threads use.
   const X509* const peer = SSL_get0_peer_certificate(&ssl);
   if (peer != nullptr && SSL_version(&ssl) >= TLS1_3_VERSION && SSL_is_server(&ssl) == 1)
     empty_key(X509_get0_pubkey(peer));
@@ -110,7 +112,8 @@ struct TlsSession::Callbacks {
     return kMethod;
   }
 
-  // OpenSSL's own error says neither which certificate it was nor what was wrong with it.
+  // The certificate verification callback. It records which certificate failed and why, because OpenSSL's
+  // handshake error includes neither.
   static int note_verdict(int is_good, X509_STORE_CTX* check) {
     if (is_good != 0) return is_good;
     const auto* ssl =
@@ -143,7 +146,8 @@ std::unique_ptr<TlsSession> TlsSession::accept(const TlsContext& context, Client
                    : proof == ClientProof::kOptional ? SSL_VERIFY_PEER
                                                      : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   SSL_set_verify(session->ssl_, mode, Callbacks::note_verdict);
-  // A session that was begun without a certificate must not be resumed where one is asked for, as at the bus.
+  // Use a separate session ID context for each verification mode. A session created without a client
+  // certificate must not be resumed on a port that requires one, such as the cluster bus.
   const auto kind = static_cast<unsigned char>(proof);
   SSL_set_session_id_context(session->ssl_, &kind, 1);
   SSL_set_accept_state(session->ssl_);
@@ -182,8 +186,8 @@ Result<bool> TlsSession::shake_hands(std::string_view& received, std::string& to
   return Error(refusal.empty() ? why : refusal);
 }
 
-// SSL_get_error is not asked: it needs the thread's errors cleared before each call, which costs a tenth of a
-// short record.
+// This function avoids SSL_get_error, which requires clearing the thread's error queue before every read.
+// That would add about 10% to the cost of a short record.
 TlsSession::Opened TlsSession::open(std::string_view record, std::span<char> into, std::string& to_send) {
   if (!record.empty() && record_size(record) > kLongestRecord) {
     has_failed_ = true;

@@ -1,4 +1,5 @@
-// The users that a configuration or an ACL file declares: all of them, or an error. Opens no file.
+// Parses the ACL users declared in the configuration or in an ACL file. One invalid line fails the whole
+// parse. Does no I/O.
 #pragma once
 
 #include <string>
@@ -17,27 +18,29 @@ struct Settings;
 inline constexpr std::string_view kDefaultUserName = "default";
 
 struct DeclaredUsers {
-  std::vector<User> users;  // the default user among them
-  // False: the default user may do everything, and has the password of `requirepass`.
+  std::vector<User> users;  // Always includes the default user.
+  // Whether the default user is declared explicitly. If it is not, it gets all permissions and the password
+  // from `requirepass`.
   bool names_default = false;
 };
 
-// Where nothing is declared.
+// Returns only the implicit default user, for a server that declares no users.
 [[nodiscard]] DeclaredUsers default_user_alone(const Settings& settings, const CommandTable& commands);
-// The error names each line that is wrong, as ACL LOAD answers.
+// Parses the text of an ACL file. The error lists every invalid line, in the format of ACL LOAD's reply.
 [[nodiscard]] Result<DeclaredUsers> parse_user_file(std::string_view text, const Settings& settings,
                                                     const CommandTable& commands);
-// By `user` lines or by the ACL file. The error is ready to print, and shows no password.
+// Returns the users that the server starts with, from the ACL file if one is configured and otherwise from
+// `user` lines. Error messages never contain a password.
 [[nodiscard]] Result<DeclaredUsers> users_at_start(const LoadedConfig& loaded, const CommandTable& commands);
 
-// In place of all that it has. Empty: it takes any.
+// Replaces all of the user's passwords with `password`. An empty password sets `nopass`.
 void set_only_password(User& user, std::string_view password);
-// Whether `requirepass` is set and this default user does not ask for it.
+// Returns whether `requirepass` is set but is not one of the default user's passwords.
 [[nodiscard]] bool overrules_requirepass(const User& default_user, const Settings& settings);
-// A line for the log where `requirepass` does not do what its reader, or one who knows redis-server, expects;
-// or empty.
+// Returns a warning to log if `requirepass` has no effect, or acts differently than in redis-server.
+// Otherwise returns "".
 [[nodiscard]] std::string requirepass_notice(const DeclaredUsers& declared, const Settings& settings);
-// The default user has a line of its own, and that lacks the password of requirepass.
+// Returns whether the default user is declared explicitly, without the password set by `requirepass`.
 [[nodiscard]] bool is_requirepass_overruled(const DeclaredUsers& declared, const Settings& settings);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// ACL LOG: the last logins and calls that were refused, and how many there have been.
+// The data behind ACL LOG: recently denied logins and commands, and a total count for each reason.
 #pragma once
 
 #include <array>
@@ -19,28 +19,29 @@ class RefusalLog {
   struct Refusal {
     Reason reason;
     Context context;
-    std::string_view object;  // the command, key or channel
+    std::string_view object;  // The command, key or channel that was denied.
     std::string_view user;
-    std::string_view client;  // its line of CLIENT LIST
+    std::string_view client;  // The client's description, in CLIENT LIST format.
   };
   struct Entry {
     Reason reason;
     Context context;
     std::string object;
     std::string user;
-    std::string client;  // of the last one
+    std::string client;  // The client that was denied most recently.
     MonoTime last;
     UnixMillis created;
     UnixMillis updated;
     std::int64_t id = 0;
     std::uint64_t count = 1;
   };
-  // Texts are cut here: clients choose them, and strangers are among those.
+  // Longer strings are truncated to bound memory use, because even unauthenticated clients can supply them.
   static constexpr std::size_t kLongestText = 4096;
 
-  // A refusal like a recent one is counted in that one's entry. `most`: acllog-max-len.
+  // Records a denial, merging it into a recent entry if one matches. Keeps at most `most` entries
+  // (acllog-max-len).
   void add(const Refusal& refusal, Now now, std::size_t most);
-  // Newest first.
+  // Returns the entries, newest first.
   [[nodiscard]] const std::deque<Entry>& entries() const { return entries_; }
   void clear() { entries_.clear(); }
 

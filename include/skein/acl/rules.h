@@ -1,4 +1,4 @@
-// The language of ACL SETUSER, `user` lines and the ACL file: rules to a user, and a user to rules.
+// Parses and formats ACL rules, as used by ACL SETUSER, `user` lines and the ACL file.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ struct Settings;
 
 struct RuleContext {
   const CommandTable& commands;
-  bool grants_channels = false;  // acl-pubsub-default allchannels
+  bool grants_channels = false;  // True if acl-pubsub-default is allchannels.
   bool keeps_redundant_rules = false;
 };
 [[nodiscard]] RuleContext rule_context(const Settings& settings, const CommandTable& commands);
@@ -31,37 +31,39 @@ enum class RuleFault : std::uint8_t {
   kBadDigest,
   kArgumentOfSubcommand,
 };
-// As redis words it.
+// Returns the error message that Redis uses.
 [[nodiscard]] std::string_view text_of(RuleFault fault);
 
-// No blank and no zero byte, as files could not hold such a name or pattern.
+// Returns whether `text` is free of whitespace and NUL bytes, which an ACL file cannot represent in a user
+// name or pattern.
 [[nodiscard]] bool is_one_word(std::string_view text);
 
-// A new user is off, has no password and may do nothing.
+// Returns a disabled user with no passwords and no allowed commands.
 [[nodiscard]] User new_user(std::string_view name, const RuleContext& context);
-// After a fault the user is as it was.
+// Applies one ACL rule. On error, the user is unchanged.
 [[nodiscard]] RuleFault apply_rule(User& user, std::string_view rule, const RuleContext& context);
 
-// Words to rules: those from an opening parenthesis to a closing one are one rule.
+// A list of ACL rules in which the arguments of each parenthesized selector are joined into one rule.
 struct JoinedRules {
   std::vector<std::string> rules;
-  std::string_view unclosed;  // the word with a parenthesis that nothing closes; `rules` is incomplete then
+  // The argument with an unmatched '(', if any. In that case `rules` is incomplete.
+  std::string_view unclosed;
 };
 [[nodiscard]] JoinedRules join_selectors(std::span<const std::string_view> words);
 
-// As ACL GETUSER shows them.
+// These functions format the fields of the ACL GETUSER reply.
 [[nodiscard]] std::vector<std::string_view> describe_flags(const User& user);
 [[nodiscard]] std::string describe_commands(const Selector& selector);
 [[nodiscard]] std::string describe_keys(const Selector& selector);
 [[nodiscard]] std::string describe_channels(const Selector& selector);
 
-// The rules that make this user of a new one, whatever acl-pubsub-default is.
+// Returns the rules that recreate `user` from scratch, regardless of acl-pubsub-default.
 [[nodiscard]] std::vector<std::string> rules_of(const User& user);
-// "user <name> <rules>": a line of ACL LIST and of the ACL file.
+// Returns "user <name> <rules>", the line format of ACL LIST and the ACL file.
 [[nodiscard]] std::string describe_user(const User& user);
 
-// Returns one warning for each pair in command/table/overlaps.h of which some user's rules name only the
-// older command.
+// Returns warnings about users who are denied a command by name, but have no rule for a newer command that
+// gives similar access (see command/table/overlaps.h).
 [[nodiscard]] std::vector<std::string> describe_overlapping_rules(std::span<const User> users,
                                                                   const CommandTable& commands);
 

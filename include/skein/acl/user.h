@@ -1,7 +1,7 @@
-// A user as a value: its passwords, and what it may do.
+// An ACL user with its passwords and permissions.
 //
-// rules.h changes and describes one, verdict.h judges calls by it, and Access (session/access.h) has those of
-// a node.
+// rules.h modifies and formats users, verdict.h checks their permissions, and Access (session/access.h) owns
+// the users of a server.
 #pragma once
 
 #include <algorithm>
@@ -19,34 +19,35 @@ enum : std::uint8_t { kRead = 1, kWrite = 2, kBoth = kRead | kWrite };
 }
 
 struct KeyPattern {
-  // Nearly all patterns are a name or a prefix, which need no glob matcher.
+  // Most patterns are an exact key or a prefix followed by '*', and can skip glob matching.
   enum class Form : std::uint8_t { kName, kPrefix, kGlob };
 
   std::string text;
-  std::uint32_t literal = 0;  // so many bytes in front stand for themselves
+  std::uint32_t literal = 0;  // The length of the prefix before the first glob metacharacter.
   Form form = Form::kGlob;
-  std::uint8_t rights = 0;  // key_right
+  std::uint8_t rights = 0;  // A mask of key_right bits.
 };
 
-// A command that is allowed only with this word behind its name (+select|0).
+// Allows a command only with a specific first argument, as in the rule +select|0.
 struct FirstArgument {
-  std::uint16_t command = 0;  // Command::index
+  std::uint16_t command = 0;  // The command's index in the command table.
   std::string word;
 };
 
-// Rights that count together: one selector has to allow a call's command, all of its keys and all of its
-// channels.
+// One set of ACL permissions. A command may run only if a single selector allows the command, all of its keys
+// and all of its channels.
 struct Selector {
-  std::bitset<kMostCommands> commands;  // by Command::index
-  // The commands that are missing from `commands` only because of command/table/overlaps.h.
+  std::bitset<kMostCommands> commands;  // The allowed commands, indexed by Command::index.
+  // Commands that are denied only because an older, equivalent command is denied, as COMMANDLOG is by
+  // -slowlog. See command/table/overlaps.h.
   std::bitset<kMostCommands> inherited_denials;
   bool has_all_keys = false;
   bool has_all_channels = false;
   std::vector<KeyPattern> keys;
   std::vector<std::string> channels;
   std::vector<FirstArgument> first_arguments;
-  // The rules that have led to `commands`, as they were given, behind +@all or -@all. A list computed from
-  // the bits would name commands that another server lacks.
+  // The command rules as they were given, following the initial +@all or -@all. They are kept for ACL LIST
+  // and ACL SAVE, because rules derived from the bitmap could name commands that other servers do not have.
   bool begins_with_all_commands = false;
   std::vector<std::string> command_rules;
 
@@ -54,14 +55,15 @@ struct Selector {
 };
 
 struct User {
-  // Kept to be shown and saved: payloads are checked whatever a user's rules say.
+  // The sanitize-payload flag is only displayed and saved. RESTORE payloads are always validated.
   enum class Payloads : std::uint8_t { kUnsaid, kSanitized, kSkipped };
 
-  std::vector<Selector> selectors;  // the first holds the rules outside parentheses, and is always there
+  // Never empty. The first is the root selector, which holds the rules outside parentheses.
+  std::vector<Selector> selectors;
   std::string name;
-  std::vector<std::string> digests;  // SHA-256 of each password
+  std::vector<std::string> digests;  // The SHA-256 hash of each password, in hex.
   bool is_on = false;
-  bool takes_any_password = false;  // nopass
+  bool takes_any_password = false;  // Set by the `nopass` rule.
   Payloads payloads = Payloads::kUnsaid;
 
   [[nodiscard]] bool may_do_everything() const {

@@ -1,5 +1,5 @@
-// The users of a node by name. A user stays one object while it is changed, so its sessions see each change
-// at once.
+// The server's ACL users, indexed by name. A user is updated in place, so changes apply immediately to the
+// clients authenticated as that user.
 #pragma once
 
 #include <map>
@@ -20,43 +20,47 @@ class Users {
 
   explicit Users(DeclaredUsers declared) { replace_all(std::move(declared)); }
 
-  // Null where there is none of that name.
+  // Returns null if the user does not exist.
   [[nodiscard]] std::shared_ptr<const User> find(std::string_view name) const;
   [[nodiscard]] const std::shared_ptr<const User>& default_user() const { return default_; }
   [[nodiscard]] const ByName& all() const { return by_name_; }
-  // False for one that has been removed.
+  // Returns false if `user` has been deleted, even if a new user now has the same name.
   [[nodiscard]] bool has(const User& user) const;
   [[nodiscard]] bool has_sessions(std::string_view name) const;
 
-  // In place of the user of its name, or as a new one.
+  // Adds `user`, or overwrites the existing user with the same name.
   void put(User user);
-  // Not the default user. Sessions that still have a removed user may do nothing. False: there is none.
+  // Deletes a user, and revokes all permissions from clients still authenticated as it. Returns false if the
+  // user does not exist. Must not be called for the default user.
   bool remove(std::string_view name);
   void replace_all(DeclaredUsers declared);
-  // Only those are replaced or removed whose declaration is another than when the files were last read or
-  // written. Gives names.
+  // The result of take_changed(), as lists of user names. That function reloads only the users whose
+  // declarations were edited since the files were last read or written.
   struct Reread {
     std::vector<std::string> taken;
-    std::vector<std::string> kept;  // which commands have made other than they are declared
+    std::vector<std::string> kept;  // Users whose runtime changes were preserved.
   };
   Reread take_changed(DeclaredUsers declared);
 
-  // As ACL SAVE writes them.
+  // Returns the ACL file contents for ACL SAVE.
   [[nodiscard]] std::string file_text() const;
-  // For CONFIG REWRITE.
+  // Returns the current users and their rules, for CONFIG REWRITE.
   [[nodiscard]] PresentUsers present() const;
-  // Since the start, or since the ACL file was read or written.
+  // Returns whether any user has changed since startup, or since the ACL file was last loaded or saved.
   [[nodiscard]] bool have_changed() const { return !changed_.empty(); }
   void note_file_written();
-  void note_lines_written();  // of the configuration, where lines elsewhere stay overruled
+  // Called after CONFIG REWRITE has saved the users. They stay marked as changed, so that later rewrites keep
+  // overriding their declarations in included files.
+  void note_lines_written();
 
  private:
   ByName by_name_;
   std::shared_ptr<const User> default_;
-  std::map<std::string, std::string> in_files_;  // by name, as describe_user gives them
-  std::set<std::string, std::less<>> declared_;  // names, as replace_all has got them
-  std::set<std::string, std::less<>>
-      changed_;  // names that were put since, and declared ones that were removed
+  // Maps each user name to its rules when the files were last read or written.
+  std::map<std::string, std::string> in_files_;
+  std::set<std::string, std::less<>> declared_;  // The names of the users that were loaded from files.
+  // The names of users created or modified at runtime, and of declared users that were deleted.
+  std::set<std::string, std::less<>> changed_;
 };
 
 }  // namespace skein

@@ -1,6 +1,5 @@
-// The one decision: may this user make this call? Clients' calls, EXEC, scripts and ACL DRYRUN all ask here.
-//
-// Keys and channels are those that the key finder gives.
+// ACL permission checks for a command and its keys and channels. Ordinary commands, EXEC, scripts and ACL
+// DRYRUN all use these functions.
 #pragma once
 
 #include <skein/base/compat.h>
@@ -15,31 +14,33 @@ struct Command;
 struct User;
 
 struct Verdict {
-  // Of the selectors of a user the one that comes farthest in this order gives the verdict.
+  // The kind of permission that is missing. If all selectors deny a command, the highest value is reported.
   enum class Lack : std::uint8_t { kNothing, kCommand, kKey, kChannel };
 
   Lack lack = Lack::kNothing;
-  std::uint32_t position = 0;  // of the key or channel among the arguments
+  std::uint32_t position = 0;  // The argument index of the denied key or channel.
 
   [[nodiscard]] bool allows() const { return lack == Lack::kNothing; }
 };
 
-// Of a call with a wrong number of arguments the command and its first key are judged.
+// Checks whether `user` may run the command. If the number of arguments is wrong, only the command and its
+// first key are checked.
 [[nodiscard]] Verdict judge_call(const User& user, const Command& command,
                                  std::span<const std::string_view> arguments);
 
-// For a call that finds further keys by what others hold: a selector that allows it may read all keys.
+// Returns whether one selector both allows the command and grants read access to all keys. SORT with BY or
+// GET needs this, because its arguments do not list the keys that it reads.
 [[nodiscard]] bool may_read_any_key_in(const User& user, const Command& command,
                                        std::span<const std::string_view> arguments);
-// By whichever command.
+// Returns whether any selector grants read access to `key`, ignoring command permissions.
 [[nodiscard]] bool may_read_key(const User& user, std::string_view key);
 [[nodiscard]] bool may_listen(const User& user, std::string_view channel, bool is_pattern);
 
-// The command's name, the key or the channel that a refusal is about.
+// Returns the name of the command, key or channel that was denied.
 [[nodiscard]] std::string_view object_of(Verdict refusal, const Command& command,
                                          std::span<const std::string_view> arguments);
 
-// The errors for a refusal, as redis words them.
+// These functions return Redis's error messages for an ACL denial.
 [[nodiscard]] std::string describe_denial(const DenialTexts& texts, Verdict refusal, const User& user,
                                           const Command& command,
                                           std::span<const std::string_view> arguments);

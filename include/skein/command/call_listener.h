@@ -1,4 +1,4 @@
-// Whoever is to see every call that has run: MONITOR, and what clients cache.
+// An observer interface for executed commands, used by MONITOR and CLIENT TRACKING.
 #pragma once
 
 #include <vector>
@@ -10,14 +10,15 @@ struct Call;
 class CallListener {
  public:
   virtual ~CallListener() = default;
-  // Its reply is written, and has not left. Those of a transaction come before its EXEC.
+  // Called after a command has written its reply, but before the reply is sent. The commands in a transaction
+  // are reported before their EXEC.
   virtual void on_called(const Call& call) = 0;
 };
 
-// Mostly there are none: listening costs every call something.
+// The registered command observers. Each one slows down every command, so they register only while needed.
 class CallListeners {
  public:
-  // From now on; more than once is once. `listener` must outlive this, or stop.
+  // Registers `listener`, at most once. It must outlive this object or unregister with stop().
   void listen(CallListener& listener) {
     stop(listener);
     listeners_.push_back(&listener);

@@ -1,4 +1,4 @@
-// The secrets of the cluster bus as people write them: behind `cluster-secret`, or in its file.
+// Parses the secrets that authenticate the cluster bus, from `cluster-secret` or `cluster-secret-file`.
 #pragma once
 
 #include <string>
@@ -9,9 +9,10 @@
 
 namespace skein {
 
-// None, one or two words, between blanks or line ends. No error repeats anything of the text.
+// Parses up to two whitespace-separated secrets. Error messages never quote the input.
 [[nodiscard]] Result<std::vector<std::string>> parse_bus_secrets(std::string_view text);
-// Parses `cluster-secret-file`. The error names a wrong encoding, or the line with a pasted character.
+// Parses the contents of `cluster-secret-file`. The error points out a wrong encoding, or a line with a
+// character such as a curly quote.
 [[nodiscard]] Result<std::vector<std::string>> parse_bus_secret_file(std::string bytes);
 
 }  // namespace skein

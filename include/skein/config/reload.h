@@ -1,7 +1,7 @@
-// The plan of CONFIG RELOAD for a configuration that is read again: three values of each directive are
-// compared, the one that was read last, the one that is read now, and the one in force.
+// Plans CONFIG RELOAD by comparing three values of each directive: the one previously read from the file, the
+// one in the file now, and the running value.
 //
-// Applies nothing: `to_set` goes the way of CONFIG SET.
+// This code changes no settings. The caller applies the plan in the same way as CONFIG SET.
 #pragma once
 
 #include <string>
@@ -11,14 +11,15 @@
 
 namespace skein {
 
-// Names of directives, and "user <name>". No values: some are secrets.
+// The outcome of CONFIG RELOAD. Each entry is a directive name or "user <name>". Values are omitted because
+// some are secrets.
 struct ReloadReport {
   std::vector<std::string> applied;
-  std::vector<std::string> kept;  // their lines are as they were, and commands have changed them since
+  std::vector<std::string> kept;  // Changed at runtime but not in the file, so the runtime value stays.
   std::vector<std::string> need_restart;
-  std::string data_warning;  // see moved_data_warning()
+  std::string data_warning;  // Set if the next start would look for the data files in a different location.
 
-  [[nodiscard]] std::string text() const;  // one line for the log
+  [[nodiscard]] std::string text() const;  // Formats the report as one log line.
 };
 
 // An edit that CONFIG RELOAD has reported as needing a restart.
@@ -28,7 +29,7 @@ struct PendingEdit {
   std::string running_value;  // at the time of the reload
 };
 
-// The configuration as its files last had it.
+// The configuration as last read from disk. CONFIG RELOAD compares against it to detect edits.
 struct ConfigAsRead {
   Config config;
   std::vector<RenamedCommand> renamed_commands;
@@ -36,26 +37,29 @@ struct ConfigAsRead {
   std::vector<PendingEdit> pending = {};
 };
 
-// A file that had lines and has none is rather one whose writing has failed than an order to drop the
-// password and all else.
+// Fails if a previously non-empty configuration file is now empty. That is more likely a failed write than a
+// request to reset every setting, including the password.
 [[nodiscard]] Result<void> refuse_emptied_files(const ConfigAsRead& last, const LoadedConfig& now);
 
 struct ReloadPlan {
   ReloadReport report;
-  std::vector<std::string> to_set;  // names and values in turn
-  Config next_as_read;              // what needs a restart is left as it was, and so is named again
+  std::vector<std::string> to_set;  // Alternating names and values, as for CONFIG SET.
+  // The baseline for the next reload. Directives that need a restart keep their old values here, so that they
+  // are reported again.
+  Config next_as_read;
   std::vector<PendingEdit> pending;
 };
 
-// Protected directives need a restart unless `may_set_protected`. Those that name files are set to the value
-// they have, so that the files are read again.
+// Decides which edits can be applied at runtime. Protected directives need a restart unless
+// `may_set_protected` is true. Directives that name a file are set even if unchanged, so that the file is
+// read again.
 [[nodiscard]] ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now,
                                      const Config& in_force, bool may_set_protected);
 
 struct RewritePlan {
   Config to_write;
   std::vector<PendingEdit> pending;
-  std::vector<std::string_view> overwritten;  // directives whose edits in the file are discarded
+  std::vector<std::string_view> overwritten;  // Directives whose edits in the file will be discarded.
 };
 
 // Chooses the values for CONFIG REWRITE: the running ones, except that a pending edit stays in the file

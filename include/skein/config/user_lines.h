@@ -1,8 +1,9 @@
-// The `user` lines of a configuration as words: which of them count at a start, and how CONFIG REWRITE writes
-// them. What the words mean is acl/rules.h's.
+// Decides which `user` lines apply at startup, and updates them for CONFIG REWRITE. The ACL rules themselves
+// are parsed in acl/rules.h.
 //
-// A user may be declared once. Where an included file or the command line declares one that has been changed
-// since, a comment in the file says that this line does not count, as long as it stays as it is.
+// A user may be declared only once, but CONFIG REWRITE cannot edit included files or the command line. If a
+// user declared there has changed, it writes the new rules to the main file, with a marker comment that
+// disables the original line until that line is edited.
 #pragma once
 
 #include <map>
@@ -17,21 +18,22 @@ namespace skein {
 
 struct CountingUserLines {
   std::vector<UserLine> lines;
-  std::vector<ConfigNotice> warnings;  // where a line that is left out would have given less
+  std::vector<ConfigNotice> warnings;  // Reports ignored lines that may have been more restrictive.
 };
-// Of all lines that were read, those that count. `file_text` is that of the configuration file itself.
+// Returns the `user` lines that apply, dropping overridden and redundant ones. `file_text` is the text of the
+// main configuration file.
 [[nodiscard]] CountingUserLines counting_user_lines(std::vector<UserLine> lines, std::string_view file_text,
                                                     std::string_view requirepass);
 
 struct PresentUsers {
-  std::map<std::string, std::vector<std::string>> rules;  // by name
-  std::set<std::string, std::less<>> changed;             // names: set or removed since the start
+  std::map<std::string, std::vector<std::string>> rules;  // The ACL rules of each user, by user name.
+  std::set<std::string, std::less<>> changed;  // The names of users modified or deleted since startup.
 };
 
-// The text without `user` lines and comments about them.
+// Returns `text` without its `user` lines and the marker comments that CONFIG REWRITE added for them.
 [[nodiscard]] std::string without_user_lines(std::string_view text);
-// Each user takes the place of its old line, new ones come at the end. `elsewhere`: the lines that a start
-// finds beside this text. The default user is left out where `requirepass` says all about it.
+// Updates existing `user` lines in place and appends new users. `elsewhere` holds the lines from included
+// files and the command line. The default user is omitted if `requirepass` fully describes it.
 [[nodiscard]] std::string rewrite_user_lines(std::string_view old_text, const PresentUsers& users,
                                              const std::vector<UserLine>& elsewhere,
                                              std::string_view requirepass);

@@ -1,7 +1,8 @@
-// The calls that one call runs, as EXEC and scripts do. While a NestedCalls lives their effects are one unit;
-// their time is the caller's too, and their errors are their own. A nested call may run calls in its turn.
+// Runs commands on behalf of EXEC or a script. All writes made during the lifetime of a NestedCalls are
+// propagated as one transaction. In the statistics, their time also counts towards the outer command, but
+// their errors do not. Instances can nest, as for EVAL inside MULTI.
 //
-// `run` asks no gate: the caller has passed them for its calls, and judges the rights of each.
+// run() does no ACL, OOM or similar checks. The caller is responsible for them.
 #pragma once
 
 #include <span>
@@ -21,29 +22,31 @@ class NestedCalls {
   NestedCalls& operator=(const NestedCalls&) = delete;
   ~NestedCalls();
 
-  // `command` takes so many arguments. The reply is written behind what the caller has written.
+  // Runs a command and appends its reply to the outer command's reply. The arity must already be checked.
   void run(const Command& command, std::span<const std::string_view> arguments) {
     run(command, arguments, caller_.reply, effects_);
   }
-  // For a script, which reads the reply itself and may keep effects from some of their readers.
+  // This overload is for scripts, which capture the reply and can restrict propagation with redis.set_repl.
   void run(const Command& command, std::span<const std::string_view> arguments, ReplyWriter& reply,
            EffectSink* effects);
-  // For a queued call, whose user may have lost a right since. True: the refusal stands in place of its
-  // reply.
+  // Checks the ACL again for a queued command, because permissions may have changed since it was queued. If
+  // it is denied, writes the error as its reply and returns true.
   [[nodiscard]] bool refuses_by_rights(const Command& command, std::span<const std::string_view> arguments);
   [[nodiscard]] EffectSink* effects() const { return effects_; }
 
  private:
   Dispatcher& dispatcher_;
   Call& caller_;
-  EffectSink* effects_;  // null where the stream itself is handed on, or nobody listens
+  // Receives the writes to propagate. Null if they need no propagation, or came from the primary, whose
+  // stream is forwarded unchanged.
+  EffectSink* effects_;
   ReplOffset begins_at_;
   Ticks began_;
   std::uint64_t errors_before_;
   bool has_refused_ = false;
 };
 
-// Runs the queued calls of EXEC's client, each with its reply, and ends the transaction.
+// Implements EXEC: runs the client's queued commands, writes their replies and ends the transaction.
 void run_transaction(Dispatcher& dispatcher, Call& exec);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// Calls that another server has written down: in a primary's stream, or in an append-only file.
+// Validates commands from a replication stream or an AOF, and classifies their failures.
 #pragma once
 
 #include <cstdint>
@@ -14,26 +14,26 @@ namespace skein {
 struct FailedCall;
 struct Prepared;
 
-// Calls of other servers that change no data and cannot be carried out here: the steps of CLUSTER
-// SYNCSLOTS, by which slots move in one piece. Their keys come and go by other calls. Asked of those that
-// would be refused.
+// Returns whether an unsupported command can safely be skipped. This is true of the CLUSTER SYNCSLOTS control
+// messages of Redis and Valkey, because separate commands transfer the migrated keys.
 [[nodiscard]] bool is_passed_over(std::span<const std::string_view> words);
 
-// Whether it is an XADD with IDMP or IDMPAUTO. A field of that name is taken for the option.
+// Returns whether the command is XADD with IDMP or IDMPAUTO. A stream field with that name may also match.
 [[nodiscard]] bool names_producer(const Prepared& request);
 
-// Why no server writes this request down, or nothing. What is no command, or cannot be called like this,
-// shows that bytes were changed on the way. `nobody` ends the sentence: "which no primary sends".
+// Returns why the command cannot be part of a valid replication stream or AOF, or "" if it can. An unknown
+// command or wrong arity suggests corruption. `nobody` completes the message for a forbidden command, for
+// example "which no primary sends".
 [[nodiscard]] std::string refuse_in_stream(const Prepared& request, std::string_view nobody);
 
-// What an error says of a call that another server has carried out.
+// Classifies an error returned by a command from the primary or the AOF.
 enum class FailureVerdict : std::uint8_t {
-  kHarmless,       // it changes no data, or is a script, which has met the same error there
-  kDataDiffer,     // the keys here are not what they were there, and the change is missing
-  kNotUnderstood,  // any other error: an option or a payload that is not known here
+  kHarmless,       // The command changes no data, or is a script that also failed on the primary.
+  kDataDiffer,     // The local data has diverged, so the write could not be applied.
+  kNotUnderstood,  // Any other error, such as an unsupported option or payload.
 };
 [[nodiscard]] FailureVerdict judge_failure(const FailedCall& failed);
-// "'set' fails here: ERR syntax error"
+// Returns a message such as "'set' fails here: ERR syntax error".
 [[nodiscard]] std::string describe_failure(const FailedCall& failed);
 
 }  // namespace skein

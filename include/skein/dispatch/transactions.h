@@ -1,4 +1,4 @@
-// A transaction before it runs: calls are queued, and judged together at the gates.
+// Queues commands after MULTI, and checks and routes them as a group before EXEC runs them.
 #pragma once
 
 #include <algorithm>
@@ -16,27 +16,29 @@ namespace skein {
 
 class Router;
 
-// Keeps a call of a session in MULTI, and answers QUEUED.
+// Adds a command to the client's open transaction and replies QUEUED.
 void queue_in_transaction(Session& session, const Command& command,
                           std::span<const std::string_view> arguments);
 
-// Of the gates in `shut`, those that stand in the command's way: in EXEC's some do only where a queued call
-// has to pass them.
+// Filters `shut`, a mask of checks that can currently reject commands. For EXEC, checks such as OOM are kept
+// only if they apply to a queued command. For other commands the mask is unchanged.
 [[nodiscard]] std::uint32_t judged_by_calls(const Session& session, const Command& command,
                                             std::uint32_t shut);
 
-// The router's answer to this call or, if it is EXEC, to all that it would run.
+// Returns the cluster redirection or error for a command, or nullopt if this node can serve it. EXEC is
+// routed by the keys of all its queued commands.
 [[nodiscard]] std::optional<std::string> route_call(Router& router, const Session& session,
                                                     const Command& command,
                                                     std::span<const std::string_view> arguments);
 
-// A transaction that is being collected will not run after a refusal; a refused EXEC ends it. `command` is
-// null where it is unknown.
+// Replies to a rejected command and marks any open transaction as failed. A rejected EXEC discards the
+// transaction with EXECABORT. `command` is null for an unknown command.
 void answer_refused(Session& session, const Command* command, std::string_view error);
-// A redirected EXEC ends its transaction too, but the redirection itself is the reply.
+// Replies with a cluster redirection. A redirected EXEC discards its transaction, but gets the redirection
+// instead of EXECABORT.
 void answer_redirected(Session& session, const Command& command, std::string_view error);
 
-// Whether `judge(command, arguments)` says yes to this call or, if it is EXEC, to one that it would run.
+// Returns whether `judge(command, arguments)` is true for this command or, for EXEC, for any queued command.
 template <typename Judge>
 [[nodiscard]] bool any_call(const Session& session, const Command& command,
                             std::span<const std::string_view> arguments, Judge&& judge) {

@@ -1,8 +1,5 @@
-// Pub/sub on this node: who listens to which channel, pattern or shard channel, and sending them what is
-// published.
-//
-// What others publish comes by the stream of the primary or by the cluster bus, and passes here like what
-// clients of this node publish.
+// Tracks this node's Pub/Sub subscriptions to channels, patterns and shard channels, and delivers messages.
+// Messages from the primary or the cluster bus are delivered in the same way as those from local clients.
 #pragma once
 
 #include <array>
@@ -28,35 +25,37 @@ namespace skein {
 
 class Channels {
  public:
-  // Clients choose the names: `seed` is one they do not know.
+  // `seed` must be secret, so that clients cannot choose channel names whose hashes collide.
   explicit Channels(std::uint64_t seed)
       : channels_{Table(0, Hash{seed}), Table(0, Hash{seed}), Table(0, Hash{seed})} {}
   Channels(const Channels&) = delete;
   Channels& operator=(const Channels&) = delete;
 
-  // Twice is once. The client is not told.
+  // Adds the subscription unless it already exists. Sends no reply; see confirm().
   void subscribe(Session& session, ChannelKind kind, std::string_view name);
   void unsubscribe(Session& session, ChannelKind kind, std::string_view name);
-  // The session goes, or begins anew.
+  // Removes all of a client's subscriptions, on disconnect or RESET.
   void forget(Session& session);
   [[nodiscard]] static std::vector<std::string> names_of(const Session& session, ChannelKind kind);
-  // What SUBSCRIBE and its relatives are answered with, once for each name. No name: there was none to leave.
+  // Writes the confirmation for one channel of SUBSCRIBE, UNSUBSCRIBE or a variant. `name` is null if the
+  // client had nothing to unsubscribe from.
   static void confirm(ReplyWriter& to, const Session& session, std::string_view word, ChannelKind kind,
                       const std::string_view* name);
 
-  // How many clients it is for: one that listens to a channel and to a pattern that matches counts twice,
-  // and is sent two messages.
+  // Delivers a message and returns the number of receivers. A client subscribed to both the channel and a
+  // matching pattern gets two messages and counts twice.
   std::size_t publish(std::string_view channel, std::string_view message);
   std::size_t publish_to_shard(std::string_view channel, std::string_view message);
-  // Whether anybody would be sent something by `publish`.
+  // Returns whether any client is subscribed to a channel or pattern. Shard channels do not count.
   [[nodiscard]] bool has_listeners() const {
     return !table(ChannelKind::kPlain).empty() || !patterns_.empty();
   }
 
-  // Whether anybody may be told of what happens to keys.
+  // Returns whether any subscription could match a keyspace notification.
   [[nodiscard]] bool has_key_event_listeners() const { return key_event_channels_ != 0; }
 
-  // Shard channels in these slots are served elsewhere now: who listens is told that it does not any more.
+  // Unsubscribes all clients from the shard channels in slots that have moved away, and sends them
+  // `sunsubscribe`.
   void on_slots_moved(std::span<const Slot> slots);
 
   [[nodiscard]] std::size_t count(ChannelKind kind) const { return table(kind).size(); }
@@ -71,7 +70,7 @@ class Channels {
     std::uint64_t seed;
     std::size_t operator()(std::string_view name) const { return hash_key(name, seed); }
   };
-  // The names are the channels' own.
+  // Each map key points into the name of its Channel.
   using Table = std::unordered_map<std::string_view, std::unique_ptr<Channel>, Hash>;
 
   [[nodiscard]] Table& table(ChannelKind kind) { return channels_[static_cast<std::size_t>(kind)]; }
@@ -84,8 +83,9 @@ class Channels {
   static void end_if_silent(Session& session);
 
   std::array<Table, 3> channels_;
-  std::vector<Channel*> patterns_;                           // all of them, to be gone through
-  std::set<std::pair<Slot, std::string_view>> shard_names_;  // a slot's leave together, in the order of names
+  std::vector<Channel*> patterns_;  // All pattern subscriptions, in a vector for fast iteration.
+  // Shard channel names sorted by slot, for on_slots_moved().
+  std::set<std::pair<Slot, std::string_view>> shard_names_;
   std::size_t key_event_channels_ = 0;
   Pushes pushes_;
 };

@@ -1,4 +1,4 @@
-// Keyspace notifications: what happens to keys, told on channels (notify-keyspace-events).
+// Publishes keyspace notifications, as configured by notify-keyspace-events.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ class Channels;
 
 class KeyNotices final : public KeyListener {
  public:
-  // The other nodes of a cluster, when what happens here is told there, too (notify-cluster-wide).
+  // Forwards notifications to the other cluster nodes when notify-cluster-wide is on.
   class Elsewhere {
    public:
     virtual ~Elsewhere() = default;
@@ -23,22 +23,21 @@ class KeyNotices final : public KeyListener {
     virtual void tell(std::string_view channel, std::string_view event) = 0;
   };
 
-  // Both must outlive it.
-  // Keys in `hidden` slots cause no notifications.
+  // `events` and `channels` must outlive this object. Keys in `hidden` slots cause no notifications.
   KeyNotices(KeyEvents& events, Channels& channels, const HiddenSlots* hidden = nullptr)
       : events_(events), hidden_(hidden), channels_(channels) {}
 
-  // Bits of notify-keyspace-events (NotifyClass). Nothing is listened to that is not wanted, so it costs
-  // nothing.
+  // Applies notify-keyspace-events, given as NotifyClass bits. Only enabled events are observed, so the
+  // others cost nothing.
   void set(std::uint32_t classes);
 
-  // Null: nobody else is told. Must outlive it, or be replaced.
+  // Sets the forwarder to other nodes, which must stay alive until it is replaced. Null disables forwarding.
   void set_elsewhere(Elsewhere* others) { elsewhere_ = others; }
-  // Of a replica whose primary tells the same here: nobody is told twice.
+  // Suppresses notifications on a replica that already receives them from its primary, to avoid duplicates.
   void set_silent(bool on) { is_silent_ = on; }
 
   void on_changed(const KeyChange& change) override;
-  // Redis tells nobody either.
+  // As in Redis, FLUSHDB and FLUSHALL cause no keyspace notification.
   void on_flushed(int) override {}
 
  private:
@@ -48,7 +47,7 @@ class KeyNotices final : public KeyListener {
   std::uint32_t classes_ = 0;
   Elsewhere* elsewhere_ = nullptr;
   bool is_silent_ = false;
-  std::string channel_;  // for its memory
+  std::string channel_;  // A buffer for the channel name, reused to avoid allocations.
 };
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// MONITOR: clients that are shown every call as it runs.
+// Implements MONITOR, which streams executed commands to the monitoring clients.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ class Session;
 
 class Monitors final : public CallListener {
  public:
-  // `clock` tells microseconds since 1970, of this moment.
+  // `clock` returns the current Unix time in microseconds.
   Monitors(CallListeners& calls, std::function<std::int64_t()> clock)
       : calls_(calls), clock_(std::move(clock)) {}
 
@@ -24,7 +24,8 @@ class Monitors final : public CallListener {
   void forget(Session& session);
 
   void on_called(const Call& call) override;
-  // A call that runs a script is shown before the calls of that.
+  // Sends a command to all monitors. EVAL and FCALL call this before they run, so that they appear ahead of
+  // the script's commands.
   void show(const Call& call);
 
  private:

@@ -1,6 +1,8 @@
-// Pushes for many clients: encoded once, and kept once for all of them.
+// Sends a Pub/Sub message to many clients. It is encoded once per RESP version, into a buffer that they
+// share.
 //
-// Pushes are written one behind the other, so that a client who is sent several in a turn is sent one piece.
+// Consecutive messages are adjacent in the buffer, so a client that receives several can be sent one
+// contiguous range.
 #pragma once
 
 #include <array>
@@ -19,7 +21,7 @@ class Session;
 
 class Pushes {
  public:
-  // Words, all as texts. An array to whom speaks RESP2, a push in RESP3.
+  // Sends `words` as bulk strings to each client, in an array for RESP2 and in a push message for RESP3.
   void send(std::span<Session* const> to, std::initializer_list<std::string_view> words);
 
  private:
@@ -29,7 +31,7 @@ class Pushes {
   };
   [[nodiscard]] Place write(std::size_t form, std::initializer_list<std::string_view> words);
 
-  // By protocol: 2, 3. Where the last ones stand, and the next may.
+  // The shared buffers that new messages are appended to, one for RESP2 and one for RESP3.
   std::array<SharedText, 2> recent_;
 };
 

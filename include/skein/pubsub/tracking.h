@@ -1,9 +1,8 @@
-// Client-side caching: which clients may hold a copy of what a key held, and telling them when it has
-// changed.
+// Implements CLIENT TRACKING: records which clients may have cached a key, and sends invalidation messages.
 //
-// A client is told once of a key that it has read, and again only if it has read it again. With BCAST it is
-// told of every key with one of its prefixes, once a turn, whatever it has read. As with redis the database
-// that a key is in does not count.
+// By default, a client gets one invalidation for a key that it has read, and no more until it reads the key
+// again. With BCAST, it gets all changed keys that match its prefixes, batched per event loop iteration. As
+// in Redis, tracking ignores the database number.
 #pragma once
 
 #include <cstddef>
@@ -26,38 +25,39 @@ namespace skein {
 
 class Tracking final : public KeyListener, public CallListener {
  public:
-  // All must outlive it.
+  // All arguments must outlive this object.
   Tracking(Keyspace& keyspace, const SessionRegistry& sessions, CallListeners& calls)
       : keyspace_(keyspace),
         sessions_(sessions),
         calls_(calls),
         random_(keyspace.context().rules.hash_seed) {}
 
-  // From now on, by what `wish` says; what the session has asked for before goes, but for its prefixes, which
-  // are added to.
+  // Enables tracking for a client. The options replace any earlier ones, except that BCAST prefixes
+  // accumulate.
   void start(Session& session, TrackingSession wish);
   void stop(Session& session);
-  // tracking-table-max-keys; 0: any number. A client that has read a key which finds no place in the table is
-  // told that the key has changed.
+  // Sets tracking-table-max-keys, where 0 means no limit. A key evicted from the table is invalidated as if
+  // it had changed.
   void set_limit(std::size_t keys) {
     limit_ = keys == 0 ? SIZE_MAX : keys;
     forget_some();
   }
 
-  // A session that listens has asked for it: what was read is remembered.
+  // Records the keys that the command read, if its client has tracking enabled.
   void on_called(const Call& call) override;
   void on_changed(const KeyChange& change) override;
   void on_flushed(int db) override;
-  // At the end of a turn: what has been noted for those who are told of prefixes.
+  // Sends the pending BCAST invalidations. Called at the end of each event loop iteration.
   void tell_prefixes();
   [[nodiscard]] bool has_news() const { return !news_.empty(); }
-  // Of what is too much, or nobody's any more, as much as keeps nobody waiting. From the cron, too.
+  // Does a bounded amount of cleanup: evicts keys above the limit and frees discarded tables. Also called
+  // periodically.
   void forget_some() { forget_some(kAtOnce); }
 
   struct Figures {
     std::size_t clients = 0;
     std::size_t keys = 0;
-    std::size_t items = 0;  // a client and a key each
+    std::size_t items = 0;  // The number of tracked (client, key) pairs.
     std::size_t prefixes = 0;
   };
   [[nodiscard]] Figures figures() const { return {clients_, readers_.size(), items_, prefixes_.size()}; }
@@ -85,11 +85,11 @@ class Tracking final : public KeyListener, public CallListener {
       return one.text == other.text;
     }
   };
-  using Readers = std::vector<std::uint64_t>;  // by session number, rising
+  using Readers = std::vector<std::uint64_t>;  // Client IDs in ascending order.
   struct Prefix {
     std::vector<std::uint64_t> sessions;
-    // The keys that have changed since the sessions were last told, each with the one session that changed it
-    // (0: by none, or several).
+    // Maps each key changed since the last broadcast to the ID of the client that changed it, for NOLOOP. The
+    // ID is 0 if no client or several clients changed the key.
     std::map<std::string, std::uint64_t, std::less<>> changed;
   };
   using Table = std::unordered_map<Name, Readers, Hash, Same>;
@@ -101,7 +101,7 @@ class Tracking final : public KeyListener, public CallListener {
   void forget_any();
   void note_prefixes(std::string_view key, std::uint64_t by);
   void tell_readers(const Readers& readers, std::string_view key, std::uint64_t by);
-  // Empty: everything.
+  // Sends an invalidation message. An empty `keys` invalidates the client's whole cache.
   void tell(Session& session, const std::vector<std::string_view>& keys);
   void listen_if_used();
 
@@ -113,10 +113,10 @@ class Tracking final : public KeyListener, public CallListener {
   std::size_t clients_ = 0;
   std::size_t items_ = 0;
   Table readers_;
-  std::vector<Table> left_;  // by those who tracked before, to be freed little by little
+  std::vector<Table> left_;  // Discarded tracking tables, freed incrementally to avoid latency spikes.
   std::map<std::string, Prefix, std::less<>> prefixes_;
-  std::map<std::string_view, Prefix*> news_;  // those of `prefixes_` with changes to tell
-  std::vector<FoundKey> found_;               // for its memory
+  std::map<std::string_view, Prefix*> news_;  // The BCAST prefixes that have pending invalidations.
+  std::vector<FoundKey> found_;               // A buffer for key extraction, reused to avoid allocations.
 };
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// The host for compiling libraries that arrive with a dataset and not from a client.
+// The ScriptHost for compiling function libraries that come from an RDB file rather than from FUNCTION LOAD.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,9 @@
 
 namespace skein {
 
-// A library that comes with a data set has been loaded within half a second once. One that takes twenty times
-// as many steps is taken for endless; no clock decides, so that all nodes agree.
+// Aborts a library that seems to loop forever while loading. The library once loaded within FUNCTION LOAD's
+// 500 ms timeout, so the limit is about twenty times that much work. It counts steps instead of time, so that
+// all nodes reach the same result.
 class DataSetHost final : public ScriptHost {
  public:
   std::string_view interruption() override {

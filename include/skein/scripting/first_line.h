@@ -1,5 +1,5 @@
-// The first line of a script (`#!lua flags=...`) or of a library (`#!lua name=...`). Errors are redis's,
-// without their code.
+// Parses the shebang line of a script (`#!lua flags=...`) or a function library (`#!lua name=...`). Error
+// messages match Redis's, without the "ERR" prefix.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,8 @@
 
 namespace skein {
 
-// The code begins with the line's end, so that its lines keep their numbers.
+// A parsed shebang. `code_at` is the offset of the newline that ends it, so that compiling from there
+// preserves the line numbers.
 struct ScriptHead {
   ScriptFlags flags = script_flag::kUndeclared;
   std::size_t code_at = 0;

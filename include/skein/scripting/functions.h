@@ -1,8 +1,8 @@
-// The function libraries, compiled. Their codes are the keyspace's (skein/keyspace/library_codes.h): a change
-// made here is made there too, and codes that have come with a data set are compiled when they are first
-// needed.
+// The compiled libraries of FUNCTION LOAD and FCALL. Their source code is stored with the dataset
+// (skein/keyspace/library_codes.h), and every change here also updates it. Libraries loaded from an RDB file
+// are compiled on first use.
 //
-// Every change is all or nothing. Errors are redis's, without their code.
+// Every operation is atomic. Error messages match Redis's, without the "ERR" prefix.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct Library {
   std::vector<RegisteredFunction> functions;
 };
 
-// Libraries by their names, and their functions by theirs in any case.
+// A set of libraries indexed by name, with a case-insensitive index of their functions.
 class LibrarySet {
  public:
   using Map = std::map<std::string, Library, std::less<>>;
@@ -33,7 +33,8 @@ class LibrarySet {
   [[nodiscard]] const Map& all() const { return libraries_; }
   [[nodiscard]] const RegisteredFunction* find(std::string_view function) const;
   [[nodiscard]] std::size_t functions() const { return index_.size(); }
-  // A function of `library` whose name is taken here, other than by a library that `goes`.
+  // Fails if a function name in `library` is already in use. Conflicts are ignored with libraries for which
+  // `goes` returns true.
   [[nodiscard]] Result<void> check_names(const Library& library,
                                          const std::function<bool(const std::string&)>& goes) const;
   void add(std::string name, Library library);
@@ -66,7 +67,7 @@ class Functions {
       compile_codes();
     return set_;
   }
-  // The library's name.
+  // Implements FUNCTION LOAD, and returns the library's name.
   [[nodiscard]] Result<std::string> load(std::string code, bool replaces, ScriptHost& host);
   [[nodiscard]] Result<void> restore(std::vector<std::string> codes, Policy policy, ScriptHost& host);
   [[nodiscard]] bool remove(std::string_view name);
@@ -77,12 +78,13 @@ class Functions {
   [[nodiscard]] std::size_t table_memory() const;
 
  private:
-  // Into `set`, where it may replace a library of its name.
+  // Compiles a library into `set` and returns its name. An existing library with that name is an error unless
+  // `replaces` is true.
   [[nodiscard]] Result<std::string> compile(LibraryCodes::Code code, LibrarySet& set, bool replaces,
                                             ScriptHost& host);
   [[nodiscard]] Result<void> check_restored(const LibrarySet& restored, Policy policy) const;
   void compile_codes();
-  // Of the engine and of the codes, as far as they have it.
+  // Releases the library's compiled functions, and removes its source from the dataset if it is stored there.
   void forget(const Library& library);
   void count_change();
 
@@ -91,7 +93,7 @@ class Functions {
   Warn warn_;
   LazyEngine place_;
   LibrarySet set_;
-  std::uint64_t revision_ = 0;  // of the codes that `set_` was made from
+  std::uint64_t revision_ = 0;  // The revision of the library sources that `set_` was compiled from.
 };
 
 }  // namespace skein

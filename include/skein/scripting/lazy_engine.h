@@ -1,4 +1,4 @@
-// An engine that is made when it is first needed: a node without scripts holds nothing for them.
+// Creates a Lua engine on first use, so that a server that runs no scripts spends no memory on one.
 #pragma once
 
 #include <memory>
@@ -24,7 +24,7 @@ class LazyEngine {
     if (engine_ == nullptr) return Error("Not enough memory for scripts: check 'lua-memory-limit'");
     return engine_.get();
   }
-  // For code that it has compiled.
+  // Returns the engine. open() must have succeeded first.
   [[nodiscard]] ScriptEngine& engine() const { return *engine_; }
   [[nodiscard]] bool is_at_work() const { return engine_ != nullptr && engine_->is_at_work(); }
   void close() {

@@ -1,7 +1,8 @@
-// Whether a script may begin, and whether it may make a call: redis's judgement, in its order and its words.
+// Checks whether a script may start, and whether it may run a given command. The order of the checks and the
+// error messages match Redis.
 //
-// A script cannot wait, and once it has written it is not refused for anything that could have been known
-// before: half of its writes would stand.
+// After a script's first write, conditions such as OOM no longer reject its commands, because that would
+// leave the script half applied.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +17,22 @@ struct Command;
 
 struct ScriptStanding {
   ScriptFlags flags = 0;
-  bool is_read_only_call = false;  // EVAL_RO, FCALL_RO
-  std::uint32_t gates = 0;         // that were shut when it began; none for a script of the primary's stream
+  bool is_read_only_call = false;  // True for EVAL_RO, EVALSHA_RO and FCALL_RO.
+  // The restrictions (OOM, read-only replica and so on) in effect when the script started, as `gate` bits.
+  // Always 0 for a script sent by the primary.
+  std::uint32_t gates = 0;
   bool has_written = false;
 };
 
-// Both are empty where nothing stands in the way. `file_trouble` as in NodeFacts.
+// Both functions return an error reply, or "" if the script or command may run. `file_trouble` is the current
+// AOF write error, if any.
 [[nodiscard]] std::string refuse_script(const ScriptStanding& script, std::string_view file_trouble);
 [[nodiscard]] std::string refuse_script_call(const ScriptStanding& script, const Command& command,
                                              std::string_view file_trouble);
-// The error for a script whose call a client would have been answered this for by the router.
+// Converts a cluster error such as MOVED or CLUSTERDOWN to the error that Redis gives inside a script.
 [[nodiscard]] std::string_view reword_routing(std::string_view refusal);
 
-// The flags of a command that follow from a script's; see Command::declared_flags.
+// Converts script flags, such as no-writes, to the equivalent command flags. See Command::declared_flags.
 [[nodiscard]] std::uint32_t command_flags_of(ScriptFlags flags);
 
 }  // namespace skein

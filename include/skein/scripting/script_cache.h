@@ -1,8 +1,7 @@
-// The compiled scripts of EVAL and SCRIPT LOAD, by their SHA-1.
+// Caches the compiled scripts of EVAL and SCRIPT LOAD by their SHA-1.
 //
-// Scripts that SCRIPT LOAD has brought stay until a flush. The others are forgotten beyond
-// lua-eval-cache-limit or Compat::max_eval_scripts: first those that EVALSHA has never called, and of each
-// kind the one that was used longest ago.
+// Scripts from SCRIPT LOAD stay until SCRIPT FLUSH. Scripts from EVAL are evicted in LRU order once they
+// exceed lua-eval-cache-limit or Compat::max_eval_scripts, starting with those that EVALSHA has never called.
 #pragma once
 
 #include <array>
@@ -17,7 +16,8 @@
 
 namespace skein {
 
-// In the order in which scripts are forgotten.
+// How a script has been used: by EVAL only, by EVALSHA, or by SCRIPT LOAD. Lower values are evicted first,
+// and kLoaded is never evicted.
 enum class ScriptUse : std::uint8_t { kBySource, kByName, kLoaded };
 
 struct CachedScript {
@@ -26,7 +26,8 @@ struct CachedScript {
   ScriptUse use = ScriptUse::kBySource;
   std::size_t bytes = 0;
   std::string source{};
-  std::list<const Sha1*>::iterator place{};  // in the list of its use; a loaded one has none
+  // The script's position in its LRU list. Unused after SCRIPT LOAD.
+  std::list<const Sha1*>::iterator place{};
 };
 
 class ScriptCache {
@@ -36,12 +37,12 @@ class ScriptCache {
   ScriptCache(const Settings& settings, ScriptChance& chance)
       : settings_(settings), place_(EngineOptions::Kind::kScripts, settings, chance) {}
 
-  // An entry lasts until the next script is added, or all are flushed. Null: there is none.
+  // Returns null if the script is not cached. The pointer is valid until the next add() or flush().
   [[nodiscard]] Entry* find(const Sha1& name) {
     const auto found = scripts_.find(name);
     return found != scripts_.end() ? &*found : nullptr;
   }
-  // Of a source that is not there. The error is without a code.
+  // Compiles and caches a script, which must not be cached yet. Errors have no "ERR" prefix.
   [[nodiscard]] Result<Entry*> add(const Sha1& name, std::string_view source, ScriptHost& host);
   void note_use(Entry& entry, ScriptUse use);
   void flush();
@@ -68,7 +69,7 @@ class ScriptCache {
   const Settings& settings_;
   LazyEngine place_;
   std::unordered_map<Sha1, CachedScript, Hash> scripts_;
-  std::array<std::list<const Sha1*>, 2> by_age_;  // the oldest first
+  std::array<std::list<const Sha1*>, 2> by_age_;  // One LRU list for each evictable ScriptUse, oldest first.
   std::size_t forgettable_bytes_ = 0;
   std::size_t source_bytes_ = 0;
   std::uint64_t evicted_ = 0;

@@ -1,12 +1,12 @@
-// The stack that a ScriptEngine needs for the deepest script.
+// The native stack size needed to run a script with the deepest allowed recursion.
 #pragma once
 
 #include <cstddef>
 
 namespace skein {
 
-// Lua nests 200 calls of C++, some with buffers of 8 KiB; patterns, JSON and replies nest some thousand
-// times. Sanitizers make frames several times as large.
+// Lua allows 200 nested C calls, some with 8 KiB buffers. Pattern matching, JSON and reply conversion can
+// recurse thousands of levels deep, and sanitizers make each frame several times larger.
 inline constexpr std::size_t kScriptStack = 16UL * 1024 * 1024;
 
 }  // namespace skein

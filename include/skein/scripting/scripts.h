@@ -1,4 +1,5 @@
-// All that a node keeps for scripts and functions. Running them is commands/scripting's.
+// A server's scripting state: the script cache and the function libraries. The commands that run them are in
+// commands/scripting.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +11,12 @@
 
 namespace skein {
 
-// For INFO and MEMORY STATS.
+// Scripting statistics for INFO and MEMORY STATS.
 struct ScriptFigures {
   std::uint64_t scripts = 0;
   std::uint64_t libraries = 0;
   std::uint64_t functions = 0;
-  std::uint64_t eval_engine = 0;  // bytes, as the next three
+  std::uint64_t eval_engine = 0;  // This field and the next three are memory usage in bytes.
   std::uint64_t eval_tables = 0;
   std::uint64_t function_engine = 0;
   std::uint64_t function_tables = 0;
@@ -38,8 +39,10 @@ class Scripts {
   ScriptChance chance;
   ScriptCache cache;
   Functions functions;
-  Ticks next_look = 0;                 // at the clock, by this script or the next
-  bool allows_administration = false;  // DEBUG SET-DISABLE-DENY-SCRIPTS
+  // When a running script should next check whether to yield. The value carries over between scripts.
+  Ticks next_look = 0;
+  // Set by DEBUG SET-DISABLE-DENY-SCRIPTS to let scripts run admin commands.
+  bool allows_administration = false;
 };
 
 }  // namespace skein

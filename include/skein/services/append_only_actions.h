@@ -1,6 +1,5 @@
-// What BGREWRITEAOF, DEBUG LOADAOF and INFO ask of the append-only file.
-//
-// `server` implements it; command tests fake it.
+// The AOF interface used by BGREWRITEAOF, DEBUG LOADAOF and INFO. The server implements it, and command tests
+// use a fake.
 #pragma once
 
 #include <cstdint>
@@ -14,29 +13,32 @@ namespace skein {
 struct AofStatus {
   bool on = false;
   bool rewrite_scheduled = false;
-  // The child waits for a sync to end; or it has written its part, and the manifest does not say so yet.
+  // True if a rewrite is in progress but has no child process: either the fork is waiting for an fsync, or
+  // the child has finished and the manifest is not updated yet.
   bool is_rewriting_without_child = false;
   std::uint64_t rewrites_failed_in_a_row = 0;
-  std::string trouble;  // why it cannot be written; empty: it can
+  std::string trouble;  // Why the AOF cannot be written, or empty if it can.
   std::uint64_t size = 0;
-  std::uint64_t base_size = 0;  // when it was rewritten last
-  std::uint64_t waiting = 0;    // bytes that are not written yet
-  // Bytes that clients were told of, and a kill would lose: the disk is full or slow.
+  std::uint64_t base_size = 0;  // The size of the AOF after the last rewrite.
+  std::uint64_t waiting = 0;    // Buffered bytes that are not yet written to the AOF.
+  // Bytes of acknowledged writes that are not in the AOF yet, because the disk is full or slow. Killing the
+  // process would lose them.
   std::uint64_t unwritten_told = 0;
   bool syncing = false;
-  std::uint64_t delayed = 0;        // writes that came beside a sync
-  std::uint64_t slow_syncs = 0;     // for which their replies did not wait
-  std::vector<std::string> kept{};  // earlier data under names of their own, the oldest first
+  std::uint64_t delayed = 0;     // The number of AOF writes made while an fsync was still running.
+  std::uint64_t slow_syncs = 0;  // The number of fsyncs so slow that replies stopped waiting for AOF writes.
+  std::vector<std::string> kept{};  // Backup copies of replaced AOF files, oldest first.
 };
 
 class AppendOnlyActions {
  public:
   virtual ~AppendOnlyActions() = default;
   [[nodiscard]] virtual AofStatus append_only_facts() = 0;
-  // BGREWRITEAOF. `later`: not before the call is over.
+  // The outcome of rewrite(), which implements BGREWRITEAOF. With `later`, the rewrite is only scheduled, as
+  // is needed inside a transaction.
   enum class Rewrite : std::uint8_t { kStarted, kScheduled, kUnderWay, kFailed };
   virtual Rewrite rewrite(bool later) = 0;
-  // DEBUG LOADAOF: the data are what the files hold.
+  // Implements DEBUG LOADAOF, which replaces the dataset with the contents of the AOF.
   virtual Result<void> reload_append_only() = 0;
 };
 

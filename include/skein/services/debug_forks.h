@@ -1,4 +1,5 @@
-// SCRIPT DEBUG YES: a script is debugged in a copy of the node, and what it changes ends with the copy.
+// The interface for SCRIPT DEBUG YES, which debugs a script in a forked child so that its writes are
+// discarded.
 #pragma once
 
 #include <functional>
@@ -13,11 +14,12 @@ namespace skein {
 
 struct Call;
 
-// The copy's way to the client, whose connection stays with the node.
+// The forked child's channel to the debugging client. The parent keeps the client's socket and relays the
+// data.
 class DebugPipe {
  public:
   virtual ~DebugPipe() = default;
-  // Waits for a request. Nothing: the client has gone.
+  // Waits for the next debugger command. Returns nullopt if the client has disconnected.
   [[nodiscard]] virtual std::optional<std::vector<std::string>> read() = 0;
   virtual void write(std::string_view bytes) = 0;
   [[nodiscard]] virtual bool is_open() = 0;
@@ -26,7 +28,7 @@ class DebugPipe {
 class DebugForks {
  public:
   virtual ~DebugForks() = default;
-  // Runs `work` in the copy and suspends the call. The client is closed when the work has ended.
+  // Blocks the client and runs `work` in a forked child. The client is disconnected when `work` finishes.
   [[nodiscard]] virtual Result<void> start(Call& call, const std::function<void(DebugPipe&)>& work) = 0;
 };
 

@@ -1,6 +1,6 @@
-// Calls that may run for seconds, as scripts do. Such a call has the data to itself until it ends, and pauses
-// every few milliseconds. Then the node serves the cluster bus and the commands that are allowed while it is
-// busy; other calls wait, and are refused from busy-reply-threshold on.
+// The interface for commands that may run for seconds, such as scripts. Such a command has exclusive access
+// to the data, but yields every few milliseconds so that the server can handle the cluster bus and commands
+// such as SCRIPT KILL. Other commands wait, and get a BUSY error after busy-reply-threshold.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace skein {
 
-// The script that a call is busy with.
+// The state of a running script or function, as needed for BUSY errors and SCRIPT KILL.
 struct LongWork {
   [[nodiscard]] std::string_view kill_command() const {
     return is_function ? "FUNCTION KILL" : "SCRIPT KILL";
@@ -25,7 +25,7 @@ struct LongWork {
   const Call& call;
   bool is_function = false;
   std::string_view name;
-  bool has_written = false;  // and cannot be killed
+  bool has_written = false;  // A script that has written data can no longer be killed.
   bool is_killed = false;
 };
 
@@ -33,21 +33,22 @@ class LongCalls {
  public:
   enum class Breath : std::uint8_t {
     kGoOn,
-    kOverdue,   // the call cannot pause, and has kept everybody waiting beyond busy-reply-threshold
-    kAbandoned  // the node ends: nothing that the call has done is kept
+    kOverdue,   // The command cannot yield, and has run for longer than busy-reply-threshold.
+    kAbandoned  // The server is shutting down, and the command's writes will be discarded.
   };
 
   virtual ~LongCalls() = default;
-  // All that a handler has to do. `work` gives its effects inside a NestedCalls. It is handed a copy of the
-  // call, whose arguments lie elsewhere after a pause: no view of them may be kept across `breathe` or
-  // `rest`.
+  // Runs `work`, the whole body of a command handler, so that it can yield. `work` must propagate its writes
+  // within a NestedCalls. The command's arguments move when it yields, so it must not keep views of them
+  // across `breathe` or `rest`.
   virtual void run(Call& call, Handler work) = 0;
-  // Pauses if it is time to. A call of the primary's stream never does, nor one on a node that is loading,
-  // syncing or holding its writers.
+  // Yields to the event loop if the time slice is used up. Never yields for a command from the primary, or
+  // while the server is loading, syncing, pausing writes or shutting down.
   [[nodiscard]] virtual Breath breathe(LongWork& work) = 0;
-  // Pauses for some milliseconds, for work that waits. False where it cannot.
+  // Yields for a few milliseconds while the script waits, as for debugger input. Returns false if it cannot
+  // yield or the server is shutting down.
   [[nodiscard]] virtual bool rest(LongWork& work) = 0;
-  // The work that has paused; null: there is none.
+  // Returns the script that has currently yielded, or null if there is none.
   [[nodiscard]] virtual LongWork* work() = 0;
 };
 

@@ -1,4 +1,4 @@
-// What the commands of a Sentinel ask of its process.
+// The server interface that the SENTINEL commands call.
 #pragma once
 
 #include <string>
@@ -13,11 +13,12 @@ class SentinelActions {
   virtual ~SentinelActions() = default;
 
   [[nodiscard]] virtual sentinel::Sentinel& sentinel() = 0;
-  // What a call has led to, done before its answer leaves. False where something was to be saved and is not.
+  // Performs the I/O that a SENTINEL command requested, before its reply is sent. Returns false if the state
+  // had to be saved and that failed.
   virtual bool carry_out(sentinel::Effects effects) = 0;
-  // The configuration with the state in it, on the disk when this returns.
+  // Writes the Sentinel's state to its configuration file, and returns once it is on disk.
   virtual Result<void> save_state() = 0;
-  // Whether there is a program at this path.
+  // Returns whether `path` is an executable file.
   [[nodiscard]] virtual bool can_run(const std::string& path) = 0;
 };
 

@@ -45,14 +45,15 @@ class SlotMigrationActions {
  public:
   virtual ~SlotMigrationActions() = default;
 
-  // Performs the steps that follow from an input to the SlotMigrator.
+  // Performs the actions that the SlotMigrator state machine has queued. Call it after giving that an input.
   virtual void advance() = 0;
-  // Makes `session` the link of the import that has just started. The link sends the reply to ESTABLISH.
+  // Turns `session` into the connection for the slot import that has just started. The import code then
+  // replies to CLUSTER SYNCSLOTS ESTABLISH.
   virtual void accept_link(Session& session) = 0;
-  // Applies the marks that this replica's primary has sent.
+  // Applies the slot migration state that this replica has received from its primary.
   virtual void follow_marks(std::string_view text) = 0;
 
-  // These describe the link of the current job.
+  // Statistics of the connection used by the current slot migration.
   struct LinkFigures {
     UnixMillis last_ack{};
     std::uint64_t cow_bytes = 0;
@@ -60,10 +61,10 @@ class SlotMigrationActions {
   };
   [[nodiscard]] virtual LinkFigures link_figures() const = 0;
 
-  // See SlotMigrator::find_leaving_slot.
+  // Returns the first slot at or after `from` that this shard owns, but whose keys may have partly migrated.
   [[nodiscard]] virtual std::optional<Slot> find_leaving_slot(Slot from) const = 0;
-  // Returns the error reply that sends a client after the keys of such a slot: ASK on a primary, and MOVED to
-  // the primary on a replica.
+  // Returns the redirection for a partly migrated slot: ASK on a primary, and MOVED to the primary on a
+  // replica.
   [[nodiscard]] virtual std::string redirect_from_leaving_slot(Slot slot, const Session& client) const = 0;
 
   // Handles MIGRATESLOTS CHECK. After a success, the caller must suspend the client, which is answered later.

@@ -1,8 +1,7 @@
-// The one object that answers who may do what: users and their logins, protected mode, and the commands that
-// a directive guards.
+// The server's access control: ACL users, authentication, protected mode and the `enable-...` directives.
 //
-// Access sets a session's gates, so a client that may do everything is never asked about. The decision about
-// a call is made in acl/verdict.h.
+// Each session is flagged if it needs authentication or ACL checks, so unrestricted clients skip both. The
+// permission checks themselves are in acl/verdict.h.
 #pragma once
 
 #include <cstdint>
@@ -22,38 +21,40 @@ namespace skein {
 class Session;
 class SessionRegistry;
 
-// Things that an `enable-...` directive allows to everybody, to local clients, or to nobody.
+// The features restricted by enable-debug-command, enable-module-command and enable-protected-configs.
 enum class Guarded : std::uint8_t { kDebug, kModules, kProtectedSettings };
 
 class Access {
  public:
-  // Takes a line for the server's log, and limits how many of one cause are written.
+  // Writes a line to the server log, with a separate rate limit for each `cause`.
   using Audit = std::function<void(std::string_view cause, std::string_view line)>;
 
-  // With the default user alone.
+  // Initially, only the default user exists.
   Access(const Settings& settings, const CommandTable& commands, Audit audit);
 
-  // After a change to them sessions need `judge_sessions`.
+  // After modifying a user, call judge_sessions() to apply the change to connected clients.
   [[nodiscard]] Users& users() { return users_; }
   [[nodiscard]] const Users& users() const { return users_; }
-  // Gives the default user the password that `requirepass` has now, in place of those it had.
+  // Replaces the default user's passwords with the current value of `requirepass`.
   void take_requirepass();
-  // Sets each session's gates by its user as that is now. The answer is the sessions that have to be closed:
-  // their user is gone, or may not listen to one of their channels.
+  // Applies ACL changes to all clients. Returns those that must be disconnected, because their user was
+  // deleted or has lost access to a channel that they are subscribed to.
   [[nodiscard]] std::vector<Session*> judge_sessions(const SessionRegistry& sessions) const;
 
-  // Of the default user.
+  // Returns whether the default user requires a password.
   [[nodiscard]] bool asks_for_password() const { return !users_.default_user()->takes_any_password; }
-  // Protected mode: clients of other hosts are turned away.
+  // Returns whether protected mode currently rejects clients from other hosts.
   [[nodiscard]] bool refuses_strangers() const { return settings_.protected_mode && !asks_for_password(); }
 
-  // A session that is new, or reset, is the default user's and has to log in unless that is open to all.
+  // Assigns the default user to a new or RESET client. The client must still authenticate, unless that user
+  // is enabled and has `nopass`.
   void admit(Session& session) const;
-  // False leaves the session as it is, and is noted. A user without a password takes any.
+  // Authenticates a client. On failure, records the attempt in ACL LOG, leaves the session unchanged and
+  // returns false.
   [[nodiscard]] bool log_in(Session& session, std::string_view name, std::string_view password, Now now);
 
-  // Logs the session in as the first enabled user among the names in its verified certificate. If there is
-  // none, the session stays the default user's, and the attempt is noted.
+  // Authenticates the client as the first enabled user named in its verified TLS certificate. If there is
+  // none, the client keeps the default user, and the attempt is recorded in ACL LOG.
   void log_in_by_certificate(Session& session, std::span<const std::string> names, Now now);
 
   [[nodiscard]] bool allows(const Session& session, Guarded what) const;
@@ -65,7 +66,7 @@ class Access {
     std::span<const std::string_view> arguments;
     bool is_of_script = false;
   };
-  // In ACL LOG and in the server's log.
+  // Records a denied command in ACL LOG and in the server log.
   void note(const Session& session, const RefusedCall& call, Now now);
   [[nodiscard]] RefusalLog& refusals() { return refusals_; }
 

@@ -1,8 +1,8 @@
-// Calls that wait for what a key is to hold (BLPOP and its relatives), by key, and which of those keys have
+// Tracks the clients that are blocked on keys by commands such as BLPOP, and which of those keys have
 // changed.
 //
-// Whoever has waited longest is served first, once the call that changed the key is over: he runs anew, with
-// that key alone. What he does may serve others in turn.
+// After the command that changed a key finishes, the blocked commands are retried for that key in FIFO order.
+// A retried command, such as BLMOVE, may in turn unblock others.
 #pragma once
 
 #include <cstdint>
@@ -22,19 +22,19 @@ namespace skein {
 
 struct SuspendedCall;
 
-// What becomes of a wait when the key goes, or comes to hold something else.
+// Whether a client stays blocked when its key is deleted or changes type.
 enum class KeyLoss : std::uint8_t { kWaitsOn, kEndsWait };
 
-// What one call waits for: any of the keys, once it holds a value of this type.
+// The condition that unblocks a command: any of `keys` holds a value of `type`.
 struct WantedKeys {
   Keyspace& keyspace;
   ValueType type;
   KeyLoss loss;
   std::vector<DbKey> keys;
-  // Whether a value of that type has something for the call; empty: any has. Who would only find that
-  // somebody else was first need not run for it.
+  // An optional test of whether the value has data for this command. It avoids retrying the command when an
+  // earlier client has already consumed the data.
   std::function<bool(const Entry&)> has_some{};
-  bool is_polled = false;  // See KeyWaits::poll.
+  bool is_polled = false;  // If set, the keys are checked periodically, even when they have not changed.
 };
 
 class KeyWaits final : public KeyListener {
@@ -43,21 +43,23 @@ class KeyWaits final : public KeyListener {
   KeyWaits(const KeyWaits&) = delete;
   KeyWaits& operator=(const KeyWaits&) = delete;
 
-  // By the waiting room: a call takes its place among those for the same keys, and leaves it.
+  // WaitingRoom calls these to add a blocked command to the queue of each of its keys, and to remove it.
   void enter(SuspendedCall& wait);
   void leave(const SuspendedCall& wait);
 
-  // Marks a call whose `has_some` can become true with time alone. It must already wait for its keys.
+  // Enables periodic checks for an already blocked command that can become ready just because time passes.
   void poll(SuspendedCall& wait);
-  // Treats the keys of those calls as changed. The cron calls this on every tick.
+  // Marks the keys of all commands registered with poll() as ready. Called on every cron tick.
   void wake_polled();
 
-  // Returns the number of keys that calls wait for, or only those whose removal would end a wait.
+  // count_keys() returns the number of keys that have blocked clients. count_keys_needed() counts only the
+  // keys whose deletion would unblock a client.
   [[nodiscard]] std::size_t count_keys() const { return waits_.size(); }
   [[nodiscard]] std::size_t count_keys_needed() const;
 
   [[nodiscard]] bool has_ready() const { return !ready_.empty(); }
-  // Calls `run(SuspendedCall&, key)` for each that may have what it waits for. It may wait on.
+  // Calls `run(SuspendedCall&, key)` to retry each command that is blocked on a ready key. The command may
+  // block again.
   template <typename Run>
   void serve(Run&& run) {
     while (!ready_.empty()) {
@@ -67,7 +69,7 @@ class KeyWaits final : public KeyListener {
       while (SuspendedCall* const wait = next(place, served)) run(*wait, std::string_view(place.key));
     }
   }
-  // The databases have changed places: any key in them may be another.
+  // Handles SWAPDB by treating every key with blocked clients in either database as changed.
   void on_swapped(int a, int b);
 
   void on_changed(const KeyChange& change) override;
@@ -76,10 +78,11 @@ class KeyWaits final : public KeyListener {
  private:
   struct Waits {
     std::map<std::uint64_t, SuspendedCall*> by_arrival;
-    bool is_noted = false;  // as one that has changed
+    bool is_noted = false;  // True while the key is in the ready queue.
   };
 
-  // The first that came after `served` and for whom there is something; `served` is his arrival then.
+  // Returns the next command blocked on the key that can proceed, or null. `served` is a cursor that holds
+  // the arrival number of the last command examined.
   [[nodiscard]] SuspendedCall* next(const DbKey& place, std::uint64_t& served);
   void note(const DbKey& place, Waits& waits);
 

@@ -1,5 +1,4 @@
-// How a session has its cache invalidated (CLIENT TRACKING). Plain state: who is told what is
-// pubsub/tracking.h's.
+// A client's CLIENT TRACKING options and state. Invalidation messages are sent by pubsub/tracking.h.
 #pragma once
 
 #include <cstdint>
@@ -11,25 +10,26 @@ namespace skein {
 struct Command;
 
 struct TrackingSession {
-  bool broadcasts = false;     // BCAST: told of all keys with its prefixes, read or not
-  bool opts_in = false;        // only what is read behind CLIENT CACHING YES
-  bool opts_out = false;       // all but what is read behind CLIENT CACHING NO
-  bool skips_own = false;      // NOLOOP: not told of what it changes itself
-  std::uint64_t redirect = 0;  // the session that is told instead; 0: none
+  bool broadcasts = false;     // BCAST: invalidate all keys that match the prefixes, even if never read.
+  bool opts_in = false;        // OPTIN: track only the reads that follow CLIENT CACHING YES.
+  bool opts_out = false;       // OPTOUT: track all reads except those that follow CLIENT CACHING NO.
+  bool skips_own = false;      // NOLOOP: send no invalidations for the client's own writes.
+  std::uint64_t redirect = 0;  // The ID of the client that receives the invalidations, or 0 for no REDIRECT.
   bool is_redirect_broken = false;
-  std::vector<std::string> prefixes;  // of BCAST; never empty then
+  std::vector<std::string> prefixes;  // The BCAST prefixes. There is at least one in BCAST mode.
   std::size_t prefixes_memory = 0;
 
-  // CLIENT CACHING: for the next call that is none of its container.
+  // Set by CLIENT CACHING, and cleared after the next command that is not a CLIENT subcommand.
   bool caching = false;
   const Command* caching_container = nullptr;
 
-  // A call is over, refused or not; `container` is its command's, or itself one.
+  // Called after each command, even a rejected one, to end the effect of CLIENT CACHING. `container` is the
+  // parent of a subcommand; CLIENT subcommands do not end it.
   void end_caching(const Command* container) {
     if (container != caching_container) caching = false;
   }
 
-  // Whether what it reads now is remembered.
+  // Returns whether the keys read by the current command should be tracked.
   [[nodiscard]] bool remembers() const {
     return !broadcasts && (!opts_in || caching) && (!opts_out || !caching);
   }

@@ -1,6 +1,7 @@
-// Certificates, keys and rules that have been found to fit together: what each handshake begins with.
+// A validated set of TLS certificates, keys and settings, from which connections are created.
 //
-// Never changes, so threads share it. Renewal makes another one; connections keep theirs.
+// It is immutable, so threads can share it. Reloading certificates creates a new context, and existing
+// connections keep the old one.
 #pragma once
 
 #include <memory>
@@ -17,23 +18,25 @@ struct ssl_ctx_st;
 namespace skein {
 
 struct CertificateInfo {
-  std::string file;  // directive and path
+  std::string file;  // The directive and path that the certificate came from, for messages.
   std::string subject;
-  std::string serial;  // hexadecimal
+  std::string serial;  // The serial number in hexadecimal.
   UnixMillis valid_from;
   UnixMillis valid_until;
-  bool may_call = true;  // it is meant for clients, too
+  bool may_call = true;  // True if the certificate is also valid for TLS client authentication.
 };
 
 class TlsContext {
  public:
-  // Each error names the directive, the file and the reason. Dates are the caller's to judge.
+  // Builds a context. An error names the directive, the file and the reason. The caller must check the
+  // certificates' validity dates.
   [[nodiscard]] static Result<std::shared_ptr<const TlsContext>> make(const TlsOptions& options,
                                                                       const TlsFiles& files);
 
   [[nodiscard]] const CertificateInfo& server_certificate() const { return server_certificate_; }
   [[nodiscard]] const CertificateInfo& client_certificate() const { return client_certificate_; }
-  // The one of `tls-ca-cert-file` that is valid longest: bundles have ended ones that nobody needs.
+  // Returns the certificate in `tls-ca-cert-file` that expires last. The others are not reported, because CA
+  // bundles often contain expired, unused certificates.
   [[nodiscard]] const std::optional<CertificateInfo>& authority() const { return authority_; }
 
  private:

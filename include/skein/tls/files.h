@@ -1,6 +1,7 @@
-// The certificates, keys and parameters that TlsOptions name, as they stood on the disk at one moment.
+// A snapshot of the contents of the configured TLS certificate, key and DH parameter files.
 //
-// Renewal is seen by comparing two of these: times and names say nothing where files stand behind links.
+// Renewal is detected by comparing contents, because names and modification times are unreliable with
+// symlinks.
 #pragma once
 
 #include <string>
@@ -11,16 +12,16 @@
 namespace skein {
 
 struct TlsFile {
-  std::string name;  // directive and path, for errors; empty: none is configured
+  std::string name;  // The directive and path, for error messages. Empty if the file is not configured.
   std::string content;
 
   [[nodiscard]] Error error(std::string_view why) const { return Error(std::string(why)).within(name); }
 };
 
 struct TlsFiles {
-  // Each error names the directive, the file and the reason.
+  // Reads all configured TLS files. An error names the directive, the file and the reason.
   [[nodiscard]] static Result<TlsFiles> read(const TlsOptions& options);
-  // Of all contents.
+  // Returns a SHA-256 hash over the contents of all files, for detecting changes.
   [[nodiscard]] std::string digest() const;
 
   TlsFile certificate;

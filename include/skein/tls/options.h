@@ -1,4 +1,5 @@
-// What the `tls-*` directives say, for a layer that knows no configuration.
+// The values of the `tls-*` directives, copied here so that the TLS layer does not depend on the config
+// layer.
 #pragma once
 
 #include <string>
@@ -9,23 +10,23 @@ namespace skein {
 
 struct TlsOptions {
   struct Identity {
-    std::string certificate_file;  // the node's own certificate first, then those that lead to the authority
+    std::string certificate_file;  // Holds this node's certificate, followed by any intermediate CAs.
     std::string key_file;
     std::string key_password;
   };
   Identity server;
-  Identity client;  // shown to servers that this node calls; without a file the server's is
+  Identity client;  // Used for outgoing connections. If it has no certificate, `server` is used instead.
   std::string authorities_file;
   std::string authorities_folder;
-  bool needs_authorities = true;  // some peer's certificate will be judged
+  bool needs_authorities = true;  // True if peer certificates will be verified, which requires a CA.
   std::string dh_parameters_file;
   std::string protocols;
-  std::string ciphers;       // up to TLS 1.2
-  std::string ciphersuites;  // of TLS 1.3
+  std::string ciphers;       // The cipher list for TLS 1.2 and earlier.
+  std::string ciphersuites;  // The cipher suites for TLS 1.3.
   bool prefers_server_ciphers = false;
   bool verifies_host = false;
   bool caches_sessions = true;
-  int session_cache_size = 0;  // 0: no limit
+  int session_cache_size = 0;  // The maximum number of cached TLS sessions, or 0 for no limit.
   seconds session_timeout{300};
 };
 

@@ -1,7 +1,7 @@
-// One end of one TLS connection: bytes in, bytes out.
+// The handshake, encryption and decryption of one TLS connection.
 //
-// Knows no socket. OpenSSL reads what it is handed and writes to the end of a string, so one receive and one
-// send serve any number of records, and nothing here ever waits.
+// It does no socket I/O and never blocks. OpenSSL reads from the caller's buffer and appends to a string, so
+// one system call can transfer many records.
 #pragma once
 
 #include <cstddef>
@@ -19,36 +19,38 @@ struct ssl_st;
 
 namespace skein {
 
-// Whether a client has to show a certificate of one of the authorities.
+// Whether a client must present a certificate signed by a trusted CA, as in tls-auth-clients.
 enum class ClientProof : std::uint8_t { kNone, kOptional, kRequired };
 
 enum class CertificateField : std::uint8_t { kNone, kCommonName, kUri };
 
-// The most plain bytes of one record, and the longest that a record can be with them.
+// The maximum plaintext size of a TLS record, and its maximum size on the wire.
 inline constexpr std::size_t kRecordContent = 16 * 1024;
 inline constexpr std::size_t kLongestRecord = 5 + kRecordContent + 2048;
-// A handshake begins with this byte, and neither a request nor a packet of the bus does.
+// The first bytes of TLS handshake and alert records. No RESP request or cluster bus packet starts with the
+// handshake byte, so it identifies a TLS peer.
 inline constexpr char kHelloByte = 0x16;
 inline constexpr char kAlertByte = 0x15;
 
-// The size of the first record when it is all there, else 0. What can become no record counts as one, for
-// TlsSession::open to refuse.
+// Returns the size of the first TLS record in `received`, or 0 if it is incomplete. For an oversized record
+// it returns the header size, so that decryption rejects the record immediately.
 [[nodiscard]] std::size_t whole_record(std::string_view received);
 
-// Whether TlsSession has made it, and not the system.
+// Returns whether `error` is a TLS protocol error rather than a system error.
 [[nodiscard]] bool is_tls_error(const std::error_code& error);
 
 class TlsSession {
  public:
-  // Null where OpenSSL lacks memory.
+  // These functions create the server side and the client side of a connection. They return null if OpenSSL
+  // cannot set it up.
   [[nodiscard]] static std::unique_ptr<TlsSession> accept(const TlsContext& context, ClientProof proof);
   [[nodiscard]] static std::unique_ptr<TlsSession> call(const TlsContext& context, const std::string& host);
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
   ~TlsSession();
 
-  // Takes the handshake as far as `received` allows: true when it is done, and `received` is what follows it.
-  // `to_send` grows with an error too, by the alert that tells the peer.
+  // Advances the handshake, consuming bytes from `received`, and returns true once it is complete. The caller
+  // should send `to_send` even after an error, because it then holds the alert for the peer.
   [[nodiscard]] Result<bool> shake_hands(std::string_view& received, std::string& to_send);
 
   // Returns the common name, or the URIs among the subject alternative names, of the peer's verified
@@ -56,17 +58,18 @@ class TlsSession {
   [[nodiscard]] std::vector<std::string> peer_names(CertificateField field) const;
 
   struct Opened {
-    std::size_t bytes = 0;  // none of a record that only concerns TLS itself
-    bool is_end = false;    // the peer has said that it sends no more
+    std::size_t bytes = 0;  // The plaintext size, which is 0 for a record without application data.
+    bool is_end = false;    // True if the peer has sent close_notify.
     std::error_code error;
   };
-  // One whole record; or none, for what did not fit of the last one.
+  // Decrypts one complete record into `into`. If the plaintext does not fit, call again with an empty
+  // `record` to get the rest.
   [[nodiscard]] Opened open(std::string_view record, std::span<char> into, std::string& to_send);
   [[nodiscard]] bool has_rest_of_record() const { return has_rest_; }
   // Returns whether `record`, which held no data, is the empty fragment that a TLS 1.0 peer sends before
   // each write to randomize the CBC initialization vector.
   [[nodiscard]] bool is_empty_fragment(std::string_view record) const;
-  // Not empty, and at most kRecordContent.
+  // Encrypts `plain` as one record and appends it to `to_send`. `plain` must have 1 to kRecordContent bytes.
   [[nodiscard]] std::error_code seal(std::string_view plain, std::string& to_send);
   void say_end(std::string& to_send);
 
@@ -77,10 +80,10 @@ class TlsSession {
   [[nodiscard]] static std::unique_ptr<TlsSession> make(ssl_ctx_st* context);
 
   ssl_st* ssl_;
-  // For OpenSSL, during one call.
+  // The buffers used by the OpenSSL callbacks. They are valid only during a call into OpenSSL.
   std::string_view input_;
   std::string* output_ = nullptr;
-  std::string* refusal_ = nullptr;  // of the peer's certificate
+  std::string* refusal_ = nullptr;  // Receives the reason why the peer's certificate failed verification.
   bool has_rest_ = false;
   bool has_failed_ = false;
 };

@@ -8,7 +8,7 @@ namespace {
 
 constexpr const char* kLocked = "Attempt to modify a readonly table";
 
-// The numbered fields of a locked table's metatable, which are found without hashing a name.
+// The fields of a read-only proxy's metatable. Integer keys avoid hashing a string on each lookup.
 enum Field : int { kMark = 1, kContents, kShownMetatable };
 
 int refuse_write(lua_State* state) { raise(state, "%s", kLocked); }
@@ -17,8 +17,8 @@ int refuse_missing(lua_State* state) {
   if (lua_gettop(state) != 2) raise(state, "Wrong number of arguments to luaProtectedTableError");
   if (lua_isstring(state, 2) == 0)
     raise(state, "Second argument to luaProtectedTableError must be a string or number");
-  // Libraries that come from a Valkey may say `server` for `redis`. As no field, it leaves the list of
-  // globals as it is in 7.0.
+  // Valkey scripts may use `server` as an alias for `redis`. Resolving it here, rather than defining a
+  // global, keeps the list of globals the same as in Redis 7.0.
   if (lua_istable(state, 1) && to_text(state, 2) == "server") {
     push(state, "redis");
     lua_rawget(state, 1);
@@ -27,7 +27,7 @@ int refuse_missing(lua_State* state) {
   raise(state, "Script attempted to access nonexistent global variable '%s'", lua_tostring(state, 2));
 }
 
-// Pushes that field if the value is a locked table.
+// If the value at `index` is a read-only proxy, pushes `field` from its metatable and returns true.
 bool push_of_lock(lua_State* state, int index, Field field) {
   if (lua_getmetatable(state, index) == 0) return false;
   lua_rawgeti(state, -1, kMark);
@@ -38,7 +38,7 @@ bool push_of_lock(lua_State* state, int index, Field field) {
   return is_locked;
 }
 
-// The metatable is below the contents, which are popped.
+// Pops a table and makes it the backing table of a proxy, whose metatable must be just below it on the stack.
 void put_contents(lua_State* state) {
   lua_pushvalue(state, -1);
   lua_rawseti(state, -3, kContents);

@@ -1,29 +1,31 @@
-// Tables that scripts can read and not change: the globals, the libraries, the metatable of strings.
+// Read-only Lua tables, which protect the globals, the libraries and the string metatable from scripts.
 //
-// Lua 5.1 has no such thing. A locked table is an empty one whose metatable leads to the contents and refuses
-// writes; scripts never get hold of the contents or of that metatable. The functions that would go past a
-// metatable (rawget, rawset, next, pairs, setmetatable, those of `table`) are replaced by ones that ask here.
+// Stock Lua 5.1 has no read-only tables, so each is an empty proxy whose metatable forwards reads to a
+// backing table and rejects writes. Scripts can reach neither that metatable nor the backing table. Functions
+// that bypass metatables (rawget, rawset, next, pairs, setmetatable and table.*) are replaced with versions
+// that know about proxies.
 #pragma once
 
 #include <lua5.1/lua.hpp>
 
 namespace skein::lua {
 
-// Replaces the table on top of the stack by a locked one with these contents. getmetatable shows the
-// metatable of the contents, locked too.
+// Replaces the table on top of the stack with a read-only proxy for it. getmetatable() on the proxy returns a
+// read-only view of the original table's metatable.
 void lock_table(lua_State* state);
-// The locked table at `index` shows the table on top of the stack from now on, which is popped.
+// Pops a table and makes it the backing table of the read-only proxy at `index`.
 void set_contents(lua_State* state, int index);
 
-// Replaces a locked table by its contents, for a function that only reads, and says whether it was one.
+// If the value at `index` is a read-only proxy, replaces it with its backing table and returns true. The
+// caller must not modify that table.
 bool see_through(lua_State* state, int index);
-// Raises redis's error where the value is a locked table.
+// Raises "Attempt to modify a readonly table" if the value at `index` is a read-only proxy.
 void check_unlocked(lua_State* state, int index);
-// As lua_getmetatable, but what a script may see.
+// Like lua_getmetatable, but never exposes the internal metatable of a read-only proxy.
 [[nodiscard]] bool push_shown_metatable(lua_State* state, int index);
 
-// Reading a field that the table on top of the stack lacks is an error from now on; but `server` is
-// another name for its field `redis`.
+// Makes it an error to read a missing field of the table on top of the stack. The exception is `server`,
+// which is an alias for `redis`.
 void refuse_missing_fields(lua_State* state);
 
 }  // namespace skein::lua

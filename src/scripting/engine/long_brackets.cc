@@ -56,7 +56,8 @@ bool is_nested_bracket_error(std::string_view message) {
 }
 
 void rewrite_nested_brackets(lua_State* state, std::string_view source, Text& out) {
-  // The host may free a short source when it is asked whether to continue (see Sandbox::load).
+  // Callers keep only long sources alive across a yield to the event loop, so do not yield for a short one
+  // (see Sandbox::load).
   const bool may_pause = source.size() > Sandbox::kSourcePiece;
   while (!source.empty()) {
     const std::string_view token = source.substr(0, token_length(source));

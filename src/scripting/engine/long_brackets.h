@@ -8,7 +8,7 @@
 
 namespace skein::lua {
 
-// Returns whether a compiler error is the one for such brackets.
+// Returns whether `message` is Lua's syntax error for a nested `[[`.
 [[nodiscard]] bool is_nested_bracket_error(std::string_view message);
 
 // Appends `source` to `out`, adding equals signs to the delimiters of each string or comment that Lua would

@@ -1,4 +1,4 @@
-// The engine for Lua: which globals a state has, and how a script or a library is run in it.
+// The Lua implementation of ScriptEngine. It sets up the globals, runs scripts and loads function libraries.
 #include <fmt/format.h>
 
 #include <skein/scripting/engine/script_engine.h>
@@ -14,8 +14,8 @@ namespace skein::lua {
 
 namespace {
 
-// The contents of the table of globals: those that scripts see, and those that a library sees while it is
-// loaded.
+// Lua registry keys for the globals seen by running scripts, the restricted globals seen during FUNCTION
+// LOAD, and the run_script() closure.
 constexpr const char* kRunGlobals = "run";
 constexpr const char* kLoadGlobals = "load";
 constexpr const char* kRunner = "runner";
@@ -51,7 +51,8 @@ void push_words(lua_State* state, const ScriptStart& start, Words which) {
   }
 }
 
-// Of an error that no message handler has seen. Raises nothing.
+// Returns the text of the error on top of the stack, for errors that bypassed the message handler, such as
+// running out of memory. Never raises a Lua error.
 std::string bare_error(lua_State* state) {
   const Sandbox& box = Sandbox::of(state);
   if (box.is_ending()) return box.ending();
@@ -73,7 +74,8 @@ ScriptError failure(lua_State* state, std::string_view name) {
   return error;
 }
 
-// A closure that is made once, so that a run allocates nothing but its arguments.
+// The upvalues of the run_script() closure. It is created once, so that starting a script allocates only KEYS
+// and ARGV.
 enum RunnerUpvalue : int { kHandler = 1, kCodes, kGlobals, kKeysName, kArgumentsName };
 
 void set_global(lua_State* state, RunnerUpvalue name, const ScriptStart& start, Words which) {
@@ -101,7 +103,7 @@ int run_script(lua_State* state) {
     box.raise_if_ending(state);
     run.error = write_reply(state, run.start.reply);
   }
-  // The arguments may be large, and would stay until the next script.
+  // Clear KEYS and ARGV, so that large arguments do not stay in memory until the next script.
   for (const RunnerUpvalue name : {kKeysName, kArgumentsName}) {
     if (is_function) break;
     lua_pushvalue(state, lua_upvalueindex(name));
@@ -167,7 +169,8 @@ class LuaEngine final : public ScriptEngine {
   [[nodiscard]] bool is_at_work() const override { return box_.host != nullptr; }
 
  private:
-  // A long source is compiled with interruptions, which its view does not outlast.
+  // Copies a long source into `kept`, because compiling it may yield to the event loop, which invalidates
+  // `source`.
   static std::string_view keep(std::string_view source, std::string& kept) {
     if (source.size() <= Sandbox::kSourcePiece || source.size() > kLargestSource) return source;
     return kept = source;
@@ -185,7 +188,7 @@ class LuaEngine final : public ScriptEngine {
     return std::move(run.error);
   }
 
-  // Why it has failed, or nothing.
+  // Compiles a library and runs its top-level code. Returns the runtime error message, or "" on success.
   std::string run_library(lua_State* state, std::string_view source) {
     enum Place : int { kTable = 1, kUsualContents, kMessageHandler };
     lua_pushvalue(state, LUA_GLOBALSINDEX);
@@ -252,7 +255,8 @@ class LuaEngine final : public ScriptEngine {
     lua_setfield(state, LUA_REGISTRYINDEX, kLoadGlobals);
   }
 
-  // Strings find their methods in the library's contents, and getmetatable("") shows a locked table.
+  // Makes getmetatable("") return a read-only table. Method calls on strings still use the real `string`
+  // table directly.
   static void lock_string_methods(lua_State* state, int globals) {
     push(state, "");
     lua_getmetatable(state, -1);

@@ -17,7 +17,7 @@ namespace skein::lua {
 namespace {
 
 constexpr const char* kCountedField = "ignore_error_stats_update";
-// Of a reply that is one line. It is copied a few times, by allocations that no limit counts.
+// The size limit for status and error replies. They are copied several times outside the Lua memory limit.
 constexpr std::size_t kLongestLine = 1024 * 1024;
 
 class ReplyPusher {
@@ -40,7 +40,7 @@ class ReplyPusher {
       case '%': return wrap("map", [this] { push_pairs(true); });
       case '~': return wrap("set", [this] { push_pairs(false); });
       case '|':
-        // Scripts are not shown attributes.
+        // Skip RESP3 attributes, which are not exposed to scripts.
         push_pairs(true);
         lua_pop(state_, 1);
         return push_value();
@@ -93,7 +93,8 @@ class ReplyPusher {
       box.spend(state_, Sandbox::kStepsOfString);
     }
   }
-  // The order in which `pairs` walks a table depends on how it has grown: it gets no size in advance.
+  // Pushes a RESP3 map or set as a table. The table is not presized, because that would change the order in
+  // which pairs() visits it.
   void push_pairs(bool has_values) {
     make_room();
     lua_newtable(state_);
@@ -126,7 +127,7 @@ std::string_view without_line_ends(std::string_view text) {
   return text.substr(0, text.find_last_not_of("\r\n") + 1);
 }
 
-// A line end inside would let a script forge the next reply.
+// Replaces CR and LF with spaces, so that a script cannot inject a second reply into a single-line one.
 std::string one_line(std::string_view text) {
   std::string line(text.substr(0, kLongestLine));
   std::replace_if(
@@ -134,7 +135,8 @@ std::string one_line(std::string_view text) {
   return line;
 }
 
-// Each function takes its value from the top of the stack, and leaves it there.
+// Converts Lua values to RESP. Its methods read the value on top of the Lua stack, and only write_element()
+// pops it.
 class ValueWriter {
  public:
   ValueWriter(lua_State* state, ReplyWriter& reply)
@@ -173,7 +175,7 @@ class ValueWriter {
   }
 
   void write_table() {
-    // A table may hold itself, and may hold another one twice at each of many levels.
+    // A table may contain itself, so stop the recursion when the Lua stack is full.
     if (lua_checkstack(state_, 4) == 0) return write_error({"ERR reached lua stack limit"});
     if (is_error()) return write_error(error());
     const bool is_typed = with_field("ok", LUA_TSTRING, &ValueWriter::write_status) ||
@@ -220,7 +222,8 @@ class ValueWriter {
     if (reply_.output().has_passed_bound()) raise(state_, "%s", kNoMemory);
   }
 
-  // A weak table may lose entries after they were counted: nulls stand for them.
+  // Writes a table as a RESP map or set. A weak table can lose entries after the length has been written, in
+  // which case the reply is padded with nulls.
   bool write_pairs(bool has_values) {
     std::size_t left = 0;
     for (lua_pushnil(state_); lua_next(state_, -2) != 0; lua_pop(state_, 1)) ++left;
@@ -234,7 +237,7 @@ class ValueWriter {
     return true;
   }
 
-  // Up to the first nil.
+  // Writes a table as a RESP array. As in Redis, the array ends at the first nil.
   void write_array() {
     int count = 0;
     for (bool goes_on = true; goes_on; count += goes_on ? 1 : 0) {
@@ -285,7 +288,7 @@ std::optional<ScriptError> write_reply(lua_State* state, ReplyWriter& reply) {
   return std::nullopt;
 }
 
-// The object is a new one: the script's own may be locked, or have a metatable that runs code.
+// Builds a new error table, because the one that the script raised may be read-only or have metamethods.
 int locate_error(lua_State* state) {
   lua_settop(state, 1);
   lua_createtable(state, 0, 4);

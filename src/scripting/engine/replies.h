@@ -1,4 +1,4 @@
-// Replies between the protocol and Lua, both ways, and the error objects of redis.
+// Converts between RESP replies and Lua values, including Redis's error tables ({err = ...}).
 #pragma once
 
 #include <string_view>
@@ -9,20 +9,20 @@
 
 namespace skein::lua {
 
-// Pushes the reply of a command, which is whole and sound.
+// Converts a command's reply to a Lua value and pushes it. `reply` must be complete and valid RESP.
 void push_reply(lua_State* state, std::string_view reply);
-// Pushes {err = text}. A text of one word gets the code ERR.
+// Pushes {err = text}. If `text` is a single word, it is prefixed with "ERR".
 void push_error_reply(lua_State* state, std::string_view text);
 
-// Writes the value on top of the stack, and pops it. An error object is returned instead, unless it is inside
-// another table.
+// Pops the script's return value and writes it as RESP. If the value is itself an error table, returns the
+// error instead of writing it.
 [[nodiscard]] std::optional<ScriptError> write_reply(lua_State* state, ReplyWriter& reply);
 
-// Lua's message handler: turns any error into an object that knows its `source` and `line`.
+// The message handler for lua_pcall. Converts any error to an error table with `source` and `line` fields.
 int locate_error(lua_State* state);
-// Of the error object on top of the stack.
+// Converts the error table on top of the Lua stack to a ScriptError.
 [[nodiscard]] ScriptError read_error(lua_State* state);
-// "<source>:<line>" of it; empty where it does not say.
+// Returns "<source>:<line>" for the error table on top of the stack, or "" if it has no location.
 [[nodiscard]] std::string read_error_place(lua_State* state);
 
 }  // namespace skein::lua

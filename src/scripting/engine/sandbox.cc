@@ -16,15 +16,16 @@ namespace skein::lua {
 
 namespace {
 
-// Some five microseconds of plain instructions.
+// The default number of Lua instructions between interrupt checks, which take about 5 microseconds to run.
 constexpr int kUsualPace = 1000;
-// One instruction may copy, hash or compare a whole string: with large ones fewer go between two looks.
+// One Lua instruction can copy, hash or compare a whole string. While large strings exist, interrupt checks
+// become more frequent, so that at most about this many bytes are processed between two checks.
 constexpr std::size_t kBytesBetweenLooks = 64UL * 1024 * 1024;
 constexpr std::size_t kLargeBlock = kBytesBetweenLooks / kUsualPace;
 constexpr int kStepsAnInstruction = 4;
-// The system is asked for memory in steps of this size.
+// The availability of system memory is checked each time the Lua heap grows by this much.
 constexpr std::size_t kGrant = 4UL * 1024 * 1024;
-// Lua's own defaults, in percent.
+// Lua's default garbage collector settings, in percent.
 constexpr int kCollectorPause = 200;
 constexpr int kCollectorSpeed = 200;
 
@@ -33,8 +34,9 @@ constexpr const char* kKeptKey = "kept";
 constexpr const char* kCodesKey = "codes";
 constexpr int kCodesSlot = 1;
 
-// No instruction goes through a whole table. Lua does not say which blocks are tables, but their sizes are
-// multiples of 16, as those of few strings are.
+// Estimates how many bytes of an allocation a single Lua instruction may process. Tables count less than
+// strings, because no instruction scans a whole table. The allocator is not given the type, so it assumes
+// that a size divisible by 16 is a table.
 std::size_t weight_of(std::size_t size) { return size < kLargeBlock ? 0 : size % 16 == 0 ? size / 16 : size; }
 
 struct Source {
@@ -46,7 +48,8 @@ struct Source {
 
 const char* read_piece(lua_State*, void* data, std::size_t* size) {
   Source& source = *static_cast<Source*>(data);
-  // Lua takes a text for bytecode by its first byte, and trusts bytecode.
+  // Prepend a space so that Lua never treats the source as bytecode, which it detects by the first byte and
+  // runs without validation.
   if (source.pieces++ == 0) {
     *size = 1;
     return " ";
@@ -59,7 +62,8 @@ const char* read_piece(lua_State*, void* data, std::size_t* size) {
 }
 
 int parse_chunk(lua_State* state, Source source, const char* chunk_name) {
-  // Debian's parser does not anchor the chunk's name, and uses it after the collector has freed it.
+  // Keep the chunk name on the stack and stop the garbage collector while parsing. Debian's Lua parser does
+  // not anchor the name, and could otherwise use it after it is freed.
   lua_pushstring(state, chunk_name);
   lua_gc(state, LUA_GCSTOP, 0);
   const int status = lua_load(state, read_piece, &source, chunk_name);
@@ -75,7 +79,7 @@ Sandbox::Sandbox(const EngineOptions& engine_options) : options(engine_options),
   set_marks();
   state_ = lua_newstate(allocate, this);
   SKEIN_ASSERT(state_ == nullptr || has_expected_layout(state_));
-  // Before any coroutine exists: each inherits its maker's hook.
+  // Install the hook before any coroutine exists, because a coroutine inherits the hook of its creator.
   if (state_ != nullptr) set_hook(state_, pace_);
 }
 
@@ -98,7 +102,7 @@ void* Sandbox::resize(void* memory, std::size_t from, std::size_t to) {
     if (to > from) return nullptr;
     moved = memory;
   }
-  used_ += to - from;  // modulo 2^64: it may also be less
+  used_ += to - from;  // Unsigned wraparound makes this correct for a shrinking block too.
   if (std::max(from, to) >= kLargeBlock) [[unlikely]]
     count_large(from, to);
   return moved;
@@ -117,7 +121,8 @@ int Sandbox::usual_pace() const {
          (large_ > kLargeBlock ? 1 : 0);
 }
 
-// A coroutine that is running keeps its count until its hook is called.
+// Requests an interrupt check at the next Lua instruction. A running coroutine has its own instruction
+// counter, so it notices only when its hook next fires.
 void Sandbox::look_soon() {
   steps_left_ = 0;
   if (state_ != nullptr) set_hook(state_, 1);
@@ -133,13 +138,15 @@ bool Sandbox::may_grow(std::size_t by, std::size_t to) {
     granted_ = used_ + by + kGrant;
     if (options.fails_in == nullptr) mark_ = std::min(granted_, collect_at_);
   }
-  // Lua 5.1 does not collect and try again, and the collector cannot be called from here.
+  // Lua 5.1 has no emergency garbage collection, and the allocator cannot run the collector. Schedule a
+  // collection for the next interrupt check instead.
   wants_collection_ = wants_collection_ || !fits || used_ + by > collect_at_;
   if (wants_collection_) look_soon();
   return fits;
 }
 
-// Halfway between what is held and the limit, so that garbage never is what passes it.
+// Schedules the next full garbage collection about halfway between the current usage and the memory limit, so
+// that garbage alone does not exhaust the limit.
 void Sandbox::set_marks() {
   const std::size_t limit = options.memory_limit != 0 ? options.memory_limit : SIZE_MAX;
   const std::size_t left = limit - std::min(limit, used_);
@@ -194,7 +201,8 @@ void Sandbox::end(lua_State* state, std::string_view why) {
   raise_ending(state);
 }
 
-// The first instruction behind a pcall that has caught the error raises it again.
+// Raises the error that aborts the script. The hook then fires on every instruction, so that the error is
+// raised again if a pcall catches it.
 void Sandbox::raise_ending(lua_State* state) {
   pace_ = 1;
   steps_left_ = 0;
@@ -235,7 +243,7 @@ void Sandbox::forget_code(ScriptCode code) {
 
 void Sandbox::push_codes(lua_State* state) const { lua_getfield(state, LUA_REGISTRYINDEX, kCodesKey); }
 
-// Both names are strings of the state already.
+// This is safe outside a protected call: both registry keys are already interned, so nothing is allocated.
 void Sandbox::pin(const char* runner) {
   push_codes(state_);
   lua_getfield(state_, LUA_REGISTRYINDEX, runner);
@@ -279,7 +287,7 @@ void Sandbox::tidy(lua_State* state) {
 void Sandbox::enter(ScriptHost& visitor) {
   host = &visitor;
   steps_left_ = pace_ * kStepsAnInstruction;
-  set_marks();  // the limit may be another one
+  set_marks();  // lua-memory-limit may have changed since the last script.
 }
 
 void Sandbox::leave() {
@@ -288,7 +296,7 @@ void Sandbox::leave() {
   registrations = nullptr;
   ending_.clear();
   lua_settop(state_, kRunnerSlot);
-  // Lua's collector works only while scripts allocate: the large values of the last one would stay.
+  // Lua collects garbage only while scripts allocate, so free this script's large values now.
   const bool has_held_much = std::exchange(has_made_large_, false) && large_ > std::max(used_ / 2, kGrant);
   if (is_untidy_ || wants_collection_ || has_held_much) [[unlikely]] {
     is_unbounded_ = true;

@@ -1,7 +1,8 @@
-// One Lua state with its bounds: the memory it may hold, and the steps after which its host is asked.
+// Wraps a Lua state, enforces its memory limit, and regularly polls the ScriptHost so that a script can yield
+// or be killed.
 //
-// Lua's errors are C++ exceptions of its own. Nothing here catches one or stands in its way with noexcept,
-// and everything that may raise one runs under `protect` or inside a script.
+// Lua is compiled as C++, so its errors are exceptions. Do not catch them or block them with noexcept. Code
+// that can raise one must run under protect() or inside a script.
 #pragma once
 
 #include <cstddef>
@@ -32,13 +33,14 @@ class Sandbox {
     lua_getallocf(state, &self);
     return *static_cast<Sandbox*>(self);
   }
-  // Null where there was no memory for it.
+  // Returns null if the Lua state could not be allocated.
   [[nodiscard]] lua_State* state() const { return state_; }
   [[nodiscard]] std::size_t memory() const { return used_; }
-  // As realloc, counted against the limit. Shrinking never fails.
+  // Works like realloc, but enforces the Lua memory limit. Shrinking never fails.
   [[nodiscard]] void* resize(void* memory, std::size_t from, std::size_t to);
 
-  // Runs `work(state)` with an empty stack. Not 0: it has raised an error, which is on the stack.
+  // Runs `work(state)` in Lua's protected mode, with an empty stack. Returns 0 on success, and otherwise
+  // leaves the error on the stack.
   template <typename Work>
   [[nodiscard]] int protect(Work&& work) {
     const lua_CFunction run = [](lua_State* state) {
@@ -50,12 +52,13 @@ class Sandbox {
     return lua_cpcall(state_, run, &work);
   }
 
-  // Around everything that is done for a host. `leave` undoes what a script has done to the state itself.
+  // Call enter() before compiling or running a script, and leave() afterwards. leave() reverts the script's
+  // changes to the Lua state, such as garbage collector settings.
   void enter(ScriptHost& visitor);
   void leave();
 
-  // Loops in C++ count their work, a step being about an instruction: Lua's hook does not see them. Raises
-  // the error that ends the script.
+  // Makes a native loop interruptible, since Lua's instruction hook does not fire in C++ code. `steps` is the
+  // work done, roughly in Lua instructions. Raises a Lua error if the script must be aborted.
   void spend(lua_State* state, std::size_t steps) {
     steps_left_ -= static_cast<std::int64_t>(steps);
     if (steps_left_ < 0) [[unlikely]]
@@ -65,47 +68,50 @@ class Sandbox {
   static constexpr std::size_t kStepsOfString = 16;
   void look(lua_State* state);
   [[nodiscard]] bool has_large_blocks() const { return large_ != 0; }
-  // Asks the host, and raises nothing.
+  // Polls the host and returns whether the script must be aborted. Never raises a Lua error.
   [[nodiscard]] bool must_end();
   void raise_if_ending(lua_State* state) {
     if (is_ending()) [[unlikely]]
       raise_ending(state);
   }
   [[nodiscard]] bool is_ending() const { return !ending_.empty(); }
-  // An error that no pcall keeps the script from.
+  // Aborts the script with an error that pcall cannot suppress.
   [[noreturn]] void end(lua_State* state, std::string_view why);
   [[nodiscard]] const std::string& ending() const { return ending_; }
 
-  // Pushes the function that the text compiles to and returns 0, or pushes the error. `text` has to outlast
-  // the host's interruptions if it is longer than kSourcePiece.
+  // Compiles `text`. Pushes the function and returns 0, or pushes the error and returns a Lua status. A text
+  // longer than kSourcePiece must stay valid while the compiler yields to the event loop.
   [[nodiscard]] int load(lua_State* state, std::string_view text, const char* chunk_name);
   static constexpr std::size_t kSourcePiece = 4096;
 
-  // A script has changed the collector's settings, or made something that `leave` has to see to.
+  // Records that the script may have changed the garbage collector settings or the environment, so that
+  // leave() restores them.
   void note_untidy() { is_untidy_ = true; }
-  // The userdata on top of the stack loses its metatable when the script ends, and lives until then: a
-  // finalizer would run in somebody else's script.
+  // Keeps the userdata on top of the stack alive until the script ends, and then removes its metatable.
+  // Otherwise its __gc finalizer could run during another client's script.
   void keep_until_end(lua_State* state);
-  // Compiled functions are kept in a table that is an array and nothing else: a Lua table that has both parts
-  // loses entries when there is no memory to grow it. The function on top of the stack is popped.
+  // Pops a compiled function, stores it and returns its handle. The functions are stored in a pure array,
+  // because a Lua table with both array and hash parts can lose entries if it runs out of memory while
+  // growing.
   [[nodiscard]] ScriptCode keep_code(lua_State* state);
-  // Not while the state is at work.
+  // Releases a compiled function. Must not be called while a script is running or being compiled.
   void forget_code(ScriptCode code);
   void push_codes(lua_State* state) const;
-  // Makes the tables of these functions, once the table of globals is in place.
+  // Creates the sandbox's tables in the Lua registry. Call it after the globals have been set up.
   void prepare(lua_State* state);
-  // The registry's function of this name stays at kRunnerSlot of the state's own stack, where it is found
-  // without hashing or allocating.
+  // Places the registry function named `runner` permanently at stack index kRunnerSlot, so that starting a
+  // script needs no lookup or allocation.
   void pin(const char* runner);
   static constexpr int kRunnerSlot = 2;
   void set_debugger(Debugger* attached);
 
   const EngineOptions options;
   ScriptHost* host = nullptr;
-  ScriptCalls* calls = nullptr;            // while a script runs
-  Registrations* registrations = nullptr;  // while a library is loaded
+  ScriptCalls* calls = nullptr;            // Set only while a script is running.
+  Registrations* registrations = nullptr;  // Set only while a function library is loading.
   Debugger* debugger = nullptr;
-  // The words of the call under way, and the digits of those that are numbers; kept for their memory.
+  // The arguments of the current redis.call, and the text of its numeric arguments. Both buffers are reused
+  // to avoid allocations.
   std::vector<std::string_view> words;
   std::vector<char> digits;
 
@@ -123,19 +129,20 @@ class Sandbox {
   [[noreturn]] void raise_ending(lua_State* state);
 
   std::size_t used_ = 0;
-  std::size_t large_ = 0;       // the weight of its large blocks
-  std::size_t mark_ = 0;        // up to here an allocation needs no further question
-  std::size_t granted_ = 0;     // the system has been seen to have so much, and some left for others
-  std::size_t collect_at_ = 0;  // beyond it garbage is collected at the next look
+  // The weighted size of all large allocations, which determines how often to check for interrupts.
+  std::size_t large_ = 0;
+  std::size_t mark_ = 0;        // Allocations skip all limit checks while memory usage stays below this.
+  std::size_t granted_ = 0;     // The heap size for which system memory is known to be available.
+  std::size_t collect_at_ = 0;  // Memory usage above this schedules a full garbage collection.
   bool wants_collection_ = false;
-  bool is_unbounded_ = false;  // while memory is being freed
+  bool is_unbounded_ = false;  // Suspends the memory limit during garbage collection and cleanup.
   bool is_untidy_ = false;
   bool has_made_large_ = false;
-  int pace_;  // instructions between two looks
+  int pace_;  // The number of Lua instructions between interrupt checks.
   std::int64_t steps_left_ = 0;
   std::string ending_;
   std::vector<ScriptCode> free_codes_;
-  int codes_ = 0;  // places in their table
+  int codes_ = 0;  // The length of the array of compiled functions, including free entries.
   lua_State* state_ = nullptr;
 };
 

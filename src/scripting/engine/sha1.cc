@@ -8,7 +8,8 @@ namespace skein {
 
 Sha1 Sha1::of(std::string_view text) {
   std::array<unsigned char, SHA_DIGEST_LENGTH> sum{};
-  // The functions that replace these look their algorithm up at each call, which takes longer than a script.
+  // Use OpenSSL's deprecated SHA1 functions, because their EVP replacements look up the algorithm on every
+  // call, which takes longer than a short script.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   SHA_CTX context;

@@ -54,7 +54,7 @@ void push_object(lua_State* state, std::string_view text) {
 }
 
 void raise_object(lua_State* state, std::string_view text) {
-  // The stack may be full of a function's results, which are lost anyway.
+  // If the Lua stack is full, drop some values to make space. Raising the error discards them anyway.
   constexpr int kSlots = 3;
   if (lua_checkstack(state, kSlots) == 0) lua_pop(state, kSlots);
   push_object(state, text);

@@ -1,4 +1,4 @@
-// Lua's stack in C++ terms: strings as views, numbers as the protocol writes them, errors that do not return.
+// C++ wrappers for the Lua stack API: string views, number conversion and raising errors.
 #pragma once
 
 #include <cstdint>
@@ -9,43 +9,45 @@
 
 namespace skein::lua {
 
-inline constexpr const char* kNoMemory = "not enough memory";  // Lua's own words
+inline constexpr const char* kNoMemory = "not enough memory";  // Matches Lua's out-of-memory message.
 
 inline void push(lua_State* state, std::string_view text) {
   lua_pushlstring(state, text.empty() ? "" : text.data(), text.size());
 }
 
-// Empty where the value is neither string nor number. A number becomes a string in its place.
+// Returns the string at `index`. A number is converted to a string in place, and other types return "".
 [[nodiscard]] inline std::string_view to_text(lua_State* state, int index) {
   std::size_t size = 0;
   const char* bytes = lua_tolstring(state, index, &size);
   return {bytes, size};
 }
 
-// The view is followed by a zero byte.
+// Returns a string argument as a NUL-terminated view. Raises a Lua error if the argument has the wrong type.
 [[nodiscard]] inline std::string_view check_text(lua_State* state, int index) {
   std::size_t size = 0;
   const char* bytes = luaL_checklstring(state, index, &size);
   return {bytes, size};
 }
 
-// Pushes a field without asking a metatable, and returns its type. `table` may count from the top.
+// Pushes table[name] without invoking metamethods, and returns its Lua type. `table` may be a negative index.
 inline int push_field(lua_State* state, int table, std::string_view name) {
   push(state, name);
   lua_rawget(state, table < 0 ? table - 1 : table);
   return lua_type(state, -1);
 }
 
-// Of the table on top of the stack.
+// These functions set fields of the table on top of the Lua stack.
 void set_functions(lua_State* state, std::span<const luaL_Reg> functions);
 void set_text(lua_State* state, const char* name, std::string_view text);
 void set_number(lua_State* state, const char* name, double number);
-// Replaces one of Lua's functions by one that ends with `call_stock`.
+// Replaces the function `name` in the table on top of the stack with `wrapper`, which can call the original
+// through call_stock().
 void wrap_stock(lua_State* state, const char* name, lua_CFunction wrapper);
-// In the wrapper's own frame, so that errors name the function as the script does.
+// Calls the original Lua function from its wrapper. It reuses the wrapper's stack frame, so that error
+// messages show the function name that the script used.
 inline int call_stock(lua_State* state) { return lua_tocfunction(state, lua_upvalueindex(1))(state); }
 
-// As x86 converts, and so as redis does: a number that does not fit becomes the least.
+// Truncates a double to an integer. NaN and out-of-range values become INT64_MIN, as in Redis on x86.
 [[nodiscard]] inline std::int64_t to_int64(double number) {
   return number >= -0x1p63 && number < 0x1p63 ? static_cast<std::int64_t>(number) : INT64_MIN;
 }
@@ -56,21 +58,22 @@ inline int call_stock(lua_State* state) { return lua_tocfunction(state, lua_upva
 }
 
 inline constexpr std::size_t kNumberRoom = 32;
-// As printf's "%.<precision>g", into kNumberRoom bytes.
+// Formats `number` like printf's "%.<precision>g". The buffer must have kNumberRoom bytes.
 [[nodiscard]] std::string_view write_number(char* room, double number, int precision);
 
-// A text with the script's line in front of it, as Lua's libraries raise them. The format is
-// lua_pushfstring's.
+// Raises a Lua error whose message is prefixed with the script's current line. `format` uses the syntax of
+// lua_pushfstring.
 template <typename... Arguments>
 [[noreturn]] void raise(lua_State* state, const char* format, Arguments... arguments) {
   luaL_error(state, format, arguments...);
   __builtin_unreachable();
 }
-// An error object of redis: {err = "ERR <text>"}.
+// These functions push or raise a Redis error table, {err = "ERR <text>"}.
 void push_object(lua_State* state, std::string_view text);
 [[noreturn]] void raise_object(lua_State* state, std::string_view text);
 
-// A string that is being put together. Its memory counts as the state's, and a lack of it is a Lua error.
+// A string builder whose memory counts towards the Lua memory limit. It raises a Lua error if memory runs
+// out.
 class Text {
  public:
   explicit Text(lua_State* state) : state_(state) {}
@@ -80,7 +83,7 @@ class Text {
 
   void add(char byte) { *extend(1) = byte; }
   void add(std::string_view bytes) { bytes.copy(extend(bytes.size()), bytes.size()); }
-  // The place of so many bytes more.
+  // Appends `count` uninitialized bytes and returns a pointer to them.
   [[nodiscard]] char* extend(std::size_t count) {
     if (count > capacity_ - size_) [[unlikely]]
       grow(count);

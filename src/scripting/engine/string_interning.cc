@@ -35,7 +35,7 @@ struct InternedString {
 struct SharedState {
   InternedString** buckets;
   std::uint32_t string_count;
-  int bucket_count;  // A power of two.
+  int bucket_count;  // Always a power of two.
   lua_Alloc allocate;
   void* allocator_data;
   std::uint8_t current_white;
@@ -56,7 +56,8 @@ struct ThreadState {
   SharedState* shared;
 };
 
-// The collector alternates between two white marks. An object that has the other one is about to be freed.
+// Lua's garbage collector alternates between two white mark bits. An object with the previous cycle's white
+// is dead and will be freed by the sweep.
 constexpr std::uint8_t kWhiteMarks = 0b11;
 
 // The hash decides the order in which `pairs` and cjson visit keys, so strings that are likely to be keys get
@@ -93,7 +94,7 @@ void* intern_string(lua_State* state, const char* bytes, std::size_t size) {
   SharedState& shared = shared_state(state);
   const auto white = static_cast<std::uint8_t>(shared.current_white & kWhiteMarks);
   if (InternedString* found = find_interned(shared, text, hash)) {
-    // A string that the sweep has not freed yet is in use again.
+    // If the garbage collector found the string dead but has not freed it yet, mark it as live again.
     if ((found->gc_marks & kWhiteMarks & ~white) != 0) found->gc_marks ^= kWhiteMarks;
     return found;
   }

@@ -1,4 +1,4 @@
-// How commands wait for a key: BLPOP, BZPOPMIN and their relatives.
+// Shared code for commands that block on keys, such as BLPOP and BZPOPMIN.
 #pragma once
 
 #include <optional>
@@ -10,22 +10,24 @@
 
 namespace skein {
 
-// Until when a call waits, in seconds from now; MonoTime{}: until it is served. Nothing once it was refused.
+// Parses a timeout in seconds and returns the deadline, or MonoTime{} for a timeout of 0 (block forever). If
+// the argument is invalid, replies with an error and returns nullopt.
 [[nodiscard]] std::optional<MonoTime> read_timeout(Call& call, std::size_t position);
-// As read_timeout, but the argument is in whole milliseconds (BLOCK).
+// Like read_timeout(), but the argument is in whole milliseconds, as in XREAD BLOCK.
 [[nodiscard]] std::optional<MonoTime> read_timeout_millis(Call& call, std::size_t position);
 
-// Whether a key counts: one that waited runs again for the key that has changed, and for no other.
+// Returns whether the command should examine `key`. When a blocked command is retried, it examines only the
+// key that woke it.
 [[nodiscard]] inline bool concerns(const Call& call, std::string_view key) {
   return call.ready_key == nullptr || *call.ready_key == key;
 }
 
-// The value of a key if it is of the type that is wanted. Nothing once the call was refused: one that has
-// waited goes on waiting where there is something else now.
+// Returns the key's entry, or null if the key is missing. If the type is wrong, replies with WRONGTYPE and
+// returns nullopt, except that an already blocked command gets null and stays blocked.
 [[nodiscard]] std::optional<const Entry*> find_wanted(Call& call, const KeyRef& key, ValueType type);
 
-// Has `take(KeyRef)` answer the call with the first of the keys, arguments `first` to `end`, that has what is
-// wanted. False when none has, and nothing has been said.
+// Finds the first existing key among the arguments [first, end) and calls `take(KeyRef)`, which writes the
+// reply. A key of the wrong type is handled as in find_wanted(). Returns whether a reply was written.
 template <typename Take>
 [[nodiscard]] bool take_from_first(Call& call, std::size_t first, std::size_t end, ValueType type,
                                    Take&& take) {
@@ -40,11 +42,11 @@ template <typename Take>
   return false;
 }
 
-// In a transaction no call waits.
+// Only a command sent directly by a client can block, not one in a transaction or script.
 [[nodiscard]] inline bool may_wait(const Call& call) { return call.origin == CallOrigin::kClient; }
 
-// There is nothing yet. The answer is a null array when the time is over; and at once where the call may not
-// wait, which returns null.
+// Blocks the client on `keys`, and replies with a null array on timeout. If the command cannot block, sends
+// that reply immediately and returns null.
 SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::string_view> keys,
                              MonoTime until, KeyLoss loss = KeyLoss::kWaitsOn);
 
@@ -52,10 +54,11 @@ SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::st
 struct MultiPopOptions {
   std::size_t first_key;
   std::size_t keys;
-  bool is_second_end = false;  // of the two ends there are
+  bool is_second_end = false;  // True if the client chose `second_end`, such as RIGHT rather than LEFT.
   std::size_t count = 1;
 };
-// numkeys key... end [COUNT count], from `at` on. Nothing once it was refused.
+// Parses `numkeys key... <first_end|second_end> [COUNT count]`, starting at argument `at`. On invalid input,
+// replies with an error and returns nullopt.
 [[nodiscard]] std::optional<MultiPopOptions> read_pop_wish(Call& call, std::size_t at,
                                                            std::string_view first_end,
                                                            std::string_view second_end);

@@ -1,11 +1,11 @@
-// Several effects of one call, which replicas and the append-only file get together or not at all.
+// Lets a command propagate several writes to replicas and the AOF atomically.
 #pragma once
 
 #include <skein/command/call.h>
 
 namespace skein {
 
-// The effects that a call gives while this lives leave together.
+// A scope guard. All writes propagated during its lifetime form one transaction in the replication stream.
 class EffectUnit {
  public:
   explicit EffectUnit(const Call& call) : effects_(call.effects) {

@@ -1,4 +1,4 @@
-// Elements of a reply whose number is known only when they have all been found.
+// Buffers the elements of an array reply whose length is not known in advance.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
-// Floating point numbers that Redis 7.0 takes and later servers refuse, also from their primary or their
-// file: in hexadecimal, behind blanks, empty, or with a zero byte. A write with one is propagated with it in
-// decimal.
+// Handles float arguments that Redis 7.0 accepts but later versions reject, even from a primary or an AOF:
+// hexadecimal, empty, with leading whitespace or with a NUL byte. They are rewritten in plain decimal before
+// the command is propagated.
 #pragma once
 
 #include <cstddef>
@@ -11,17 +11,18 @@
 
 namespace skein {
 
-// `number` is a text that strtod has taken.
+// Returns whether `number`, which strtod has accepted, uses a form that newer Redis versions reject.
 [[nodiscard]] bool is_odd_number(std::string_view number);
 
 class OddNumbers {
  public:
-  // The argument is read as a number, or as the end of a range of scores.
+  // Marks the argument for rewriting if its format is nonstandard. It must be a float or a score range bound.
   void note(const Call& call, std::size_t position) {
     if (call.effects != nullptr && is_odd_number(call.arg(position))) [[unlikely]]
       positions_.push_back(position);
   }
-  // Once the change has been made. A call without odd numbers is left to be propagated as it is.
+  // Call this after the write succeeds. If any argument was marked, it propagates the command with those
+  // arguments in decimal. Otherwise the command is propagated unchanged.
   void propagate(Call& call) const {
     if (!positions_.empty()) [[unlikely]]
       propagate_in_decimal(call);

@@ -1,7 +1,7 @@
-// Whether a call may make data that older servers cannot hold (`oldest-peer`).
+// Stops commands from creating data that an older Redis replica could not load (see `oldest-peer`).
 //
-// A handler asks before its first change. Each function writes the refusal. A call from the primary or from
-// the append-only file is never refused.
+// A handler must call these checks before it modifies anything. A failed check writes the error reply.
+// Commands from the primary or the AOF always pass.
 #pragma once
 
 #include <algorithm>
@@ -14,13 +14,15 @@
 
 namespace skein {
 
-// A replica counts from its PSYNC on, before it has lowered the setting.
+// Returns the oldest Redis version that new data must be compatible with. An old replica counts as soon as it
+// sends PSYNC, even before `oldest-peer` has been lowered for it.
 [[nodiscard]] inline PeerAge peer_limit(const Call& call) {
   if (call.origin == CallOrigin::kPrimary) return PeerAge::kCurrent;
   return std::max(call.node.settings.oldest_peer(), call.node.facts.oldest_replica);
 }
 
-// To be asked only where a field is to keep an expiry: deleting one, or taking its expiry away, is for all.
+// Call this only before storing a TTL on a hash field. Deleting a field or removing its TTL is always
+// allowed.
 [[nodiscard]] inline bool may_expire_fields(Call& call) {
   if (holds_field_expiries(peer_limit(call))) return true;
   call.reply.error(errors::too_new_for_peer("hash fields that expire", name_of(peer_limit(call))));

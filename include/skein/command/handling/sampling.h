@@ -1,7 +1,7 @@
-// Elements of a collection chosen by chance: HRANDFIELD, SRANDMEMBER, SPOP, ZRANDMEMBER.
+// Random sampling of collection elements for HRANDFIELD, SRANDMEMBER, SPOP and ZRANDMEMBER.
 //
-// A view is what reads the collection: it has `size()`, `each(visit)`, `pick(random, visit)`, and says by
-// `is_packed()` whether a walk over all of it is cheap.
+// A View gives read access to a collection. It must provide `size()`, `each(visit)`, `pick(random, visit)`
+// and `is_packed()`, which is true for compact encodings that are cheap to iterate.
 #pragma once
 
 #include <algorithm>
@@ -14,8 +14,8 @@
 
 namespace skein {
 
-// Hands `count` to `take`, one of which may come more than once. Ends where the call's client has more to
-// read than it may.
+// Calls `take` with `count` random elements, which may repeat. Stops early if the client exceeds its output
+// buffer limit.
 template <typename View, typename Take>
 void sample_any(const Call& call, const View& view, std::size_t count, Take&& take) {
   if (call.reply.muted()) return;
@@ -23,8 +23,8 @@ void sample_any(const Call& call, const View& view, std::size_t count, Take&& ta
   for (; count > 0 && !call.session.output().has_passed_bound(); --count) view.pick(random, take);
 }
 
-// Hands `count` different elements to `take`, or all where there are no more. An element that is handed out
-// may be valid for the length of the call alone.
+// Calls `take` with `count` distinct random elements, or with all elements if there are too few. An element
+// may become invalid when `take` returns.
 template <typename View, typename Take>
 void sample_distinct(const View& view, std::size_t count, Random& random, Take&& take) {
   std::size_t left = view.size();
@@ -33,7 +33,7 @@ void sample_distinct(const View& view, std::size_t count, Random& random, Take&&
     return;
   }
   if (count == 1) return view.pick(random, take);
-  // Of many, picking anew where one comes twice costs less than a walk.
+  // For a small sample of a large collection, retrying on duplicates is cheaper than a full scan.
   if (!view.is_packed() && count < left / 3) {
     std::unordered_set<const char*> taken;
     while (taken.size() < count) {
@@ -53,7 +53,7 @@ void sample_distinct(const View& view, std::size_t count, Random& random, Take&&
       return;
     }
   }
-  // Each is chosen with the odds that are left for it: every set of `count` is as likely as any other.
+  // Selection sampling: take each element with probability count / left, so all subsets are equally likely.
   view.each([&](const auto&... parts) {
     if (count > 0 && random.below(left) < count) {
       take(parts...);
@@ -63,8 +63,9 @@ void sample_distinct(const View& view, std::size_t count, Random& random, Take&&
   });
 }
 
-// HRANDFIELD, SRANDMEMBER and ZRANDMEMBER: `key [count [option]]`. With the option what stands behind a name
-// is told, too, by `reply_value(ReplyWriter&, value)`; in RESP3 both are an array of their own.
+// Implements HRANDFIELD, SRANDMEMBER and ZRANDMEMBER, whose syntax is `key [count [option]]`. With `option`
+// (WITHVALUES or WITHSCORES), `reply_value(ReplyWriter&, value)` writes each element's value. In RESP3, each
+// pair is a nested array.
 template <typename View, typename... ReplyValue>
 void reply_random(Call& call, ValueType type, std::string_view option, const ReplyValue&... reply_value) {
   Random& random = call.keyspace.context().random;

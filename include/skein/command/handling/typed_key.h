@@ -1,4 +1,4 @@
-// The key of a command that works on values of one type.
+// Type-checked key access and common argument parsers for command handlers.
 #pragma once
 
 #include <type_traits>
@@ -9,7 +9,7 @@
 
 namespace skein {
 
-// Refuses a key that holds something else.
+// Replies with WRONGTYPE and returns false if the entry has a different type.
 [[nodiscard]] inline bool is_of_type(Call& call, const Entry& entry, ValueType type) {
   if (entry.type() == type) [[likely]]
     return true;
@@ -17,8 +17,8 @@ namespace skein {
   return false;
 }
 
-// The value to read; counts as a read. Null once the call has been answered: by `missing` where there is no
-// key, or refused.
+// Looks up a key for reading. If the key does not exist, calls `missing` to write the reply; if its type is
+// wrong, replies with WRONGTYPE. Returns null in both cases.
 template <typename Missing>
 [[nodiscard]] const Entry* read_typed(Call& call, const KeyRef& key, ValueType type, Missing&& missing) {
   const Entry* entry = call.db().find(key, Use::kRead);
@@ -29,7 +29,7 @@ template <typename Missing>
   return is_of_type(call, *entry, type) ? entry : nullptr;
 }
 
-// A value as the call sees it: a hash without the fields that have expired.
+// Returns a read-only view of the value. The view of a hash hides expired fields.
 template <typename View>
 [[nodiscard, gnu::always_inline]] inline View view_of(const Call& call, const Entry& entry) {
   if constexpr (std::is_constructible_v<View, const Entry&, UnixMillis>) {
@@ -39,8 +39,8 @@ template <typename View>
   }
 }
 
-// Has the value changed by `change(Editor&)`, which returns how often it did, as redis counts. False when the
-// key holds something else, which has been said.
+// Modifies the key's value through `change(Editor&)`, which returns the number of changes (Redis's dirty
+// count). Replies with WRONGTYPE and returns false if the key has a different type.
 template <typename Editor, typename Change>
 bool edit_typed(Call& call, const KeyRef& key, ValueType type, KeyEvent event, Change&& change) {
   bool is_right = true;
@@ -55,9 +55,9 @@ bool edit_typed(Call& call, const KeyRef& key, ValueType type, KeyEvent event, C
   return is_right;
 }
 
-// The result of a ...STORE command replaces whatever the key held; null: the result is empty, and the key
-// goes. `changes` is how many redis counts where something is stored.
-// False when nothing has changed: there is no value, and there was no key.
+// Overwrites `key` with the result of a command such as SUNIONSTORE, and adds `changes` to the dirty count. A
+// null `value` is an empty result, which deletes the key. Returns false if there was nothing to store or
+// delete.
 inline bool store_value(Call& call, const KeyRef& key, OwnedEntry value, KeyEvent event,
                         std::size_t changes = 1) {
   Database& db = call.db();
@@ -67,7 +67,7 @@ inline bool store_value(Call& call, const KeyRef& key, OwnedEntry value, KeyEven
   return true;
 }
 
-// How many elements are wanted. Nothing once it was refused.
+// Parses a non-negative count. On invalid input, replies with an error and returns nullopt.
 [[nodiscard]] inline std::optional<std::size_t> read_count(Call& call, std::size_t position) {
   const auto count = parse_int64(call.arg(position));
   if (count && *count >= 0) return static_cast<std::size_t>(*count);
@@ -83,7 +83,8 @@ inline bool store_value(Call& call, const KeyRef& key, OwnedEntry value, KeyEven
   return std::nullopt;
 }
 
-// How many keys follow, which are there. Nothing once it was refused.
+// Parses a `numkeys` argument and checks that enough arguments follow it. On invalid input, replies with an
+// error and returns nullopt.
 [[nodiscard]] inline std::optional<std::size_t> read_key_count(Call& call, std::size_t position) {
   const auto count = parse_int64(call.arg(position));
   if (!count || *count < 1) {
@@ -96,8 +97,8 @@ inline bool store_value(Call& call, const KeyRef& key, OwnedEntry value, KeyEven
   return std::nullopt;
 }
 
-// How many elements are wanted by chance; below zero one may come more than once. Nothing once it was
-// refused.
+// Parses the count of a command such as SRANDMEMBER, where a negative value allows duplicates. On invalid
+// input, replies with an error and returns nullopt.
 [[nodiscard]] inline std::optional<std::int64_t> read_signed_count(Call& call, std::size_t position) {
   const auto count = call.integer(position);
   if (!count || *count != INT64_MIN) return count;

@@ -1,6 +1,6 @@
-// The bits that describe a command: redis's flags, our traits, ACL categories, and what becomes of a key.
+// Command metadata: Redis's command flags, Skein's internal traits, ACL categories and key spec flags.
 //
-// Apart from the spec that has them, because nearly every source asks one of these and few read a spec.
+// They are separate from CommandSpec because most source files need only these definitions.
 #pragma once
 
 #include <cstddef>
@@ -11,17 +11,18 @@
 
 namespace skein {
 
-// With subcommands. A user's rights have a bit for each.
+// The maximum number of commands, including subcommands. This is the size of the ACL command bitmap.
 inline constexpr std::size_t kMostCommands = 512;
 
 class NodeView;
 struct Call;
 using Handler = void (*)(Call&);
-// The flags kWrite, kDenyOom and kStale as the script of a call declares them; nothing where it does not.
+// Returns the command flags (kWrite, kDenyOom, kStale) implied by the flags of the script that the command
+// would run, or nullopt if the script declares none.
 using DeclaredFlags = std::optional<std::uint32_t> (*)(NodeView& node,
                                                        std::span<const std::string_view> arguments);
 
-// Redis's own, as COMMAND shows them.
+// The Redis command flags, as reported by COMMAND.
 namespace flag {
 enum : std::uint32_t {
   kWrite = 1U << 0,
@@ -46,57 +47,57 @@ enum : std::uint32_t {
 };
 }  // namespace flag
 
-// The arguments of a command that a user needs the right to channels for.
+// Specifies which arguments of a command are Pub/Sub channels that need an ACL check.
 enum class NamedChannels : std::uint8_t { kNone, kFirst, kAll, kAllPatterns };
 
-// The properties of a command that are Skein's own, and no flags that COMMAND shows.
+// Internal properties of a command, which COMMAND does not report.
 struct CommandTraits {
-  // A connection that has become a replica says it by its original name, whatever clients have to call it
-  // (REPLCONF).
+  // Replicas may send the command by its original name, even if rename-command has changed it (REPLCONF).
   bool said_by_replicas = false;
-  // A word of newer servers that only a primary's stream or an append-only file may say (XDELEX). For clients
-  // there is no such command, or subcommand.
+  // The command is accepted only from a primary or an AOF. Ordinary clients get an unknown command error.
   bool said_by_primaries = false;
-  // In a primary's stream it changes no data: whoever keeps the stream leaves it out (PING, PUBLISH).
+  // The command may appear in the replication stream but changes no data, so the AOF omits it (PING,
+  // PUBLISH).
   bool is_for_replicas = false;
-  // The command's first argument may be the channel on which Sentinels greet each other (PUBLISH).
+  // The command's first argument may be Sentinel's hello channel (PUBLISH).
   bool carries_hello = false;
   // Later requests on the connection must not be parsed before this has run (AUTH, SELECT, HELLO...).
   bool changes_connection = false;
   // Executed at once inside MULTI instead of being queued (EXEC, DISCARD, WATCH...).
   bool runs_in_multi = false;
-  // Runs the calls a transaction holds, and is judged by them at the gates (EXEC).
+  // The command runs a transaction, so checks such as OOM and READONLY depend on the queued commands (EXEC).
   bool executes = false;
   // Runs a script, which may use any key and may take long (EVAL, FCALL).
   bool runs_script = false;
-  // Runs no script and may take as long: it compiles one (SCRIPT LOAD, FUNCTION LOAD).
+  // The command compiles a script, which can take as long as running one (SCRIPT LOAD, FUNCTION LOAD).
   bool compiles = false;
-  // Not paused by CLIENT PAUSE although it is no read.
+  // The command is exempt from CLIENT PAUSE ALL.
   bool never_paused = false;
-  // Works on what is here of a slot that is moving, wherever the rest of it is (MIGRATE).
+  // The command runs locally on a migrating or importing slot, without an ASK redirection (MIGRATE).
   bool moves_slot = false;
-  // Refused while snapshots fail, as writes are, so that whoever watches the server hears of it (PING).
+  // Like a write, the command gets MISCONF while persistence fails, so that health checks notice (PING).
   bool tells_disk_trouble = false;
-  // Reads, and yet changes bytes of the value (PFCOUNT): replies that point to them must not wait for it.
+  // The command is read-only but updates a cache inside the value (PFCOUNT), so pending zero-copy replies
+  // must not reference the value while it runs.
   bool keeps_notes = false;
-  // Reads keys that no argument names, as it finds them by what others hold (SORT).
+  // The command may read keys that its arguments do not list (SORT with BY or GET).
   bool reads_by_pattern = false;
-  // A client that speaks RESP2 and listens to channels may still call it: nothing else could be told from
-  // messages.
+  // The command is allowed while a RESP2 client is subscribed. Other commands are not, because the client
+  // could confuse their replies with Pub/Sub messages.
   bool runs_while_listening = false;
-  // A Sentinel takes it, too: about connections, and no data.
+  // The command is also available in Sentinel mode.
   bool in_sentinel = false;
-  // In a replication stream this name means another command, which is `said_by_primaries`.
+  // When a primary sends this command name, it resolves to a separate, replication-only implementation.
   bool differs_in_stream = false;
   // Guarded by enable-debug-command.
   bool is_debug = false;
-  // No command but a word that is known: left out of everything that lists commands.
+  // The name is recognized but omitted from command listings (such as POST, which detects HTTP requests).
   bool hidden = false;
-  // Leaving a channel takes no right, so UNSUBSCRIBE and its relatives name none.
+  // Unsubscribing needs no channel permission, so UNSUBSCRIBE and its variants use kNone.
   NamedChannels channels = NamedChannels::kNone;
 };
 
-// ACL categories, in redis's order of names in replies.
+// ACL categories, in the order in which Redis lists them.
 namespace category {
 enum : std::uint32_t {
   kKeyspace = 1U << 0,
@@ -130,18 +131,18 @@ enum : std::uint32_t {
   kReadWrite = 1U << 1,   // RW: changes the value
   kOverwrite = 1U << 2,   // OW: replaces the value
   kRemove = 1U << 3,      // RM: deletes the key
-  kAccess = 1U << 4,      // returns or copies what is in the value
-  kUpdate = 1U << 5,      // changes what is in the value
-  kInsert = 1U << 6,      // adds to the value
-  kDelete = 1U << 7,      // takes from the value
-  kNotKey = 1U << 8,      // routed like a key, but is none
-  kIncomplete = 1U << 9,  // this spec does not find all keys
-  kVariable = 1U << 10,   // the use depends on other arguments
+  kAccess = 1U << 4,      // The command returns or copies data from the value.
+  kUpdate = 1U << 5,      // The command modifies existing data in the value.
+  kInsert = 1U << 6,      // The command adds data to the value.
+  kDelete = 1U << 7,      // The command removes data from the value.
+  kNotKey = 1U << 8,      // The argument is not a key, but determines the cluster slot.
+  kIncomplete = 1U << 9,  // The command may use keys that this spec does not find.
+  kVariable = 1U << 10,   // The key's flags depend on the other arguments.
 };
 }  // namespace key_use
 
 struct FoundKey {
-  std::size_t position = 0;  // among the arguments
+  std::size_t position = 0;  // The key's index in the command's arguments.
   std::uint32_t use = 0;
 };
 

@@ -8,20 +8,21 @@
 namespace skein {
 
 struct LaterCommand {
-  std::string_view
-      names;  // with blanks between; "container|sub" for a subcommand, "json." for all that begin so
-  std::string_view whose;  // "Redis 8.2"
+  // Space-separated command names. "container|sub" is a subcommand, and a name that ends with a dot, such as
+  // "json.", matches every command with that prefix.
+  std::string_view names;
+  std::string_view whose;  // The version or module that provides the commands, such as "Redis 8.2".
   std::string_view instead = {};
-  // Clients do not depend on it: they only probe for it, or only servers send it.
+  // True if applications work without the command, because they only probe for it or only servers send it.
   bool is_optional = false;
 };
 
 [[nodiscard]] std::span<const LaterCommand> later_commands();
-// By the name that INFO commandstats has for it, in any case; null when it is none of them.
+// Looks up an unsupported command by its INFO commandstats name, ignoring case. Returns null if not listed.
 [[nodiscard]] const LaterCommand* find_later_command(std::string_view name);
-// Returns whether `name`, without its '@', is an ACL category that contains only such commands.
+// Returns whether `name`, without its '@', is an ACL category that contains only commands that Skein lacks.
 [[nodiscard]] bool is_later_category(std::string_view name);
-// "a command of Redis 8.2 that Skein does not have; instead: XDEL"
+// Returns a message such as "a command of Redis 8.2 that Skein does not have; instead: XDEL".
 [[nodiscard]] std::string describe(const LaterCommand& command);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// The commands of a family whose specs stand in several files.
+// Concatenates lists of command specs, for a command family that is split over several files.
 #pragma once
 
 #include <initializer_list>

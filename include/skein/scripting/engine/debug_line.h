@@ -1,4 +1,4 @@
-// The line between the script debugger and its client, `redis-cli --ldb`.
+// The connection between the Lua debugger and its client, `redis-cli --ldb`.
 #pragma once
 
 #include <optional>
@@ -11,14 +11,15 @@ namespace skein {
 class DebugLine {
  public:
   virtual ~DebugLine() = default;
-  // The script as the client has sent it.
+  // Returns the source code of the script being debugged.
   [[nodiscard]] virtual std::string_view source() const = 0;
-  // Waits for the client's next request, which has words. Nothing: the client has gone, or the script is to
-  // end.
+  // Waits for the next debugger command, which is never empty. Returns nullopt if the client has disconnected
+  // or the script must stop.
   [[nodiscard]] virtual std::optional<std::vector<std::string>> read() = 0;
-  // Lines, which redis-cli colours by their first word. The last ones come when the script has ended.
+  // Sends output lines, which redis-cli colors by their first word. `is_last` ends the debugging session.
   virtual void answer(std::vector<std::string> lines, bool is_last) = 0;
-  // Whether the script has run for so long since the last request that it may never stop by itself.
+  // Returns whether the script has run so long since the last debugger command that it may be in an infinite
+  // loop.
   [[nodiscard]] virtual bool has_run_long() = 0;
 };
 

@@ -1,7 +1,7 @@
-// ScriptEngine compiles and runs scripts; ScriptHost is all that a script can reach of the node.
+// ScriptEngine compiles and runs scripts, which reach the server only through ScriptHost and ScriptCalls.
 //
-// No other layer knows the language. An engine takes any bytes as source, holds no more memory than it is
-// allowed, and asks its host every few microseconds whether it may go on.
+// These interfaces hide Lua from the other layers. An engine must accept untrusted source code, stay within
+// its memory limit, and poll its host every few microseconds so that a script can be interrupted.
 #pragma once
 
 #include <cstddef>
@@ -24,44 +24,47 @@ class ReplyWriter;
 
 using ScriptWords = std::span<const std::string_view>;
 
-// The readers of a script's effects, numbered as redis.set_repl numbers them.
+// Where a script's writes are propagated. The values match the REPL_* constants of redis.set_repl.
 enum class EffectReaders : std::uint8_t { kNobody, kFile, kReplicas, kAll };
 
-// The commands that a running script calls.
+// The interface through which a running script executes Redis commands.
 class ScriptCalls {
  public:
   virtual ~ScriptCalls() = default;
-  // The reply as bytes of the protocol, good until the next call. A refusal is an error reply.
+  // Runs a command and returns its RESP-encoded reply, which is valid until the next call. A rejected command
+  // returns an error reply.
   [[nodiscard]] virtual std::string_view call(ScriptWords words) = 0;
-  // Whether the script's user may make this call; nothing where there is no such command.
+  // Returns whether the ACL allows the script's user to run the command, or nullopt if the command is
+  // unknown.
   [[nodiscard]] virtual std::optional<bool> may_call(ScriptWords words) = 0;
-  // Of the replies to its calls: 2 or 3.
+  // Sets the RESP version (2 or 3) of the replies that redis.call receives.
   virtual void set_protocol(int version) = 0;
   [[nodiscard]] virtual int protocol() const = 0;
   // Returns the format of doubles in arguments and in the script's reply.
   [[nodiscard]] virtual DoubleFormat double_format() const { return DoubleFormat::kSeventeenDigits; }
   virtual void set_readers(EffectReaders readers) = 0;
-  // The script's reply has an error among its elements. `is_counted`: a call has given it, and counted it.
+  // Reports an error nested inside the script's reply, for the error statistics. `is_counted` is true if it
+  // came from a command, which has already counted it.
   virtual void on_inner_error(std::string_view text, bool is_counted) = 0;
 };
 
 class ScriptHost {
  public:
   virtual ~ScriptHost() = default;
-  // Empty, or why the script has to end. The node may serve others before this returns, and the views that
-  // the engine was given end then.
+  // Returns the reason to abort the script, or "" to continue. The server may serve other clients during this
+  // call, which invalidates the string views that were passed to the engine.
   [[nodiscard]] virtual std::string_view interruption() = 0;
   // `level` is 0 (debug) to 3 (warning).
   virtual void log(int level, std::string_view text) = 0;
 };
 
-// The generator behind math.random, which is POSIX's lrand48: after math.randomseed it gives what redis
-// gives.
+// The generator for math.random. It implements POSIX lrand48, so that a given math.randomseed produces the
+// same sequence as in Redis.
 class ScriptChance {
  public:
   explicit ScriptChance(std::uint64_t start) : state_(start & kMask) {}
   void seed(std::uint32_t value) { state_ = std::uint64_t{value} << 16 | 0x330e; }
-  // 31 bits.
+  // Returns a random 31-bit number.
   std::int32_t next() {
     state_ = (state_ * 0x5deece66d + 0xb) & kMask;
     return static_cast<std::int32_t>(state_ >> 17);
@@ -72,7 +75,7 @@ class ScriptChance {
   std::uint64_t state_;
 };
 
-// A compiled script or function, known to the engine that has made it.
+// A handle to a compiled script or function, valid only in the engine that compiled it.
 enum class ScriptCode : int {};
 
 struct RegisteredFunction {
@@ -82,7 +85,7 @@ struct RegisteredFunction {
   ScriptCode code{};
 };
 
-// Of a function, and of a library too.
+// Returns whether `name` is a valid name for a function or a library.
 [[nodiscard]] inline bool is_function_name(std::string_view name) {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
   return !name.empty() && name.find_first_not_of(kAllowed) == std::string_view::npos;
@@ -91,36 +94,38 @@ inline constexpr std::string_view kBadFunctionName =
     "Library names can only contain letters, numbers, or underscores(_) and must be at least one character long";
 
 struct ScriptError {
-  std::string text;         // begins with its code, as "ERR ..."
-  bool is_counted = false;  // a call of the script has given it, and counted it
+  std::string text;         // The message, including its error code prefix, such as "ERR".
+  bool is_counted = false;  // True if the failed command already counted this error in the statistics.
 };
 
 struct ScriptStart {
   ScriptCode code{};
-  std::string_view name;  // for errors; this view has to last
-  // The words of EVAL or FCALL. The host may have this span show copies of them during an interruption.
+  std::string_view name;  // The script's name in error messages. Must stay valid until the script ends.
+  // The arguments of EVAL or FCALL. This is a reference because the host may repoint the span at a copy of
+  // the arguments when the script yields.
   const ScriptWords& words;
   std::size_t keys = 0;
   ScriptHost& host;
   ScriptCalls& calls;
-  ReplyWriter& reply;          // what is in it after an error is to be dropped
-  DebugLine* debug = nullptr;  // the script runs under the debugger
+  ReplyWriter& reply;          // If the script fails, the caller must discard anything written here.
+  DebugLine* debug = nullptr;  // Set if the script runs under the debugger.
 };
 
 class ScriptEngine {
  public:
-  // Of a script or library, and of what one of them loads. Lua's lexer counts in 32 bits.
+  // The size limit for a script, a library or a chunk passed to loadstring. Lua's lexer uses 32-bit counters.
   static constexpr std::size_t kLargestSource = 64UL * 1024 * 1024;
 
   virtual ~ScriptEngine() = default;
-  // The errors of these two are without a code.
+  // Errors from compile() and load_library() have no "ERR" prefix.
   [[nodiscard]] virtual Result<ScriptCode> compile(std::string_view source, ScriptHost& host) = 0;
   [[nodiscard]] virtual Result<std::vector<RegisteredFunction>> load_library(std::string_view source,
                                                                              ScriptHost& host) = 0;
   [[nodiscard]] virtual std::optional<ScriptError> run(const ScriptStart& start) = 0;
   virtual void forget(ScriptCode code) = 0;
   [[nodiscard]] virtual std::size_t memory() const = 0;
-  // Whether one of the first three is under way: the engine must not be destroyed then.
+  // Returns whether compile(), load_library() or run() is in progress. If so, the engine must not be
+  // destroyed.
   [[nodiscard]] virtual bool is_at_work() const = 0;
 };
 
@@ -128,14 +133,14 @@ struct EngineOptions {
   enum class Kind : std::uint8_t { kScripts, kFunctions };
   Kind kind = Kind::kScripts;
   bool has_deprecated_api = false;
-  const std::uint64_t& memory_limit;  // read at each allocation; 0: none
+  const std::uint64_t& memory_limit;  // Refers to the live lua-memory-limit setting. 0 means no limit.
   ScriptChance& chance;
-  // For tests: counted down by each allocation, and the one that finds 1 fails.
+  // Fault injection for tests: each allocation decrements this counter, and the one that reaches 0 fails.
   std::uint64_t* fails_in = nullptr;
   const Compat* compat = &kDefaultCompat;
 };
 
-// Lua 5.1 with redis's libraries. Null where there is no memory for it.
+// Creates a Lua 5.1 engine with the libraries that Redis provides. Returns null if memory runs out.
 [[nodiscard]] std::unique_ptr<ScriptEngine> make_lua_engine(const EngineOptions& options);
 
 }  // namespace skein

@@ -15,7 +15,8 @@ enum : ScriptFlags {
   kAllowStale = 1U << 2,
   kNoCluster = 1U << 3,
   kAllowCrossSlot = 1U << 4,
-  // The script has no line `#!lua`: each of its calls is judged when it is made, and nothing before.
+  // The script has no `#!lua` shebang, so conditions such as OOM are checked for each command that it runs,
+  // instead of before it starts.
   kUndeclared = 1U << 5,
 };
 }  // namespace script_flag
@@ -25,7 +26,7 @@ struct ScriptFlagName {
   std::string_view name;
 };
 
-// In the order of FUNCTION LIST.
+// The flag names, in the order in which FUNCTION LIST prints them.
 inline constexpr ScriptFlagName kScriptFlagNames[] = {
     {script_flag::kNoWrites, "no-writes"},
     {script_flag::kAllowOom, "allow-oom"},
@@ -34,7 +35,7 @@ inline constexpr ScriptFlagName kScriptFlagNames[] = {
     {script_flag::kAllowCrossSlot, "allow-cross-slot-keys"},
 };
 
-// 0 where there is none of that name.
+// Returns the flag with this name, or 0 if the name is unknown.
 [[nodiscard]] constexpr ScriptFlags find_script_flag(std::string_view name) {
   for (const auto& row : kScriptFlagNames) {
     if (row.name == name) return row.flag;

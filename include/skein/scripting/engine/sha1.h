@@ -1,4 +1,4 @@
-// SHA-1, by which scripts are named.
+// The SHA-1 digest that identifies a script, as in EVALSHA.
 #pragma once
 
 #include <array>
@@ -10,10 +10,11 @@ namespace skein {
 class Sha1 {
  public:
   [[nodiscard]] static Sha1 of(std::string_view text);
-  // Of 40 characters in any case. They need not be digits: such a name is that of no text.
+  // Lowercases `name`; returns nullopt unless it has 40 characters. Non-hex input is accepted and matches no
+  // script.
   [[nodiscard]] static std::optional<Sha1> parse(std::string_view name);
 
-  // In lower case.
+  // Returns the digest in lowercase hex.
   [[nodiscard]] std::string_view hex() const { return {digits_.data(), digits_.size()}; }
   friend bool operator==(const Sha1&, const Sha1&) = default;
 

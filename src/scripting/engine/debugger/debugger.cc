@@ -19,7 +19,7 @@ namespace skein::lua {
 namespace {
 
 constexpr std::size_t kMostBreakpoints = 64;
-// Lines wait for the next stop, which may never come.
+// Limits the buffered debugger output, which is sent only when the script stops and so could grow forever.
 constexpr std::size_t kMostSaid = 16 * kLongestShown;
 
 constexpr std::string_view kHelp[] = {
@@ -45,7 +45,7 @@ constexpr std::string_view kHelp[] = {
 
 bool is_of_script(const lua_Debug& frame) { return std::strcmp(frame.source, "@user_script") == 0; }
 
-// By its name or its first letter.
+// Returns whether `request` is the debugger command `name`, in full or abbreviated to its first letter.
 bool asks(std::span<const std::string> request, std::string_view name) {
   return equals_ignore_case(request[0], name) || equals_ignore_case(request[0], name.substr(0, 1));
 }
@@ -119,7 +119,7 @@ void Debugger::on_hook(lua_State* state, bool is_count) {
   say_source(current_);
   send(false);
   if (serve(state)) return;
-  // Without its client the script runs to its end, if it has one.
+  // The client has disconnected. Let the script finish, unless it appears to be in an infinite loop.
   breakpoints_.clear();
   Sandbox::of(state).look(state);
   if (is_stuck) Sandbox::of(state).end(state, "timeout during Lua debugging with client closing connection");
@@ -212,7 +212,7 @@ void Debugger::print(lua_State* state, std::string_view name) {
   };
   lua_Debug frame{};
   for (int level = 0; lua_getstack(state, level, &frame) != 0; ++level) {
-    // The frames of functions in C++ hold what scripts are not to see.
+    // Skip the frames of native functions, whose stack slots hold values that scripts must not see.
     if (lua_getinfo(state, "S", &frame) == 0 || std::strcmp(frame.what, "C") == 0) continue;
     for (int i = 1; const char* local = lua_getlocal(state, &frame, i); ++i, lua_pop(state, 1)) {
       if (local == name) return say_top();
@@ -243,7 +243,8 @@ void Debugger::trace(lua_State* state) {
   }
 }
 
-// In a coroutine: the script's own thread is inside its hook, and has none meanwhile.
+// Implements the debugger's `eval`. The code runs in a new coroutine so that it can be interrupted: Lua
+// disables hooks on the script's own thread, which is currently stopped inside a hook.
 void Debugger::evaluate(lua_State* state, Request request) {
   const std::string code = fmt::format("{}", fmt::join(request.subspan(1), " "));
   Sandbox& box = Sandbox::of(state);

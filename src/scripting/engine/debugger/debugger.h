@@ -1,4 +1,5 @@
-// The debugger that `redis-cli --ldb` speaks to: it stops a script at lines, and answers requests there.
+// The Lua debugger for `redis-cli --ldb`. It stops a script at steps and breakpoints, and then runs the
+// client's debugger commands.
 #pragma once
 
 #include <cstddef>
@@ -18,19 +19,19 @@ class Debugger {
  public:
   explicit Debugger(DebugLine& line);
 
-  // At each line, and after some instructions.
+  // Called by the Lua hook for each new line, and with `is_count` after every batch of instructions.
   void on_hook(lua_State* state, bool is_count);
   void on_call(ScriptWords words, std::string_view reply);
-  // redis.breakpoint and redis.debug.
+  // These two functions implement redis.breakpoint() and redis.debug().
   void stop_at_next_line() { is_asked_to_stop_ = true; }
   void show_arguments(lua_State* state);
-  // The lines that have been said since the last answer.
+  // Sends the buffered output lines to the client.
   void send(bool is_last);
 
  private:
   using Request = std::span<const std::string>;
 
-  // False when the client has gone.
+  // Runs debugger commands until one resumes the script. Returns false if the client has disconnected.
   bool serve(lua_State* state);
   void answer(lua_State* state, Request request);
   void say(std::string line);
@@ -53,7 +54,7 @@ class Debugger {
   std::vector<std::string> said_;
   std::size_t said_bytes_ = 0;
   int current_ = 0;
-  std::size_t longest_ = 256;  // of a value or reply; 0: any length
+  std::size_t longest_ = 256;  // Values and replies are truncated to this many bytes. 0 means no limit.
   bool has_told_of_longest_ = false;
   bool is_stepping_ = true;
   bool is_asked_to_stop_ = false;

@@ -44,7 +44,7 @@ void add_shown_table(std::string& text, lua_State* state, int depth) {
   text += '}';
 }
 
-// Of the value on top of the stack.
+// Appends a readable form of the value on top of the Lua stack to `text`.
 void add_shown(std::string& text, lua_State* state, int depth) {
   constexpr int kDeepest = 10;
   const int type = lua_type(state, -1);
@@ -67,7 +67,7 @@ void add_shown(std::string& text, lua_State* state, int depth) {
   }
 }
 
-// Takes one value from the front of `rest`.
+// Consumes one RESP value from `rest`, and appends a readable form of it to `text`.
 void add_shown_reply(std::string& text, std::string_view& rest) {
   const std::string_view head = rest.substr(0, rest.find('\r'));
   rest.remove_prefix(head.size() + 2);

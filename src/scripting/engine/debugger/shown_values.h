@@ -1,4 +1,4 @@
-// Values and replies as the debugger shows them.
+// Formats Lua values and RESP replies for the debugger's output.
 #pragma once
 
 #include <string>
@@ -8,11 +8,11 @@
 
 namespace skein::lua {
 
-// No text is much longer, whatever the value holds.
+// The approximate size limit of a formatted value or reply, in bytes.
 inline constexpr std::size_t kLongestShown = 1024 * 1024;
 
 [[nodiscard]] std::string show_value(lua_State* state, int index);
-// Of a reply that is whole and sound.
+// Formats a reply for display. `reply` must be complete and valid RESP.
 [[nodiscard]] std::string show_reply(std::string_view reply);
 
 }  // namespace skein::lua

@@ -1,4 +1,5 @@
-// The global functions that differ from Lua's own: for locked tables, for sources, and for a script's end.
+// Replaces some of Lua's global functions, so that scripts cannot modify read-only tables, load bytecode or
+// evade SCRIPT KILL.
 #include <climits>
 
 #include "libraries.h"
@@ -20,7 +21,8 @@ int write_unless_locked(lua_State* state) {
   return call_stock(state);
 }
 
-// The upvalues are Lua's `next`, which is the faster, and ours.
+// Implements pairs(). Ordinary tables use Lua's faster `next` (upvalue 1), and read-only tables use our
+// wrapper for it (upvalue 2).
 int pairs(lua_State* state) {
   luaL_checktype(state, 1, LUA_TTABLE);
   lua_settop(state, 1);
@@ -54,7 +56,7 @@ int unpack(lua_State* state) {
   return static_cast<int>(count);
 }
 
-// As in redis, an error object is given as its text.
+// Implements pcall(). As in Redis, an error table is replaced by the string in its `err` field.
 int protected_call(lua_State* state) {
   luaL_checkany(state, 1);
   lua_pushboolean(state, 1);
@@ -69,7 +71,8 @@ int protected_call(lua_State* state) {
   return lua_gettop(state);
 }
 
-// An error that the hook raises is handled with hooks off: a script's handler could run for ever.
+// Wraps an xpcall handler, and skips it if the script is being aborted. Lua disables hooks while handling an
+// error raised by a hook, so nothing could interrupt a handler that loops forever.
 int handle_unless_ending(lua_State* state) {
   lua_settop(state, 1);
   Sandbox& box = Sandbox::of(state);
@@ -99,7 +102,8 @@ int load_string(lua_State* state) {
   return give_loaded(state, Sandbox::of(state).load(state, text, luaL_optstring(state, 2, text.data())));
 }
 
-// All pieces are gathered first: no code of the script may run while the parser does.
+// Implements load(). It reads the whole source before parsing, because script code must not run while the
+// parser is active.
 int load_pieces(lua_State* state) {
   const char* const name = luaL_optstring(state, 2, "=(load)");
   luaL_checktype(state, 1, LUA_TFUNCTION);

@@ -1,4 +1,4 @@
-// string.format, which may make much of little: each directive counts.
+// Implements string.format so that it can be interrupted, because small arguments can produce a huge result.
 #include <algorithm>
 #include <cstdio>
 #include <cstring>
@@ -13,7 +13,8 @@ namespace skein::lua {
 
 namespace {
 
-// Of what stands between a % and its letter. The view is followed by a zero byte.
+// Returns the flags, width and precision at the start of `rest`, which follows a '%' and must be
+// NUL-terminated.
 std::string_view read_modifiers(lua_State* state, std::string_view rest) {
   constexpr std::string_view kFlags = "-+ #0";
   std::size_t size = std::strspn(rest.data(), kFlags.data());
@@ -31,12 +32,12 @@ std::string_view read_modifiers(lua_State* state, std::string_view rest) {
   return rest.substr(0, size);
 }
 
-// As far as a zero byte, which %c may make.
+// Appends `value` as formatted by snprintf. The output ends at the first NUL byte, which %c can produce.
 template <typename Value>
 void add_printed(Text& text, std::string_view modifiers, std::string_view letters, Value value) {
   char form[16] = "%";
   letters.copy(form + 1 + modifiers.copy(form + 1, modifiers.size()), letters.size());
-  char printed[512];  // the largest number has 309 digits, and 99 behind its point
+  char printed[512];  // A double needs at most 309 digits before the decimal point and 99 after it.
   std::snprintf(printed, sizeof printed, form, value);
   text.add(printed);
 }

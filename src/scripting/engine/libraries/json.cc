@@ -1,4 +1,4 @@
-// The table `cjson`: each has settings of its own, which its functions hold as their upvalue.
+// The `cjson` library. Each instance has its own settings, which its functions share as an upvalue.
 #include "json.h"
 
 #include <climits>
@@ -21,7 +21,7 @@ JsonSettings& settings_for(lua_State* state, int arguments) {
   return settings_of(state);
 }
 
-// These two take the argument unless it is nil, and push the setting.
+// Updates `setting` from the Lua argument unless that is nil, and pushes the setting's current value.
 int exchange_number(lua_State* state, int argument, int& setting, int least, int most) {
   if (!lua_isnil(state, argument)) {
     const int given = luaL_checkint(state, argument);

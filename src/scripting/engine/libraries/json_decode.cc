@@ -1,4 +1,4 @@
-// cjson.decode. The text ends at its first zero byte; Lua's stack bounds the depth.
+// Implements cjson.decode. Input ends at the first NUL byte, and Lua's stack limit bounds the recursion.
 #include <strings.h>
 
 #include <charconv>
@@ -15,7 +15,8 @@ namespace {
 
 bool is_digit(char byte) { return byte >= '0' && byte <= '9'; }
 
-// A number that strtod takes and JSON does not: with a plus, a leading zero, in hexadecimal, inf, nan.
+// Returns whether `at` starts a number that strtod accepts but JSON forbids: one with a plus sign or a
+// leading zero, hexadecimal, inf or nan.
 bool is_lax_number(const char* at) {
   if (*at == '+') return true;
   if (*at == '-') ++at;
@@ -23,7 +24,7 @@ bool is_lax_number(const char* at) {
   return strncasecmp(at, "inf", 3) == 0 || strncasecmp(at, "nan", 3) == 0;
 }
 
-// Of "\uXXXX"; negative where that is not there.
+// Parses a "\uXXXX" escape into a UTF-16 code unit. Returns -1 if the escape is missing or malformed.
 std::int32_t read_code_unit(const char* at) {
   if (at[0] != '\\' || at[1] != 'u') return -1;
   const char* const end = at + 2 + strnlen(at + 2, 4);
@@ -56,7 +57,7 @@ class JsonDecoder {
   }
 
  private:
-  // Marks are known by their character, and the other tokens by these.
+  // Token kinds. Punctuation tokens, such as '{', use their own character as their kind.
   enum : char {
     kEnd = '\0',
     kString = 's',
@@ -180,7 +181,7 @@ class JsonDecoder {
     return true;
   }
 
-  // Of the token that has been read.
+  // Parses the JSON value that starts at the current token, and pushes it on the Lua stack.
   void push_value(int depth) {
     switch (kind_) {
       case kString: return push(state_, string_);
@@ -228,7 +229,7 @@ class JsonDecoder {
   const char* text_;
   const char* at_;
 
-  // The token that has been read.
+  // These fields describe the current token.
   const char* token_ = nullptr;
   char kind_ = kEnd;
   const char* fault_ = "";

@@ -1,4 +1,4 @@
-// cjson.encode. Lua's stack bounds the depth, whatever the settings allow.
+// Implements cjson.encode. Lua's stack limit bounds the recursion, even if encode_max_depth is higher.
 #include <algorithm>
 #include <climits>
 #include <cmath>
@@ -24,7 +24,7 @@ class JsonEncoder {
   JsonEncoder(lua_State* state, const JsonSettings& settings)
       : state_(state), box_(Sandbox::of(state)), settings_(settings), text_(state) {}
 
-  // Of the value on top of the stack.
+  // Appends the JSON encoding of the value on top of the Lua stack.
   void add_value(int depth) {
     box_.spend(state_, 8);
     switch (lua_type(state_, -1)) {
@@ -77,7 +77,8 @@ class JsonEncoder {
     text_.add(write_number(room, number, settings_.precision));
   }
 
-  // 0 where the table is to be an object, as an empty one is.
+  // Returns the array length of the table on top of the stack, or 0 if it must be encoded as a JSON object.
+  // An empty table becomes an object.
   int array_length() {
     double last = 0;
     double count = 0;

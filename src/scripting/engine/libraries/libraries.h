@@ -1,7 +1,9 @@
-// The libraries that scripts have. Each `open_` pushes the table of one, not yet locked.
+// The Lua libraries available to scripts. Each `open_` function pushes a library's table, which the caller
+// then makes read-only.
 //
-// Lua's own functions serve wherever their work is bounded by the size of their arguments and they change no
-// table. The others are written here: they count their steps (Sandbox::spend), and respect locked tables.
+// A stock Lua function is used if its running time is bounded by the size of its arguments and it modifies no
+// table. The others are reimplemented so that they can be interrupted (Sandbox::spend) and respect read-only
+// tables.
 #pragma once
 
 #include <cstddef>
@@ -15,14 +17,14 @@
 
 namespace skein::lua {
 
-// The functions of the library that is being loaded.
+// Collects the functions that a library registers during FUNCTION LOAD.
 struct Registrations {
   std::vector<RegisteredFunction> functions;
   std::set<std::string> names;
-  std::size_t bytes = 0;  // of names and descriptions
+  std::size_t bytes = 0;  // The memory used by the registered functions, including names and descriptions.
 };
 
-// The functions without a library, and `coroutine`, into the table of globals, which is on top of the stack.
+// Adds Lua's base functions and `coroutine` to the globals table, which must be on top of the stack.
 void open_basics(lua_State* state);
 void open_string(lua_State* state);
 void open_table(lua_State* state);
@@ -33,13 +35,13 @@ void open_cmsgpack(lua_State* state);
 void open_struct(lua_State* state);
 void open_bit(lua_State* state);
 void open_redis(lua_State* state);
-// The `redis` that a library sees while it is loaded.
+// Pushes the restricted `redis` table that a library sees during FUNCTION LOAD.
 void open_redis_for_loading(lua_State* state);
 
 int format_string(lua_State* state);
 int register_function(lua_State* state);
 
-// Pushes the table that one of Lua's own libraries opens.
+// Opens a standard Lua library and pushes its table.
 inline void open_stock(lua_State* state, lua_CFunction open) {
   lua_pushcfunction(state, open);
   lua_call(state, 0, 1);

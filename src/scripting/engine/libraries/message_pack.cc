@@ -1,4 +1,4 @@
-// The library `cmsgpack`: the part of MessagePack that lua-cmsgpack 0.4 has, which is without bin and ext.
+// The `cmsgpack` library. Like lua-cmsgpack 0.4, it supports MessagePack without the bin and ext types.
 #include <algorithm>
 #include <bit>
 #include <climits>
@@ -13,7 +13,8 @@ namespace skein::lua {
 
 namespace {
 
-// First bytes. Where a kind has several widths the next byte is the next width: 1, 2, 4, 8.
+// MessagePack type tags. For a type with several widths only the narrowest is listed, and each following tag
+// value doubles the width.
 enum Tag : std::uint8_t {
   kSmallMap = 0x80,
   kSmallArray = 0x90,
@@ -35,9 +36,9 @@ class Packer {
  public:
   explicit Packer(lua_State* state) : state_(state), box_(Sandbox::of(state)), text_(state) {}
 
-  // Takes the value from the top of the stack.
+  // Pops the value on top of the Lua stack and appends its encoding.
   void add_value(int depth) {
-    // Deeper tables are written as nil, which ends those that hold themselves.
+    // Tables nested deeper than this are encoded as nil, so that cyclic tables do not recurse forever.
     constexpr int kDeepest = 16;
     box_.spend(state_, 8);
     const int type = lua_type(state_, -1);
@@ -61,7 +62,8 @@ class Packer {
     text_.add(static_cast<char>(tag));
     while (bytes-- > 0) text_.add(static_cast<char>(value >> 8 * bytes));
   }
-  // In the first width from `bytes` on that holds `magnitude`.
+  // Appends `value` in the smallest width, of at least `bytes`, that can hold `magnitude`. `tag` is the type
+  // tag for a width of `bytes`.
   void add_sized(std::uint8_t tag, int bytes, std::uint64_t value, std::uint64_t magnitude) {
     for (; bytes < 8 && magnitude >> 8 * bytes != 0; bytes *= 2) ++tag;
     add(tag, value, bytes);
@@ -86,7 +88,7 @@ class Packer {
              : add(kDouble, std::bit_cast<std::uint64_t>(number), 8);
   }
 
-  // An array is a table whose keys are 1 to n.
+  // Encodes a table as an array if its keys are exactly 1 to n, and otherwise as a map.
   void add_table(int depth) {
     luaL_checkstack(state_, 4, "the table is nested too deeply");
     std::size_t count = 0;
@@ -119,7 +121,7 @@ class Packer {
   Text text_;
 };
 
-// Lua's stack bounds the depth.
+// Decodes MessagePack into Lua values. Lua's stack limit bounds the recursion.
 class Unpacker {
  public:
   Unpacker(lua_State* state, std::string_view bytes)
@@ -164,14 +166,14 @@ class Unpacker {
     return value;
   }
 
-  // As in redis, 64 bits without a sign are read as if they had one.
+  // Decodes and pushes an integer. As in Redis, an unsigned 64-bit value is interpreted as signed.
   void push_whole(std::uint8_t tag) {
     const int bytes = 1 << (tag - kUnsigned8) % 4;
     const int unused = tag >= kSigned8 ? 64 - 8 * bytes : 0;
     lua_pushinteger(state_, static_cast<std::int64_t>(take_number(bytes) << unused) >> unused);
   }
 
-  // A count alone takes no memory.
+  // The table is not preallocated, because `count` is untrusted and may be far larger than the input.
   void push_array(std::uint64_t count) {
     lua_newtable(state_);
     for (std::uint64_t i = 1; i <= count; ++i) {
@@ -206,7 +208,8 @@ int pack_values(lua_State* state) {
   return 1;
 }
 
-// With a limit or an offset the values come behind the offset of the next one, or -1.
+// Implements unpack, unpack_one and unpack_limit. With a limit or an offset, the first result is the offset
+// of the next value, or -1 at the end of the input.
 int unpack_values(lua_State* state, lua_Integer limit, lua_Integer offset) {
   const std::string_view bytes = check_text(state, 1);
   const auto size = static_cast<lua_Integer>(bytes.size());

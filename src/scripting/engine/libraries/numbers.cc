@@ -1,4 +1,4 @@
-// The library `bit`, on 32 bits as LuaBitOp defines it, and the chance of `math`.
+// The `bit` library (32-bit operations compatible with LuaBitOp), and math.random and math.randomseed.
 #include <algorithm>
 #include <bit>
 #include <cmath>
@@ -44,7 +44,7 @@ std::uint32_t right_with_sign(std::uint32_t bits, int by) { return static_cast<s
 std::uint32_t round_left(std::uint32_t bits, int by) { return std::rotl(bits, by); }
 std::uint32_t round_right(std::uint32_t bits, int by) { return std::rotr(bits, by); }
 
-// A negative count of digits asks for capitals.
+// Implements bit.tohex. A negative digit count selects uppercase.
 int to_hex(lua_State* state) {
   constexpr std::int64_t kAll = 8;
   const std::uint32_t bits = check_bits(state, 1);

@@ -11,10 +11,11 @@ namespace skein::lua {
 
 namespace {
 
-// Each capture and each item that repeats is a level. The frames of so many take about a megabyte.
+// The matcher's recursion limit, which needs about 1 MB of stack. Each capture or quantifier adds a level.
 constexpr int kDeepest = 4000;
 
-// Of %a, %d and so on. A capital letter means the opposite, and anything else itself.
+// Returns whether `byte` is in a character class such as %a or %d. An uppercase `name` negates the class, and
+// a `name` that is not a class matches only itself.
 bool is_of_class(unsigned char byte, unsigned char name) {
   int found = 0;
   switch (name | 0x20) {
@@ -33,7 +34,7 @@ bool is_of_class(unsigned char byte, unsigned char name) {
   return (found != 0) == ((name & 0x20) != 0);
 }
 
-// `set` is what stands between the brackets.
+// Returns whether `byte` matches a set such as [a-z%d]. `set` excludes the brackets.
 bool is_in_set(unsigned char byte, std::string_view set) {
   const bool is_inverse = set.starts_with('^');
   const auto at = [&](std::size_t i) { return static_cast<unsigned char>(set.data()[i]); };
@@ -72,7 +73,7 @@ const char* Pattern::end_of_class(const char* item) const {
     return item + 2;
   }
   if (*item != '[') return item + 1;
-  // The first member of a set may be a bracket.
+  // A ']' at the start of a set is a literal character and does not close the set.
   const char* const first = item + (item[1] == '^' ? 2 : 1);
   const char* at = first;
   for (; *at != ']' || at == first; at += *at == '%' && at[1] != '\0' ? 2 : 1) {

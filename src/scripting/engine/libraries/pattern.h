@@ -1,4 +1,4 @@
-// Lua 5.1's patterns, matched with a bound on depth and with each step counted.
+// A matcher for Lua 5.1 patterns. Unlike Lua's own, it limits recursion and can be interrupted.
 #pragma once
 
 #include <array>
@@ -13,31 +13,31 @@ class Sandbox;
 
 class Pattern {
  public:
-  // Both views are followed by a zero byte. A pattern ends at its first one.
+  // Both strings must be NUL-terminated. As in Lua 5.1, the pattern ends at its first NUL byte.
   Pattern(lua_State* state, std::string_view subject, std::string_view pattern);
 
-  // Takes a leading ^ for what it means, and says whether there was one.
+  // Consumes a leading '^' in the pattern, and returns whether there was one.
   bool take_anchor();
-  // Whether it matches from this position of the subject on. A malformed pattern raises an error as far as it
-  // is reached.
+  // Returns whether the pattern matches starting at `position` in the subject. Raises a Lua error if matching
+  // reaches a malformed part of the pattern.
   [[nodiscard]] bool matches_at(std::size_t position);
 
-  // Of the last match.
+  // These accessors describe the most recent match.
   [[nodiscard]] std::size_t end() const { return static_cast<std::size_t>(match_end_ - subject_.data()); }
   [[nodiscard]] std::string_view whole() const { return {match_begin_, match_end_}; }
   [[nodiscard]] int captures() const { return open_; }
-  // A pattern without captures has the whole match as its first.
+  // Pushes a capture on the Lua stack. If the pattern has no captures, index 0 is the whole match.
   void push_capture(int index) const;
   int push_captures() const;
 
  private:
   struct Capture {
     const char* begin;
-    const char* end;  // null while it is open
+    const char* end;  // Null until the capture's closing parenthesis is matched.
     bool is_position;
   };
 
-  // All of these return where the match ends, or null.
+  // Each of these functions returns the end of the match in the subject, or null if there is no match.
   const char* match(const char* at, const char* item);
   const char* match_items(const char* at, const char* item);
   const char* begin_capture(const char* at, const char* item);
@@ -58,7 +58,7 @@ class Pattern {
   const char* match_begin_ = nullptr;
   const char* match_end_ = nullptr;
   int depth_ = 0;
-  int open_ = 0;  // captures begun
+  int open_ = 0;  // The number of captures started so far.
   std::array<Capture, LUA_MAXCAPTURES> captures_;
 };
 

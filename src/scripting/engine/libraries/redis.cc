@@ -1,4 +1,4 @@
-// The library `redis`: a script's way to commands, to the log and to the debugger.
+// The `redis` Lua library, through which scripts run commands, write to the log and use the debugger.
 #include <cmath>
 
 #include <skein/scripting/engine/sha1.h>
@@ -32,7 +32,8 @@ std::string_view write_argument(char* room, double number, const ScriptCalls& ca
   return format_double(std::span<char, kMaxDoubleText>(room, kMaxDoubleText), number, DoubleFormat::kShort);
 }
 
-// Into the sandbox's words. False, with an error object pushed, where the arguments are no call.
+// Converts the Lua arguments into a command in `box.words`. If they are invalid, pushes an error table and
+// returns false.
 bool read_words(lua_State* state, Sandbox& box) {
   const int count = lua_gettop(state);
   if (count == 0) {
@@ -55,11 +56,12 @@ bool read_words(lua_State* state, Sandbox& box) {
   return true;
 }
 
-// Pushes the reply, and says whether it is an error.
+// Runs the command for redis.call or redis.pcall and pushes its reply. Returns true if that is an error.
 bool make_call(lua_State* state) {
   Sandbox& box = Sandbox::of(state);
   ScriptCalls& calls = calls_of(state, box, "call/pcall");
-  // One command may take long, and a script that was killed must not begin to write.
+  // Check for SCRIPT KILL before every command, because commands can be slow and a killed script must not
+  // start writing.
   box.look(state);
   if (!read_words(state, box)) return true;
   const std::string_view reply = calls.call(box.words);
@@ -111,7 +113,7 @@ int sha1_of(lua_State* state) {
   return 1;
 }
 
-// Otherwise an error object is the result.
+// Returns whether the only argument is a string. If not, pushes an error table for the caller to return.
 bool has_one_string(lua_State* state) {
   if (lua_gettop(state) == 1 && lua_type(state, 1) == LUA_TSTRING) return true;
   push_object(state, "wrong number or type of arguments");
@@ -164,7 +166,7 @@ int show_values(lua_State* state) {
   return 0;
 }
 
-// Effects are what is replicated, always.
+// redis.replicate_commands() just returns true, because scripts always use effects replication.
 int replicate_commands(lua_State* state) {
   lua_pushboolean(state, 1);
   return 1;

@@ -1,4 +1,4 @@
-// redis.register_function, with a name and a callback or with a table of named arguments.
+// Implements redis.register_function, which takes either a name and a callback or a table of named arguments.
 #include <skein/base/text.h>
 
 #include "libraries.h"
@@ -9,14 +9,14 @@ namespace skein::lua {
 
 namespace {
 
-// Where the parts stand on the stack once the arguments have been read.
+// The Lua stack index of each argument after parsing.
 enum Part : int { kName = 1, kCallback, kDescription, kNamedArguments };
 
 [[noreturn]] void refuse_part(lua_State* state, const char* before, const char* behind) {
   raise_object(state, lua_pushfstring(state, "%s redis.register_function%s", before, behind));
 }
 
-// Of the list on top of the stack.
+// Parses the array of flag names on top of the Lua stack.
 ScriptFlags read_flags(lua_State* state) {
   constexpr std::size_t kLongerThanAny = 64;
   ScriptFlags flags = 0;
@@ -31,7 +31,7 @@ ScriptFlags read_flags(lua_State* state) {
   }
 }
 
-// The key and its value are on top of the stack; the value is popped.
+// Parses one named argument, whose key and value are on top of the Lua stack. Pops the value.
 void read_named_argument(lua_State* state, ScriptFlags& flags) {
   if (lua_isstring(state, -2) == 0) refuse_part(state, "named argument key given to", " is not a string");
   const std::string_view key = to_text(state, -2);

@@ -1,4 +1,5 @@
-// The functions of `string` whose work is not bounded by their arguments' size: patterns, and `rep`.
+// Interruptible versions of the Lua `string` functions that can run for a long time on small arguments:
+// pattern matching and string.rep.
 #include <algorithm>
 #include <cstring>
 
@@ -11,14 +12,15 @@ namespace skein::lua {
 
 namespace {
 
-// From the third argument, which counts from 1, or from the end.
+// Converts the optional third argument of string.find or string.match to an offset. The argument is 1-based,
+// and counts from the end if negative.
 std::size_t start_in(lua_State* state, std::string_view subject) {
   const auto size = static_cast<lua_Integer>(subject.size());
   const lua_Integer given = luaL_optinteger(state, 3, 1);
   return static_cast<std::size_t>(std::clamp<lua_Integer>(given < 0 ? given + size : given - 1, 0, size));
 }
 
-// Where the first match from `start` on begins.
+// Returns the first position in [start, last] at which the pattern matches.
 std::optional<std::size_t> search(Pattern& pattern, std::size_t start, std::size_t last) {
   for (std::size_t at = start; at <= last; ++at) {
     if (pattern.matches_at(at)) return at;
@@ -42,7 +44,7 @@ int find(lua_State* state) {
   const std::string_view wanted = check_text(state, 2);
   const std::size_t start = start_in(state, subject);
   if (lua_toboolean(state, 4) != 0 || std::strpbrk(wanted.data(), "^$*+?.([%-") == nullptr) {
-    // memmem takes linear time, whatever the two are.
+    // A plain search need not be interruptible, because memmem takes linear time on any input.
     const void* found = memmem(subject.data() + start, subject.size() - start, wanted.data(), wanted.size());
     if (found == nullptr) return push_nil(state);
     const auto begin = static_cast<std::size_t>(static_cast<const char*>(found) - subject.data());
@@ -63,7 +65,7 @@ int match(lua_State* state) {
   return is_found ? pattern.push_captures() : push_nil(state);
 }
 
-// The upvalues are the subject, the pattern, and where to go on.
+// The iterator returned by string.gmatch. Its upvalues are the subject, the pattern and the next offset.
 int next_match(lua_State* state) {
   const std::string_view subject = to_text(state, lua_upvalueindex(1));
   Pattern pattern(state, subject, to_text(state, lua_upvalueindex(2)));
@@ -89,7 +91,7 @@ void add_template(lua_State* state, const Pattern& pattern, Text& text) {
   for (std::size_t i = 0; i < form.size(); ++i) {
     box.spend(state, 1);
     const bool is_escaped = form[i] == '%';
-    const char byte = form.data()[is_escaped ? ++i : i];  // behind a last % the zero byte
+    const char byte = form.data()[is_escaped ? ++i : i];  // A trailing '%' reads the NUL terminator.
     if (!is_escaped || byte < '0' || byte > '9') {
       text.add(byte);
     } else if (byte == '0') {
@@ -149,7 +151,8 @@ int repeat(lua_State* state) {
   Sandbox& box = Sandbox::of(state);
   Text text(state);
   char* const bytes = text.extend(size);
-  // The beginning is copied again and again, and is always a whole number of repetitions.
+  // Fill the result by repeatedly copying its first `source` bytes, which always hold a whole number of
+  // repetitions.
   std::size_t source = once.copy(bytes, size);
   for (std::size_t done = source; done < size;) {
     const std::size_t piece = std::min(source, size - done);

@@ -1,4 +1,4 @@
-// The library `struct`: values to bytes and back, by a format of one letter a field.
+// The `struct` Lua library, which packs and unpacks binary data according to a format string.
 #include <algorithm>
 #include <bit>
 #include <cctype>
@@ -16,18 +16,19 @@ namespace {
 struct FormatField {
   enum class Kind : std::uint8_t { kSigned, kUnsigned, kFloat, kDouble, kPadding, kChars, kString, kControl };
   Kind kind = Kind::kControl;
-  std::size_t size = 0;  // 0 for chars and strings: as many as there are
+  std::size_t size = 0;  // The size in bytes, or 0 for a variable-length field (`c0` or `s`).
 };
 using FieldKind = FormatField::Kind;
 
-// The first argument, letter by letter.
+// Parses the format string, which is the first Lua argument, one field at a time.
 class Format {
  public:
   explicit Format(lua_State* state)
       : state_(state), box_(Sandbox::of(state)), at_(check_text(state, 1).data()) {}
 
   [[nodiscard]] bool has_more() const { return *at_ != '\0'; }
-  // `passes_unknown`: struct.size takes letters and digits that mean nothing.
+  // Returns the next field. With `passes_unknown`, unknown letters and digits are ignored, as struct.size
+  // requires.
   FormatField next(bool passes_unknown = false) {
     box_.spend(state_, 4);
     const char letter = *at_++;
@@ -53,13 +54,14 @@ class Format {
     return {};
   }
 
-  // The bytes to leave out before a field that would begin at `position`.
+  // Returns the number of padding bytes needed to align a field at `position`.
   [[nodiscard]] std::size_t padding(const FormatField& field, std::size_t position) const {
     if (field.size == 0 || field.kind == FieldKind::kChars) return 0;
     const std::size_t unit = std::min(field.size, alignment_);
     return (unit - (position & (unit - 1))) & (unit - 1);
   }
-  // Of the byte that is so many places above the lowest.
+  // Returns the offset of a byte within the field in the current byte order. `rank` 0 is the least
+  // significant byte.
   [[nodiscard]] std::size_t place(const FormatField& field, std::size_t rank) const {
     return is_big_endian_ ? field.size - 1 - rank : rank;
   }
@@ -116,7 +118,7 @@ double number_of(const FormatField& field, std::uint64_t bits) {
 
 int pack_struct(lua_State* state) {
   Format format(state);
-  lua_pushnil(state);  // a missing argument is told as nil
+  lua_pushnil(state);  // This makes the error for a missing argument say "got nil".
   Text text(state);
   for (int argument = 2; format.has_more();) {
     const FormatField field = format.next();
@@ -139,7 +141,7 @@ int pack_struct(lua_State* state) {
   return 1;
 }
 
-// For c0: the value before it says how many there are, and is no result itself.
+// Pops the previously unpacked value, which the `c0` format uses as its length instead of returning it.
 std::size_t take_size(lua_State* state, int first_result) {
   if (lua_gettop(state) < first_result || lua_isnumber(state, -1) == 0)
     raise(state, "format 'c0' needs a previous size");
@@ -148,7 +150,7 @@ std::size_t take_size(lua_State* state, int first_result) {
   return size;
 }
 
-// The values are followed by the position behind them.
+// Implements struct.unpack, which returns the values followed by the position of the first unread byte.
 int unpack_struct(lua_State* state) {
   Format format(state);
   const std::string_view data = check_text(state, 2);

@@ -1,4 +1,5 @@
-// The library `table`. A table's length may be a billion with thirty elements in it, so every loop counts.
+// The `table` Lua library. Every loop must be interruptible, because a sparse table with thirty elements can
+// have a length of a billion.
 #include <algorithm>
 
 #include "libraries.h"
@@ -34,7 +35,7 @@ int insert(lua_State* state) {
   return 0;
 }
 
-// A locked table has no elements, so this and `sort` never write to one.
+// table.remove and table.sort need no read-only check, because a read-only table is an empty proxy.
 int remove(lua_State* state) {
   const std::int64_t last = check_length(state);
   const std::int64_t place = luaL_optint(state, 2, last);
@@ -74,7 +75,7 @@ int concat(lua_State* state) {
   return 1;
 }
 
-// The upvalue is the script's comparison, or nil.
+// An interruptible comparator for table.sort. Its upvalue is the script's comparator, or nil to use `<`.
 int counted_comparison(lua_State* state) {
   Sandbox::of(state).spend(state, 8);
   if (lua_isnil(state, lua_upvalueindex(1))) {
@@ -87,8 +88,8 @@ int counted_comparison(lua_State* state) {
   return 1;
 }
 
-// Lua's own algorithm decides the order of equal elements, as in redis. A comparison written in Lua is seen
-// by the hook.
+// Delegates to Lua's table.sort, so that equal elements end up in the same order as in Redis. A comparator
+// written in Lua needs no wrapper, because the instruction hook can already interrupt it.
 int sort(lua_State* state) {
   constexpr std::int64_t kFew = 32;
   const std::int64_t length = check_length(state);
@@ -100,7 +101,8 @@ int sort(lua_State* state) {
   return call_stock(state);
 }
 
-// The key and the value are on top of the stack, and the function's result takes their place.
+// Calls the table.foreach callback with the key and value on top of the stack, replacing them with its
+// result. Returns true if the result is not nil, which stops the iteration.
 bool visit_ends(lua_State* state) {
   Sandbox::of(state).spend(state, 8);
   lua_pushvalue(state, 2);
