@@ -26,7 +26,8 @@ Result<void> allocator_act(const std::string&) { return Error(std::strerror(ENOE
 
 namespace {
 
-// Nothing else tells a text from a number: who reads one for the other follows a pointer into nowhere.
+// The mallctl names whose values are strings. jemalloc does not report types, and reading a number as a
+// string would dereference an invalid pointer.
 constexpr std::array kTexts{
     std::string_view{"version"},          std::string_view{"config.malloc_conf"},
     std::string_view{"opt.dss"},          std::string_view{"opt.junk"},
@@ -50,7 +51,7 @@ bool exists(const std::string& name) {
 
 Result<std::optional<std::int64_t>> allocator_number(const std::string& name,
                                                      std::optional<std::int64_t> value) {
-  // How wide a number is, only an attempt tells.
+  // jemalloc does not report the size of a value, so try each width until one is accepted.
   int problem = EINVAL;
   for (const std::size_t width : {sizeof(std::int64_t), sizeof(std::int32_t), sizeof(bool)}) {
     std::int64_t old = 0;

@@ -8,13 +8,15 @@
 
 #include <skein/base/assert.h>
 
-// swapcontext asks the kernel for the signal mask, twice a run, which would be a fifth of a short script's
-// time. It is used on other processors, with a shadow stack, and under ThreadSanitizer so that it is tested.
+// On x86-64, stacks are switched in assembly, because swapcontext's two signal mask system calls per run
+// would take a fifth of a short script's time. swapcontext is still used on other CPUs, with a hardware
+// shadow stack, and under ThreadSanitizer, which keeps that path tested.
 #if defined(__x86_64__) && !defined(__SANITIZE_THREAD__)
 #define SKEIN_OWN_SWITCH 1
 #endif
 
-// A sanitizer has to know which stack is in use. These are null without one.
+// Hooks that notify ASan and TSan of stack switches. These weak symbols are null in builds without a
+// sanitizer.
 // NOLINTBEGIN(bugprone-reserved-identifier)
 extern "C" {
 [[gnu::weak]] void __sanitizer_start_switch_fiber(void** kept, const void* bottom, std::size_t size);
@@ -28,8 +30,8 @@ extern "C" {
 // NOLINTEND(bugprone-reserved-identifier)
 
 #ifdef SKEIN_OWN_SWITCH
-// Keeps the registers that a call must leave alone on the stack, and the stack in `from`. A new stack's first
-// function takes `argument`.
+// Pushes the callee-saved registers, stores the stack pointer in `*from`, and switches to the stack `to`. On
+// the first switch to a stack, its entry function receives `argument`.
 extern "C" void skein_switch_stack(void* argument, void** from, void* to);
 asm(R"(
   .pushsection .text
@@ -55,7 +57,8 @@ namespace skein {
 
 namespace {
 
-// Below the stack, and not to be touched: no frame is so large that it could reach over it.
+// The size of the inaccessible guard region below the stack. It is larger than any frame, so an overflow
+// always faults.
 constexpr std::size_t kStackGuard = 256 * 1024;
 
 #ifdef SKEIN_OWN_SWITCH
@@ -69,7 +72,7 @@ bool has_shadow_stack() {
 }
 #endif
 
-// One side of a switch.
+// The saved execution context of either the fiber or its caller.
 struct StackSide {
   void* top = nullptr;  // Stays null if swapcontext is used.
   const void* bottom = nullptr;
@@ -120,7 +123,8 @@ struct Fiber::State {
     if (__tsan_create_fiber != nullptr) inside.known_to_tsan = __tsan_create_fiber(0);
 #ifdef SKEIN_OWN_SWITCH
     if (!has_shadow_stack()) {
-      // From the top: a return address of 0, where backtraces end; `serve`; six registers.
+      // Build the initial frame for skein_switch_stack. From the top, it holds a null return address that
+      // ends backtraces, the entry function, and six saved registers.
       void** const top = reinterpret_cast<void**>(bottom + size);
       top[-2] = reinterpret_cast<void*>(serve);
       inside.top = static_cast<void*>(top - 8);
@@ -129,7 +133,7 @@ struct Fiber::State {
 #endif
     getcontext(&inside.context);
     inside.context.uc_stack = {.ss_sp = bottom, .ss_size = size};
-    // Its arguments are ints.
+    // makecontext passes only int arguments, so the pointer is split into two halves.
     const auto address = reinterpret_cast<std::uint64_t>(this);
     void (*const begin)(unsigned, unsigned) = [](unsigned high, unsigned low) {
       serve(reinterpret_cast<State*>(std::uint64_t{high} << 32 | low));

@@ -25,12 +25,13 @@ namespace skein {
 
 namespace {
 
-// So many bytes at a time: some 20 microseconds. What is larger may well be room that is not needed yet.
+// The bytes to prefault at a time, which takes about 20 microseconds. Larger allocations are not prefaulted,
+// because they may be mostly spare capacity.
 constexpr std::size_t kAhead = 128UL * 1024;
 
-// jemalloc gets memory from the system in regions, each larger than the last, and cuts off their fronts what
-// it hands out. Of the newest one this much has its pages. Threads that share the arena may meet here: then a
-// few pages are asked for twice, or not at all.
+// jemalloc maps memory in regions, and allocates from the start of each. These variables hold the end of the
+// newest region and how far it has been prefaulted. A race between threads is harmless: a few pages are
+// prefaulted twice or not at all.
 std::atomic<std::uintptr_t> region_end{0};
 std::atomic<std::uintptr_t> made_to{0};
 std::atomic<bool> is_known_here{true};
@@ -52,12 +53,14 @@ void* grow(extent_hooks_t* /*own*/, void* at, std::size_t size, std::size_t alig
 
 void make_pages(std::uintptr_t begin, std::size_t size) {
   const std::uintptr_t end = begin + size;
-  std::uintptr_t made = made_to;  // first: where a new region begins meanwhile, it is no longer this
+  // Read this before `region_end`, so that the compare-exchange below fails if a new region starts in
+  // between.
+  std::uintptr_t made = made_to;
   const std::uintptr_t region = region_end;
   if (end <= made || end > region) return;
   const std::uintptr_t next = size > kAhead ? end : std::min(region, end + kAhead);
   if (!made_to.compare_exchange_strong(made, next) || size > kAhead) return;
-  const int error = errno;  // nobody expects it to change here
+  const int error = errno;  // A successful allocation must not change errno.
   made = std::max(made, begin);
   if (::madvise(reinterpret_cast<void*>(made), next - made, MADV_POPULATE_WRITE) != 0 && errno == EINVAL)
     is_known_here = false;

@@ -9,7 +9,7 @@ namespace skein {
 
 namespace {
 
-// 0 for what is none.
+// Returns 0 if `text` is not a valid port number.
 std::uint16_t port_in(std::string_view text) {
   const auto number = parse_uint64(text);
   return number && *number <= UINT16_MAX ? static_cast<std::uint16_t>(*number) : 0;

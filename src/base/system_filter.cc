@@ -25,7 +25,7 @@ namespace {
 
 constexpr int kFirstOwnDescriptor = 3;
 
-// The arguments make each call do nothing.
+// Makes the system call with arguments that give it no effect.
 void call_in_vain(RiskyCall call) {
   switch (call) {
     case RiskyCall::kChangeOwner: ::syscall(SYS_fchown, -1, -1, -1); return;
@@ -40,8 +40,8 @@ void call_in_vain(RiskyCall call) {
   }
 }
 
-// Nothing: no child could be made. The answer comes by a pipe, as the child's status may be collected by
-// another thread.
+// Returns whether a forked child survives the call, or nullopt if no child could be started. The child
+// reports through a pipe, because another thread may reap it.
 std::optional<bool> child_survives(RiskyCall call) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return std::nullopt;
@@ -52,7 +52,7 @@ std::optional<bool> child_survives(RiskyCall call) {
   const pid_t child = ::fork();
   char byte = 0;
   if (child == 0) {
-    ::prctl(PR_SET_DUMPABLE, 0);  // its death is no crash to keep a core of
+    ::prctl(PR_SET_DUMPABLE, 0);  // Avoid a core dump if the filter kills this child.
     call_in_vain(call);
     ::_exit(::write(ends[1], &byte, 1) == 1 ? 0 : 1);
   }
@@ -76,7 +76,8 @@ bool close_ranges(const std::vector<int>& kept) {
   return ::close_range(next, ~0U, 0) == 0;
 }
 
-// One more than the highest open descriptor. The limit may be a billion, so it counts only without /proc.
+// Returns the highest open descriptor plus one. Falls back to the descriptor limit, which may be a billion,
+// only if /proc is unavailable.
 int end_of_descriptors() {
   DIR* const listing = ::opendir("/proc/self/fd");
   if (listing == nullptr) return ::getdtablesize();

@@ -26,14 +26,14 @@ bool AppendFile::is_held(const std::string& path) {
 
 Result<AppendFile> AppendFile::open(const std::string& path, int flags) {
   int descriptor = -1;
-  // Cut only once it is ours. Where somebody has written over it meanwhile, with a backup for one, O_APPEND
-  // leaves no hole between that and what comes.
+  // Do not pass O_TRUNC, because the file may be truncated only after it is locked. O_APPEND avoids a hole if
+  // another program later overwrites the file with a shorter one, such as a backup.
   do
     descriptor = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (flags & O_CREAT), 0666);
   while (descriptor < 0 && errno == EINTR);
   if (descriptor < 0) return system_error("open").within(path);
   AppendFile file(descriptor, 0);
-  // Where the file system knows no locks there is none.
+  // If the file system does not support locks, continue without one.
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return Error("another server is writing to the file").within(path);
   if ((flags & O_TRUNC) != 0 && ::ftruncate(descriptor, 0) != 0) return system_error("truncate").within(path);
@@ -57,7 +57,7 @@ Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
     return Error(std::strerror(errno));
   has_half_ = false;
   std::uint64_t at = size_;
-  std::size_t skip = 0;  // of the first piece, written already
+  std::size_t skip = 0;  // The bytes of the first piece that are already written.
   while (!pieces.empty()) {
     const std::size_t count = std::min(pieces.size(), kAtOnce);
     for (std::size_t i = 0; i < count; ++i)
@@ -67,8 +67,8 @@ Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
         ::pwritev(descriptor_, parts.data(), static_cast<int>(count), static_cast<off_t>(at));
     if (written < 0 && errno == EINTR) continue;
     if (written < 0) {
-      const Error error(std::strerror(errno));  // the reason alone: clients are told it
-      // Else a reader would find half of it.
+      const Error error(std::strerror(errno));  // The error omits the path, because it is sent to clients.
+      // Roll back the partial write, so that readers do not see an incomplete record.
       has_half_ = at > size_ && ::ftruncate(descriptor_, static_cast<off_t>(size_)) != 0;
       return error;
     }

@@ -1,4 +1,4 @@
-// An open file and the calls on it that may be interrupted or come back early.
+// An owning file descriptor, and system call wrappers that handle EINTR and short writes.
 #pragma once
 
 #include <cerrno>
@@ -14,7 +14,7 @@
 
 namespace skein {
 
-// Closes what it holds, which also gives up a lock.
+// Closes the descriptor on destruction, which also releases any lock on it.
 class Descriptor {
  public:
   explicit Descriptor(int fd) : fd_(fd) {}

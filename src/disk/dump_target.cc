@@ -30,7 +30,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "REDIS" and a version.
+// Zeros that overwrite the RDB header: "REDIS" and four version digits.
 constexpr std::array<char, 9> kBlankHead{};
 constexpr std::string_view kBlank(kBlankHead.data(), kBlankHead.size());
 
@@ -39,7 +39,8 @@ std::string parent_of(const std::string& path) {
   return parent.empty() ? "." : parent.string();
 }
 
-// Devices do not tell: a file may be mounted from the folder's own, and an overlay's files have another.
+// Returns the mount ID of `path`. Device numbers cannot detect a bind mount: it may come from the same
+// device, and on overlayfs ordinary files have a different device than their directory.
 std::string mount_of(const std::string& path) {
   const Descriptor opened(open_retrying(path, O_PATH));
   std::ifstream facts(fmt::format("/proc/self/fdinfo/{}", opened.get()));
@@ -49,8 +50,8 @@ std::string mount_of(const std::string& path) {
   return {};
 }
 
-// Where links lead in the end, also if no file is there. Nothing for a link of another user: whoever may
-// write to the folder must not have this process make files elsewhere.
+// Resolves symlinks to the final path, which need not exist. Returns nullopt for a link owned by another
+// non-root user, who could otherwise make this process create files anywhere.
 std::optional<std::string> follow_links(fs::path path) {
   constexpr int kMostLinks = 40;
   for (int i = 0; i < kMostLinks; ++i) {
@@ -66,8 +67,8 @@ std::optional<std::string> follow_links(fs::path path) {
   return std::nullopt;
 }
 
-// With the inode, as a backup may have the same size and time. Where a file system makes up inodes a link is
-// replaced, and nothing is lost.
+// Identifies a file by inode, size and mtime. The inode is needed because a backup may have the same size and
+// mtime. If inode numbers are unstable, a save replaces the symlink instead of its target, which is safe.
 std::string stamp_of(const std::string& path) {
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0) return {};
@@ -88,7 +89,8 @@ Result<void> copy_from(const FileReader& source, std::uint64_t from, std::uint64
   return {};
 }
 
-// The head comes last, so that a mix of two dumps never passes for one, whether or not they have checksums.
+// Overwrites the file in place. The header is zeroed first and written last, so that a half-written file
+// never loads as a valid RDB file, even without checksums.
 Result<void> overwrite(const std::string& path, const FileReader& source) {
   const Descriptor file(open_retrying(path, O_WRONLY));
   if (!file.is_open()) return system_error("open");
@@ -155,15 +157,16 @@ Result<void> DumpTarget::copy_in() const {
 
 std::string DumpTarget::note_attribute() const { return "user.skein." + fs::path(name_).filename().string(); }
 
-// Servers of other folders may have links to the same target.
+// The marker file's name includes a hash of the link's path, because servers in other directories may link to
+// the same target.
 std::string DumpTarget::note_beside(const std::string& target) const {
   return fmt::format("{}/.{}.{:08x}.saved", parent_of(target), fs::path(target).filename().string(),
                      crc32c(0, name_));
 }
 
-// The note is an attribute of the folder, which clutters nobody's; where that cannot be set it is a file
-// beside the link's target. It names the target's old dump, too: a kill may come before the rename. Without
-// the note a link is replaced, and nothing is lost.
+// The ownership marker is an extended attribute of the data directory or, if that cannot be set, a hidden
+// file next to the link's target. It also lists the old RDB file, in case the process dies before the rename.
+// Errors are ignored, because without a marker a save safely replaces the link instead of its target.
 void DumpTarget::note_as_own(const std::string& path) const {
   const bool is_linked = kind_ == Kind::kOwnLink;
   const std::string note = stamp_of(path) + (is_linked ? stamp_of(file_) : "");
@@ -179,7 +182,8 @@ bool DumpTarget::is_noted(const std::string& target) const {
   const ssize_t size =
       ::getxattr(parent_of(name_).c_str(), note_attribute().c_str(), bytes.data(), bytes.size());
   std::string notes(bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
-  // The target may have been mounted in the link's place before.
+  // Also look for a marker next to the link, because the target may previously have been bind-mounted at that
+  // path.
   for (const std::string& beside : {target, name_}) {
     const auto file = FileReader::open(note_beside(beside));
     if (!file) continue;

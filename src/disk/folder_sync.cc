@@ -19,7 +19,7 @@ Result<void> sync(const char* path, int flags, std::string_view what) {
   do descriptor = ::open(path, O_RDONLY | O_CLOEXEC | flags);
   while (descriptor < 0 && errno == EINTR);
   if (descriptor < 0) return system_error(fmt::format("open {}", what)).within(path);
-  // Some file systems cannot; what is there is as safe as it gets.
+  // EINVAL and EROFS mean that the file system does not support this fsync, so they are ignored.
   const bool failed = ::fsync(descriptor) != 0 && errno != EINVAL && errno != EROFS;
   const Error error = system_error(fmt::format("fsync {}", what)).within(path);
   ::close(descriptor);

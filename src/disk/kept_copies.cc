@@ -22,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kMark = ".kept-";
-// A folder with more names than this is somebody's for other things: looking on would keep the node waiting.
+// The maximum number of directory entries to scan, so that a huge directory does not stall the server.
 constexpr int kMostFiles = 200'000;
 constexpr std::string_view kTimeForm = "dddddddd-dddddd";
 
@@ -38,7 +38,8 @@ UnixMillis time_of_copy(const std::string& name) {
   return {std::int64_t{::timegm(&utc)} * 1000};
 }
 
-// A file that a person has named after a copy is no part of it.
+// Returns whether `rest` is empty or the suffix of an AOF file. Files with other suffixes were named by the
+// operator, and must not be deleted with the copy.
 bool ends_part(std::string_view rest) {
   return rest.empty() ||
          (rest.starts_with('.') && (rest.ends_with(".manifest") || rest.ends_with(".base.rdb") ||
@@ -59,7 +60,7 @@ void for_each_part(const std::string& path, Act&& act) {
   }
 }
 
-// A file that is mounted alone gets no other name.
+// Copies the contents, because a bind-mounted file can be neither hard-linked nor renamed.
 Result<void> copy_mounted(const std::string& path, const std::string& copy) {
   std::error_code failed;
   fs::copy_file(path, copy, failed);
@@ -117,7 +118,8 @@ std::string new_copy_name(const std::string& path, UnixMillis now) {
   const std::string file = fs::path(path).filename().string();
   std::string name = name_of_copy(file, now);
   if (copies.empty() || name > copies.back().name) return name;
-  // Several in a second, or a clock that was set back: the last one made sorts last, or it would be removed.
+  // A copy was already made in this second, or the clock went back. The new name must still sort last, or the
+  // copy could be deleted as an old one.
   return name_of_copy(file, time_of_copy(copies.back().name) + std::chrono::seconds{1});
 }
 
@@ -148,7 +150,8 @@ Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis
     const auto copied = errno == EBUSY ? copy_mounted(path, copy) : system_error("rename");
     if (!copied) return copied.error().within(copy);
   }
-  // Of two names that change at about the same time a power cut may bring back any.
+  // Make the copy's name durable first. Otherwise a power failure could keep the replacement but lose the
+  // copy.
   if (auto synced = sync_folder_of(path); !synced) return synced.error();
   limit_copies(path);
   return std::optional(copy);

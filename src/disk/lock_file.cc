@@ -17,7 +17,7 @@ Result<std::optional<LockFile>> LockFile::take(const std::string& path) {
   while (descriptor < 0 && errno == EINTR);
   if (descriptor < 0) return system_error("open").within(path);
   LockFile lock(descriptor);
-  // Where the file system knows no locks there is none.
+  // If the file system does not support locks, continue without one.
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return std::optional<LockFile>();
   return std::optional(std::move(lock));
 }
@@ -45,7 +45,8 @@ Result<void> LockFile::write(std::string_view note, bool sync) const {
 
 LockFile::~LockFile() {
   if (descriptor_ < 0) return;
-  // A child that was forked a moment ago has it open, too, and closing this descriptor alone leaves the lock.
+  // Unlock explicitly, because close() does not release the lock while a forked child still has the
+  // descriptor.
   (void)::flock(descriptor_, LOCK_UN);
   ::close(descriptor_);
 }

@@ -19,7 +19,8 @@ struct flock lock_of_byte(short type, long place) {
 
 }  // namespace
 
-// A folder can only be opened for reading, and so only be locked for reading: any number may hold that lock.
+// A directory can only be opened read-only, so this takes a read lock, which several processes can hold at
+// once.
 NameClaim::NameClaim(const std::string& folder, std::string_view name)
     : descriptor_(open_retrying(folder.empty() ? "." : folder, O_RDONLY | O_DIRECTORY)),
       place_(static_cast<long>(crc64(0, name) >> 2)) {

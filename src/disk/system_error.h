@@ -1,4 +1,4 @@
-// What the system says of a call that has just failed, as an error of ours.
+// Converts errno into an Error after a failed system call.
 #pragma once
 
 #include <cerrno>

@@ -8,7 +8,8 @@ namespace skein {
 
 namespace {
 
-// By the kernel, a file system or a container's filter of system calls.
+// Returns whether the error means that the kernel, the file system or a seccomp filter does not support the
+// call.
 bool is_unsupported(int error) {
   return error == ENOSYS || error == EOPNOTSUPP || error == EINVAL || error == ESPIPE || error == EPERM;
 }

@@ -1,11 +1,12 @@
-// Database's care for hashes whose fields expire: their order by time, and the removal of what is due.
+// The Database methods for hash field expiry: lazy and active deletion of expired fields.
 #include <skein/keyspace/database.h>
 #include <skein/keyspace/hash_entry.h>
 
 namespace skein {
 
 namespace {
-// So many fields are removed in about 0.2 ms. Views hide the rest until the sweep has come to them.
+// The number of expired fields to delete in one step, which takes about 0.2 ms. HashView hides the rest until
+// they are deleted.
 constexpr std::size_t kFieldsAtOnce = 1000;
 }  // namespace
 
@@ -34,7 +35,7 @@ Entry* Database::live_hash(const KeyRef& key, Table::Place& at) {
 }
 
 Entry* Database::remove_fields(const KeyRef& given, const Table::Place& at, std::vector<std::string> fields) {
-  // The key's bytes may be the entry's own, which moves.
+  // Copy the key, because it may point into the entry, which the edit can reallocate.
   const std::string name(given.bytes);
   const KeyRef key{name, given.hash, given.slot};
   unlist(*at.get());
@@ -61,7 +62,7 @@ void Database::expire_fields(const KeyRef& key, std::span<const std::string_view
     const auto expiry = hash.expiry_of(words[i]);
     if (expiry && *expiry < expired_before()) fields.emplace_back(words[i]);
   }
-  // A hash that lives has a field that has not expired: the key stays.
+  // This cannot empty the hash, because live() only returns a hash that has an unexpired field.
   if (!fields.empty()) remove_fields(key, at, std::move(fields));
 }
 

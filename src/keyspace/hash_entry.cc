@@ -108,7 +108,7 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
 }
 
 std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
-  constexpr std::size_t kMost = 32;  // each is compared with those before it
+  constexpr std::size_t kMost = 32;  // The batch is small because the duplicate check is quadratic.
   if (entry_ != nullptr && entry_->encoding() != Encoding::kPackedHash) return 0;
   const std::string none = packed::empty_listpack();
   const Listpack list(entry_ != nullptr ? packed_bytes(*entry_) : none);

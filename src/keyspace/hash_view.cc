@@ -1,4 +1,4 @@
-// A hash as it is read, without the fields that have expired and are still stored.
+// Implements HashView, which reads a hash and skips fields that have expired but are not deleted yet.
 #include <skein/keyspace/hash_entry.h>
 
 namespace skein {

@@ -7,7 +7,7 @@ namespace skein {
 
 namespace {
 
-// A push to the head of a listpack moves all of it.
+// The size limit of a single-listpack list. It is small because LPUSH moves the whole listpack.
 constexpr std::size_t kMostPackedBytes = 1024;
 
 List::Piece piece_of(std::string_view listpack) {
@@ -64,7 +64,7 @@ void ListEditor::push_all(End end, std::span<const std::string_view> texts) {
     for (const std::string_view text : texts) push(end, text);
     return;
   }
-  // The last one is the outermost.
+  // A push to the head stores the elements in reverse order, as LPUSH requires.
   packed_.clear();
   for (std::size_t i = 0; i < texts.size(); ++i)
     packed::append_element(packed_, texts[end == End::kHead ? texts.size() - 1 - i : i]);

@@ -21,7 +21,7 @@ double read_score(const packed::Element& element) {
 }
 
 void append_score(std::string& to, double score) {
-  // Zero has no sign here, as in redis's listpacks.
+  // As in Redis, a listpack stores -0 as 0.
   if (score == 0) return packed::append_element(to, std::int64_t{0});
   std::array<char, 32> text;
   const auto end = std::to_chars(text.begin(), text.end(), score).ptr;
@@ -30,12 +30,11 @@ void append_score(std::string& to, double score) {
 
 namespace {
 
-// Whether a member with its score stands before another.
 bool is_before(double score, std::string_view member, double other_score, std::string_view other) {
   return score < other_score || (score == other_score && member < other);
 }
 
-// How many members of a listpack come first, as long as `is_before(member, score)` is true of each.
+// Counts the leading members of a listpack for which `is_before(member, score)` is true.
 template <typename IsBefore>
 std::size_t count_first(const Listpack& list, IsBefore&& is_before) {
   std::size_t rank = 0;
@@ -48,12 +47,14 @@ std::size_t count_first(const Listpack& list, IsBefore&& is_before) {
   return rank;
 }
 
-// Members that come in their order, as a listpack while the rules have them so.
+// Builds a listpack from members added in sorted order. fits() becomes false once a listpack limit is
+// exceeded.
 class Packing {
  public:
   explicit Packing(const ValueRules& rules) : rules_(rules) {}
   void add(std::string_view member, double score) {
-    constexpr std::size_t kAround = 64;  // of codes, lengths and a score
+    // An upper bound for the score, the element headers and the backlens.
+    constexpr std::size_t kAround = 64;
     fits_ = fits_ && ++count_ <= rules_.zset_entries && member.size() <= rules_.zset_value &&
             elements_.size() + member.size() + kAround <= packed::kLongestListpack;
     if (!fits_) return;

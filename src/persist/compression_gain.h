@@ -1,7 +1,7 @@
-// Whether a value is worth an attempt to compress it, by what others of its size have saved of late.
+// Decides whether to try compressing a value, based on how well recent values of similar size compressed.
 //
-// Most of a snapshot's time goes into compressing, and much data does not get smaller by it: small hashes,
-// tokens, what the client has compressed already.
+// Compression takes most of a snapshot's time, and much data does not shrink: small hashes, random tokens,
+// and values that the client has already compressed.
 #pragma once
 
 #include <array>
@@ -13,14 +13,15 @@ namespace skein::rdb {
 
 class CompressionGain {
  public:
-  // Where next to nothing is saved, one value in eight is tried.
+  // If values of this size have been compressing poorly, returns true for only one in eight.
   [[nodiscard]] bool is_worth_trying(std::size_t size) {
     Size& same = of(size);
-    // By a hash: fields and their values, which come in turn, are to have the same chance.
+    // Hash the counter, because taking every eighth string would sample only the fields or only the values of
+    // a hash.
     return same.saved >= kLittle || (++same.passed_over * 0x9E3779B9U) >> kTriedShift == 0;
   }
 
-  // `saved` of `size` bytes were saved, 0 if it was left as it is.
+  // Records that compression saved `saved` of `size` bytes. Pass 0 if the value was left uncompressed.
   void note(std::size_t size, std::size_t saved) {
     Size& same = of(size);
     const auto share = static_cast<std::uint32_t>(saved * kAll / size);
@@ -28,12 +29,13 @@ class CompressionGain {
   }
 
  private:
-  // Shares are parts of this.
+  // Ratios are fixed-point numbers in which this value means 100%.
   static constexpr std::uint32_t kAll = 1U << 24;
-  // The file grows by little more than this share for what is passed over.
+  // Compression is mostly skipped below this average saving, so skipping enlarges the file by only about this
+  // ratio.
   static constexpr std::uint32_t kLittle = kAll / 64;
-  static constexpr int kTriedShift = 29;  // one in eight
-  // About as many values count.
+  static constexpr int kTriedShift = 29;  // Keeps 3 of 32 hash bits, which selects one value in eight.
+  // The moving average covers about this many values.
   static constexpr std::uint32_t kRemembered = 32;
 
   struct Size {
@@ -42,7 +44,8 @@ class CompressionGain {
   };
   Size& of(std::size_t size) { return sizes_[static_cast<std::size_t>(std::bit_width(size))]; }
 
-  std::array<Size, 33> sizes_;  // by the number of bits of a size; the format has 32 for what is compressed
+  // Indexed by the bit width of a value's size, which is at most 32 for a compressed value.
+  std::array<Size, 33> sizes_;
 };
 
 }  // namespace skein::rdb

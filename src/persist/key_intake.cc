@@ -58,7 +58,8 @@ void KeyIntake::end_making() {
     records.erase(damaged, records.end());
   }
   made_ = std::move(records);
-  // A dry run needs their keys, which are about to go, too; and what came before the damage is judged first.
+  // Process the records now in two cases: a dry run needs the key names, which are freed below, and a
+  // duplicate key before a corrupt value must be reported first.
   if (refusal || !batch_) place();
   if (!refusal_) refusal_ = std::move(refusal);
   keys_.release();
@@ -89,7 +90,7 @@ void KeyIntake::finish() {
 }
 
 void KeyIntake::take(KeyRecord& record) {
-  // The bytes of the record's key may be gone; those of its entry are not.
+  // Prefer the entry's copy of the key, because the record's copy may already be freed.
   if (record.losses.any() && !record.is_gone && (record.target.keep || !batch_)) [[unlikely]]
     losses_.add(record.losses, record.target.keep ? record.entry->key() : record.target.key);
   if (record.target.keep && on_entry_) {

@@ -1,9 +1,8 @@
-// Brings keys with their values from an RDB file into a keyspace, in the order they stood in; of a dry run it
-// only finds out whether one is there twice.
+// Inserts the keys that the RDB loader has parsed into a keyspace, in file order. A dry run only validates
+// the values and checks for duplicate keys.
 //
-// Values that lie whole in memory are made many at a time, by two threads (value_makers.h). Values made
-// before go into the keyspace meanwhile. Where the records are, and which of them are keys, is the loader's
-// business.
+// Fully buffered values are decoded in batches by two threads (value_decoder.h), while the previous batch is
+// being inserted.
 #pragma once
 
 #include <cstdint>
@@ -23,30 +22,32 @@ namespace skein::rdb {
 
 class KeyIntake {
  public:
-  // Null: a dry run. `seed` is for its hashes. See RdbLoadOptions for `on_entry`.
+  // A null `into` selects a dry run, which hashes keys with `seed` to find duplicates. See RdbLoadOptions for
+  // `on_entry`.
   KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(int, const Entry&)> on_entry = {});
 
-  // From here on keys go there; so many are announced.
+  // select() sets the database for the following keys, and expect() reserves space in it.
   void select(int db);
   void expect(std::uint64_t keys);
-  // A key whose value is to be made from its bytes, or has been made already.
+  // Queues a key. Its value may be still serialized or already decoded.
   void add(KeyRecord record) { waiting_.push_back(std::move(record)); }
-  // A copy that lives as long as those bytes have to.
+  // Returns a copy of `key` that is valid until the queued records have been decoded.
   [[nodiscard]] std::string_view keep_key(std::string_view key);
-  // Whether the bytes of some are still needed.
+  // Returns whether any queued record is not decoded yet, and so still points into the input buffer.
   [[nodiscard]] bool needs_bytes() const;
 
-  // Has the values made; then their bytes may go. Between the two something else may be done.
+  // Start and finish decoding the queued values. The caller may do other work in between, and may reuse the
+  // input buffer afterwards.
   void begin_making();
   void end_making();
-  // Puts those that are made into the keyspace.
+  // Inserts the decoded records into the keyspace.
   void place();
-  // Everything is in its place.
+  // Decodes and inserts all queued records.
   void place_all();
-  // No more comes: the same, and room that was made in vain is given back.
+  // Completes the pending insertions and frees unused reserved space. Call it after the last insert_all().
   void finish();
 
-  // Why it has stopped, and where in the file. Nothing is taken from then on.
+  // The error that stopped the load, and its file offset. No keys are inserted after an error.
   struct Refusal {
     std::uint64_t offset;
     std::string what;
@@ -63,14 +64,15 @@ class KeyIntake {
 
   std::function<void(int, const Entry&)> on_entry_;
   std::optional<Batch> batch_;
-  std::optional<SeenKeys> seen_;  // of a dry run
+  std::optional<SeenKeys> seen_;  // Detects duplicate keys in a dry run.
   int db_ = 0;
   ValueMakers makers_;
   std::vector<KeyRecord> waiting_;
   std::vector<KeyRecord> making_;
-  std::vector<KeyRecord> made_;                            // and not in the keyspace yet
-  std::vector<KeyRecord> spare_;                           // empty, with room
-  std::pmr::monotonic_buffer_resource keys_{16UL * 1024};  // of those that wait or are made
+  std::vector<KeyRecord> made_;   // Records that are decoded but not inserted yet.
+  std::vector<KeyRecord> spare_;  // An empty vector, kept to reuse its capacity.
+  // Stores the key names of the records that are queued or being decoded.
+  std::pmr::monotonic_buffer_resource keys_{16UL * 1024};
   std::optional<Refusal> refusal_;
   std::uint64_t loaded_ = 0;
   std::uint64_t expired_ = 0;

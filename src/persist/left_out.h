@@ -1,4 +1,4 @@
-// Counts what a file has and the keyspace does not get, and finds the words for it.
+// Counts the data in an RDB file that Skein cannot load, and describes it for log and error messages.
 #pragma once
 
 #include <array>
@@ -11,28 +11,28 @@
 
 namespace skein::rdb {
 
-// Keys and other records that cannot be held, by their kind.
+// Counts unsupported keys and other records by kind.
 class Unsupported {
  public:
-  // `kind` goes on from "key k is": "of type 28 (array)".
+  // `kind` completes the sentence "key k is ...", for example "of type 28 (array)".
   void add_key(std::uint64_t offset, std::string_view key, const std::string& kind);
-  // `what` stands alone: "data of the module type x".
+  // `what` describes a record that is not a key, for example "data of the module type x".
   void add_record(std::uint64_t offset, const std::string& what);
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  // Where the first one is, and what it is.
+  // Return the file offset and the description of the first unsupported record.
   [[nodiscard]] std::uint64_t first_at() const { return first_at_; }
   [[nodiscard]] const std::string& first() const { return first_; }
-  // How many there are of each kind.
+  // Returns one line that lists each kind with its number of keys.
   [[nodiscard]] std::string summary() const;
 
  private:
   struct Kind {
     std::string name;
-    std::string first_key;  // as it is shown; empty of records that are no keys
+    std::string first_key;  // Formatted for display. It is empty for records that are not keys.
     std::uint64_t count = 0;
   };
-  // A file may name any number of modules.
+  // Bounds memory use, because a file can contain any number of module types.
   static constexpr std::size_t kMostKinds = 16;
 
   void count_in(const std::string& name, const std::string& shown_key);
@@ -43,11 +43,11 @@ class Unsupported {
   std::string first_;
 };
 
-// Keys that were loaded without something.
+// Counts the keys that were loaded without an unsupported attribute, such as module metadata.
 class LossCounts {
  public:
   void add(Losses losses, std::string_view key);
-  // A line for each loss that there was.
+  // Returns one log line for each kind of attribute that was dropped.
   [[nodiscard]] std::vector<std::string> lines() const;
 
  private:

@@ -1,4 +1,4 @@
-// The versions of RDB files and payloads that are read, and which family's numbers each goes by.
+// The RDB versions that Skein reads, and whether each uses Redis's or Valkey's type numbers.
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,8 @@
 
 namespace skein::rdb {
 
-// Redis and Valkey parted behind version 11. Since then each gives types from 22 on and opcodes below 244 a
-// meaning of its own; in the versions that they share there are none of these.
+// Redis and Valkey diverged after RDB version 11. In later versions, types from 22 up and opcodes below 244
+// mean different things in each. The shared versions do not use those numbers.
 enum class Lineage : std::uint8_t { kShared, kRedis, kValkey };
 
 struct VersionSpan {
@@ -19,7 +19,7 @@ inline constexpr VersionSpan kSharedVersions{1, 11};
 inline constexpr VersionSpan kRedisVersions{12, 17};   // Redis 7.4 to 8.12
 inline constexpr VersionSpan kValkeyVersions{80, 81};  // Valkey 9.0 to 9.2
 
-// Nothing for a version that is not read.
+// Returns nullopt for an unsupported version.
 [[nodiscard]] constexpr std::optional<Lineage> lineage_of(int version) {
   if (kSharedVersions.has(version)) return Lineage::kShared;
   if (kRedisVersions.has(version)) return Lineage::kRedis;
@@ -27,8 +27,8 @@ inline constexpr VersionSpan kValkeyVersions{80, 81};  // Valkey 9.0 to 9.2
   return std::nullopt;
 }
 
-// Whether files of real servers of this version have been read: up to Redis 8.8 and Valkey 9.1. What later
-// versions add is known from descriptions, so what cannot be read in them need not be damage.
+// Returns whether this RDB version was tested with files from real servers (up to Redis 8.8 and Valkey 9.1).
+// Later versions are implemented from descriptions, so a parse error in them may not mean corruption.
 [[nodiscard]] constexpr bool is_tried(int version) { return version <= 14 || version == 80; }
 
 }  // namespace skein::rdb

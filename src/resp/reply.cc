@@ -11,7 +11,7 @@ namespace {
 
 constexpr int kDeepest = 8;
 
-// What lies in front of the end of a line, which is left behind. Nothing: it has not all come.
+// Consumes one line and returns it without its CRLF. Returns nullopt if the line is incomplete.
 std::optional<std::string_view> take_line(std::string_view& left) {
   const std::size_t end = left.find("\r\n");
   if (end == std::string_view::npos) return std::nullopt;
@@ -32,7 +32,7 @@ Outcome read_text(std::string_view& left, std::int64_t size, Reply& reply) {
   return Outcome::kWhole;
 }
 
-// `room` is how many parts there may still be.
+// `parts_left` is the number of array elements that the reply may still have.
 Outcome read_reply(std::string_view& left, Reply& reply, int depth, std::int64_t& room) {
   const auto line = take_line(left);
   if (!line) return Outcome::kPart;

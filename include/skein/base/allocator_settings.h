@@ -1,8 +1,7 @@
-// The allocator's own settings and figures by their names, as jemalloc's manual lists them, for who looks
-// into a process: DEBUG MALLCTL.
+// Reads and writes jemalloc's mallctl settings and statistics by name, for DEBUG MALLCTL.
 //
-// Errors are those of the allocator, in the system's words: no such name, not to be written, not of this
-// kind. Sanitizer builds have none of them.
+// An error is the strerror() text of mallctl's result. In sanitizer builds, which do not use jemalloc, every
+// name is unknown.
 #pragma once
 
 #include <cstdint>
@@ -13,16 +12,16 @@
 
 namespace skein {
 
-// A number, or a truth as 0 or 1. With a value it is changed to that; the answer is what it was before, and
-// nothing where it can only be written.
+// Reads an integer or boolean setting, and then sets it to `value` if that is given. Returns the previous
+// value, or nullopt if the setting is write-only.
 [[nodiscard]] Result<std::optional<std::int64_t>> allocator_number(const std::string& name,
                                                                    std::optional<std::int64_t> value);
 
-// The same for texts.
+// Reads a string setting, and then sets it to `value` if that is given. Returns the previous value.
 [[nodiscard]] Result<std::string> allocator_text(const std::string& name,
                                                  const std::optional<std::string>& value);
 
-// For names that stand for something to do, such as thread.tcache.flush.
+// Runs a mallctl action that takes no value, such as thread.tcache.flush.
 [[nodiscard]] Result<void> allocator_act(const std::string& name);
 
 }  // namespace skein

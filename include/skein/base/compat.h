@@ -83,7 +83,7 @@ class Compat : private CompatChoice {
   std::span<const CommandTips> command_tips = pick<std::span<const CommandTips>>({}, kTipsOfRedis74);
   std::span<const CommandArity> command_arities = pick<std::span<const CommandArity>>({}, kAritiesOfRedis74);
 
-  // These fields are optional, because some client libraries fail on a field that they do not know.
+  // Whether replies include these newer fields. Some client libraries fail on a field that they do not know.
   bool shows_client_watch = pick(false, true);
   bool shows_empty_client_library = pick(false, true);
   bool shows_consumer_activity = pick(false, true);
@@ -97,7 +97,7 @@ class Compat : private CompatChoice {
 
   // The format of scores, and of the Lua numbers that a script passes to a command.
   DoubleFormat doubles = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShort);
-  // The format in which scores enter DEBUG DIGEST.
+  // The format in which DEBUG DIGEST hashes scores.
   DoubleFormat doubles_in_digest = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShortWithoutIntegers);
   // Whether TIME and TTLs stand still during a script or transaction.
   bool freezes_time_in_scripts = pick(false, true);
@@ -125,7 +125,8 @@ class Compat : private CompatChoice {
   bool checks_bit_ranges_of_missing_keys = pick(false, true);
   bool refuses_negative_and_empty_cursors = pick(false, true);
 
-  // Whether COPY in a cluster calls any database but 0 out of range. Otherwise it has its own error text.
+  // Whether COPY in cluster mode rejects a database other than 0 as out of range, instead of with a
+  // cluster-specific error.
   bool cluster_has_one_database = pick(false, true);
 
   // These phrases are parts of error texts.
@@ -165,7 +166,7 @@ inline constexpr std::array kCompatTable{Compat(CompatVersion::kRedis70), Compat
   return kCompatTable[static_cast<std::size_t>(version)];
 }
 
-// The behavior without the directive. Files and `--version` always name this version.
+// The behavior if `redis-compat-version` is not set. Data files and `--version` always report this version.
 inline constexpr const Compat& kDefaultCompat = compat_of(CompatVersion::kRedis70);
 
 }  // namespace skein

@@ -1,4 +1,5 @@
-// When a replica takes the primary role to even out the primaries across hosts: cluster-failback.
+// The values of `cluster-failback`, which controls when a replica is promoted to balance primaries across
+// hosts.
 #pragma once
 
 #include <cstdint>

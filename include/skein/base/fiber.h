@@ -1,4 +1,5 @@
-// A second stack on the same thread: work that runs on it can pause at any depth and go on later.
+// A stackful coroutine: runs a function on its own stack in the calling thread, so that it can pause at any
+// call depth and resume later.
 #pragma once
 
 #include <cstddef>
@@ -9,18 +10,18 @@ namespace skein {
 
 class Fiber {
  public:
-  // Null where the system has no memory for the stack, which takes some only as far as it is used. `work` is
-  // what each run does.
+  // Creates a fiber that calls `work` once per run. Returns null if the stack cannot be mapped. Stack pages
+  // use memory only once they are touched.
   [[nodiscard]] static std::unique_ptr<Fiber> make(std::size_t stack_size, std::function<void()> work);
   Fiber(const Fiber&) = delete;
   Fiber& operator=(const Fiber&) = delete;
-  // Not while a run is paused: its objects would never be destroyed.
+  // The fiber must not be paused, because the objects on its stack would never be destroyed.
   ~Fiber();
 
-  // Begins a run, or goes on with the one that has paused. True when it has ended.
+  // Starts `work`, or resumes it if it is paused. Returns true if it finished, and false if it paused.
   [[nodiscard]] bool run();
-  // From inside the work, and neither from a catch block nor while an exception is under way: the thread
-  // knows of those, and not the stack.
+  // Called from inside `work` to return control to the caller of run(). Must not be called in a catch block
+  // or during stack unwinding, because exception state is per thread and is not switched with the stack.
   void pause();
 
  private:

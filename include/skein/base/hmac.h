@@ -1,4 +1,4 @@
-// HMAC-SHA-256 of many texts with one key.
+// Computes HMAC-SHA-256 for many messages with the same key.
 #pragma once
 
 #include <array>
@@ -10,13 +10,13 @@ struct evp_mac_ctx_st;
 
 namespace skein {
 
-// For one thread at a time.
+// This class is not thread-safe.
 class Hmac {
  public:
   using Sum = std::array<char, 32>;
 
   explicit Hmac(std::string_view key);
-  // Of the pieces one behind the other.
+  // Returns the HMAC of the concatenation of `pieces`.
   [[nodiscard]] Sum of(std::initializer_list<std::string_view> pieces) const;
 
  private:

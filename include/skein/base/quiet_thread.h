@@ -1,4 +1,5 @@
-// Starts a thread that receives no signals, whose memory is counted, and that shares its creator's arena.
+// Starts a thread with all signals blocked. It uses its creator's jemalloc arena, and its allocations count
+// as used memory.
 #pragma once
 
 #include <functional>

@@ -1,7 +1,7 @@
-// Where a scan goes on in a table that may grow and shrink between its steps.
+// SCAN cursor arithmetic for a hash table that may be resized between calls.
 //
-// The cursor counts with its bits reversed: a place once visited stays visited whatever power of two of
-// places the table has by then. `mask` is that power less one.
+// As in Redis, the cursor is incremented with its bits reversed, so no bucket is skipped when the table's
+// size changes to another power of two. `mask` is the table size minus one.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace skein {
   return ((v >> 1) & 0x5555555555555555) | ((v & 0x5555555555555555) << 1);
 }
 
-// 0 when all places have been visited.
+// Returns the next cursor, or 0 when all buckets have been visited.
 [[nodiscard]] constexpr std::uint64_t next_scan_cursor(std::uint64_t cursor, std::uint64_t mask) {
   return reverse_bits(reverse_bits(cursor | ~mask) + 1);
 }

@@ -1,4 +1,4 @@
-// Making secrets and comparing them.
+// Generates random secrets, and compares secrets in constant time.
 #pragma once
 
 #include <cstddef>
@@ -8,10 +8,10 @@
 
 namespace skein {
 
-// `count` hexadecimal characters that nobody can foretell. Nothing where the system has no source for them.
+// Returns `count` cryptographically random hex digits, or nullopt if the random generator fails.
 [[nodiscard]] std::optional<std::string> secret_hex(std::size_t count);
 
-// Takes the same time wherever texts of one size differ, so that a secret cannot be found byte by byte.
+// Compares strings of equal length in constant time, so that timing does not reveal where they differ.
 [[nodiscard]] bool is_same_secret(std::string_view one, std::string_view other);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// Another server as an operator names it: `host:port`, `[::1]:port`, and `@bus-port` behind either.
+// Parses and formats server addresses: `host:port` or `[::1]:port`, optionally followed by `@bus-port`.
 #pragma once
 
 #include <cstdint>
@@ -9,23 +9,24 @@
 
 namespace skein {
 
-// The bus listens this far above the port of clients where nothing else is said.
+// The default cluster bus port is the client port plus this offset.
 inline constexpr int kBusPortAbove = 10000;
-// A plan names each seed, and goes in one packet.
+// The maximum number of seed nodes. The cluster formation plan lists them all, and must fit in one bus
+// packet.
 inline constexpr std::size_t kMostSeeds = 256;
 
 struct ServerAddress {
-  std::string host;  // an IP address or a name
+  std::string host;  // An IP address or a host name.
   std::uint16_t port = 0;
-  std::uint16_t bus_port = 0;  // 0: the port is too high to have one above it
+  std::uint16_t bus_port = 0;  // This is 0 if no bus port was given and the default would exceed 65535.
   friend auto operator<=>(const ServerAddress&, const ServerAddress&) = default;
 
-  // The shortest text that is read as this address.
+  // Formats the address, omitting the bus port if it is the default.
   [[nodiscard]] std::string text() const;
 };
 
 [[nodiscard]] Result<ServerAddress> parse_server_address(std::string_view text);
-// The same for a node of a cluster, which must have a bus port.
+// Like parse_server_address, but fails if the address has no valid cluster bus port.
 [[nodiscard]] Result<ServerAddress> parse_seed(std::string_view text);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// SHA-256, by which access control lists name passwords.
+// SHA-256, which is used to hash ACL passwords.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace skein {
 
-// As 64 lower-case characters.
+// Returns the hash as 64 lowercase hex digits.
 [[nodiscard]] std::string sha256_hex(std::string_view text);
 
 }  // namespace skein

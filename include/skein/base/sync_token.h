@@ -6,9 +6,10 @@
 namespace skein {
 
 struct SyncToken {
-  // Derived from the shard's term and the incarnation of the one node that may serve this link.
+  // Identifies the only node that may serve this link. It is derived from the shard's term and from that
+  // node's incarnation, which changes on restart.
   std::uint64_t source = 0;
-  // The replica's incarnation.
+  // The replica's incarnation, which changes on restart.
   std::uint64_t replica = 0;
 
   // The token of an asynchronous link is empty.

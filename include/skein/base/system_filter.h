@@ -1,7 +1,7 @@
-// System calls that a service's filter may forbid, and that Skein can do without.
+// Detects whether a seccomp filter forbids system calls that are optional for Skein.
 //
-// systemd's SystemCallFilter kills a process that makes such a call, and no call asks a filter what it
-// allows. So where there is a filter a short-lived child tries the call, once for each kind.
+// systemd's SystemCallFilter kills a process that makes a forbidden call, and a filter cannot be queried. So
+// if a filter is active, a short-lived child process tries each call first.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +11,12 @@ namespace skein {
 
 enum class RiskyCall : std::uint8_t { kChangeOwner, kChooseProcessors, kCloseRange, kMemfdCreate, kIoRing };
 
-// False where the call would end the process; it may still fail. The first question about a call may fork,
-// which takes the longer the more memory there is.
+// Returns false if the system call would kill the process. An allowed call may still fail. The first query
+// for each call may fork, which is slow in a large process; the result is cached.
 [[nodiscard]] bool may_call(RiskyCall call);
 
-// Closes every descriptor from 3 on that is not in `keeps`, also on kernels without close_range. In a forked
-// child only if the parent has asked may_call about kCloseRange.
+// Closes every descriptor from 3 up that is not in `keeps`, even on kernels without close_range. A forked
+// child may use this only if its parent has already called may_call(kCloseRange).
 void close_all_but(std::span<const int> keeps);
 
 }  // namespace skein

@@ -1,6 +1,5 @@
-// A file that grows at its end. What could not be written as a whole is not there at all.
-//
-// One thread at a time.
+// An exclusively locked file that is only appended to. A failed append is rolled back by truncating the file.
+// This class is not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -14,24 +13,24 @@ namespace skein {
 
 class AppendFile {
  public:
-  // Empty, whatever had the name before.
+  // Creates the file, or truncates it if it exists.
   static Result<AppendFile> create(const std::string& path);
-  // One that is there. Refuses while another process has it.
+  // Opens an existing file. Fails if another process has locked it.
   static Result<AppendFile> open(const std::string& path);
-  // Whether it is locked, so that `open` would refuse.
+  // Returns whether the file is locked, in which case open() would fail.
   [[nodiscard]] static bool is_held(const std::string& path);
 
   AppendFile(AppendFile&& other) noexcept;
   AppendFile& operator=(AppendFile&& other) = delete;
   ~AppendFile();
 
-  // All of it, or nothing and an error: then it may be tried again.
+  // Appends all of `pieces`. On an error, the partial write is rolled back and the call may be retried.
   Result<void> append(std::span<const std::string_view> pieces);
-  // What has been appended outlives the machine. After an error nobody knows what does: the file is not to be
-  // written any more.
+  // Calls fdatasync. After an error it is unknown which data is durable, so the file must not be written
+  // again.
   Result<void> sync();
   [[nodiscard]] std::uint64_t size() const { return size_; }
-  // Whether anybody can find it again: it has a name.
+  // Returns false if the file has been deleted since it was opened.
   [[nodiscard]] bool has_name() const;
 
  private:
@@ -40,7 +39,8 @@ class AppendFile {
 
   int descriptor_;
   std::uint64_t size_;
-  bool has_half_ = false;  // of something that could not be written, at its end
+  // Whether a failed append left bytes at the end of the file that must still be truncated.
+  bool has_half_ = false;
 };
 
 }  // namespace skein

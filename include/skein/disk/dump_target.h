@@ -1,11 +1,13 @@
-// Where a new dump goes, and how it takes the old one's place, by what `dbfilename` is:
+// Decides where a new RDB file is written and how it replaces the old one. This depends on what `dbfilename`
+// refers to.
 //
-//   a plain file    The new file is renamed over it.
-//   a link          The new file is written beside the target and renamed there, if a server of this folder
-//                   has written the target or there is none yet. Any other target may be a backup: it stays,
-//                   and the link is replaced.
-//   a mounted file  It cannot be renamed over. The new file stands whole beside it, as `<name>.whole`, for as
-//                   long as it is copied into the mounted one, whose first bytes are zeros meanwhile.
+// A regular file is replaced by renaming the new file over it.
+//
+// For a symlink, the link's target is replaced if it does not exist yet or was written by a server with the
+// same `dir`. Any other target may be a backup, so it is kept and the link itself is replaced.
+//
+// A bind-mounted file cannot be renamed over. The new file is saved as `<name>.whole` and then copied into
+// the mounted file, whose header is zeroed until the copy is complete.
 #pragma once
 
 #include <cstdint>
@@ -17,30 +19,33 @@ namespace skein {
 
 class NewFile;
 
-// False where rights or a read-only mount forbid new files there. Empty: where the process is.
+// Returns false if permissions or a read-only mount prevent creating files in the directory. An empty path
+// means the working directory.
 [[nodiscard]] bool can_write_folder(const std::string& folder);
 
 class DumpTarget {
  public:
   enum class Kind : std::uint8_t { kPlain, kOwnLink, kOtherLink, kMounted };
 
-  // As it is at this moment. `name` is the path of `dbfilename` in `dir`.
+  // Inspects the file system once, at construction. `name` is the path of `dbfilename` in `dir`.
   explicit DumpTarget(std::string name);
 
   [[nodiscard]] Kind kind() const { return kind_; }
-  // The path that a new dump replaces, and its folder, which ends with '/' or is empty.
+  // Return the path that a new RDB file replaces, and its directory, which is empty or ends with '/'.
   [[nodiscard]] const std::string& file() const { return file_; }
   [[nodiscard]] std::string folder() const;
 
-  // `fresh` is synced, and in folder().
+  // Installs `fresh` as the RDB file. It must already be fsynced, and be in directory().
   [[nodiscard]] Result<void> put(NewFile& fresh) const;
-  // The finished file at `path` is about to be renamed to file(): a link to it may be written through later.
+  // Records that this server wrote the file at `path`, so that a later save may replace it through a symlink.
+  // Call this before renaming the file to file().
   void note_as_own(const std::string& path) const;
 
-  // Of a mounted file whose writer was killed.
+  // Returns the path of the complete copy from which a bind-mounted RDB file is repaired after an interrupted
+  // save.
   [[nodiscard]] std::string whole_copy() const { return name_ + ".whole"; }
   [[nodiscard]] bool is_half_written() const;
-  // Copies whole_copy() into the file, and removes it.
+  // Copies whole_copy() into the bind-mounted RDB file, and then deletes the copy.
   [[nodiscard]] Result<void> copy_in() const;
 
  private:

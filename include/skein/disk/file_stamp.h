@@ -1,4 +1,4 @@
-// By what a file is known again as long as nobody has written to it or put another one in its place.
+// A file's size and modification time, used to detect that the file has been modified or replaced.
 #pragma once
 
 #include <cstdint>
@@ -7,14 +7,15 @@
 
 namespace skein {
 
-// Not the inode: some file systems make up a new one each time.
+// The inode number is left out, because it is not stable on some file systems.
 struct FileStamp {
   std::uint64_t size = 0;
-  std::int64_t changed = 0;  // nanoseconds since 1970
+  std::int64_t changed = 0;  // The mtime, in nanoseconds since the Unix epoch.
 
-  // Nothing: there is no such file.
+  // Returns nullopt if stat() fails, for example because the file does not exist.
   [[nodiscard]] static std::optional<FileStamp> of(const std::string& path);
-  // File systems round times, by two seconds at most, and some only once the file has left the cache.
+  // Times within two seconds compare equal, because some file systems round the mtime, possibly only after
+  // the file leaves the cache.
   friend bool operator==(const FileStamp& one, const FileStamp& other);
 };
 

@@ -1,4 +1,4 @@
-// Names are on the disk once their folder is, and what others have written once their file is.
+// Functions that fsync a directory or a file, given its path.
 #pragma once
 
 #include <string>
@@ -7,11 +7,12 @@
 
 namespace skein {
 
-// Files that were made, renamed or removed in it stay so after a power cut. Empty: where the process is.
+// Fsyncs a directory, so that file creations, renames and deletions in it survive a power failure. An empty
+// path means the working directory.
 Result<void> sync_folder(const std::string& folder);
-// Of a file.
+// Fsyncs the directory that contains `path`.
 Result<void> sync_folder_of(const std::string& path);
-// The content of a file, whoever wrote it. A file that we can only read will do.
+// Fsyncs a file, including data written by other processes. Needs only read permission.
 Result<void> sync_content(const std::string& path);
 
 }  // namespace skein

@@ -1,8 +1,8 @@
-// Data files that are replaced and may hold the only copy of something stay under another name.
+// Keeps a safety copy of a data file that is about to be replaced and may hold the only copy of some data.
 //
-// dump.rdb is kept as "dump.rdb.kept-20261223-101500", by the time of UTC, beside it; of a set of files each
-// name begins so. Two copies of a file stay: the newest, and the fullest of those before it. Nobody else
-// removes one.
+// dump.rdb is kept in the same directory as "dump.rdb.kept-20261223-101500", with the time in UTC. The files
+// of a multi-part AOF share such a name as a prefix. Two copies are retained: the newest one, and the largest
+// of the older ones.
 #pragma once
 
 #include <cstdint>
@@ -16,37 +16,38 @@
 
 namespace skein {
 
-// How much data there is: in a node's memory, or in files.
+// The size of a dataset in memory or on disk.
 struct DataSize {
-  std::optional<std::uint64_t> keys;  // where they have been counted
-  std::uint64_t bytes = 0;            // of the files
+  std::optional<std::uint64_t> keys;  // The number of keys, if known.
+  std::uint64_t bytes = 0;            // The total size of the dataset's files.
 };
-// More keys are fuller; where those of one of the two are not known, more bytes.
+// Returns whether `one` is larger than `other`. Compares key counts if both are known, and otherwise bytes.
 [[nodiscard]] bool is_fuller(const DataSize& one, const DataSize& other);
 
 struct KeptCopy {
-  std::string name;  // of a set: what all its names begin with
+  std::string name;  // The file name, or the common prefix of a multi-part AOF's files.
   std::uint64_t bytes = 0;
 };
 
-// "dump.rdb" gives "dump.rdb.kept-20261223-101500".
+// Returns the name for a copy made at `now`, such as "dump.rdb.kept-20261223-101500".
 [[nodiscard]] std::string name_of_copy(std::string_view file, UnixMillis now);
-// The copy of `file` that `name` is, or is a part of; empty: it is none.
+// If the file `name` belongs to a safety copy of `file`, returns that copy's name. Otherwise returns an empty
+// string.
 [[nodiscard]] std::string_view copy_of(std::string_view name, std::string_view file);
-// All but two. The oldest stands first, in both.
+// Returns the copies to delete: all except the newest and the largest of the rest. Input and result are
+// ordered oldest first.
 [[nodiscard]] std::vector<KeptCopy> choose_superfluous(std::vector<KeptCopy> copies);
 
-// The copies of the file at `path`, the oldest first.
+// Returns the safety copies of the file at `path`, oldest first.
 [[nodiscard]] std::vector<KeptCopy> find_copies(const std::string& path);
-// A name that no copy of it has yet.
+// Returns an unused name for a new safety copy of the file at `path`.
 [[nodiscard]] std::string new_copy_name(const std::string& path, UnixMillis now);
-// Removes what is too much of them.
+// Deletes all safety copies of `path` except the newest and the largest of the rest.
 void limit_copies(const std::string& path);
 
-// Gives the file at `path` a second name, which it has on the disk when this returns; then it may be
-// replaced. Where the file system knows no second names it gets the new one alone; a mounted file is copied.
-// Returns the copy's path, the one of before where the file was kept already, and nothing where there is no
-// file, or one without a byte, or a link to elsewhere.
+// Makes a durable safety copy of `path` as a hard link, so that the file can then be replaced. Falls back to
+// renaming the file, or to copying it if it is bind-mounted. Returns the path of the copy, which may be an
+// existing one, or nullopt if the file is missing, empty or a symlink.
 [[nodiscard]] Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis now);
 
 }  // namespace skein

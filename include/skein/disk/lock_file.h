@@ -1,4 +1,5 @@
-// A file whose use is that one process has it. That one may leave a short note in it for the next.
+// A lock file that one process holds at a time. The holder can store a short record in it for the next
+// holder.
 #pragma once
 
 #include <optional>
@@ -11,8 +12,8 @@ namespace skein {
 
 class LockFile {
  public:
-  // Makes it where there is none. Nothing while another process has it. It stays when it is given back:
-  // another one may be waiting for it.
+  // Locks the file, creating it if needed. Returns nullopt if another process holds the lock. The file is not
+  // deleted on unlock, because another process may already have opened it.
   static Result<std::optional<LockFile>> take(const std::string& path);
 
   LockFile(LockFile&& other) noexcept;
@@ -20,7 +21,8 @@ class LockFile {
   ~LockFile();
 
   [[nodiscard]] std::string read() const;
-  // Always of the same length. `sync`: it is on the disk when this returns.
+  // Overwrites the stored record, and fsyncs it if `sync` is set. All records must have the same length,
+  // because the file is not truncated.
   Result<void> write(std::string_view note, bool sync) const;
 
  private:

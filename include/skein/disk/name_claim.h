@@ -1,5 +1,5 @@
-// Tells processes of one machine that they use the same name in the same folder. It forbids nothing, makes no
-// file, and ends with its process.
+// Detects that two processes on one machine use the same file name in the same directory. It takes a shared
+// lock on one byte of the directory, so it blocks nothing, creates no file, and is released on exit.
 #pragma once
 
 #include <string>
@@ -14,12 +14,12 @@ class NameClaim {
   NameClaim(const NameClaim&) = delete;
   NameClaim& operator=(const NameClaim&) = delete;
 
-  // Whether somebody else has claimed it, too.
+  // Returns whether another process has claimed the same name.
   [[nodiscard]] bool is_shared() const;
 
  private:
   int descriptor_;
-  long place_;  // the byte of the folder that is locked for this name
+  long place_;  // The offset of the locked byte, which is a hash of the name.
 };
 
 }  // namespace skein

@@ -1,5 +1,5 @@
-// Sends parts of a large file to the disk while more of it is written, so that its last sync finds little
-// left.
+// Flushes ranges of a large file with sync_file_range while it is being written, so that the final fsync is
+// short.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,9 @@ namespace skein {
 
 enum class WriteOut : std::uint8_t { kBegin, kFinish };
 
-// Begins to write these bytes to the disk, or waits until they are there. An error is told by this call
-// alone: the system takes it as heard, and a later fsync of the same descriptor says that all is well. Where
-// the system cannot write a part, nothing is done, and fsync does it all.
+// Starts writeback of the byte range (kBegin), or waits for it to complete (kFinish). The caller must handle
+// errors, because the kernel reports each only once and a later fsync would succeed. Does nothing if
+// sync_file_range is unsupported.
 [[nodiscard]] Result<void> write_out(int descriptor, std::uint64_t from, std::uint64_t until, WriteOut how);
 
 }  // namespace skein

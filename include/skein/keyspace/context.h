@@ -1,5 +1,4 @@
-// The state that all databases of a node share: rules from the owner, counters, and what is owed to the
-// owner.
+// The state that all databases of a node share: settings, counters, and work deferred to the server.
 #pragma once
 
 #include <algorithm>
@@ -25,23 +24,24 @@ struct RemovalCommands {
   std::string_view evicted = "DEL";
 };
 
-// Set by the owner, read by the databases.
+// Settings that the server writes and the databases read.
 struct KeyspaceRules {
   std::uint64_t hash_seed = 0;
   bool cluster_mode = false;
-  // Replicas answer an expired key as missing but leave its removal to their primary.
+  // This is false on replicas, which report an expired key as missing but wait for the primary to delete it.
   bool delete_expired = true;
-  // While its primary's commands are executed a replica sees expired keys as its primary did: alive.
+  // Set while a replica executes its primary's commands, which must see expired keys as still existing.
   bool expired_live_on = false;
-  // A call that runs long has paused halfway: nothing else may change the data, or copy them.
+  // Set while a slow script has yielded to the event loop. Nothing else may modify or snapshot the data
+  // meanwhile.
   bool is_held_by_call = false;
-  bool is_half_changed = false;  // by that call
+  bool is_half_changed = false;  // Whether the suspended script has already written data.
   AccessRule access;
   ValueRules values;
   RemovalCommands removal;
 };
 
-// Counted by the databases, for INFO.
+// Statistics that the databases update and INFO reports.
 struct KeyspaceCounters {
   std::uint64_t expired_keys = 0;
   std::uint64_t expired_fields = 0;
@@ -50,7 +50,8 @@ struct KeyspaceCounters {
   std::uint64_t misses = 0;
 };
 
-// A key that has expired or was evicted; or, where there are `fields`, only those of a hash.
+// The deletion of an expired or evicted key that has not been propagated yet. If `fields` is not empty, only
+// those hash fields were deleted.
 struct OwedRemoval {
   OwedRemoval(int in_db, std::string_view by_command, std::string_view of_key,
               std::vector<std::string> of_fields = {})
@@ -58,39 +59,39 @@ struct OwedRemoval {
   friend bool operator==(const OwedRemoval&, const OwedRemoval&) = default;
 
   int db;
-  std::string_view command;  // A string literal.
+  std::string_view command;  // The command to propagate. It must be a string literal.
   std::string key;
   std::vector<std::string> fields;
 };
 
-// Work that the databases leave to their owner. Each list stays empty unless the owner collects it.
+// Work that the databases queue for the server. Each list is filled only if its `collects_` flag is set.
 struct DeferredWork {
-  // Replicas have to hear of these.
+  // Deletions to propagate to replicas and the AOF.
   std::vector<OwedRemoval> removals;
   bool collects_removals = false;
-  // Values that are gone and take long to free, to be freed where no client waits.
+  // Large deleted values, to be freed on a background thread.
   std::vector<std::unique_ptr<ValueObject>> discarded;
   std::size_t discarded_bytes = 0;
   bool collects_discarded = false;
 };
 
-// The changes that no snapshot has, as redis counts them.
+// Counts the changes since the last save, like Redis's `dirty` counter.
 class UnsavedChanges {
  public:
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  // Saved or not: it only grows.
+  // Returns the number of all changes, saved or not. It never decreases.
   [[nodiscard]] std::uint64_t ever() const { return saved_ + count_; }
-  // A snapshot has been saved that was begun when there were `included`.
+  // Records a successful save. `included` is the value that count() had when the save started.
   void on_saved(std::uint64_t included) {
     saved_ += std::min(count_, included);
     count_ -= std::min(count_, included);
   }
   void on_all_saved() { on_saved(count_); }
-  // A data set has come that is in no file here.
+  // Counts the keys of a received dataset as unsaved, because no local file contains them.
   void on_received(std::uint64_t keys) { count_ += keys; }
 
-  // Changes made while an Uncounted lives do not count: a file holds them already, or they are half of a
-  // change that has been counted.
+  // A scope guard that keeps changes from being counted. It is for changes that are already on disk, or that
+  // belong to an operation that was already counted.
   class [[nodiscard]] Uncounted {
    public:
     explicit Uncounted(UnsavedChanges& changes) : changes_(changes), before_(changes.count_) {}
@@ -115,13 +116,13 @@ class UnsavedChanges {
 struct KeyspaceContext {
   KeyspaceRules rules;
   UnixMillis now{};
-  std::uint64_t caller = 0;    // the session whose call is under way; 0: none
-  bool caller_touches = true;  // its lookups count as uses of their keys (CLIENT NO-TOUCH)
+  std::uint64_t caller = 0;    // The ID of the client whose command is running, or 0.
+  bool caller_touches = true;  // Whether lookups update LRU/LFU data. CLIENT NO-TOUCH turns this off.
   KeyEvents events;
   UnsavedChanges unsaved;
   KeyspaceCounters counters;
   DeferredWork owed;
-  FlyingKeys flying;  // neither expire nor are evicted
+  FlyingKeys flying;  // Keys being sent by MIGRATE, which must not expire or be evicted.
   HiddenSlots hidden;
   Random random{0};
 

@@ -1,4 +1,5 @@
-// A key and its database, for tables beside the keyspace: who watches it, who waits for it.
+// A map keyed by database number and key name, used for watched keys and the keys that clients are blocked
+// on.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +9,7 @@
 
 namespace skein {
 
-// Hashed as the keyspace hashes, by a seed that clients do not know: they choose the keys.
+// `hash` is the keyspace's seeded hash of the key, so clients cannot craft collisions.
 struct DbKey {
   int db;
   std::string key;

@@ -38,8 +38,9 @@ class Defragmenter {
  private:
   // A large value whose parts have not all been examined.
   struct PendingValue {
-    KeyRef key;          // It has only the hash and the slot.
-    const Entry* entry;  // It may have been freed, so it is only compared.
+    KeyRef key;  // Only the key's hash and slot are set, not its name.
+    // The entry may have been freed, so this pointer is only compared and never dereferenced.
+    const Entry* entry;
     bool has_moved;
     std::uint64_t cursor = 0;
   };

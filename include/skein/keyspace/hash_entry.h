@@ -1,7 +1,8 @@
-// How a hash is kept: fields and values in turn as a listpack while they are few and small, else in a table.
+// Reads and edits hash values. A small hash is a listpack of alternating fields and values, and a large one
+// is a FieldTable.
 //
-// Makes entries and changes them; which key they stand for, and who is told, is the caller's business
-// (Database::alter).
+// The editor changes only the Entry. The caller stores it in the database and sends notifications (see
+// Database::alter).
 #pragma once
 
 #include <cstddef>
@@ -19,16 +20,16 @@
 
 namespace skein {
 
-// The latest expiry that redis can hold for a field, in the year 4199.
+// The latest field expiry time that Redis supports, which is in the year 4199.
 inline constexpr UnixMillis kLatestFieldExpiry{(std::int64_t{1} << 46) - 1};
 
-// A hash to be read. What it gives out is good until the hash changes, and as long as the scratch that was
-// given for it.
+// Read-only access to a hash. Returned strings are valid until the hash changes, and may point into the
+// caller's Scratch buffer.
 class HashView {
  public:
   using Scratch = packed::Element::Scratch;
 
-  // Fields whose expiry lies before `expired_before` are hidden, as if they were not there.
+  // Fields that expire before `expired_before` are hidden: the view treats them as missing.
   [[gnu::always_inline]] explicit HashView(const Entry& entry, UnixMillis expired_before = {})
       : table_(static_cast<const FieldTable*>(entry.object())), list_(packed_bytes(entry)) {
     if (entry.has_expiring_fields()) [[unlikely]]
@@ -40,16 +41,17 @@ class HashView {
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field, Scratch& scratch) const;
 
   [[nodiscard]] bool has_expiries() const { return earliest_ != kNever; }
-  // Of a hash that has some.
+  // Requires has_expiries().
   [[nodiscard]] UnixMillis earliest_expiry() const { return earliest_; }
-  // Nothing where the field has none, or is not there. A hidden field's is told, too.
+  // Returns the field's expiry time, even if it has passed. Returns nullopt if the field is missing or has no
+  // TTL.
   [[nodiscard]] std::optional<UnixMillis> expiry_of(std::string_view field) const;
   [[nodiscard]] bool hides_fields() const { return earliest_ < expired_before_; }
   [[nodiscard]] bool is_all_hidden() const;
-  // The names of up to `most` hidden fields.
+  // Returns the names of up to `limit` fields that have expired but are still stored.
   [[nodiscard]] std::vector<std::string> hidden(std::size_t most) const;
 
-  // Hands out each field with its value, for as long as that call takes.
+  // Calls `visit(field, value)` for each unexpired field. The strings are valid only during the call.
   template <typename Visit>
   void each(Visit&& visit) const {
     if (table_ != nullptr) {
@@ -62,7 +64,7 @@ class HashView {
     for (std::size_t at = list_.begin(); at != list_.end();)
       at = shows(at) ? visit_at(at, visit) : list_.next(list_.next(at));
   }
-  // As `each`, with an optional expiry behind the value; hidden fields too.
+  // Calls `visit(field, value, expiry)` for every stored field, including expired ones.
   template <typename Visit>
   void each_with_expiry(Visit&& visit) const {
     if (table_ != nullptr) {
@@ -75,8 +77,8 @@ class HashView {
     };
     while (at != list_.end()) at = visit_at(at, with_expiry);
   }
-  // One step of a scan with SCAN's guarantee; returns the next cursor, 0 at the end. A packed one is handed
-  // out whole.
+  // Runs one HSCAN step, and returns the next cursor, or 0 at the end. A listpack is visited completely in
+  // one step.
   template <typename Visit>
   std::uint64_t scan(std::uint64_t cursor, std::size_t count, Visit&& visit) const {
     if (table_ == nullptr) {
@@ -87,7 +89,7 @@ class HashView {
       if (shows(field)) visit(field.name, field.value);
     });
   }
-  // One of the fields by chance, each with the same odds. Not where all are hidden.
+  // Visits one field chosen uniformly at random. Requires at least one unexpired field.
   template <typename Visit>
   void pick(Random& random, Visit&& visit) const {
     if (table_ != nullptr) {
@@ -122,23 +124,25 @@ class HashView {
     return list_.next(value);
   }
 
-  const FieldTable* table_;  // null of a packed one
+  const FieldTable* table_;  // Null if the hash is a listpack.
   packed::Listpack list_;
   packed::FieldTimes times_;
   UnixMillis earliest_ = kNever;
   UnixMillis expired_before_;
-  mutable std::size_t hidden_count_ = 0;  // It is 0 until the hidden fields of a table have been counted.
-  mutable std::vector<FieldTable::Field> shown_;  // gathered once where chance finds only hidden ones
+  // Caches the number of expired fields in `table_`. It is 0 until they are counted.
+  mutable std::size_t hidden_count_ = 0;
+  // Caches the unexpired fields if random sampling keeps hitting expired ones.
+  mutable std::vector<FieldTable::Field> shown_;
 };
 
-// A hash while it is changed. `entry` may be null: it is made with the first field. No field is hidden here:
-// `Database::expire_fields` comes first.
+// Modifies a hash. If `entry` is null, the first insertion creates it. The editor does not hide expired
+// fields, so call Database::expire_fields first.
 class HashEditor {
  public:
   HashEditor(std::string_view key, Entry* entry, const ValueRules& rules)
       : key_(key), rules_(rules), entry_(entry) {}
 
-  // The one to use from now on.
+  // Returns the current entry, which an edit may have created or reallocated.
   [[nodiscard]] Entry* entry() const { return entry_; }
   [[nodiscard]] bool empty() const {
     return entry_ == nullptr || (table() != nullptr ? table()->size() : list().count()) == 0;
@@ -148,24 +152,25 @@ class HashEditor {
     return entry_ != nullptr ? HashView(*entry_).find(field, scratch) : std::nullopt;
   }
 
-  // False when the field was there already, which has the new value and no expiry then. Neither points into
-  // the hash.
+  // Sets a field and clears its TTL. Returns true if the field is new. The arguments must not point into the
+  // hash.
   bool put(std::string_view field, std::string_view value);
-  // Fields and values in turn; how many fields were not there.
+  // Sets the alternating fields and values in `pairs`. Returns the number of new fields.
   std::size_t put_all(std::span<const std::string_view> pairs);
-  // False when it was not there.
+  // Returns false if the field did not exist.
   bool erase(std::string_view field);
 
   [[nodiscard]] std::optional<UnixMillis> expiry_of(std::string_view field) const {
     return entry_ != nullptr && entry_->has_expiring_fields() ? HashView(*entry_).expiry_of(field)
                                                               : std::nullopt;
   }
-  // False when the field is not there. A time before 1 or after kLatestFieldExpiry becomes that.
+  // Sets or clears a field's expiry time, clamped to [1, kLatestFieldExpiry]. Returns false if the field does
+  // not exist.
   bool set_expiry(std::string_view field, std::optional<UnixMillis> expiry);
 
  private:
   [[nodiscard]] FieldTable* table() const { return static_cast<FieldTable*>(entry_->object()); }
-  // Of a packed one, without the times behind it.
+  // Returns the listpack of a small hash, without the expiry times that follow it.
   [[nodiscard]] packed::Listpack list() const {
     std::string_view bytes = packed_bytes(*entry_);
     if (entry_->has_expiring_fields()) [[unlikely]]
@@ -173,7 +178,7 @@ class HashEditor {
     return packed::Listpack(bytes);
   }
   void unpack();
-  // Follows a change of the table: the encoding says whether a field of it expires.
+  // Updates the entry's encoding, which records whether any field of the table has a TTL.
   void relabel_table();
   void splice_list(const packed::Splice& change, std::size_t field) {
     next_field_ = 0;
@@ -181,23 +186,25 @@ class HashEditor {
       return splice_with_times(change, field);
     entry_ = splice(entry_, change);
   }
-  // The field at `field` loses its time.
+  // Applies `change` to a listpack that has field TTLs, and clears the TTL of the field at offset `field`.
   void splice_with_times(const packed::Splice& change, std::size_t field);
   void set_time(std::size_t place, std::optional<UnixMillis> expiry);
   void store_times(std::size_t listpack, std::span<const packed::FieldTime> times);
-  // Puts what is new at the front of `pairs` at once, as far as it stays packed; how many fields that were.
+  // The fast path of put_all: appends leading pairs in one splice, stopping at a field that exists or exceeds
+  // the listpack limits. Returns the number of fields added.
   std::size_t put_new(std::span<const std::string_view> pairs);
 
   std::string_view key_;
   const ValueRules& rules_;
   Entry* entry_;
-  std::string packed_;  // elements while they are made
+  std::string packed_;  // A reusable buffer for encoding listpack elements.
   // The offset after the field whose expiry was set last, or 0. A command usually names fields in their
   // stored order, so the next one is looked for there first.
   std::size_t next_field_ = 0;
 };
 
-// A hash of a listpack that is sound, and of fields and values in turn; packed only within the rules.
+// Creates a hash from a valid listpack of alternating fields and values. Converts it to a table if it exceeds
+// the limits in `rules`.
 [[nodiscard]] Entry* create_hash(std::string_view key, std::string_view listpack,
                                  std::optional<UnixMillis> expiry, const ValueRules& rules);
 

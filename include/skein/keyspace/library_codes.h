@@ -1,6 +1,5 @@
-// The code of the function libraries, which is part of the data set: saved, loaded and replaced with the
-// keys, and left alone by FLUSHALL. Compiling it is skein/scripting/functions.h's, which looks at the
-// revision.
+// The source code of the function libraries. It is saved, loaded and replaced with the dataset, but FLUSHALL
+// keeps it. skein/scripting/functions.h compiles it when revision() changes.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +14,8 @@ class LibraryCodes {
  public:
   using Code = std::shared_ptr<const std::string>;
 
-  // In the order they came: of two that have one name the later counts.
+  // Returns the libraries in the order in which they were added. If two have the same name, the later one
+  // wins.
   [[nodiscard]] const std::vector<Code>& all() const { return codes_; }
   [[nodiscard]] std::vector<std::string> texts() const {
     std::vector<std::string> copies;

@@ -1,7 +1,8 @@
-// How a list is kept: as a listpack while it is short, else in buffers (values/list.h).
+// Reads and edits list values. A short list is one listpack, and a long one is a List (values/list.h). In
+// Redis 7.0 mode, OBJECT ENCODING reports both as quicklist.
 //
-// Makes entries and changes them; which key they stand for, and who is told, is the caller's business
-// (Database::alter). OBJECT ENCODING calls both a quicklist, as redis 7.0 has nothing else.
+// The editor changes only the Entry. The caller stores it in the database and sends notifications (see
+// Database::alter).
 #pragma once
 
 #include <cstddef>
@@ -16,7 +17,7 @@
 
 namespace skein {
 
-// A list to be read.
+// Read-only access to a list in either encoding.
 class ListView {
  public:
   using Scratch = packed::Element::Scratch;
@@ -25,14 +26,14 @@ class ListView {
       : list_(static_cast<const List*>(entry.object())), packed_(packed_bytes(entry)) {}
 
   [[nodiscard]] std::size_t size() const { return list_ != nullptr ? list_->size() : packed_.count(); }
-  // `index` is below `size`. Good until the list changes, and as long as the scratch.
+  // Requires index < size(). The result is valid until the list changes, and may point into `scratch`.
   [[nodiscard]] std::string_view at(std::size_t index, Scratch& scratch) const {
     return list_ != nullptr ? list_->at(index).bytes(scratch)
                             : packed_.at(packed_.seek(static_cast<std::int64_t>(index))).bytes(scratch);
   }
 
-  // Hands out `count` elements from `index` on, forwards or backwards, as long as there are any and `take`
-  // says true.
+  // Calls `take` for up to `count` elements, starting at `index` and moving forwards or backwards. Stops
+  // early if `take` returns false.
   template <typename Take>
   void walk(std::size_t index, std::size_t count, bool backwards, Take&& take) const {
     if (list_ != nullptr) return list_->walk(index, count, backwards, take);
@@ -53,11 +54,11 @@ class ListView {
   }
 
  private:
-  const List* list_;  // null of a packed one
+  const List* list_;  // Null if the list is a single listpack.
   packed::Listpack packed_;
 };
 
-// A list while it is changed. `entry` may be null: it is made with the first element.
+// Modifies a list. If `entry` is null, the first insertion creates it.
 class ListEditor {
  public:
   using End = List::End;
@@ -65,32 +66,33 @@ class ListEditor {
   ListEditor(std::string_view key, Entry* entry, const ValueRules& rules)
       : key_(key), rules_(rules), entry_(entry) {}
 
-  // The one to use from now on.
+  // Returns the current entry, which an edit may have created or reallocated.
   [[nodiscard]] Entry* entry() const { return entry_; }
   [[nodiscard]] std::size_t size() const { return entry_ != nullptr ? ListView(*entry_).size() : 0; }
   [[nodiscard]] bool empty() const { return size() == 0; }
 
-  // No text points into the list.
+  // Strings passed to these methods must not point into the list.
   void push(End end, std::string_view text);
-  // One after the other.
+  // Equivalent to calling push() for each string in order.
   void push_all(End end, std::span<const std::string_view> texts);
-  // The elements of a sound listpack, behind all others.
+  // Appends all elements of a valid listpack to the tail.
   void append(std::string_view listpack);
   void set(std::size_t index, std::string_view text);
-  // Before the one at `index`, or behind all at `size`.
+  // Inserts before the element at `index`, or appends if `index` equals size().
   void insert(std::size_t index, std::string_view text);
   void erase(std::size_t index, std::size_t count);
 
  private:
   [[nodiscard]] List* list() const { return static_cast<List*>(entry_->object()); }
-  // Takes `removed` elements from the place on, and puts one there; or makes a list where it does not fit.
+  // Replaces `removed` (0 or 1) listpack elements at `index` with `text`. Returns false without making the
+  // edit if the value is a List, or had to be converted to one because `text` does not fit.
   bool replace_packed_at(std::size_t index, std::size_t removed, std::string_view text);
   void unpack();
 
   std::string_view key_;
   const ValueRules& rules_;
   Entry* entry_;
-  std::string packed_;  // an element while it is made
+  std::string packed_;  // A reusable buffer for encoding listpack elements.
 };
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// Listpacks and intsets as an entry's bytes: changed where they lie, with no more room than they need.
+// Accesses and edits a listpack or intset that is stored inline in an Entry, without leaving spare capacity.
 #pragma once
 
 #include <string_view>
@@ -8,24 +8,24 @@
 
 namespace skein {
 
-// The bytes of an entry that holds some: good until it changes.
+// Returns the entry's inline value. The view is valid until the entry changes.
 [[nodiscard]] inline std::string_view packed_bytes(const Entry& entry) {
   Entry::Scratch unused;
   return entry.bytes(unused);
 }
 
-// The entry to use from now on, as Entry's functions have it; encoding and expiry stay. `change` points to no
-// bytes of the entry.
+// Applies `change` to the entry's listpack, keeping its encoding and TTL. Returns the entry, which may have
+// been reallocated. `change` must not point into the entry.
 [[nodiscard]] Entry* splice(Entry* entry, const packed::Splice& change);
 
-// Puts elements, as a listpack has them, at `at` into the one that `entry` holds. Null: a new one under
-// `key`, which has them alone.
+// Inserts `count` encoded elements at offset `at` of the entry's listpack. If `entry` is null, creates an
+// entry for `key` with only those elements.
 [[nodiscard]] Entry* insert_elements(std::string_view key, Entry* entry, Encoding encoding, std::size_t at,
                                      std::string_view elements, std::size_t count);
 
-// Whether elements of so many bytes, as text, fit into the listpack it holds.
+// Returns whether strings of `bytes` bytes in total can be added without exceeding the maximum listpack size.
 [[nodiscard]] inline bool has_room_for(const Entry& entry, std::size_t bytes) {
-  constexpr std::size_t kAround = 32;  // of codes and lengths
+  constexpr std::size_t kAround = 32;  // An upper bound for the element headers and backlens.
   return packed_bytes(entry).size() + bytes + kAround <= packed::kLongestListpack;
 }
 

@@ -1,7 +1,7 @@
-// How a set is kept: whole numbers in order as an intset, few small members as a listpack, else in a table.
+// Reads and edits set values. A small set is an intset or a listpack, and a large one is a FieldTable.
 //
-// Makes entries and changes them; which key they stand for, and who is told, is the caller's business
-// (Database::alter).
+// The editor changes only the Entry. The caller stores it in the database and sends notifications (see
+// Database::alter).
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@
 
 namespace skein {
 
-// A set to be read.
+// Read-only access to a set in any encoding.
 class SetView {
  public:
   explicit SetView(const Entry& entry)
@@ -32,7 +32,7 @@ class SetView {
     return holds_integers_ ? packed::Intset(bytes_).count() : packed::Listpack(bytes_).count();
   }
   [[nodiscard]] bool has(std::string_view member) const;
-  // Where it is kept as one.
+  // listpack() and intset() return nullopt if the set has a different encoding.
   [[nodiscard]] std::optional<packed::Listpack> listpack() const {
     return table_ == nullptr && !holds_integers_ ? std::optional(packed::Listpack(bytes_)) : std::nullopt;
   }
@@ -41,7 +41,7 @@ class SetView {
     return holds_integers_ ? std::optional(packed::Intset(bytes_)) : std::nullopt;
   }
 
-  // Hands out each member, for as long as that call takes.
+  // Calls `visit` for each member. The string is valid only during the call.
   template <typename Visit>
   void each(Visit&& visit) const {
     packed::Element::Scratch scratch;
@@ -56,16 +56,16 @@ class SetView {
         visit(list.at(at).bytes(scratch));
     }
   }
-  // The same until `visit` says false.
+  // Like each(), but stops when `visit` returns false.
   template <typename Visit>
   void each_while(Visit&& visit) const {
     if (table_ != nullptr)
       return table_->each_while([&](const FieldTable::Field& field) { return visit(field.name); });
-    bool goes_on = true;  // a packed one is short
+    bool goes_on = true;  // Listpacks and intsets are small, so the loop need not exit early.
     each([&](std::string_view member) { goes_on = goes_on && visit(member); });
   }
-  // One step of a scan with SCAN's guarantee; returns the next cursor, 0 at the end. A packed one is handed
-  // out whole.
+  // Runs one SSCAN step, and returns the next cursor, or 0 at the end. A listpack or intset is visited
+  // completely in one step.
   template <typename Visit>
   std::uint64_t scan(std::uint64_t cursor, std::size_t count, Visit&& visit) const {
     if (table_ != nullptr)
@@ -73,7 +73,7 @@ class SetView {
     each(visit);
     return 0;
   }
-  // One of the members by chance, each with the same odds.
+  // Visits one member chosen uniformly at random.
   template <typename Visit>
   void pick(Random& random, Visit&& visit) const {
     packed::Element::Scratch scratch;
@@ -92,18 +92,18 @@ class SetView {
     return {scratch.data(), write_int64(scratch.data(), number)};
   }
 
-  const FieldTable* table_;  // null of a packed one
+  const FieldTable* table_;  // Null if the set is a listpack or an intset.
   std::string_view bytes_;
   bool holds_integers_;
 };
 
-// A set while it is changed. `entry` may be null: it is made with the first member.
+// Modifies a set. If `entry` is null, the first insertion creates it.
 class SetEditor {
  public:
   SetEditor(std::string_view key, Entry* entry, const ValueRules& rules)
       : key_(key), rules_(rules), entry_(entry) {}
 
-  // The one to use from now on.
+  // Returns the current entry, which an edit may have created or reallocated.
   [[nodiscard]] Entry* entry() const { return entry_; }
   [[nodiscard]] std::size_t size() const { return entry_ != nullptr ? SetView(*entry_).size() : 0; }
   [[nodiscard]] bool empty() const { return size() == 0; }
@@ -111,30 +111,30 @@ class SetEditor {
     return entry_ != nullptr && SetView(*entry_).has(member);
   }
 
-  // False when it was there already. `member` does not point into the set.
+  // Returns false if the member already exists. `member` must not point into the set.
   bool put(std::string_view member);
-  // False when it was not there.
+  // Returns false if the member did not exist.
   bool erase(std::string_view member);
 
  private:
   [[nodiscard]] FieldTable* table() const { return static_cast<FieldTable*>(entry_->object()); }
   [[nodiscard]] bool fits_packed(std::string_view member) const;
   bool put_integer(std::int64_t number);
-  // Takes the members out of an intset, to where there is room for `member`, too.
+  // Converts an intset to a listpack, or to a table if adding `member` would exceed the listpack limits.
   void widen(std::string_view member);
   void unpack();
 
   std::string_view key_;
   const ValueRules& rules_;
   Entry* entry_;
-  std::string packed_;  // elements while they are made
+  std::string packed_;  // A reusable buffer for encoding listpack elements.
 };
 
-// A set of an intset that is sound; as one only within the rules.
+// Creates a set from a valid intset. Converts it to a table if it exceeds set-max-intset-entries.
 [[nodiscard]] Entry* create_set(std::string_view key, std::string_view intset,
                                 std::optional<UnixMillis> expiry, const ValueRules& rules);
 
-// A set of these members, which are some.
+// Creates a set in the most compact encoding that `rules` allow. `members` must not be empty.
 [[nodiscard]] Entry* create_set(std::string_view key, std::unique_ptr<FieldTable> members,
                                 const ValueRules& rules);
 

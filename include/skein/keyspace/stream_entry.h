@@ -1,6 +1,7 @@
-// How a stream is kept: always as an object, and even when it has no entries.
+// Accesses and creates stream values. A stream is always a separate Stream object, even when it is empty.
 //
-// Which key it stands for, and who is told of changes, is the caller's business (Database::alter).
+// The editor changes only the Entry. The caller stores it in the database and sends notifications (see
+// Database::alter).
 #pragma once
 
 #include <memory>
@@ -12,23 +13,23 @@
 
 namespace skein {
 
-// Of an entry that holds one.
+// The entry must hold a stream.
 [[nodiscard]] inline Stream& stream_of(const Entry& entry) { return static_cast<Stream&>(*entry.object()); }
 
-// A stream while it is changed. `entry` may be null.
+// Modifies a stream. `entry` is null if the key does not exist yet.
 class StreamEditor {
  public:
   StreamEditor(std::string_view key, Entry* entry, const ValueRules& rules)
       : key_(key), rules_(rules), entry_(entry) {}
 
-  // The one to use from now on.
+  // Returns the current entry, which make() may have created.
   [[nodiscard]] Entry* entry() const { return entry_; }
-  // The key of a stream stays when all entries have gone.
+  // Always false, because a stream's key is not deleted with its last entry.
   [[nodiscard]] static constexpr bool empty() { return false; }
 
-  // Null where there is none.
+  // Returns null if the stream does not exist.
   [[nodiscard]] Stream* stream() const { return entry_ != nullptr ? &stream_of(*entry_) : nullptr; }
-  // Makes it where there is none.
+  // Returns the stream, creating it if needed.
   Stream& make() {
     if (entry_ == nullptr)
       entry_ = Entry::create_object(key_, Encoding::kStream, std::make_unique<Stream>(), std::nullopt);

@@ -1,8 +1,8 @@
-// How a sorted set is kept: members and scores in turn as a listpack, in order, while they are few and small,
-// else as a tree (values/sorted_set.h).
+// Reads and edits sorted set values. A small one is an ordered listpack of alternating members and scores,
+// and a large one is a SortedSet (values/sorted_set.h).
 //
-// Makes entries and changes them; which key they stand for, and who is told, is the caller's business
-// (Database::alter).
+// The editor changes only the Entry. The caller stores it in the database and sends notifications (see
+// Database::alter).
 #pragma once
 
 #include <cstddef>
@@ -19,28 +19,29 @@
 
 namespace skein {
 
-// A score as it stands in a listpack: the shortest text that reads as the same number.
+// Decode and encode a score in a listpack, where it is stored as the shortest string that round-trips.
 [[nodiscard]] double read_score(const packed::Element& element);
 void append_score(std::string& to, double score);
 
-// A sorted set to be read.
+// Read-only access to a sorted set in either encoding.
 class ZsetView {
  public:
   explicit ZsetView(const Entry& entry)
       : tree_(static_cast<const SortedSet*>(entry.object())), list_(packed_bytes(entry)) {}
 
   [[nodiscard]] bool is_packed() const { return tree_ == nullptr; }
-  // Of a packed one, members and scores in turn.
+  // Returns the listpack of alternating members and scores. Requires is_packed().
   [[nodiscard]] const packed::Listpack& listpack() const { return list_; }
   [[nodiscard]] std::size_t size() const { return tree_ != nullptr ? tree_->size() : list_.count() / 2; }
   [[nodiscard]] std::optional<double> score(std::string_view member) const;
   [[nodiscard]] std::optional<std::size_t> rank(std::string_view member) const;
-  // As SortedSet's.
+  // Return the number of members that sort before the given score or member. With `inclusive`, equal ones
+  // count too.
   [[nodiscard]] std::size_t rank_of_score(double score, bool behind) const;
   [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool behind) const;
 
-  // Hands out `count` members from `rank` on, forwards or backwards, each with its score and for as long as
-  // that call takes.
+  // Calls `visit(member, score)` for up to `count` members, starting at `rank` and moving forwards or
+  // backwards. The string is valid only during the call.
   template <typename Visit>
   void walk(std::size_t rank, std::size_t count, bool backwards, Visit&& visit) const {
     if (tree_ != nullptr) {
@@ -63,8 +64,8 @@ class ZsetView {
   void each(Visit&& visit) const {
     walk(0, size(), false, visit);
   }
-  // One step of a scan with SCAN's guarantee; returns the next cursor, 0 at the end. A packed one is handed
-  // out whole.
+  // Runs one ZSCAN step, and returns the next cursor, or 0 at the end. A listpack is visited completely in
+  // one step.
   template <typename Visit>
   std::uint64_t scan(std::uint64_t cursor, std::size_t count, Visit&& visit) const {
     if (tree_ == nullptr) {
@@ -92,17 +93,17 @@ class ZsetView {
     visit(list_.at(at).bytes(scratch), read_score(list_.at(list_.next(at))));
   }
 
-  const SortedSet* tree_;  // null of a packed one
+  const SortedSet* tree_;  // Null if the sorted set is a listpack.
   packed::Listpack list_;
 };
 
-// A sorted set while it is changed. `entry` may be null: it is made with the first member.
+// Modifies a sorted set. If `entry` is null, the first insertion creates it.
 class ZsetEditor {
  public:
   ZsetEditor(std::string_view key, Entry* entry, const ValueRules& rules)
       : key_(key), rules_(rules), entry_(entry) {}
 
-  // The one to use from now on.
+  // Returns the current entry, which an edit may have created or reallocated.
   [[nodiscard]] Entry* entry() const { return entry_; }
   [[nodiscard]] std::size_t size() const { return entry_ != nullptr ? ZsetView(*entry_).size() : 0; }
   [[nodiscard]] bool empty() const { return size() == 0; }
@@ -110,17 +111,17 @@ class ZsetEditor {
     return entry_ != nullptr ? ZsetView(*entry_).score(member) : std::nullopt;
   }
 
-  // `score` is a number; `member` does not point into the set.
+  // `score` must not be NaN, and `member` must not point into the set.
   SortedSet::Put put(std::string_view member, double score);
-  // False when it was not there.
+  // Returns false if the member did not exist.
   bool erase(std::string_view member);
-  // Members from `first` on, by rank.
+  // Removes `count` members, starting at rank `first`.
   void erase_ranks(std::size_t first, std::size_t count);
 
-  // Makes it a tree, however small: for who has many to put, or cannot know yet. A listpack would lose the
-  // sign of a zero meanwhile, which redis keeps then.
+  // Converts to the tree encoding regardless of size. Use it before a bulk insertion: an intermediate
+  // listpack would turn a score of -0 into 0, whereas Redis keeps the sign.
   void unpack();
-  // A listpack again, if the rules have it so.
+  // Converts back to a listpack if the set is within the zset-max-listpack limits.
   void pack();
 
  private:
@@ -129,15 +130,15 @@ class ZsetEditor {
   std::string_view key_;
   const ValueRules& rules_;
   Entry* entry_;
-  std::string packed_;  // elements while they are made
+  std::string packed_;  // A reusable buffer for encoding listpack elements.
 };
 
-// A sorted set of these, each of which comes once; null of none.
+// Creates a sorted set from distinct members in any order. Returns null if there are none.
 [[nodiscard]] Entry* create_zset(std::string_view key, std::vector<ScoredMember> members,
                                  const ValueRules& rules);
 
-// A sorted set of a listpack that is sound, of members and scores in turn and in order; packed only within
-// the rules.
+// Creates a sorted set from a valid, ordered listpack of members and scores. Converts it to a tree if it
+// exceeds the limits in `rules`.
 [[nodiscard]] Entry* create_zset(std::string_view key, std::string_view listpack,
                                  std::optional<UnixMillis> expiry, const ValueRules& rules);
 

@@ -1,7 +1,7 @@
-// The errors that a well-formed write can meet because of what its keys hold, or lack.
+// The errors that a well-formed write command can return because of the data that it finds.
 //
-// A replica and the loading of an append-only file take any other error for a call that they do not
-// understand (`judge_failure`), so a write that fails for its keys gives one of these.
+// Replicas and the AOF loader treat any other error as a sign that they do not support the command
+// (dispatch/stream_calls.h), so every data-dependent error must be listed here.
 #pragma once
 
 #include <string_view>
@@ -31,7 +31,7 @@ inline constexpr std::string_view kAddedCountTooSmall =
     "ERR The entries_added specified in XSETID is smaller than the target stream length";
 inline constexpr std::string_view kNoSuchLibrary = "ERR Library not found";
 
-// Besides these, errors with a code of their own are of keys: WRONGTYPE, NOGROUP, BUSYKEY.
+// Errors with their own code, such as WRONGTYPE, NOGROUP and BUSYKEY, also count as data-dependent.
 inline constexpr std::string_view kOfKeys[] = {kNoSuchKey,        kOutOfRange,         kOverflow,
                                                kNotFinite,        kStringTooLong,      kComparesNoString,
                                                kFieldNotInteger,  kFieldNotFloat,      kScoreNotNumber,
@@ -39,8 +39,8 @@ inline constexpr std::string_view kOfKeys[] = {kNoSuchKey,        kOutOfRange,  
                                                kGroupNeedsStream, kStreamExhausted,    kAddedIdTooSmall,
                                                kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary};
 
-// FUNCTION LOAD and RESTORE fail in many words for a library's code, or for a name that is taken, and for
-// their own words in these alone.
+// The errors that FUNCTION LOAD and FUNCTION RESTORE return for invalid arguments. All their other errors,
+// such as a compile error or a duplicate name, count as data-dependent.
 inline constexpr std::string_view kUnknownLoadOption = "ERR Unknown option given";
 inline constexpr std::string_view kUnknownRestorePolicy =
     "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.";

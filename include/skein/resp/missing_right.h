@@ -1,4 +1,4 @@
-// The rule that a user of ours lacks at another server, by that server's error.
+// Derives the missing ACL rule from another server's NOPERM error.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace skein {
 
-// "+config|rewrite" for a NOPERM that names this command; empty for every other error. The name goes into
-// logs, so it is taken only if it looks like one.
+// Returns the rule that would allow the denied command, such as "+config|rewrite", or an empty string for any
+// other error. The name is validated because it is written to the log.
 [[nodiscard]] inline std::string missing_right(std::string_view error) {
   constexpr std::string_view kBefore = "permissions to run the '";
   constexpr std::size_t kLongest = 64;

@@ -1,4 +1,4 @@
-// Replies of another server, for who asks it as a client does. RESP2, which every server speaks first.
+// Parses RESP2 replies, for connections on which Skein is a client of another server.
 #pragma once
 
 #include <cstddef>
@@ -15,14 +15,14 @@ namespace skein {
 struct Reply {
   enum class Kind : std::uint8_t { kStatus, kError, kNumber, kText, kNull, kList };
   Kind kind = Kind::kNull;
-  std::string text;          // of a status, an error or a text
-  std::int64_t number = 0;   // of a number
-  std::vector<Reply> parts;  // of a list
+  std::string text;          // Set for kStatus, kError and kText (a bulk string).
+  std::int64_t number = 0;   // Set for kNumber.
+  std::vector<Reply> parts;  // The array's elements, for kList.
 
   [[nodiscard]] bool is_text(std::string_view expected) const {
     return kind == Kind::kText && text == expected;
   }
-  // Of a list of names and values in turn; empty where there is no such name.
+  // Looks up `name` in an array of alternating names and values. Returns an empty string if it is missing.
   [[nodiscard]] std::string_view field(std::string_view name) const {
     for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
       if (parts[i].is_text(name)) return parts[i + 1].text;
@@ -31,17 +31,17 @@ struct Reply {
   }
 };
 
-// Takes bytes as they come and gives whole replies. After an error the connection is of no more use.
+// Buffers incoming bytes and yields complete replies. After an error, the caller must close the connection.
 class ReplyReader {
  public:
-  // No reply may be larger than `most` bytes, or have more than `most_parts`: who asks for little holds
-  // little, and one that comes byte by byte is looked at again each time.
+  // Limits a reply to `max_bytes` buffered bytes and `max_parts` array elements. This bounds both memory and
+  // CPU time, because an incomplete reply is parsed again on each read.
   ReplyReader(std::size_t most, std::size_t most_parts) : most_(most), most_parts_(most_parts) {}
 
   Result<void> read(std::string_view bytes, const std::function<void(const Reply&)>& on_reply);
 
  private:
-  std::string kept_;  // the beginning of a reply
+  std::string kept_;  // The bytes received so far of an incomplete reply.
   const std::size_t most_;
   const std::size_t most_parts_;
 };

@@ -1,5 +1,5 @@
-// Requests as text: RESP arrays of strings, as clients send them and as the replication stream and the
-// append-only file consist of them.
+// Encodes commands as RESP arrays of bulk strings, the format of client requests, the replication stream and
+// the AOF.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@
 
 namespace skein::request_text {
 
-// "<sign><number>\r\n" with the largest number, and the line end behind a word.
+// The maximum size of a "<sign><number>\r\n" header, and the size of the CRLF after an argument.
 inline constexpr std::size_t kHeadRoom = 24;
 inline constexpr std::size_t kTailRoom = 2;
 
@@ -21,7 +21,8 @@ inline char* write_line_end(char* to) {
   return to + kTailRoom;
 }
 
-// These return where it ends. `sign` is `*` before the words of a request, `$` before a word's bytes.
+// Writes an array header if `sign` is `*`, or a bulk string header if it is `$`. Like all write_ functions
+// here, returns the end of the output.
 inline char* write_head(char* to, char sign, std::size_t number) {
   *to++ = sign;
   if (number >= 100) [[unlikely]]
@@ -38,7 +39,7 @@ inline char* write_word(char* to, std::string_view word) {
 
 void append_head(std::string& to, char sign, std::size_t number);
 void append_word(std::string& to, std::string_view word);
-// A whole request.
+// Appends a complete command to `to`.
 void append(std::string& to, std::initializer_list<std::string_view> words);
 
 }  // namespace skein::request_text

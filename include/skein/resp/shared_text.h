@@ -1,8 +1,7 @@
-// A text that many outputs send: kept once, until the last of them has sent it.
+// A reference-counted buffer for a message that is sent to many clients.
 //
-// What stands in it is not changed any more, and stays where it is. More may follow it, where there is room
-// for that: so texts that come one after the other are one piece for who is sent all of them. Of one thread:
-// its users are counted without a lock.
+// Bytes that are shared never change or move. More messages may be appended within the spare capacity, so
+// that a client that receives them all gets one contiguous range. The reference count is not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +13,7 @@ namespace skein {
 
 class SharedText {
  public:
-  SharedText() = default;  // none
+  SharedText() = default;
   explicit SharedText(std::string text) : body_(new Body{std::move(text), 1}) {}
   SharedText(const SharedText& other) : body_(other.body_) {
     if (body_ != nullptr) ++body_->users;
@@ -29,13 +28,14 @@ class SharedText {
   }
 
   [[nodiscard]] explicit operator bool() const { return body_ != nullptr; }
-  // Stays where it is as long as anybody has it. Not of none.
+  // The string stays valid while any reference to it exists. This object must not be null.
   [[nodiscard]] const std::string& text() const { return body_->text; }
-  // How much can follow.
+  // Returns how many bytes can be appended without reallocating.
   [[nodiscard]] std::size_t room() const {
     return body_ != nullptr ? body_->text.capacity() - body_->text.size() : 0;
   }
-  // To write behind the text, no more than there is room for; or, as its only user, all of it anew.
+  // The caller may append up to spare_capacity() bytes. It may replace the contents only if it holds the only
+  // reference.
   [[nodiscard]] std::string& writable() { return body_->text; }
   [[nodiscard]] std::size_t users() const { return body_ != nullptr ? body_->users : 0; }
 

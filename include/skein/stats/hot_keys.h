@@ -46,7 +46,7 @@ class TopKeys {
   std::uint64_t heaviest_dropped_ = 0;
 };
 
-// What one command has cost.
+// The CPU time and network bytes used by one command.
 struct CallCost {
   std::uint64_t ticks = 0;
   std::uint64_t bytes_in = 0;
@@ -100,10 +100,10 @@ class HotKeys {
   const UnixMillis started_at;
   const Moment start;
   std::optional<Moment> end;
-  CallCost all;       // All commands with keys.
-  CallCost selected;  // Those in the selected slots.
-  CallCost sampled;   // Those of the selected ones that were sampled.
-  TopKeys by_cpu;     // In ticks.
+  CallCost all;       // The total cost of all commands with keys.
+  CallCost selected;  // The cost of the commands in the selected slots.
+  CallCost sampled;   // The cost of the sampled commands in the selected slots.
+  TopKeys by_cpu;     // The weights are CPU clock ticks.
   TopKeys by_net;
 
  private:

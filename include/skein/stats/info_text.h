@@ -52,10 +52,10 @@ class InfoText {
   // Writes the number of bytes, and a rounded form with a unit as `name`_human.
   void bytes(std::string_view name, std::uint64_t value, const Metric& metric = {});
   void human(std::string_view name, std::uint64_t value);
-  // Writes a word. The metric is 1 if the word is "ok" or "up", and otherwise 0.
+  // Writes a status field. Its metric is 1 if the value is "ok" or "up", and otherwise 0.
   void status(std::string_view name, std::string_view word, const Metric& metric,
               std::string_view labels = {});
-  // Writes a word. The metric is always 1, and has the word as its label `state`.
+  // Writes a string field. Its metric is always 1, and has the string as its `state` label.
   void state(std::string_view name, std::string_view word, const Metric& metric);
   // Writes fields for features that Skein does not have.
   void zeros(std::initializer_list<std::string_view> names) {

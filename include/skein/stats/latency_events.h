@@ -1,4 +1,4 @@
-// What took so long that others had to wait: by event, the latest samples of each (LATENCY).
+// The latency monitor behind the LATENCY command: keeps the most recent latency spikes of each event.
 #pragma once
 
 #include <cstdint>
@@ -19,17 +19,17 @@ class LatencyEvents {
     std::int64_t millis = 0;
   };
   struct Event {
-    std::deque<Sample> samples;  // oldest first, one a second
-    std::int64_t worst = 0;      // since the event was last forgotten
+    std::deque<Sample> samples;  // Oldest first, with at most one sample per second.
+    std::int64_t worst = 0;      // The highest latency in milliseconds since the event was last reset.
   };
 
-  // latency-monitor-threshold: what took less is not kept; 0 keeps nothing.
+  // Sets latency-monitor-threshold. Shorter events are not recorded, and 0 disables the monitor.
   void set_threshold(milliseconds threshold) { threshold_ = threshold; }
   [[nodiscard]] milliseconds threshold() const { return threshold_; }
 
   void add(std::string_view event, microseconds took, UnixMillis at);
   [[nodiscard]] const std::map<std::string, Event, std::less<>>& all() const { return events_; }
-  // False when there was none.
+  // Deletes an event's samples, for LATENCY RESET. Returns false if it had none.
   bool forget(std::string_view event);
 
  private:

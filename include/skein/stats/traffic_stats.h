@@ -24,8 +24,8 @@ class TrafficStats {
   static constexpr std::uint64_t kNoticedBytes = std::uint64_t{256} * 1024;
 
   struct Thresholds {
-    Ticks slow = kOff;           // For SLOWLOG.
-    Ticks latency_event = kOff;  // For LATENCY.
+    Ticks slow = kOff;           // The minimum duration of a SLOWLOG entry.
+    Ticks latency_event = kOff;  // The minimum duration of a LATENCY event.
     std::uint64_t large_request = kOff;
     std::uint64_t large_reply = kOff;
     bool counts_slots = false;

@@ -1,4 +1,4 @@
-// Numbers in bytes of files, lowest byte first, wherever they lie.
+// Unaligned loads and stores of little-endian integers.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +18,11 @@ void store(char* at, T value) {
   std::memcpy(at, &value, sizeof value);
 }
 
-// Of 1 to 8 bytes.
+// Loads a signed integer of 1 to 8 bytes.
 inline std::int64_t load_signed(const char* at, std::size_t width) {
   std::uint64_t bits = 0;
   std::memcpy(&bits, at, width);
-  // The highest of the bytes says the sign.
+  // Sign-extend the value to 64 bits.
   const auto unused = 64 - 8 * width;
   return static_cast<std::int64_t>(bits << unused) >> unused;
 }

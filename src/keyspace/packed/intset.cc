@@ -21,7 +21,7 @@ void store_number(char* numbers, std::size_t index, std::size_t width, std::int6
   std::memcpy(numbers + index * width, &n, width);
 }
 
-// From the end, where the wider numbers do not yet cover those still to be read.
+// Widens all elements in place. It works backwards, so that no element is overwritten before it is read.
 void widen(std::string& intset, std::size_t width, std::size_t wider, std::size_t count) {
   intset.resize(kIntsetHeader + count * wider);
   char* numbers = intset.data() + kIntsetHeader;

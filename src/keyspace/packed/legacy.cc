@@ -8,7 +8,7 @@ namespace skein::packed {
 
 namespace {
 
-// Takes bytes from the front; nothing where there are not so many.
+// A bounds-checked reader whose methods return nullopt if too few bytes remain.
 class Rest {
  public:
   explicit Rest(std::string_view bytes) : bytes_(bytes) {}
@@ -43,7 +43,7 @@ std::optional<Element> text_of(Rest& rest, std::size_t size) {
   return Element{.text = *text};
 }
 
-// Texts say their length in 6, 14 or 32 bits, highest first.
+// Decodes one ziplist element. String lengths are big-endian, with 6, 14 or 32 bits.
 std::optional<Element> read_value(Rest& rest) {
   const auto first = rest.byte();
   if (!first) return std::nullopt;
@@ -68,7 +68,7 @@ std::optional<Element> read_value(Rest& rest) {
     case 0xf0: return number_of(rest, 3);
     case 0xfe: return number_of(rest, 1);
     default:
-      // 0 to 12 in the code itself.
+      // The integers 0 to 12 are stored in the encoding byte itself.
       if (*first < 0xf1 || *first > 0xfd) return std::nullopt;
       return Element{.number = (*first & 0x0f) - 1, .is_number = true};
   }
@@ -77,7 +77,8 @@ std::optional<Element> read_value(Rest& rest) {
 }  // namespace
 
 const char* read_ziplist(std::string_view bytes, const TakeElement& take) {
-  // Size, place of the last element, count; then elements, each behind the size of the one before it.
+  // The header holds the total size, the tail offset and the count. Each element starts with the size of the
+  // previous one.
   constexpr std::size_t kHeader = 10;
   if (bytes.size() < kHeader + 1) return "a ziplist that is too short for its header";
   if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a ziplist has a wrong size in its header";
@@ -121,7 +122,7 @@ const char* read_zipmap(std::string_view bytes, const TakeElement& take) {
     const auto wide = rest.take(4);
     if (!wide) return std::nullopt;
     const std::size_t size = load<std::uint32_t>(wide->data());
-    if (size < 0xfe) return std::nullopt;  // it has a place in one byte
+    if (size < 0xfe) return std::nullopt;  // A length below 254 must use the one-byte form.
     return size;
   };
   std::size_t pairs = 0;
@@ -130,7 +131,7 @@ const char* read_zipmap(std::string_view bytes, const TakeElement& take) {
     const auto field = field_size ? rest.take(*field_size) : std::nullopt;
     if (!field) return kCutMap;
     const auto value_size = length();
-    // Unused bytes behind a value that has become shorter.
+    // This byte counts the padding after the value, left over from a longer value.
     const auto unused = value_size ? rest.byte() : std::nullopt;
     const auto value = unused ? rest.take(*value_size) : std::nullopt;
     if (!value || !rest.take(*unused)) return kCutMap;

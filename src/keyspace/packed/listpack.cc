@@ -15,10 +15,11 @@ namespace skein::packed {
 namespace {
 
 constexpr std::uint8_t kEnd = 0xff;
-// The count's two bytes when there are too many to say.
+// The header's count has this value if the real count does not fit in 16 bits.
 constexpr std::uint16_t kUncounted = 0xffff;
 
-// The text of the number in a listpack of redis's is never kept as text: whoever compares relies on it.
+// Returns the integer that `text` must be encoded as, if any. Searches rely on integers never being stored as
+// strings.
 std::optional<std::int64_t> as_number(std::string_view text) {
   constexpr std::size_t kLongest = 20;
   if (text.empty() || text.size() > kLongest) return std::nullopt;
@@ -26,14 +27,14 @@ std::optional<std::int64_t> as_number(std::string_view text) {
   return parse_int64(text);
 }
 
-// Code and data of an element; how long they are is told by the code alone, but for texts their length.
+// The sizes in bytes of an element's encoding header and of its payload.
 struct Head {
-  std::size_t code;  // bytes before the data
+  std::size_t code;
   std::size_t data;
   [[nodiscard]] std::size_t size() const { return code + data; }
 };
 
-// At most five bytes are looked at.
+// Reads at most five bytes.
 Head read_head(const char* at) {
   const auto first = static_cast<std::uint8_t>(*at);
   if (first < 0x80) return {1, 0};
@@ -45,11 +46,11 @@ Head read_head(const char* at) {
     case 0xf1: return {1, 2};
     case 0xf2: return {1, 3};
     case 0xf3: return {1, 4};
-    default: return {1, 8};  // 0xf4
+    default: return {1, 8};
   }
 }
 
-// Bytes of the length that follows an element of so many, by which a walk goes back.
+// Returns the width of the backlen that follows an element of `size` bytes and allows backward traversal.
 constexpr std::size_t back_size(std::size_t size) {
   if (size <= 127) return 1;
   if (size < 16383) return 2;
@@ -58,7 +59,7 @@ constexpr std::size_t back_size(std::size_t size) {
   return 5;
 }
 
-// `put(bytes, size)` takes what is made, piece by piece.
+// Encodes the backlen of an element of `size` bytes, and passes it to `put(bytes, count)`.
 template <typename Put>
 void put_back(std::size_t size, Put&& put) {
   char bytes[5];
@@ -154,7 +155,7 @@ void put_element(std::int64_t n, Put&& put) {
       bytes[1] = static_cast<char>(bits);
       break;
     default:
-      // 0xf1 to 0xf4: two, three, four and eight bytes.
+      // The encodings 0xf1 to 0xf4 are integers of 2, 3, 4 and 8 bytes.
       bytes[0] = static_cast<char>(size == 9 ? 0xf4 : 0xf1 + (size - 3));
       std::memcpy(bytes + 1, &bits, size - 1);
   }
@@ -211,7 +212,7 @@ namespace {
 
 constexpr std::size_t kTogether = 8;
 
-// Whether the byte at each of so many places, `step` apart, is that at the first.
+// Returns whether `count` bytes that are `step` apart, starting at `first`, are all equal.
 bool is_each(const char* first, std::size_t step, std::size_t places) {
   bool is = true;
   for (std::size_t i = 1; i < places; ++i) is &= first[i * step] == *first;
@@ -220,13 +221,14 @@ bool is_each(const char* first, std::size_t step, std::size_t places) {
 
 }  // namespace
 
-// Side by side elements often have one size. Whether they have is seen at each place where one would begin
-// then, without waiting for what stands at the place before.
+// Adjacent elements often have the same size, so try to skip eight at once by comparing the encoding bytes at
+// the predicted offsets. The CPU can do these loads in parallel, unlike those of a sequential walk.
 const char* skip(const char* at, std::size_t count, const char* limit) {
   for (; count >= kTogether; count -= kTogether) {
     const std::size_t size = size_at(at);
     const auto first = static_cast<std::uint8_t>(*at);
-    const bool tells_size = first < 0xe0 || first > 0xf0;  // long texts say it behind the first byte
+    // The first byte determines the size, except for strings of 64 bytes or more.
+    const bool tells_size = first < 0xe0 || first > 0xf0;
     if (tells_size && static_cast<std::size_t>(limit - at) >= kTogether * size &&
         is_each(at, size, kTogether)) {
       at += kTogether * size;
@@ -325,11 +327,11 @@ const char* check_listpack(std::string_view bytes) {
     if (needed > left) return "a listpack has a truncated element";
     const std::size_t size = read_head(bytes.data() + at).size();
     if (size > left || size + back_size(size) > left) return "a listpack has a truncated element";
-    // A walk from the end has to meet the same elements.
+    // The backlen must match, so that backward traversal finds the same elements.
     if (size_before(bytes.data() + at + size + back_size(size)) != size + back_size(size)) {
       return "a listpack has a wrong back-length";
     }
-    // Whoever looks for it looks for a number.
+    // Reject an integer that is encoded as a string, because searches would not find it.
     if (const Element element = read_element(bytes.data() + at);
         !element.is_number && parse_int64(element.text))
       return "a listpack has an integer encoded as a string";
@@ -342,7 +344,8 @@ const char* check_listpack(std::string_view bytes) {
 
 namespace {
 
-// How an ambiguous backlen starts in each form. All its other bytes are 0xff.
+// The first bytes of a backlen whose width differs between servers (see listpack.h), in each form. The
+// remaining bytes are 0xff.
 constexpr std::string_view kPaddedStart{"\0\xff", 2};
 constexpr std::string_view kMinimalStart = "\x7f";
 
@@ -402,10 +405,11 @@ std::string_view with_minimal_backlens(std::string_view listpack, std::string& s
 }
 
 bool has_twins(const Listpack& list, std::size_t step, std::uint64_t hash_seed) {
-  // Grows with those that differ: a long row of equal ones takes no memory.
-  std::vector<std::uint32_t> places(64);  // a power of two, half of them 0, where the header stands
+  // An open-addressing set of element offsets, in which 0 marks a free slot. Its size is a power of two, and
+  // doubles when it is half full.
+  std::vector<std::uint32_t> places(64);
   std::size_t count = 0;
-  // Where a text stands or belongs.
+  // Returns the slot that holds `text`, or the free slot where it would be inserted.
   const auto slot_of = [&](std::string_view text) {
     Element::Scratch scratch;
     std::size_t slot = hash_key(text, hash_seed) & (places.size() - 1);

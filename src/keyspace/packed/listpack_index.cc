@@ -8,7 +8,7 @@ namespace skein::packed {
 
 namespace {
 
-// Listpacks are short: texts chosen to meet cost no more than a search without the index.
+// No seed is needed: listpacks are short, and crafted collisions only make a lookup as slow as a linear scan.
 std::uint32_t hash_of(std::string_view text) { return static_cast<std::uint32_t>(hash_key(text, 0)); }
 
 }  // namespace

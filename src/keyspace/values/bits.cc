@@ -16,7 +16,7 @@ std::uint64_t load(const char* at) {
 
 template <typename Count>
 std::uint64_t count_words(const char* at, std::size_t words, Count count) {
-  // Four sums, so that none waits for another.
+  // Four independent accumulators let the CPU run the additions in parallel.
   std::uint64_t sums[4] = {};
   for (; words >= 4; words -= 4, at += 32) {
     for (int i = 0; i < 4; ++i) sums[i] += count(load(at + 8 * i));
@@ -31,7 +31,7 @@ std::uint64_t count_anywhere(const char* at, std::size_t words) {
 }
 
 #if defined(__x86_64__)
-// The instruction is missing on processors before 2008 alone, but compilers may not assume it.
+// POPCNT is not part of baseline x86-64, so this variant is selected at run time.
 [[gnu::target("popcnt")]] std::uint64_t count_by_instruction(const char* at, std::size_t words) {
   std::uint64_t sums[4] = {};
   for (; words >= 4; words -= 4, at += 32) {
@@ -56,9 +56,10 @@ std::uint64_t count_whole(std::string_view bytes) {
   return sum;
 }
 
-// Past the blocks that are all `fill`, from a whole byte on.
+// Skips 64-byte blocks in which every word equals `fill`, and returns the new bit position. `first` must be
+// byte-aligned.
 std::uint64_t skip_equal(std::string_view bytes, std::uint64_t fill, std::uint64_t first, std::uint64_t end) {
-  constexpr std::uint64_t kBlock = 64;  // bytes
+  constexpr std::uint64_t kBlock = 64;
   for (; first + kBlock * 8 <= end; first += kBlock * 8) {
     const char* const at = bytes.data() + first / 8;
     std::uint64_t differing = 0;
@@ -90,7 +91,7 @@ std::optional<std::uint64_t> find_bit(std::string_view bytes, bool value, std::u
   while (first < end) {
     if (first % 8 == 0) first = skip_equal(bytes, flip, first, end);
     if (first == end) break;
-    // Up to the next byte, then word by word, then what is left.
+    // Read up to the next byte boundary first, and then up to 64 bits at a time.
     const std::uint64_t left = end - first;
     const auto step =
         static_cast<unsigned>(std::min<std::uint64_t>(first % 8 != 0 ? 8 - first % 8 : 64, left));
@@ -121,7 +122,7 @@ std::uint64_t read_bits(std::string_view bytes, std::uint64_t first, unsigned co
 
 void write_bits(char* bytes, std::uint64_t first, unsigned count, std::uint64_t value) {
   while (count > 0) {
-    // As many as lie in one byte, the last ones first.
+    // Write the bits that fall into one byte, working backwards from the end of the range.
     const std::uint64_t last = first + count - 1;
     const unsigned below = 7 - static_cast<unsigned>(last % 8);
     const unsigned here = std::min(count, 8 - below);

@@ -15,13 +15,14 @@ void ExpiryQueue::insert(Item item) {
   ++size_;
   auto run = runs_.lower_bound(item);
   if (run == runs_.end()) {
-    // Things lie at lower addresses than this one.
+    // The last run's upper bound is a sentinel that sorts after every real item.
     const Item last{UnixMillis{INT64_MAX},
                     reinterpret_cast<const void*>(UINTPTR_MAX)};  // NOLINT(performance-no-int-to-ptr)
     run = runs_.emplace_hint(run, last, std::vector<Item>());
   }
   if (auto& full = run->second; std::ssize(full) == kItemsInRun) {
-    // Most items come at the end, and then the run that is left behind gets no more.
+    // Split the last run unevenly, because most items are appended, so its lower part is unlikely to grow
+    // again.
     const bool is_last = std::next(run) == runs_.end();
     const auto split = full.begin() + (is_last ? kItemsInRun * 7 / 8 : kItemsInRun / 2);
     const auto lower = runs_.emplace_hint(run, *(split - 1), std::vector<Item>(full.begin(), split));
@@ -29,7 +30,7 @@ void ExpiryQueue::insert(Item item) {
     if (!Earlier{}(lower->first, item)) run = lower;
   }
   auto& items = run->second;
-  // Doubling would pass what a run may hold.
+  // Reserve explicitly, because the vector's doubling would exceed the maximum size of a run.
   if (items.size() == items.capacity() && std::ssize(items) > kItemsInRun / 2) items.reserve(kItemsInRun);
   items.insert(std::upper_bound(items.begin(), items.end(), item, Earlier{}), item);
 }
@@ -67,7 +68,7 @@ std::size_t ExpiryQueue::count_before(UnixMillis time) const {
 }
 
 std::size_t ExpiryQueue::memory() const {
-  constexpr std::size_t kNode = 80;  // of the map
+  constexpr std::size_t kNode = 80;  // The approximate size of a std::map node.
   return sizeof *this + runs_.size() * kNode + size_ * sizeof(Item) * 5 / 4;
 }
 

@@ -6,7 +6,8 @@
 
 namespace skein {
 
-// A byte says how wide the two sizes behind it are, and whether the field expires.
+// The first byte holds two flags: whether the two lengths that follow take 8 bytes each instead of 1, and
+// whether the field has a TTL.
 class FieldTable::Record {
  public:
   static Record* create(std::string_view name, std::string_view value, std::optional<UnixMillis> expiry) {
@@ -40,7 +41,8 @@ class FieldTable::Record {
     const Sizes sizes = read_sizes();
     return allocation_size(size_for(wide_ != 0, expires_ != 0, sizes.name, sizes.value));
   }
-  // False when it does not fit where the old one was, or leaves too much unused.
+  // Overwrites the value in place. Returns false if the record has a TTL, needs 8-byte lengths, or would
+  // change its allocator size class.
   bool set_value(std::string_view value) {
     const Field old = field();
     if (wide_ != 0 || expires_ != 0 || value.size() > 0xff) return false;
@@ -149,8 +151,8 @@ bool FieldTable::erase(std::string_view name) {
   return true;
 }
 
-// A bucket by chance, and of it a place by chance among more than nearly any has: whoever shares a bucket is
-// then picked no less often than who has one alone.
+// Uses rejection sampling: picks a random bucket and a random index in it, and retries if the bucket has
+// fewer records. Fields in crowded buckets are therefore as likely to be chosen as any others.
 FieldTable::Field FieldTable::pick(Random& random) const {
   constexpr std::size_t kPlaces = 24;
   for (;;) {
@@ -199,7 +201,7 @@ std::uint64_t FieldTable::scan(std::uint64_t cursor, const std::function<void(co
 std::uint64_t FieldTable::scan_some(std::uint64_t cursor, std::size_t count,
                                     const std::function<void(const Field&)>& visit) const {
   std::size_t seen = 0;
-  // Ten looks for each that is asked for, as redis.
+  // As in Redis, take at most ten steps per requested field.
   std::size_t looks = count > SIZE_MAX / 10 ? SIZE_MAX : count * 10;
   const std::function<void(const Field&)> counted = [&](const Field& field) {
     ++seen;

@@ -9,7 +9,7 @@ namespace skein::geo {
 
 namespace {
 
-constexpr unsigned kSteps = 26;  // bits of each coordinate
+constexpr unsigned kSteps = 26;  // The number of bits per coordinate.
 constexpr double kEarthRadius = 6372797.560856;
 constexpr double kHalfEquator = 20037726.37;
 
@@ -23,14 +23,14 @@ constexpr Span kLatitudes{-85.05112878, 85.05112878};
 double radians(double degrees) { return degrees * (std::numbers::pi / 180); }
 double degrees(double radians) { return radians / (std::numbers::pi / 180); }
 
-// A cell of the map when each side is halved `steps` times.
+// A cell in a grid that divides the map into 2^steps columns and rows.
 struct Cell {
-  std::uint32_t x = 0;  // by longitude
+  std::uint32_t x = 0;  // x is the longitude index, and y the latitude index.
   std::uint32_t y = 0;
   unsigned steps = 0;
 };
 
-// Puts a zero behind each bit.
+// Moves bit i to bit 2i, so that two coordinates can be interleaved.
 std::uint64_t spread(std::uint64_t bits) {
   bits = (bits | bits << 16) & 0x0000FFFF0000FFFF;
   bits = (bits | bits << 8) & 0x00FF00FF00FF00FF;
@@ -64,8 +64,8 @@ Span span_of(std::uint32_t place, Span all, unsigned steps) {
 Span longitudes_of(Cell cell) { return span_of(cell.x, kLongitudes, cell.steps); }
 Span latitudes_of(Cell cell) { return span_of(cell.y, kLatitudes, cell.steps); }
 
-// East of the last cell is the first one. What lies on the map's very edge has a cell beyond it, and only who
-// moves comes back.
+// Returns the cell at offset (x, y), wrapping around the map. A coordinate with offset 0 is not wrapped,
+// because a point exactly on the map's upper edge has an index one past the last cell.
 Cell moved(Cell cell, int x, int y) {
   const std::uint32_t mask = (std::uint32_t{1} << cell.steps) - 1;
   if (x != 0) cell.x = (cell.x + static_cast<std::uint32_t>(x)) & mask;
@@ -73,7 +73,7 @@ Cell moved(Cell cell, int x, int y) {
   return cell;
 }
 
-// The smallest cells of which nine cover what lies so far around.
+// Estimates the finest precision at which a 3x3 block of cells covers the given radius.
 unsigned steps_for(double metres, double latitude) {
   if (metres == 0) return kSteps;
   int steps = 1;
@@ -88,7 +88,7 @@ unsigned steps_for(double metres, double latitude) {
   return static_cast<unsigned>(std::clamp(steps, 1, static_cast<int>(kSteps)));
 }
 
-// The degrees around the centre within which the area lies.
+// The bounding box of a search area, in degrees.
 struct Bounds {
   Span longitudes;
   Span latitudes;
@@ -109,8 +109,8 @@ Bounds bounds_of(const Area& area) {
   return {{longitude - across, longitude + across}, {latitude - up, latitude + up}};
 }
 
-// The same with what is always needed of the first point worked out before: its latitude in radians, and the
-// cosine of that.
+// Returns the haversine distance. The first point's `latitude`, in radians, and its `cosine` are precomputed
+// by the caller.
 double distance(double longitude, double latitude, double cosine, Point to) {
   const double upper = radians(to.latitude);
   const double across = std::sin((radians(to.longitude) - radians(longitude)) / 2);
@@ -119,7 +119,8 @@ double distance(double longitude, double latitude, double cosine, Point to) {
   return 2 * kEarthRadius * std::asin(std::sqrt(up * up + cosine * std::cos(upper) * across * across));
 }
 
-// Whether the way from the point to the east crosses an odd number of sides.
+// Tests by ray casting: a point is inside the polygon if a ray going east from it crosses an odd number of
+// edges.
 bool is_within(const std::vector<Point>& corners, Point point) {
   bool is_odd = false;
   Point before = corners.back();
@@ -135,7 +136,8 @@ bool is_within(const std::vector<Point>& corners, Point point) {
   return is_odd;
 }
 
-// Nobody is farther than by latitude alone, but for what rounding does to two ways of working it out.
+// A point is rejected early if its north-south distance alone exceeds the radius. This factor allows for
+// rounding errors in that test.
 constexpr double kRoundedUp = 1 + 1e-9;
 
 }  // namespace
@@ -157,7 +159,7 @@ Point decode(std::uint64_t code) {
 
 std::string text_of(Point point) {
   constexpr char kLetters[] = "0123456789bcdefghjkmnpqrstuvwxyz";
-  constexpr int kTold = 10;  // of eleven: the last would need bits that there are not
+  constexpr int kTold = 10;  // 52 bits fill only ten characters, so the eleventh is always '0'.
   const std::uint64_t bits = bits_of(cell_at(point, kSteps, {-90, 90}));
   std::string text;
   for (int i = 1; i <= kTold; ++i) text += kLetters[bits >> (2 * kSteps - 5 * static_cast<unsigned>(i)) & 31];
@@ -185,7 +187,7 @@ Area polygon_of(std::vector<Point> corners) {
     for (const double latitude : {up.least, up.most})
       area.radius = std::max(area.radius, distance(area.centre, {longitude, latitude}));
   }
-  // The mean of corners around a pole lies beyond the map, where there is no cell.
+  // The center of a polygon around a pole can be outside the latitude range of geohashes.
   area.centre.latitude = std::clamp(area.centre.latitude, kLatitudes.least, kLatitudes.most);
   area.corners = std::move(corners);
   return area;
@@ -216,7 +218,8 @@ Cover cover(const Area& area) {
   const Bounds bounds = bounds_of(area);
   unsigned steps = steps_for(reach, area.centre.latitude);
   Cell centre = cell_at(area.centre, steps);
-  // The neighbours of a cell that the centre is near to may end too early.
+  // If the center is near the edge of its cell, the neighboring cells may not cover the area. Use larger
+  // cells in that case.
   const bool is_short = latitudes_of(moved(centre, 0, 1)).most < bounds.latitudes.most ||
                         latitudes_of(moved(centre, 0, -1)).least > bounds.latitudes.least ||
                         longitudes_of(moved(centre, 1, 0)).most < bounds.longitudes.most ||
@@ -239,7 +242,7 @@ Cover cover(const Area& area) {
     if (!is_needed(x, y)) continue;
     const std::uint64_t bits = bits_of(moved(centre, x, y));
     const CodeRange range{bits << shift, (bits + 1) << shift};
-    // Of few cells neighbours may be the same.
+    // In a very coarse grid, two neighbors can wrap around to the same cell.
     if (cover.count > 0 && cover.ranges[cover.count - 1].first == range.first) continue;
     cover.ranges[cover.count++] = range;
   }

@@ -19,9 +19,9 @@ constexpr unsigned kIndexBits = 14;
 constexpr unsigned kRestBits = 64 - kIndexBits;
 constexpr unsigned kRegisterBits = 6;
 constexpr std::size_t kDenseSize = kHead + kRegisters * kRegisterBits / 8;
-constexpr std::uint8_t kMostInRun = 32;  // a run has five bits for its value
+constexpr std::uint8_t kMostInRun = 32;  // The sparse VAL opcode has five bits for the register value.
 
-// MurmurHash64A, by which redis chooses registers.
+// MurmurHash64A with Redis's seed, so that elements map to the same registers as in Redis.
 std::uint64_t hash_element(std::string_view element) {
   constexpr std::uint64_t kSeed = 0xadc83b19;
   constexpr std::uint64_t kFactor = 0xc6a4a7935bd1e995;
@@ -45,16 +45,17 @@ std::uint64_t hash_element(std::string_view element) {
 
 std::uint8_t byte_at(std::string_view bytes, std::size_t at) { return static_cast<std::uint8_t>(bytes[at]); }
 
-// Neighbouring registers of one value: 00nnnnnn and 01nnnnnn nnnnnnnn are zeros, 1vvvvvnn is a value.
+// A decoded sparse opcode, which describes a run of equal registers: ZERO (00nnnnnn), XZERO (01nnnnnn
+// nnnnnnnn) or VAL (1vvvvvnn).
 struct Run {
   std::uint8_t value;
   std::size_t registers;
   std::size_t bytes;
 };
-constexpr std::size_t kLongestZeros = 64;  // with one byte
+constexpr std::size_t kLongestZeros = 64;  // The longest run that the one-byte ZERO opcode can encode.
 constexpr std::size_t kLongestValues = 4;
 
-// None has no bytes: it is cut.
+// Decodes the opcode at offset `at`. The result has `bytes` == 0 if the opcode is truncated.
 Run run_at(std::string_view bytes, std::size_t at) {
   const std::uint8_t head = byte_at(bytes, at);
   if ((head & 0x80U) != 0) return {static_cast<std::uint8_t>((head >> 2 & 0x1FU) + 1), (head & 3U) + 1U, 1};
@@ -76,12 +77,12 @@ void append_run(std::string& to, std::uint8_t value, std::size_t registers) {
   }
 }
 
-// The run that has a register.
+// The location of the run that contains a given register.
 struct Found {
-  Run run{0, 0, 0};  // without bytes: there is none
+  Run run{0, 0, 0};  // `run.bytes` is 0 if no run contains the register.
   std::size_t at = 0;
-  std::size_t before = 0;  // where the one in front begins, or itself
-  std::size_t first = 0;   // register
+  std::size_t before = 0;  // The offset of the previous run, or of this run if it is the first.
+  std::size_t first = 0;   // The index of the run's first register.
 };
 Found find_run(std::string_view bytes, std::size_t index) {
   Found found{.at = kHead, .before = kHead};
@@ -96,8 +97,8 @@ Found find_run(std::string_view bytes, std::size_t index) {
   return found;
 }
 
-// Neighbours of one value become one run where it is long enough. Redis looks at five runs from the one in
-// front of the change on, and so must we: the bytes would differ.
+// Merges adjacent VAL opcodes with the same value if the result fits in one opcode. To produce the same bytes
+// as Redis, it examines only five opcodes, starting with the one before the change.
 void join_runs(std::string& bytes, std::size_t at) {
   for (int looks = 5; looks > 0 && at < bytes.size(); --looks) {
     const Run run = run_at(bytes, at);
@@ -115,11 +116,12 @@ void join_runs(std::string& bytes, std::size_t at) {
   }
 }
 
-// Calls `take(index, value)` for all registers. False when it is damaged.
+// Calls `take(index, value)` for each register, but skips the zeros of a sparse value. Returns false if the
+// data is corrupt.
 template <typename Take>
 bool each_register(std::string_view bytes, Take&& take) {
   if (!is_sparse(bytes)) {
-    // Four registers lie in three bytes, the lowest bits first.
+    // Three bytes hold four 6-bit registers, least significant bits first.
     const char* at = bytes.data() + kHead;
     for (std::size_t i = 0; i < kRegisters; i += 4, at += 3) {
       const std::uint32_t four = static_cast<std::uint8_t>(at[0]) |
@@ -143,7 +145,7 @@ bool each_register(std::string_view bytes, Take&& take) {
 }
 
 // The two series of Ertl's estimator ("New cardinality estimation algorithms for HyperLogLog sketches",
-// 2017), summed until nothing is added.
+// 2017), summed until they converge.
 double sigma(double x) {
   if (x == 1) return std::numeric_limits<double>::infinity();
   double sum = x;
@@ -244,7 +246,7 @@ bool make_dense(std::string& bytes) {
     raise_dense(dense.data(), {index, value});
   });
   if (!is_sound) return false;
-  dense.replace(0, kHead, head);  // the estimate is as good as before
+  dense.replace(0, kHead, head);  // Restore the cached estimate, which raise_dense marked as stale.
   bytes = std::move(dense);
   return true;
 }
@@ -257,7 +259,7 @@ bool merge(Registers& into, std::string_view bytes) {
 
 std::uint64_t estimate(const Registers& registers) {
   std::array<int, 64> histogram{};
-  // Most of those that have seen little are 0.
+  // Test eight registers at once, because most are zero at low cardinalities.
   for (std::size_t i = 0; i < kRegisters; i += sizeof(std::uint64_t)) {
     std::uint64_t eight = 0;
     std::memcpy(&eight, &registers[i], sizeof eight);

@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::size_t kFirstCapacity = 256;
 
-// A smaller buffer is not worth compressing, and a large element would take too long each time it is asked
-// for.
+// Only buffers in this size range are compressed. Smaller ones save too little, and larger ones would be too
+// slow to decompress on each read.
 constexpr std::size_t kLeastCompressed = 48;
 constexpr std::size_t kMostCompressed = 65536;
 
@@ -130,7 +130,8 @@ void List::insert(std::size_t index, std::string_view text) {
   std::size_t at = place.buffer;
   std::size_t offset = static_cast<std::size_t>(place.at - buffers_[at].memory) - buffers_[at].begin;
   if (!has_room(buffers_[at], size)) {
-    // The elements behind the place go to a buffer of their own, and the new element goes where it fits.
+    // The buffer is full, so split it at the insertion point. Append the element to the buffer before that
+    // point, or give it a new buffer if it does not fit.
     if (offset > 0) {
       Buffer& left = buffers_[at];
       const std::size_t moved = left.size() - offset;
@@ -142,7 +143,7 @@ void List::insert(std::size_t index, std::string_view text) {
       left.count -= right.count;
       buffers_.insert(at + 1, right);
     } else {
-      --at;  // there is one, as the list's head was pushed to
+      --at;  // A previous buffer exists, because index 0 was handled above.
       decompress(buffers_[at]);
       offset = buffers_[at].size();
     }
@@ -181,7 +182,7 @@ void List::erase(std::size_t index, std::size_t count) {
   compress_middle(changed);
 }
 
-// From the nearer end.
+// Searches from the nearer end of the list.
 std::pair<std::size_t, std::size_t> List::locate(std::size_t index) const {
   if (index < size_ / 2) {
     std::size_t buffer = 0;
@@ -189,7 +190,7 @@ std::pair<std::size_t, std::size_t> List::locate(std::size_t index) const {
     return {buffer, index};
   }
   std::size_t buffer = buffers_.size() - 1;
-  std::size_t behind = size_ - index;  // elements from there on
+  std::size_t behind = size_ - index;  // The number of elements from `index` to the tail.
   for (; behind > buffers_[buffer].count; --buffer) behind -= buffers_[buffer].count;
   return {buffer, buffers_[buffer].count - behind};
 }
@@ -239,7 +240,8 @@ bool List::step_back(Place& place) const {
 
 List::Buffer List::create(std::size_t capacity, std::size_t begin) {
   const std::size_t whole = allocation_size(capacity);
-  // Room behind what was asked for is in front of a buffer that grows that way.
+  // The allocator may round the capacity up. A buffer that grows towards the head starts at the real end, so
+  // that it can use the extra space.
   const auto from = static_cast<std::uint32_t>(begin == capacity ? whole : begin);
   return {static_cast<char*>(allocate(whole)), from, from, static_cast<std::uint32_t>(whole), 0};
 }
@@ -248,7 +250,7 @@ void List::release_memory(const Buffer& buffer) { release(buffer.memory, buffer.
 
 void List::reallocate(Buffer& buffer, std::size_t capacity, std::size_t begin) {
   Buffer fresh = create(capacity, 0);
-  // Counted from the end, which may be farther than was asked for.
+  // If the buffer grows towards the head, put any extra space from the allocator's rounding before the data.
   if (begin > 0) begin += fresh.capacity - capacity;
   std::memcpy(fresh.memory + begin, buffer.memory + buffer.begin, buffer.size());
   fresh.begin = static_cast<std::uint32_t>(begin);
@@ -264,7 +266,7 @@ char* List::open(Buffer& buffer, std::size_t offset, std::size_t size) const {
   const std::size_t room = forwards ? buffer.capacity - buffer.end : buffer.begin;
   if (room < size) {
     const std::size_t needed = buffer.size() + size;
-    // Half as much again, but no more than a buffer may hold.
+    // Grow by 50%, up to the buffer size limit.
     const std::size_t capacity = std::max(needed, std::min(needed + needed / 2, limits_.bytes));
     reallocate(buffer, capacity, forwards ? 0 : capacity - buffer.size());
   }
@@ -339,7 +341,7 @@ void List::compress_middle(std::size_t changed) {
   };
   compress_inner(plain);
   compress_inner(all - 1 - plain);
-  // A change splits a buffer in three at most.
+  // An edit splits a buffer into at most three, so only its neighbors need checking.
   for (std::size_t i = changed - std::min<std::size_t>(changed, 1); i <= changed + 2; ++i) compress_inner(i);
 }
 

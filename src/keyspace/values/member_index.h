@@ -1,9 +1,8 @@
-// Finds the leaf a member lies in by the member's hash: a byte of the hash and the leaf's number, five bytes
-// a member.
+// A hash index from a sorted set member to the B+ tree leaf that holds it. Each slot has five bytes: a tag
+// (one byte of the hash) and the leaf's ID.
 //
-// A linear hash table, as bucket_table.h, whose slots are too small to lead to the member itself: where a
-// bucket is split, the owner is asked for the hashes of members again, by leaf and tag. Members of one leaf
-// that share bucket and tag have equal slots, of which any may stand for any.
+// The table uses linear hashing, like bucket_table.h. Slots store neither the member nor its full hash, so a
+// bucket split gets the hashes from a callback. Slots with the same bucket, tag and leaf are interchangeable.
 #pragma once
 
 #include <algorithm>
@@ -34,7 +33,7 @@ class MemberIndex {
     for (std::size_t i = 0; i < heads_.size(); ++i) heads_[i].free_chain();
   }
 
-  // Tries the leaves that may have a member with this hash, until `is_there` says yes.
+  // Calls `contains` for each leaf that may hold a member with this hash, until it returns true.
   template <typename IsThere>
   bool find(std::uint64_t hash, IsThere&& is_there) const {
     if (heads_.size() == 0) return false;
@@ -49,8 +48,9 @@ class MemberIndex {
     if (heads_.size() != 0) __builtin_prefetch(&head(hash));
   }
 
-  // The member lies in its leaf already. `hash_of(leaf, tag, is_wanted, nth)` gives the hash of the nth
-  // member in a leaf that has this tag and whose hash is wanted; `leaf_at(leaf)` says where that one lies.
+  // Indexes a member that is already in its leaf. The callbacks are used to split a bucket: `hash_of(leaf,
+  // tag, is_wanted, nth)` returns the hash of the leaf's nth member that has this tag and whose hash
+  // satisfies `is_wanted`, and `leaf_at(leaf)` returns the leaf's address for prefetching.
   template <typename HashOf, typename LeafAt>
   void insert(std::uint64_t hash, LeafId leaf, HashOf&& hash_of, LeafAt&& leaf_at) {
     if (heads_.size() == 0) heads_.push().clear();
@@ -65,14 +65,15 @@ class MemberIndex {
     --size_;
     if (heads_.size() > 1 && size_ * 8 < heads_.size() * kLoad * 5) merge_one();
   }
-  // The member has moved to another leaf.
+  // Records that a member has moved to another leaf.
   void move(std::uint64_t hash, LeafId from, LeafId to) {
     auto [bucket, i] = place(head(hash), tag_of(hash), from);
     bucket->leaves[i] = to;
   }
 
-  // One step of a scan, with the guarantee of BucketTable::scan_step: hands out tag and leaf of each member
-  // in the places at `cursor`, with a test for their hashes; returns the next cursor, 0 at the end.
+  // Runs one scan step with the same guarantees as SCAN. Calls `visit(leaf, tag, is_wanted, nth)` for each
+  // slot in the buckets at `cursor`; the arguments identify a member as in insert(). Returns the next cursor,
+  // or 0 at the end.
   template <typename Visit>
   std::uint64_t scan_step(std::uint64_t cursor, Visit&& visit) const {
     if (heads_.size() == 0) return 0;
@@ -108,7 +109,8 @@ class MemberIndex {
   [[nodiscard]] std::size_t allocations() const { return heads_.pages() + chained_; }
 
  private:
-  // Twelve slots in a line; the last two are a pointer to the next one where there are more.
+  // One cache line with twelve slots. If the bucket overflows, the last two slots hold a pointer to the next
+  // bucket.
   struct Bucket {
     static constexpr unsigned kSlots = 12;
     std::uint16_t used;
@@ -125,7 +127,7 @@ class MemberIndex {
       std::memcpy(&bucket, &leaves[kSlots - 2], sizeof bucket);
       return bucket;
     }
-    // Slots whose tag is this one, and now and then one that is not.
+    // Returns a bit mask of the used slots with this tag. It may include false positives.
     [[nodiscard]] unsigned matches(std::uint8_t tag) const {
       std::uint64_t low;
       std::uint32_t high;
@@ -142,7 +144,7 @@ class MemberIndex {
       leaves[i] = leaf;
       return true;
     }
-    // Into the chain that begins here. How much longer it is.
+    // Inserts into the chain that starts at this bucket. Returns the number of overflow buckets allocated.
     std::size_t put(std::uint8_t tag, LeafId leaf) {
       std::size_t longer = 0;
       for (Bucket* bucket = this; !bucket->put_here(tag, leaf); bucket = bucket->next()) {
@@ -160,7 +162,7 @@ class MemberIndex {
       used &= 0x3ff;
       chained = 1;
     }
-    // How long it was.
+    // Frees the overflow buckets, and returns their number.
     std::size_t free_chain() const {
       std::size_t count = 0;
       for (Bucket* bucket = next(); bucket != nullptr; ++count) {
@@ -172,8 +174,8 @@ class MemberIndex {
     }
 
    private:
-    // A bit for each byte that is `tag`, from the lowest on. One above a byte that is may be set though it is
-    // not.
+    // Returns a mask in which bit i is set if byte i of `word` equals `tag`. The byte after a match can be a
+    // false positive.
     static unsigned equal_bytes(std::uint64_t word, std::uint8_t tag) {
       constexpr std::uint64_t kOnes = 0x0101010101010101;
       word ^= kOnes * tag;
@@ -183,7 +185,8 @@ class MemberIndex {
   };
   static_assert(sizeof(Bucket) == kCacheLine);
 
-  // Members a bucket on average. More of them put too many behind a second line.
+  // The maximum average number of members per bucket. A higher load would put too many in overflow buckets,
+  // which cost another cache miss.
   static constexpr std::size_t kLoad = 9;
 
   [[nodiscard]] int low_bits() const { return static_cast<int>(std::bit_width(heads_.size())) - 1; }
@@ -209,7 +212,8 @@ class MemberIndex {
     return {};
   }
 
-  // With each slot the number of equal ones before it.
+  // Calls `each(tag, leaf, nth)` for every used slot of a chain. `nth` counts the earlier slots with the same
+  // tag and leaf.
   template <typename Each>
   static void each_in(const Bucket& first, Each&& each) {
     for (const Bucket* bucket = &first; bucket != nullptr; bucket = bucket->next()) {
@@ -230,7 +234,8 @@ class MemberIndex {
     }
   }
 
-  // Puts what is in one chain into another, or packs it into its own.
+  // Moves all slots from the chain `first` to the chain `into`. If they are the same, this compacts the
+  // chain.
   void drain(Bucket& first, Bucket& into) {
     const Bucket copy = first;
     first.clear();
@@ -251,7 +256,8 @@ class MemberIndex {
       for (unsigned used = bucket->used; used != 0; used &= used - 1)
         __builtin_prefetch(leaf_at(bucket->leaves[std::countr_zero(used)]));
     }
-    // Asked before the table is larger: by then index_of no longer finds who belongs to the old bucket.
+    // Partition the slots before growing the table, while index_of() still maps all of them to the old
+    // bucket.
     Bucket moving;
     Bucket staying;
     moving.clear();

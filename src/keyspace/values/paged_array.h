@@ -1,5 +1,5 @@
-// An array that grows and shrinks at its end, a page at a time, and never moves what is in it but for the
-// first page, which begins small: no call pays for the size it has reached.
+// An array that grows and shrinks one page at a time, so that a push never copies the whole array. Only the
+// first page, which starts small, is reallocated as it grows.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace skein {
 
-// `T` needs no construction. A page is a multiple of a cache line.
+// `T` must not need a constructor, and a page's size must be a multiple of the cache line size.
 template <typename T, std::size_t kPage>
 class PagedArray {
  public:
@@ -25,7 +25,7 @@ class PagedArray {
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] T& operator[](std::size_t i) const { return page(i / kPage)[i % kPage]; }
 
-  // As it was left there, or not initialized.
+  // Appends an uninitialized element and returns it.
   T& push() {
     if (pages_ == 1 && first_room_ < kPage) {
       if (size_ == first_room_) enlarge_first();
@@ -34,7 +34,8 @@ class PagedArray {
     }
     return (*this)[size_++];
   }
-  // A page to spare is kept, so that a size that swings around an edge does not allocate each time.
+  // Keeps one spare page, so that alternating push() and pop() at a page boundary does not allocate each
+  // time.
   void pop() {
     --size_;
     if (size_ + 2 * kPage <= pages_ * kPage || size_ == 0) drop_page();
@@ -55,7 +56,7 @@ class PagedArray {
   }
 
  private:
-  // Pages are listed in books, so that not even their list is ever long to copy.
+  // Page pointers are stored in groups of limited size, so that adding a page never copies a long vector.
   using Book = std::vector<T*>;
   static constexpr std::size_t kBook = 512;
   static constexpr std::size_t kPageBytes = kPage * sizeof(T);
@@ -86,7 +87,7 @@ class PagedArray {
 
   std::vector<Book> books_;
   std::size_t pages_ = 0;
-  std::size_t first_room_ = 0;  // of the first page
+  std::size_t first_room_ = 0;  // The capacity of the first page, in elements.
   std::size_t size_ = 0;
 };
 

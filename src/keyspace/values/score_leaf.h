@@ -1,10 +1,10 @@
-// Some members of a sorted set in their order, with their scores, in one allocation.
+// A leaf of the sorted set's B+ tree. It holds consecutive members and their scores in one allocation:
 //
-//   header | scores | offsets of records | a byte of each member's hash | free | records
+//   header | scores | record offsets | tags (one hash byte per member) | free space | records
 //
-// Scores lie side by side, so that a search reads a line or two of them; records (a byte of length and the
-// member, or a pointer to a long one) lie in no order. The arrays have room for some members more than there
-// are.
+// The three arrays are in sort order and have some spare capacity. Scores are contiguous, so that a search
+// touches few cache lines. Records are unordered; each is a length byte and the member, or a pointer to a
+// long member.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct ScoreNode;
 
 struct ScoreLeaf {
   static constexpr std::size_t kBytes = 2048;
-  // The only leaf of a small set may have less.
+  // A tree's first leaf starts at this size, and doubles until it reaches kBytes.
   static constexpr std::size_t kFirstBytes = 256;
   static constexpr unsigned kMost = 128;
 
@@ -39,7 +39,7 @@ struct ScoreLeaf {
     leaf->clear();
     return leaf;
   }
-  // Long members stay with whoever has their records.
+  // Does not free separately allocated long members, because their records may have moved to another leaf.
   static void destroy(ScoreLeaf* leaf) { release(leaf, leaf->capacity_); }
   void clear() {
     count = slots_ = 0;
@@ -51,7 +51,7 @@ struct ScoreLeaf {
   void set_score(unsigned i, double score) { scores()[i] = score; }
   [[nodiscard]] std::uint8_t tag(unsigned i) const { return tags()[i]; }
   [[nodiscard]] std::string_view member(unsigned i) const { return member_of(record(i)); }
-  // What a member takes beside its score, tag and offset; good until the leaf changes.
+  // Returns the encoded record of member `i`. It is valid until the leaf changes.
   [[nodiscard]] std::string_view record(unsigned i) const {
     const char* at = bytes() + offsets()[i];
     const auto size = static_cast<std::uint8_t>(*at);
@@ -78,7 +78,7 @@ struct ScoreLeaf {
     *to = static_cast<char>(kLong);
     std::memcpy(to + 1, &there, sizeof there);
   }
-  // Bytes of its own that a record leads to; 0 of a short one.
+  // Returns the size of a long member's separate allocation, or 0 if the member is stored inline.
   static std::size_t long_size(std::string_view record) { return is_long(record) ? long_of(record).size : 0; }
   static void free_long(std::string_view record) {
     if (is_long(record)) release(long_of(record).data, long_of(record).size);
@@ -92,7 +92,7 @@ struct ScoreLeaf {
     }
   }
 
-  // Where this member is, or `count`.
+  // Returns the member's index, or `count` if it is not in this leaf.
   [[nodiscard]] unsigned find(std::uint8_t tag, std::string_view wanted) const {
     const std::uint8_t* first = tags();
     const std::uint8_t* end = first + count;
@@ -104,7 +104,8 @@ struct ScoreLeaf {
     }
     return count;
   }
-  // What `find` reads first, and then the record it probably ends at.
+  // These two functions prefetch for find(): first the tag and offset arrays, and then the first record with
+  // a matching tag.
   [[gnu::always_inline]] void prefetch_tags() const {
     __builtin_prefetch(tags());
     __builtin_prefetch(tags() + kCacheLine);
@@ -116,14 +117,14 @@ struct ScoreLeaf {
     if (at == nullptr) return;
     __builtin_prefetch(bytes() + offsets()[static_cast<const std::uint8_t*>(at) - tags()]);
   }
-  // The first that does not come before this one.
+  // Returns the index of the first member that does not sort before (score, wanted), like std::lower_bound.
   [[nodiscard]] unsigned lower(double score, std::string_view wanted) const {
     return partition([&](unsigned i) {
       const double there = this->score(i);
       return there < score || (there == score && member(i) < wanted);
     });
   }
-  // The first for which `is_before` is false; it is true for all in front of that one.
+  // Returns the first index for which `is_before` is false, like std::partition_point.
   template <typename IsBefore>
   [[nodiscard]] unsigned partition(IsBefore&& is_before) const {
     unsigned from = 0;
@@ -139,14 +140,15 @@ struct ScoreLeaf {
     return from;
   }
 
-  // Bytes of members, their arrays' part included.
+  // Returns the bytes used by the members' records, scores, offsets and tags.
   [[nodiscard]] std::size_t used() const { return capacity_ - std::size_t{records_} + count * kArrays; }
   static constexpr std::size_t kArrays = sizeof(double) + sizeof(std::uint16_t) + 1;
   [[nodiscard]] bool fits(std::size_t record) const {
     return count < kMost && array_end(room_for(count + 1U)) + record <= records_;
   }
 
-  // `fits` it. The record's bytes are the caller's to write.
+  // Inserts a member at index `at`, and returns the address at which the caller must write its record.
+  // Requires fits(record).
   char* insert(unsigned at, double score, std::uint8_t tag, std::size_t record) {
     const unsigned wanted = room_for(count + 1U);
     if (slots_ < count + 1U || array_end(slots_) + record > records_) set_room(wanted);
@@ -164,7 +166,7 @@ struct ScoreLeaf {
     const std::string_view bytes = from.record(i);
     std::memcpy(insert(count, from.score(i), from.tag(i), bytes.size()), bytes.data(), bytes.size());
   }
-  // A long member's bytes stay.
+  // Does not free the separate allocation of a long member.
   void erase(unsigned at) {
     const std::uint16_t gone = offsets()[at];
     const std::size_t size = record(at).size();
@@ -200,7 +202,7 @@ struct ScoreLeaf {
   }
   [[nodiscard]] static unsigned room_for(unsigned members) { return (members + kStep - 1) / kStep * kStep; }
   [[nodiscard]] static std::size_t array_end(unsigned slots) { return sizeof(ScoreLeaf) + slots * kArrays; }
-  // Offsets and tags move; scores begin where they began.
+  // Resizes the three arrays to `slots` entries. The scores stay in place, and the offsets and tags move.
   void set_room(unsigned slots) {
     char* const from = bytes() + sizeof(ScoreLeaf);
     char* const old_offsets = from + slots_ * sizeof(double);
@@ -230,9 +232,9 @@ struct ScoreLeaf {
     return reinterpret_cast<const std::uint8_t*>(offsets() + slots_);
   }
 
-  std::uint16_t slots_;     // members the arrays have room for
-  std::uint16_t records_;   // where the lowest record begins
-  std::uint16_t capacity_;  // bytes in all
+  std::uint16_t slots_;     // The capacity of the score, offset and tag arrays.
+  std::uint16_t records_;   // The offset of the record area, which grows downwards.
+  std::uint16_t capacity_;  // The size of the whole allocation in bytes.
 };
 static_assert(sizeof(ScoreLeaf) == 40);
 

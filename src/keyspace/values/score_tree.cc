@@ -9,17 +9,17 @@ namespace skein {
 
 namespace {
 
-// A leaf takes from its neighbour, or gives to it, rather than be split, if there is so much room.
+// If a sibling has at least this many free bytes, a full leaf moves members to it instead of splitting.
 constexpr std::size_t kWorthMoving = ScoreLeaf::kBytes / 4;
 constexpr std::size_t kRoom = ScoreLeaf::kBytes - sizeof(ScoreLeaf);
 
-// How many of the members, in their order, come nearest to half of the bytes: neither side is then fuller by
-// more than half a member, and both fit if the leaves had kWorthMoving to spare.
+// Returns how many members the left leaf should get, so that the bytes of `leaves` are divided as evenly as
+// possible. Both halves fit if the leaves had kWorthMoving free bytes.
 unsigned half_of(std::initializer_list<const ScoreLeaf*> leaves) {
   std::size_t left = 0;
   for (const ScoreLeaf* leaf : leaves) left += leaf->used();
   left /= 2;
-  unsigned keep = 0;  // at least one, and not all
+  unsigned keep = 0;  // Each side gets at least one member.
   for (const ScoreLeaf* leaf : leaves) {
     for (unsigned i = 0; i < leaf->count; ++i, ++keep) {
       const std::size_t size = leaf->record(i).size() + ScoreLeaf::kArrays;
@@ -68,8 +68,8 @@ bool ScoreTree::is_behind(const Key& key, const ScoreNode& node, unsigned child)
   const ScoreNode::Edge& edge = node.edges[child];
   if (key.score != edge.score) return key.score > edge.score;
   if (key.prefix != edge.prefix) return key.prefix > edge.prefix;
-  // What the edge was made of may be gone: then everything left is in front of it, and of the key if it is
-  // not equal to the last.
+  // Score and prefix tie, so compare with the child's last member. Its score can be lower than the
+  // separator's, if the member that the separator came from was deleted.
   const ScoreLeaf* leaf = last_leaf(node, child);
   const double last = leaf->score(leaf->count - 1U);
   return last < key.score || leaf->member(leaf->count - 1U) < key.member;
@@ -120,7 +120,7 @@ ScoreTree::Place ScoreTree::insert(double score, std::uint8_t tag, std::string_v
   if (!place.leaf->fits(record.size())) [[unlikely]] {
     make_room(place);
     place = descend(key);
-    // What a neighbour could take is too little for the longest members; half a leaf is not.
+    // Moving members to a sibling may not free enough space for a large record, but a split always does.
     if (!place.leaf->fits(record.size())) {
       split(*place.leaf, half_of({place.leaf}));
       place = descend(key);
@@ -147,7 +147,7 @@ void ScoreTree::erase(Place place) {
 
 void ScoreTree::make_room(Place place) {
   ScoreLeaf& leaf = *place.leaf;
-  // Who comes in order fills leaf after leaf.
+  // Split unevenly at either end of the tree, so that inserting in sorted order leaves full leaves.
   if (leaf.next == nullptr && place.at == leaf.count) return split(leaf, leaf.count);
   if (leaf.previous == nullptr && place.at == 0) return split(leaf, 1);
   if (ScoreNode* node = leaf.parent; node != nullptr) {
@@ -177,7 +177,6 @@ void ScoreTree::spread(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
       if (to.id != from.id) moves_.on_moved(from.member(j), from.id, to.id);
     }
   }
-  // They share a parent.
   ScoreNode& node = *left.parent;
   const unsigned at = place_in(node, &left);
   node.sizes[at] = left.count;
@@ -185,7 +184,7 @@ void ScoreTree::spread(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
   set_edge(node, at);
 }
 
-// The other gets what is behind the first `keep`.
+// Moves all members after the first `keep` to a new right sibling.
 void ScoreTree::split(ScoreLeaf& leaf, unsigned keep) {
   if (leaf.parent == nullptr) {
     root_ = leaf.parent = create_node(1);
@@ -226,7 +225,8 @@ void ScoreTree::set_edge(ScoreNode& node, unsigned child) {
   node.edges[child] = {key.score, key.prefix};
 }
 
-// Where the child in front of it ended the new one ends; where that ends now is the caller's to say.
+// The new child inherits the separator of its left sibling. The caller must then update that sibling's
+// separator.
 void ScoreTree::insert_child(ScoreNode& node, unsigned at, void* child, std::uint64_t size) {
   const unsigned behind = node.count - at;
   std::memmove(node.children + at + 1, node.children + at, behind * sizeof(void*));
@@ -247,7 +247,7 @@ void ScoreTree::adopt(ScoreNode& node, unsigned at) {
   }
 }
 
-// From `first` on, behind those that the other has.
+// Moves the children of `from`, starting at index `first`, to the end of `to`.
 void ScoreTree::move_children(ScoreNode& from, unsigned first, ScoreNode& to) {
   const unsigned count = from.count - first;
   std::memcpy(to.children + to.count, from.children + first, count * sizeof(void*));
@@ -270,14 +270,14 @@ void ScoreTree::remove_child(ScoreNode& node, unsigned at) {
     destroy_node(&node);
     return remove_child(parent, place);
   }
-  // Two that are nearly empty become one.
+  // Merge a node that is at most a quarter full with a sibling.
   if (node.count > ScoreNode::kMost / 4) return;
   const unsigned left = place > 0 ? place - 1 : place;
   if (left + 1U >= parent.count) return;
   auto& first = *static_cast<ScoreNode*>(parent.children[left]);
   auto& second = *static_cast<ScoreNode*>(parent.children[left + 1]);
   if (first.count + second.count > ScoreNode::kMost * 3 / 4) return;
-  // The last one's edge meant nothing until now.
+  // The last child's separator was unused, but is needed once more children follow it.
   first.edges[first.count - 1] = parent.edges[left];
   move_children(second, 0, first);
   parent.sizes[left] += parent.sizes[left + 1];
@@ -304,7 +304,7 @@ void ScoreTree::lower_root() {
 void ScoreTree::tidy(ScoreLeaf* leaf) {
   if (leaf->count == 0) return remove(leaf);
   if (leaf->parent == nullptr || leaf->used() > kRoom / 2) return;
-  // Full ones would soon be two again.
+  // Merge only if the result is at most 90% full, because a full leaf would soon split again.
   const auto fit = [](const ScoreLeaf& a, const ScoreLeaf& b) {
     return a.used() + b.used() <= kRoom * 9 / 10 && a.count + b.count <= ScoreLeaf::kMost;
   };
@@ -386,7 +386,7 @@ ScoreTree::Place ScoreTree::find(double score, std::string_view member) const {
   return descend(key_of(score, member));
 }
 
-// Whole children are passed while they end before the place that is looked for.
+// Computes a rank by descending the tree and summing the sizes of the subtrees that end before the target.
 template <typename EndsBefore, typename IsBefore>
 std::size_t ScoreTree::count_before(EndsBefore&& ends_before, IsBefore&& is_before) const {
   if (size_ == 0) return 0;

@@ -1,8 +1,8 @@
-// The order of a sorted set: a B+ tree whose leaves own members and scores, and whose nodes count what is
-// below them.
+// The B+ tree that orders a large sorted set by score, and then by member. Leaves own the members and scores.
+// Inner nodes store subtree sizes for rank queries.
 //
-// Order is by score, then by the member's bytes. Knows no hashes: it tells whoever finds members by them
-// which have moved to another leaf.
+// The tree cannot look up a member by name alone. MemberIndex does that, and is notified when a member moves
+// to another leaf.
 #pragma once
 
 #include <cstdint>
@@ -14,21 +14,21 @@
 
 namespace skein {
 
-// Up to kMost leaves, or nodes of the level below.
+// An inner node of the tree. Its children are either all leaves or all inner nodes.
 struct ScoreNode {
   static constexpr unsigned kMost = 30;
 
-  // Where a child ends and the next begins: no member of the child is greater, all behind it are. The last
-  // child's means nothing. Where score and first bytes do not decide, the child's last member does.
+  // The separator key after a child, which is an upper bound for that child's members. It is unused for the
+  // last child. If score and prefix tie, a search compares with the child's last member.
   struct Edge {
     double score;
-    std::uint64_t prefix;  // of the member, highest byte first
+    std::uint64_t prefix;  // The member's first eight bytes, as a big-endian integer.
   };
 
   ScoreNode* parent;
   std::uint16_t count;
-  std::uint16_t level;         // 1: its children are leaves
-  std::uint64_t sizes[kMost];  // members below each child
+  std::uint16_t level;         // The height above the leaves. At level 1, the children are leaves.
+  std::uint64_t sizes[kMost];  // The number of members in each child's subtree.
   Edge edges[kMost];
   void* children[kMost];
 };
@@ -40,7 +40,7 @@ class ScoreTree {
     unsigned at = 0;
     explicit operator bool() const { return leaf != nullptr; }
   };
-  // Who finds members by their leaf is told of each that has moved to another.
+  // An observer that is notified whenever a member moves to another leaf.
   struct Moves {
     virtual ~Moves() = default;
     virtual void on_moved(std::string_view member, std::uint32_t from, std::uint32_t to) = 0;
@@ -54,18 +54,19 @@ class ScoreTree {
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] ScoreLeaf* leaf(std::uint32_t id) const { return leaves_[id]; }
 
-  // `record` is as ScoreLeaf::write_record makes it, and belongs to the tree. The member is not there yet.
+  // Inserts a (score, member) pair that is not in the tree yet. `record` comes from ScoreLeaf::write_record,
+  // and the tree takes ownership of a long member's allocation.
   Place insert(double score, std::uint8_t tag, std::string_view record, std::string_view member);
-  // The record's long bytes are the caller's afterwards. Leaves may be joined, which `tidy` does.
+  // Removes a member without freeing a long member's allocation. Call rebalance() on the leaf afterwards.
   void erase(Place place);
-  // Joins a leaf that has become small with its neighbour. Other places are no longer good.
+  // Removes the leaf if it is empty, or merges it with a sibling if it is small. Invalidates all positions.
   void tidy(ScoreLeaf* leaf);
 
-  // Nothing in front of the first and behind the last.
+  // The functions below return an empty Position if the result would be out of range.
   [[nodiscard]] Place first() const;
   [[nodiscard]] Place at_rank(std::size_t rank) const;
   [[nodiscard]] std::size_t rank_of(Place place) const;
-  // Of a member that is there, with its score.
+  // The member must be in the tree with this score.
   [[nodiscard]] Place find(double score, std::string_view member) const;
   static Place next(Place place) {
     if (place.at + 1 < place.leaf->count) return {place.leaf, place.at + 1};
@@ -77,9 +78,11 @@ class ScoreTree {
     return before != nullptr ? Place{before, before->count - 1U} : Place{};
   }
 
-  // How many come in front of everything at this score, or of everything above it.
+  // Returns the number of members whose score is less than `score`, or less than or equal if `inclusive` is
+  // set.
   [[nodiscard]] std::size_t rank_of_score(double score, bool behind) const;
-  // The same for a member, where all scores are equal.
+  // Like rank_of_score, but compares members lexicographically. Assumes that all scores are equal. `member`
+  // need not exist.
   [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool behind) const;
 
   // Defragments the leaf with this ID, and the nodes whose first leaf it is. Returns false if `id` is past
@@ -109,7 +112,8 @@ class ScoreTree {
   ScoreLeaf* enlarge_only_leaf();
   void remove(ScoreLeaf* leaf);
   void make_room(Place place);
-  // Neighbours with one parent: `left` gets the first `keep` of both, which are some.
+  // Redistributes the members of two adjacent sibling leaves, so that `left` has the first `keep`. Requires
+  // keep > 0.
   void spread(ScoreLeaf& left, ScoreLeaf& right, unsigned keep);
   void split(ScoreLeaf& leaf, unsigned keep);
 
@@ -127,13 +131,13 @@ class ScoreTree {
   void destroy_below(ScoreNode* node);
 
   Moves& moves_;
-  void* root_ = nullptr;  // a leaf while level_ is 0
+  void* root_ = nullptr;  // A ScoreLeaf if level_ is 0, and otherwise a ScoreNode.
   std::uint16_t level_ = 0;
   ScoreLeaf* first_ = nullptr;
   std::size_t size_ = 0;
   std::size_t leaf_count_ = 0;
   std::size_t node_count_ = 0;
-  PagedArray<ScoreLeaf*, 8> leaves_;  // by id; null for a free id
+  PagedArray<ScoreLeaf*, 8> leaves_;  // Indexed by leaf ID. Unused IDs are null.
   std::vector<std::uint32_t> free_ids_;
 };
 

@@ -30,7 +30,8 @@ struct SortedSet::State final : ScoreTree::Moves {
     return found;
   }
 
-  // For the index, whose slots do not say which member they stand for.
+  // Resolves a MemberIndex slot to its member. Returns the index and hash of the leaf's nth member that has
+  // this tag and whose hash satisfies `is_wanted`.
   template <typename IsWanted>
   [[nodiscard]] std::pair<unsigned, std::uint64_t> find_nth(const ScoreLeaf& leaf, std::uint8_t tag,
                                                             IsWanted&& is_wanted, unsigned nth) const {
@@ -58,7 +59,7 @@ struct SortedSet::State final : ScoreTree::Moves {
   }
 
   void move(std::uint64_t hash, ScoreTree::Place at, double score) {
-    // Where it stays between its neighbours nothing moves.
+    // If the new score does not change the order, update it in place.
     const std::string_view member = at.leaf->member(at.at);
     const auto is_before = [](const ScoreLeaf& leaf, unsigned i, double s, std::string_view m) {
       return leaf.score(i) < s || (leaf.score(i) == s && leaf.member(i) < m);
@@ -68,8 +69,8 @@ struct SortedSet::State final : ScoreTree::Moves {
       at.leaf->set_score(at.at, score);
       return;
     }
-    // In its new place before it leaves the old one: the tree never has an empty leaf while it is searched.
-    // Room made for it may have moved the old one.
+    // Insert before erasing, because the tree must not be searched while it has an empty leaf. The insertion
+    // may move the old copy, so it is looked up again.
     const double before = at.leaf->score(at.at);
     const std::uint32_t id = at.leaf->id;
     std::array<char, 256> record;
@@ -84,7 +85,8 @@ struct SortedSet::State final : ScoreTree::Moves {
     tree.tidy(old.leaf);
   }
 
-  // This member with this score, that was the `i`th in a leaf before another one was added to the tree.
+  // Finds a member after an insertion may have moved it. Tries its former index `i` in leaf `id` and the next
+  // index, before searching the tree.
   [[nodiscard]] ScoreTree::Place find_again(std::uint32_t id, unsigned i, double score,
                                             std::string_view member) const {
     ScoreLeaf* leaf = tree.leaf(id);
@@ -132,7 +134,7 @@ bool SortedSet::fetch_part(std::span<const std::string_view> words, int step) co
     state_->index.prefetch(hash);
     return true;
   }
-  // Not within the search: gcc 12 drops a search that only prefetches.
+  // Prefetch outside the callback, because gcc 12 optimizes away a search whose only effect is a prefetch.
   const ScoreLeaf* leaf = nullptr;
   state_->index.find(hash, [&](std::uint32_t id) { return leaf = state_->tree.leaf(id), true; });
   if (leaf == nullptr) return false;

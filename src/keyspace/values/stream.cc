@@ -13,14 +13,14 @@ namespace {
 constexpr std::int64_t kDeleted = 1;
 constexpr std::int64_t kSameFields = 2;
 
-// Of a listpack's first entry: entries that are there, and those deleted.
+// These functions read the counts of live and deleted entries from a node's master entry.
 std::size_t live_of(const Listpack& list) { return static_cast<std::size_t>(list.at(list.begin()).number); }
 std::size_t deleted_of(const Listpack& list) {
   return static_cast<std::size_t>(list.at(list.next(list.begin())).number);
 }
 
 void replace_number(std::string& bytes, std::size_t place, std::int64_t number) {
-  // Up to this a number is its own byte, and nothing has to move.
+  // Integers up to 127 are encoded in one byte, so they can be overwritten in place.
   constexpr std::int64_t kOneByte = 127;
   if (number <= kOneByte && static_cast<std::uint8_t>(bytes[place]) <= kOneByte) {
     bytes[place] = static_cast<char>(number);
@@ -35,7 +35,7 @@ void count(std::string& bytes, std::int64_t live, std::int64_t deleted) {
   const Listpack list(bytes);
   const std::int64_t now_live = list.at(list.begin()).number + live;
   const std::int64_t now_deleted = list.at(list.next(list.begin())).number + deleted;
-  // From behind, as the place of the second depends on the first.
+  // Update the deleted count first, because resizing the live count would shift its offset.
   if (deleted != 0) replace_number(bytes, list.next(list.begin()), now_deleted);
   replace_number(bytes, packed::kListpackHeader, now_live);
 }
@@ -46,14 +46,15 @@ Stream::Cursor::Cursor(const Node& node) : list_(node.bytes()), first_(node.firs
   const std::size_t fields = list_.next(list_.next(list_.begin()));
   usual_pairs_ = static_cast<std::size_t>(list_.at(fields).number);
   usual_ = begin_ = list_.next(fields);
-  for (std::size_t i = 0; i <= usual_pairs_; ++i) begin_ = list_.next(begin_);  // and the 0 behind them
+  // Skip the master entry's field names and its 0 terminator.
+  for (std::size_t i = 0; i <= usual_pairs_; ++i) begin_ = list_.next(begin_);
   next_ = begin_;
 }
 
 bool Stream::Cursor::next() {
   if (next_ == list_.end()) return false;
   read(next_);
-  // Behind the values is the count that leads back.
+  // Skip the entry's data and its trailing element count, which is used for backward traversal.
   std::size_t at = entry_.value_;
   const std::size_t elements = entry_.field_ == entry_.value_ ? 2 * entry_.pairs_ : entry_.pairs_;
   for (std::size_t i = 0; i <= elements; ++i) at = list_.next(at);
@@ -124,7 +125,7 @@ std::optional<std::uint64_t> Stream::count_up_to(StreamId id) const {
   if (id == last_id_ || (size_ == 0 && id < last_id_)) return entries_added_;
   if (id > last_id_) return std::nullopt;
   const StreamId first = first_id();
-  // Only what was trimmed is missing in front of the first one.
+  // If there are no XDEL gaps after the first entry, all removed entries precede it.
   if (max_deleted_id_ == StreamId{} || max_deleted_id_ < first) {
     if (id < first) return entries_added_ - size_;
     if (id == first) return entries_added_ - size_ + 1;
@@ -140,13 +141,14 @@ void Stream::advance(StreamGroup& group, StreamId id, bool recounts) const {
   } else if (entries_added_ != 0) {
     group.entries_read = count_up_to(id);
   }
-  // Replicas are told it as a signed number, of which a client may have set either count to the end.
+  // Clamp the count, because it is propagated as a signed integer and a client can set the counters to
+  // INT64_MAX.
   if (group.entries_read) group.entries_read = std::min<std::uint64_t>(*group.entries_read, INT64_MAX);
   group.last_id = id;
 }
 
-// Not by `entries_read`: that misses entries which went before the group got them, in files of redis-server
-// too.
+// The lag is counted instead of derived from `entries_read`, which misses entries that were removed before
+// delivery, also in RDB files written by Redis.
 std::size_t Stream::lag_of(const StreamGroup& group) const {
   if (nodes_.empty() || group.last_id >= last_id_) return 0;
   const std::size_t node = node_of(group.last_id);
@@ -282,12 +284,12 @@ std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
   for (Cursor cursor(nodes_.front()); cursor.next();) {
     if (cursor.is_deleted()) continue;
     if (size_ - gone <= trim.length && cursor.entry().id() >= trim.before) break;
-    // Flags take one byte whatever they say, so that nothing moves.
+    // The flags always take one byte, so they can be changed in place.
     bytes[cursor.place()] = static_cast<char>(bytes[cursor.place()] | kDeleted);
     ++gone;
   }
   if (gone == live) {
-    drop(0);  // by what it says of itself, which has not changed
+    drop(0);  // drop() subtracts the node's live count, which has not been updated yet.
   } else if (gone > 0) {
     count(bytes, -static_cast<std::int64_t>(gone), static_cast<std::int64_t>(gone));
     size_ -= gone;
@@ -299,7 +301,7 @@ std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
 const char* Stream::add_node(StreamId first, std::string_view bytes) {
   if (const char* problem = packed::check_listpack(bytes)) return problem;
   if (!nodes_.empty() && first <= nodes_.back().first) return "a stream whose listpacks are not in order";
-  // Every element that a walk will count on has to be there, and what should be a number has to be one.
+  // Validate the node's structure and its integer elements, because Cursor reads them without checks.
   constexpr const char* kUnsound = "a stream has a malformed listpack";
   const Listpack list(bytes);
   std::size_t at = list.begin();

@@ -7,7 +7,7 @@ namespace skein {
 
 namespace {
 
-// What a node of a map takes beside its value.
+// The overhead of a std::map node in bytes.
 constexpr std::size_t kMapNode = 32;
 
 }  // namespace

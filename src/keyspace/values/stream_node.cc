@@ -8,12 +8,13 @@ namespace skein {
 
 namespace {
 
-// What the owners of a shelf are counted by lies in front of it.
+// The size of shared_ptr's control block, which is part of the same allocation.
 constexpr std::size_t kCountOfOwners = 16;
 constexpr std::size_t kFewest = 8;
 constexpr std::size_t kMost = 32;
-constexpr std::size_t kLargest = 256UL * 1024;  // bytes, which are copied at once
-// Shorter streams are often capped: what is trimmed in front would stay with its shelf.
+constexpr std::size_t kLargest = 256UL * 1024;  // This limit bounds the time spent copying nodes in one call.
+// Streams with fewer nodes do not use shared blocks. They are often capped, and a trimmed node's memory would
+// not be freed until its whole block is.
 constexpr std::size_t kLongStream = 1024;
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace skein::rdb {
 namespace {
 
 constexpr std::size_t kLongestVersion = 32;
-// Offsets beyond it would not survive being counted on.
+// Larger replication offsets are ignored, because they could overflow as replication continues.
 constexpr std::int64_t kMaxOffset = std::int64_t{1} << 62;
 
 std::optional<std::int64_t> offset_of(std::string_view text) {
@@ -32,7 +32,7 @@ void FileMetadata::take_aux(std::string_view name, std::string_view value, std::
   } else if (name == "repl-stream-db") {
     stream_db_ = parse_int64(value).value_or(0);
   } else if (name == "redis-ver") {
-    // The version is shown to people: one word.
+    // Keep only the first printable word, because the version appears in messages.
     const auto* const end =
         std::find_if(value.begin(), value.end(), [](unsigned char c) { return std::isgraph(c) == 0; });
     facts_.writer.assign(value.begin(),

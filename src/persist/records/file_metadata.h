@@ -1,4 +1,4 @@
-// Gathers what a file says beside its keys: its AUX fields, and its function libraries.
+// Collects the AUX fields and function libraries of an RDB file.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@ namespace skein::rdb {
 
 class FileMetadata {
  public:
-  // An AUX field without a sound value is passed over like an unknown one: it is no part of the data.
-  // `databases`: how many the reader has.
+  // Records an AUX field. Unknown fields and invalid values are ignored, because they are not user data.
+  // `databases` is this server's number of databases.
   void take_aux(std::string_view name, std::string_view value, std::uint64_t databases);
   void take_library(std::string_view code) { facts_.functions.emplace_back(code); }
 

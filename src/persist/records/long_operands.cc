@@ -10,7 +10,7 @@ namespace {
 // A hash template: its ID, then its field names.
 constexpr std::array kNameList{Part{Part::Kind::kLength}, Part{Part::Kind::kRepeated, 1},
                                Part{Part::Kind::kString}};
-// The job's name, and ranges of slots.
+// A slot import record: the job's name, then its slot ranges.
 constexpr std::array kImportJob{Part{Part::Kind::kString}, Part{Part::Kind::kRepeated, 2},
                                 Part{Part::Kind::kLength}, Part{Part::Kind::kLength}};
 
@@ -45,7 +45,7 @@ const char* LongOperands::ImportReading::take(const ValueTarget&, std::size_t in
   if (index == 2) first = part.number;
   if (index != 3) return nullptr;
   if (first > part.number || part.number >= slots.size()) return "a slot range is invalid";
-  // By whole words: a range of three bytes must not cost 16,384 steps.
+  // Set the range with shifts instead of a loop, so that three bytes of input cannot cost 16,384 steps.
   slots |= ~decltype(slots){} >> (slots.size() - 1 - (part.number - first)) << first;
   has_any = true;
   return nullptr;

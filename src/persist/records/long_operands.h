@@ -1,5 +1,5 @@
-// Reads the operands of those opcodes that have any number of them, part by part like a value, and remembers
-// what the keys behind them need to know.
+// Incrementally parses the RDB opcodes that have a variable number of operands, and keeps the state that
+// later keys depend on.
 #pragma once
 
 #include <bitset>
@@ -17,20 +17,20 @@ namespace skein::rdb {
 
 enum class LongRecord : std::uint8_t {
   kNone,
-  kModuleAux,    // what a module keeps beside the keys
-  kKeyMetadata,  // Redis 8.6: what modules have attached to the next key
-  kFieldNames,   // Redis 8.10: names that hashes share
-  kSlotImport,   // Valkey 9: slots whose keys are still being brought from their owner
+  kModuleAux,    // A module's global data.
+  kKeyMetadata,  // Redis 8.6: module metadata for the next key.
+  kFieldNames,   // Redis 8.10: a template of field names that hashes share.
+  kSlotImport,   // Valkey 9: slots whose import is still in progress.
 };
 
 class LongOperands {
  public:
-  // Returns who takes the bytes from here on.
+  // Starts a record, and returns the reader to which the caller must feed its bytes.
   ValueReader& begin(LongRecord record);
   [[nodiscard]] ValueReader& reader() { return reader_; }
   [[nodiscard]] LongRecord record() const { return record_; }
 
-  // Of the last kModuleAux.
+  // Returns the result of parsing the most recent kModuleAux record.
   [[nodiscard]] const ModuleReading& module_aux() const { return module_aux_; }
   [[nodiscard]] const SharedNames& shared_names() const { return names_.lists; }
   [[nodiscard]] bool is_being_imported(std::string_view key) const {
@@ -47,7 +47,7 @@ class LongOperands {
     const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override;
     [[nodiscard]] bool has(std::string_view key) const;
     std::bitset<kSlotCount> slots;
-    std::uint64_t first = 0;  // of the range under way
+    std::uint64_t first = 0;  // The first slot of the range being parsed.
     bool has_any = false;
   };
 

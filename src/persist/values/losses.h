@@ -1,5 +1,5 @@
-// What newer servers keep with a value, and this one does not: the value loads without it, and the log says
-// so.
+// Key attributes of newer servers that Skein does not support. The value is loaded without them, and the loss
+// is logged.
 #pragma once
 
 #include <array>
@@ -10,7 +10,7 @@ namespace skein::rdb {
 
 enum class Loss : std::uint8_t { kIdempotentIds, kKeyMetadata, kBlessing };
 
-// In the order of Loss.
+// The log messages, indexed by Loss.
 inline constexpr std::array<std::string_view, 3> kLossWords{
     "the idempotent ids of a stream (XADD IDMP) are dropped",
     "key metadata from modules is dropped",

@@ -6,7 +6,8 @@ namespace skein::rdb {
 
 namespace {
 
-// By an item's kind, the place of its operand in kModuleItems: none, signed, unsigned, float, double, string.
+// Maps a module opcode (EOF, signed, unsigned, float, double, string) to the index of its operand in
+// kModuleItems.
 constexpr std::array<std::size_t, 6> kOperandOfKind{0, 3, 3, 5, 7, 9};
 
 class ArrayReading final : public PassingBuilder {
@@ -26,7 +27,7 @@ class ArrayReading final : public PassingBuilder {
   }
 
  private:
-  // Places in kArrayParts.
+  // Indexes into kArrayParts.
   static constexpr std::size_t kCount = 0;
   static constexpr std::size_t kInsertMark = 1;
   static constexpr std::size_t kElements = 3;
@@ -65,7 +66,7 @@ bool ModuleReading::goes_on(std::size_t index) {
 }
 
 std::string ModuleReading::module() const {
-  // Nine characters of six bits each above ten bits of version.
+  // A module ID holds a name of nine 6-bit characters, followed by a 10-bit version.
   constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   std::string name;
   for (int shift = 58; shift >= 10; shift -= 6) name.push_back(kAlphabet[(id_ >> shift) & 63]);

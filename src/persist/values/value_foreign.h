@@ -1,5 +1,5 @@
-// Values of types that are not held here, and data of modules: their layouts, by which they are checked and
-// passed over. Nothing is made of them.
+// The RDB layouts of module data and of value types that Skein does not support. They are used only to
+// validate and skip such data.
 #pragma once
 
 #include <array>
@@ -9,22 +9,22 @@
 
 namespace skein::rdb {
 
-// What a module has written: items that each begin with their kind, up to one of kind 0.
+// Serialized module data is a sequence of items that each start with an opcode. Opcode 0 ends it.
 inline constexpr std::array kModuleItems{
-    Part{Part::Kind::kWhile, 9}, Part{Part::Kind::kLength},    // the kind
-    Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kLength},    // an integer
-    Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kBytes, 4},  // a float
-    Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kBytes, 8},  // a double
+    Part{Part::Kind::kWhile, 9}, Part{Part::Kind::kLength},    // The item's opcode.
+    Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kLength},    // An integer operand.
+    Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kBytes, 4},  // A float operand.
+    Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kBytes, 8},  // A double operand.
     Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kString}};
 
-// Behind the number that stands for the module's name: a value, or what the module keeps beside the keys.
+// The layout of a module value or a module AUX record: the module ID, then its items.
 inline constexpr auto kModuleData = joined(std::array{Part{Part::Kind::kLength}}, kModuleItems);
-// What modules have attached to a key: for each four bytes of its name, and its items.
+// The layout of a key's module metadata: a count, then a four-byte name and the items for each module.
 inline constexpr auto kMetadataOfKey =
     joined(std::array{Part{Part::Kind::kRepeated, 1 + kModuleItems.size()}, Part{Part::Kind::kBytes, 4}},
            kModuleItems);
 
-// Of one of these two shapes.
+// Validates and skips data in the kModuleData or kMetadataOfKey layout.
 class ModuleReading final : public PassingBuilder {
  public:
   explicit ModuleReading(Shape shape) : items_at_(shape.size() - kModuleItems.size()) {}
@@ -35,20 +35,21 @@ class ModuleReading final : public PassingBuilder {
   [[nodiscard]] bool reads_strings() const override { return false; }
   [[nodiscard]] bool goes_on(std::size_t index) override;
   [[nodiscard]] std::string module() const override;
-  // A module that has nothing to keep writes only numbers: a version, a count of 0.
+  // Returns whether the data contained a string. A module without real data writes only numbers, such as a
+  // version or a zero count.
   [[nodiscard]] bool has_strings() const { return has_strings_; }
 
  private:
-  std::size_t items_at_;  // in the shape
+  std::size_t items_at_;  // The index at which kModuleItems starts in the layout.
   std::uint64_t id_ = 0;
-  std::size_t awaited_ = 0;  // where in kModuleItems the operand of the last kind stands; 0: it has come
+  std::size_t awaited_ = 0;  // The index in kModuleItems of the expected operand, or 0 if none is expected.
   bool has_ended_ = false;
   bool has_strings_ = false;
 };
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_module_reading();
 
-// An array of Redis 8.8: how many elements, perhaps where the next is inserted, then each with its index and
-// a tag that says whether it is a number or a string.
+// The layout of a Redis 8.8 array: the element count, an optional insert position, and then each element's
+// index, type tag, and number or string.
 inline constexpr std::array kArrayParts{Part{Part::Kind::kLength},   Part{Part::Kind::kRepeated, 1},
                                         Part{Part::Kind::kLength},   Part{Part::Kind::kWhile, 6},
                                         Part{Part::Kind::kLength},   Part{Part::Kind::kLength},
@@ -56,7 +57,7 @@ inline constexpr std::array kArrayParts{Part{Part::Kind::kLength},   Part{Part::
                                         Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kString}};
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_array_reading();
 
-// Of a shape that says all by itself.
+// Returns a builder that skips a value whose layout has no conditional parts.
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_plain_reading();
 
 }  // namespace skein::rdb

@@ -12,8 +12,9 @@ namespace skein::rdb {
 
 namespace {
 
-// The earliest expiry, and before each field how much later its own is, plus one; 0: it has none. Redis packs
-// a small one itself.
+// Writes a hash with field TTLs in Redis 7.4's format. The earliest expiry comes first. Each field is
+// preceded by its expiry minus the earliest plus one, or by 0 if it has no TTL. Redis converts a small hash
+// to a listpack on load.
 void write_hash_of_redis(Encoder& encoder, const Entry& entry) {
   const HashView hash(entry);
   const std::int64_t earliest = hash.earliest_expiry().value;
@@ -27,7 +28,8 @@ void write_hash_of_redis(Encoder& encoder, const Entry& entry) {
       });
 }
 
-// Behind each value its expiry; -1: it has none.
+// Writes a hash with field TTLs in Valkey's format: each value is followed by its expiry time, or by -1 if it
+// has none.
 void write_hash_of_valkey(Encoder& encoder, const Entry& entry) {
   const HashView hash(entry);
   encoder.length(hash.size());
@@ -51,7 +53,7 @@ struct OtherWay {
 };
 constexpr OtherWay kExpiringOfRedis{24, write_hash_of_redis};
 constexpr OtherWay kExpiringOfValkey{22, write_hash_of_valkey};
-// RDB 9 has listpacks in streams alone.
+// RDB 9 supports listpacks only in streams, so the other types are written element by element.
 constexpr OtherWay kListElementwise{1, write_plain_list};
 constexpr OtherWay kHashElementwise{4, write_hash};
 constexpr OtherWay kZsetElementwise{5, write_zset};
@@ -64,7 +66,8 @@ bool is_ambiguous_listpack(const Entry& entry) {
          packed::has_ambiguous_backlen(packed_bytes(entry));
 }
 
-// Null: as in RDB 10.
+// Returns the writer that this value needs in the given version, or null if the default RDB 10 format
+// applies.
 const OtherWay* other_way(Form form, const Entry& entry) {
   if (entry.has_expiring_fields()) {
     SKEIN_ASSERT(form > Form::kRedis70);

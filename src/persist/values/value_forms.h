@@ -1,7 +1,7 @@
-// The forms that a data set or a value is written in, and the values that differ between them.
+// Chooses the RDB version to write, and serializes the values whose format depends on it.
 //
-// RDB 10 is the form of rdb_types.h. Hashes with fields that expire need a later one, of which each family
-// has its own; Redis 6.2 needs an earlier one.
+// The default is RDB 10 (rdb_types.h). Hash field TTLs need a later version, which differs between Redis and
+// Valkey. Redis 6.2 needs RDB 9.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace skein::rdb {
 
-// Each is its RDB version.
+// The numeric values are the RDB versions.
 enum class Form : std::uint8_t { kRedis62 = 9, kRedis70 = 10, kRedis74 = 12, kValkey9 = 80 };
 
 // Features of the data that not every version can read.
@@ -21,10 +21,11 @@ struct Novelties {
   bool field_expiries = false;
   bool functions = false;
 };
-// Nothing is ever left out: data that the audience cannot hold is written in a form that it refuses.
+// Chooses the RDB version for the receiving server. If the receiver cannot represent the data, this picks a
+// version that it will reject, so that nothing is silently dropped.
 [[nodiscard]] Form choose_form(RdbAudience audience, Novelties novelties);
 
-// As type_of and encode_value. The form is one that can hold the value.
+// Like type_of and encode_value, but for the given RDB version, which must be able to represent the value.
 [[nodiscard]] std::uint8_t type_in(Form form, const Entry& entry);
 void encode_in(Form form, Encoder& encoder, const Entry& entry);
 

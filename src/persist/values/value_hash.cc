@@ -1,4 +1,4 @@
-// Hashes: how they are made and written.
+// Loads and saves hashes in RDB format.
 #include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/packed/legacy.h>
 
@@ -8,7 +8,7 @@ namespace skein::rdb {
 
 namespace {
 
-// Fields and values one after the other, as a large hash is written.
+// Loads a hash that is stored as a sequence of field and value strings.
 class HashBuilder final : public ValueBuilder {
  public:
   void begin() override {

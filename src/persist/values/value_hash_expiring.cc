@@ -37,7 +37,8 @@ class ExpiringHashBuilder : public ValueBuilder {
   bool is_empty_ = true;
 };
 
-// Of kFieldsBehindTimes, whose times are distances from 1, and of kFieldsBehindDistances.
+// Loads both kAbsoluteTtlFields and kRelativeTtlFields. Absolute times are handled as relative to an earliest
+// expiry of 1.
 class FieldsBehindTimesBuilder final : public ExpiringHashBuilder {
  public:
   explicit FieldsBehindTimesBuilder(Shape shape) : value_at_(shape.size() - 1) {}
@@ -63,7 +64,7 @@ class FieldsBehindTimesBuilder final : public ExpiringHashBuilder {
     return nullptr;
   }
 
-  std::size_t value_at_;  // in the shape
+  std::size_t value_at_;  // The index of the field's value among the layout's parts.
   std::uint64_t earliest_ = 1;
   std::optional<UnixMillis> expiry_;
   std::string field_;
@@ -95,7 +96,7 @@ class TriplesBuilder final : public ExpiringHashBuilder {
   }
 
  private:
-  std::size_t listpack_at_;  // in the shape
+  std::size_t listpack_at_;  // The index of the listpack among the layout's parts.
 };
 
 class FieldsBeforeTimesBuilder final : public ExpiringHashBuilder {

@@ -49,7 +49,7 @@ class NamedHashBuilder final : public ValueBuilder {
   OwnedEntry finish(const ValueTarget& target) override { return expiring(std::move(hash_), target); }
 
  private:
-  // Places in kOwnNames.
+  // Indexes into kOwnNames.
   static constexpr std::size_t kForm = 0;
   static constexpr std::size_t kNamesPacked = 1;
   static constexpr std::size_t kNamesSingle = 3;
@@ -102,11 +102,11 @@ class NamedHashBuilder final : public ValueBuilder {
 
   bool has_own_names_;
   bool is_packed_;
-  std::size_t last_;  // part of the shape: the values
+  std::size_t last_;  // The index of the layout's last part, which holds the values.
   std::size_t form_ = kForm;
   FieldNames own_;
   const FieldNames* names_ = &own_;
-  std::size_t next_ = 0;  // the name whose value comes next
+  std::size_t next_ = 0;  // The index of the field whose value is read next.
   OwnedEntry hash_;
 };
 

@@ -1,4 +1,5 @@
-// Hashes of Redis 8.10 that share the names of their fields. They become hashes like any other.
+// The RDB layouts of Redis 8.10's template hashes, which share their field names. Skein loads them as
+// ordinary hashes.
 #pragma once
 
 #include <array>
@@ -8,13 +9,13 @@
 
 namespace skein::rdb {
 
-// A hash that brings its names along: a 0 and a listpack of them, or a 1 and so many strings.
+// Field names stored with the hash: either 0 and a listpack, or 1, a count and that many strings.
 inline constexpr std::array kOwnNames{Part{Part::Kind::kLength},      Part{Part::Kind::kWhile, 1},
                                       Part{Part::Kind::kString},      Part{Part::Kind::kWhile, 2},
                                       Part{Part::Kind::kRepeated, 1}, Part{Part::Kind::kString}};
-// One that names a list of SharedNames by its number.
+// Field names given as the ID of a template in SharedNames.
 inline constexpr std::array kNumberOfNames{Part{Part::Kind::kLength}};
-// The values: a listpack with the number of the names in front, or a string for each name.
+// The values are either one listpack that starts with the template ID, or one string per field.
 inline constexpr std::array kPackedValues{Part{Part::Kind::kString}};
 inline constexpr std::array kSingleValues{Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kString}};
 

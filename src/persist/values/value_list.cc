@@ -1,4 +1,4 @@
-// Lists: how they are made and written.
+// Loads and saves lists in RDB format.
 #include <skein/keyspace/list_entry.h>
 #include <skein/keyspace/packed/legacy.h>
 
@@ -8,7 +8,7 @@ namespace skein::rdb {
 
 namespace {
 
-// The kind of one piece in a list of pieces.
+// The container type of a quicklist node.
 enum class Piece : std::uint8_t { kPlain = 1, kListpack = 2, kZiplist };
 
 void push(const ValueTarget& target, Made& list, const packed::Element& element) {
@@ -47,7 +47,7 @@ class ListBuilder final : public ValueBuilder {
 
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
     if (index == 0) return nullptr;
-    // Before the string stands what it is, where there are two kinds.
+    // In the listpack-based quicklist format, each node is preceded by its container type: plain or listpack.
     if (pieces_are_ == Piece::kListpack && index == 1) {
       if (part.number != 1 && part.number != 2) return "unknown list node type";
       piece_ = static_cast<Piece>(part.number);
@@ -77,8 +77,9 @@ void write_piece(Encoder& encoder, std::string_view listpack) {
   encoder.string(listpack);
 }
 
-// Splits a buffer into the nodes that are written. An element with an ambiguous backlen becomes a plain node,
-// which every server reads, and the runs of elements around it become listpacks.
+// Splits a list buffer into quicklist nodes for the RDB file. An element whose backlen differs between
+// servers (see listpack.h) becomes a plain node, which every server reads. The elements around it become
+// listpacks.
 template <typename TakeRun, typename TakePlain>
 void split_into_nodes(List::Piece rest, TakeRun&& take_run, TakePlain&& take_plain) {
   std::size_t run_bytes = 0;

@@ -10,9 +10,9 @@ namespace skein::rdb {
 
 namespace {
 
-// Fewer are likely to be made before the other thread has woken.
+// A smaller batch would probably be finished before the helper thread wakes up.
 constexpr std::size_t kWorthHelp = 64;
-// Taken at once, so that the two seldom meet.
+// A thread claims this many records at a time, to reduce contention.
 constexpr std::size_t kShare = 16;
 
 }  // namespace

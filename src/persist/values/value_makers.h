@@ -1,7 +1,7 @@
-// Makes values whose bytes lie whole in memory, by two threads where there are many of them.
+// Decodes fully buffered RDB values, using a second thread for large batches.
 //
-// To make values is most of what loading a data set costs: memory is allocated, touched for the first time
-// and filled. The loading thread's other work, keys and their order, needs the values only afterwards.
+// Allocating and filling values takes most of the time of loading a dataset, and can run in parallel with
+// parsing and inserting keys.
 #pragma once
 
 #include <array>
@@ -21,14 +21,14 @@
 
 namespace skein::rdb {
 
-// A key with its value, and what became of it.
+// A key read from an RDB file, with its serialized value and the result of decoding it.
 struct KeyRecord {
   const TypeRow* type;
   ValueTarget target;
-  std::string_view bytes;  // of the value
+  std::string_view bytes;  // The serialized value.
   KnownUse use;
-  std::uint64_t at = 0;  // in the file
-  bool is_gone = false;  // has expired, and is left out
+  std::uint64_t at = 0;  // The record's offset in the file.
+  bool is_gone = false;  // Whether the key is skipped because it has expired.
   Losses losses;
 
   bool is_made = false;
@@ -37,10 +37,10 @@ struct KeyRecord {
   OwnedEntry entry{};
 };
 
-// Makes one after the other.
+// Decodes one value at a time. Each thread has its own instance.
 class ValueMaker {
  public:
-  // A value of which not all has come yet is begun here, and goes on by `value`.
+  // Starts decoding a value incrementally. The caller then feeds its bytes to value().
   void begin(const TypeRow& type, const ValueTarget& target);
   [[nodiscard]] ValueReader& value() { return value_; }
   void make(KeyRecord& record);
@@ -58,13 +58,14 @@ class ValueMakers {
   ValueMakers(const ValueMakers&) = delete;
   ValueMakers& operator=(const ValueMakers&) = delete;
 
-  // All of them, in any order: the other thread begins, and once `finish` is called the calling one helps and
-  // waits for what is left. Nothing else may be done with them in between.
+  // begin() lets the helper thread start decoding `records`. finish() joins in on the calling thread, and
+  // returns when all are decoded. The caller must not access `records` in between.
   void begin(std::vector<KeyRecord>& records);
   void finish();
 
  private:
-  // Whether the other thread has something to do. Offered work may be withdrawn, begun work is waited for.
+  // The helper thread's state. finish() cancels work that is still kOffered, and waits for it if it is
+  // kWorking.
   enum State : std::uint32_t { kIdle, kOffered, kWorking, kEnding };
 
   void make_some(ValueMaker& maker);
@@ -72,8 +73,8 @@ class ValueMakers {
 
   ValueMaker own_;
   std::vector<KeyRecord>* records_ = nullptr;
-  bool has_help_ = false;             // with those
-  std::atomic<std::size_t> next_{0};  // the first that nobody has taken
+  bool has_help_ = false;             // Whether the current batch was offered to the helper thread.
+  std::atomic<std::size_t> next_{0};  // The index of the first record that no thread has claimed.
   std::atomic<std::uint32_t> state_{kIdle};
   bool may_have_help_ = std::thread::hardware_concurrency() > 1;
   std::thread helper_;

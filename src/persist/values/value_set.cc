@@ -1,4 +1,4 @@
-// Sets: how they are made and written.
+// Loads and saves sets in RDB format.
 #include <skein/keyspace/set_entry.h>
 
 #include "rdb_types.h"
@@ -7,7 +7,7 @@ namespace skein::rdb {
 
 namespace {
 
-// Members one after the other, as a large set is written.
+// Loads a set that is stored as a sequence of member strings.
 class SetBuilder final : public ValueBuilder {
  public:
   void begin() override {

@@ -1,4 +1,4 @@
-// Streams: how they are made and written, with their groups.
+// Loads and saves streams and their consumer groups in RDB format.
 #include <cstring>
 
 #include <skein/keyspace/stream_entry.h>
@@ -10,7 +10,7 @@ namespace skein::rdb {
 namespace {
 
 constexpr std::size_t kIdBytes = 16;
-constexpr std::uint64_t kUnknown = UINT64_MAX;  // of entries read
+constexpr std::uint64_t kUnknown = UINT64_MAX;  // The stored value for an unknown `entries_read`.
 
 std::uint64_t big_endian(const char* bytes) {
   std::uint64_t number = 0;
@@ -51,7 +51,7 @@ class StreamBuilder final : public ValueBuilder {
         first_ = read_id(part.bytes);
         return nullptr;
       case StreamField::kNode: return take_node(target, part.bytes);
-      // The stored length is ignored: the entries that are there are counted anew.
+      // The stored length is ignored, because the entries are counted as they are loaded.
       case StreamField::kLength: return nullptr;
       case StreamField::kLastMs: last_.ms = part.number; return nullptr;
       case StreamField::kLastSeq:
@@ -71,7 +71,7 @@ class StreamBuilder final : public ValueBuilder {
       case StreamField::kGroupMs: group_->last_id.ms = part.number; return nullptr;
       case StreamField::kGroupSeq:
         group_->last_id.seq = part.number;
-        // Old versions do not say it.
+        // Derive `entries_read`, because RDB files before Redis 7.0 do not store it.
         group_->entries_read = stream_->count_up_to(group_->last_id);
         return nullptr;
       case StreamField::kGroupRead:
@@ -98,7 +98,7 @@ class StreamBuilder final : public ValueBuilder {
     return nullptr;
   }
 
-  // A stream without entries is a value as well.
+  // Unlike other types, a stream is loaded even if it has no entries.
   [[nodiscard]] bool is_empty() const override { return false; }
   [[nodiscard]] const char* end() override {
     return unowned_.empty() ? nullptr : "a stream has pending entries without a consumer";
@@ -113,7 +113,7 @@ class StreamBuilder final : public ValueBuilder {
     std::string storage;
     bytes = normalize_listpack(target, bytes, storage);
     if (const char* problem = stream_->add_node(first_, bytes)) return problem;
-    // A stream that is only checked need not keep its earlier nodes beside the next.
+    // If the stream is only being validated, drop its earlier nodes to save memory.
     if (!target.keep) stream_->trim({.before = first_, .whole_nodes = true});
     return nullptr;
   }
@@ -148,11 +148,13 @@ class StreamBuilder final : public ValueBuilder {
   StreamGroup* group_ = nullptr;
   StreamConsumer* consumer_ = nullptr;
   PendingEntry pending_;
-  SortedRuns<PendingEntry> unowned_;  // of the group under way, until their consumers come
+  // The current group's pending entries whose consumer has not been read yet.
+  SortedRuns<PendingEntry> unowned_;
   Losses losses_;
 };
 
-// Every server loads these IDs in any order, so their order can record the order of release.
+// Writes a consumer's pending IDs. Servers accept them in any order, so the order is used to record the
+// sequence in which XNACK released them.
 void write_owned_ids(Encoder& encoder, const StreamGroup& group, const StreamConsumer& consumer) {
   encoder.length(consumer.pending.size());
   const auto write = [&](const auto& entry) {

@@ -1,4 +1,4 @@
-// The layout of a stream in RDB files: one list of fields, of which older versions lack some.
+// The RDB layout of a stream, as one table of fields. Older RDB types omit some of the fields.
 #pragma once
 
 #include <array>
@@ -11,7 +11,7 @@
 namespace skein::rdb {
 
 enum class StreamField : std::uint8_t {
-  kCount,  // of what follows
+  kCount,  // The number of repetitions of the nested fields that follow.
   kNodeId,
   kNode,
   kLength,
@@ -33,7 +33,7 @@ enum class StreamField : std::uint8_t {
   kConsumerActive,
   kOwnId,
   kGivenBackId,
-  kIdempotence,  // a setting or a count
+  kIdempotence,  // A setting or counter of XADD IDMP, which Skein ignores.
   kProducer,
   kProducersId,
 };
@@ -47,8 +47,9 @@ inline constexpr std::uint8_t kStreamByteSince88 = 27;
 struct StreamFieldRow {
   StreamField field;
   Part::Kind kind;
-  std::uint8_t depth = 0;  // what is deeper behind a kRepeated comes as often as that says
-  std::uint8_t bytes = 0;  // of kBytes
+  // The nesting level. A kRepeated row gives the repeat count of the deeper rows that follow it.
+  std::uint8_t depth = 0;
+  std::uint8_t bytes = 0;  // The field's size, if `kind` is kBytes.
   std::uint8_t since = kStreamByteBefore7;
 };
 
@@ -81,7 +82,8 @@ inline constexpr std::array kStreamFields{
     StreamFieldRow{StreamField::kOwnId, Part::Kind::kBytes, 3, 16},
     StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 1, 0, kStreamByteSince88},
     StreamFieldRow{StreamField::kGivenBackId, Part::Kind::kBytes, 2, 16, kStreamByteSince88},
-    // How long and how many ids are remembered; each producer's, with their entries; ids and duplicates seen.
+    // The XADD IDMP state: its duration and size limits, each producer's idempotent IDs with their entry IDs,
+    // and the counts of added IDs and duplicates.
     StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},
     StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},
     StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 0, 0, kStreamByteSince86},
@@ -94,7 +96,7 @@ inline constexpr std::array kStreamFields{
     StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},
 };
 
-// The fields that a version has.
+// The subset of kStreamFields that the RDB type `kType` contains.
 template <std::uint8_t kType>
 struct StreamShape {
   static constexpr std::size_t kSize = [] {

@@ -1,4 +1,4 @@
-// Sorted sets: how they are made and written.
+// Loads and saves sorted sets in RDB format.
 #include <cmath>
 
 #include <skein/keyspace/packed/legacy.h>
@@ -10,7 +10,8 @@ namespace skein::rdb {
 
 namespace {
 
-// Members and scores in turn, as a large sorted set is written: scores as text, or as eight bytes.
+// Loads a sorted set that is stored as alternating members and scores. Scores are either strings or 8-byte
+// doubles.
 class ZsetBuilder final : public ValueBuilder {
  public:
   explicit ZsetBuilder(bool has_text_scores) : has_text_scores_(has_text_scores) {}
@@ -52,7 +53,8 @@ class ZsetBuilder final : public ValueBuilder {
   std::string member_;
 };
 
-// Ranks are found by the order, so it has to be one.
+// Checks that the scores are valid and the members are sorted, which rank and range queries rely on. Returns
+// an error message or null.
 const char* check_order(const packed::Listpack& list) {
   double before = 0;
   std::string_view member_before;

@@ -1,8 +1,8 @@
-// When the fields of a small hash expire, as bytes behind its listpack.
+// The field expiry times of a small hash, stored directly after its listpack.
 //
-// The listpack stays what a hash without expiries has, so that it is read by the same code. Behind it stand
-// a u32 place and an i64 time for each field that expires, in the order of their places, and last the
-// earliest of these times, which each lookup of the key asks for.
+// The listpack has the same format as without TTLs, so the same code reads it. It is followed by a u32
+// listpack offset and an i64 time for each field with a TTL, sorted by offset. The earliest time is repeated
+// at the end, because every lookup of the key needs it.
 #pragma once
 
 #include <cstdint>
@@ -17,16 +17,16 @@
 namespace skein::packed {
 
 struct FieldTime {
-  std::size_t place = 0;  // of the field's name in the listpack
+  std::size_t place = 0;  // The offset of the field's name in the listpack.
   UnixMillis expiry;
 };
 
 class FieldTimes {
  public:
-  static constexpr std::size_t kEach = 12;  // The bytes of one field's place and time.
+  static constexpr std::size_t kEach = 12;  // The encoded size of one offset and expiry time.
 
   FieldTimes() = default;
-  // A listpack, with or without times behind it.
+  // `bytes` is a listpack, optionally followed by expiry times.
   explicit FieldTimes(std::string_view bytes) {
     std::uint32_t listpack = 0;
     std::memcpy(&listpack, bytes.data(), sizeof listpack);
@@ -40,7 +40,7 @@ class FieldTimes {
     std::memcpy(&place, bytes_.data() + index * kEach, sizeof place);
     return {place, time_at(index * kEach + sizeof place)};
   }
-  // Where there is any.
+  // Requires size() > 0.
   [[nodiscard]] UnixMillis earliest() const { return time_at(bytes_.size() - sizeof(UnixMillis)); }
   [[nodiscard]] std::optional<UnixMillis> find(std::size_t place) const;
   [[nodiscard]] std::vector<FieldTime> all() const;
@@ -48,11 +48,11 @@ class FieldTimes {
   [[nodiscard]] static std::size_t bytes_for(std::size_t count) {
     return count == 0 ? 0 : count * kEach + sizeof(UnixMillis);
   }
-  // Writes `times` behind the first `listpack` bytes, where there is room for them, and has the listpack's
-  // header say where it ends.
+  // Writes `times` after the first `listpack` bytes, and sets the size in the listpack's header to
+  // `listpack`. The buffer must be large enough.
   static void write(char* bytes, std::size_t listpack, std::span<const FieldTime> times);
-  // Adds a time whose place follows all others. The `size` bytes must include at least one time, and kEach
-  // more must be allocated after them.
+  // Appends the expiry time of a field whose offset is greater than all stored ones. The `size` bytes must
+  // already include at least one time, and kRecordBytes more must be allocated after them.
   static void append(char* bytes, std::size_t size, const FieldTime& time);
 
  private:

@@ -1,7 +1,5 @@
-// Sets of numbers as one sorted run of bytes: u32 LE width (2, 4 or 8), u32 LE count, the numbers (RDB's
-// intset).
-//
-// All are as wide as the widest needs. Pure bytes, as listpack.h.
+// Redis's intset format: a u32 element width (2, 4 or 8), a u32 count, and the sorted integers, all
+// little-endian.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +12,7 @@ namespace skein::packed {
 
 inline constexpr std::size_t kIntsetHeader = 8;
 
-// Bytes that are a sound one: made here, or found sound by `check_intset`.
+// A read-only view of a valid intset. Untrusted bytes must pass check_intset first.
 class Intset {
  public:
   explicit Intset(std::string_view bytes);
@@ -27,7 +25,7 @@ class Intset {
                          : number_at<std::int64_t>(place);
   }
   struct Found {
-    std::size_t index;  // where it is, or belongs
+    std::size_t index;  // The number's index, or its insertion point if it is missing.
     bool is_there;
   };
   [[nodiscard]] Found find(std::int64_t number) const;
@@ -47,12 +45,12 @@ class Intset {
 };
 
 [[nodiscard]] std::string empty_intset();
-// False when it was there already.
+// Returns false if the number was already in the set.
 bool insert(std::string& intset, std::int64_t number);
-// False when it was not there. The width stays.
+// Returns false if the number was not in the set. The element width never shrinks.
 bool erase(std::string& intset, std::int64_t number);
 
-// Whether bytes from outside are a sound one. Null, or what is wrong with them.
+// Validates an untrusted intset. Returns an error message, or null if it is valid.
 [[nodiscard]] const char* check_intset(std::string_view bytes);
 
 }  // namespace skein::packed

@@ -1,7 +1,5 @@
-// Small collections as older versions of Redis wrote them: ziplists (to 6.2) and zipmaps (to 2.4). Read
-// alone.
-//
-// Bytes from outside: each walk checks as it goes, so that one look is enough.
+// Readers for the legacy encodings ziplist (up to Redis 6.2) and zipmap (up to Redis 2.4). They validate the
+// input while decoding it.
 #pragma once
 
 #include <functional>
@@ -12,15 +10,15 @@
 
 namespace skein::packed {
 
-// Hands out the elements in order. Null, or what is wrong with the bytes: what was handed out until then is
-// to be thrown away. `take` says by its own answer, null or a problem, whether to go on.
+// read_ziplist calls `take` for each element in order. Both return null on success, or an error message that
+// stops the read. After an error, the caller must discard the elements that it has received.
 using TakeElement = std::function<const char*(const Element&)>;
 [[nodiscard]] const char* read_ziplist(std::string_view bytes, const TakeElement& take);
-// Fields and values in turn, all of them text.
+// Like read_ziplist, but yields alternating fields and values, all as strings.
 [[nodiscard]] const char* read_zipmap(std::string_view bytes, const TakeElement& take);
 
-// The same elements as a listpack: `repack(read_ziplist, bytes, into)`. Null, or what is wrong with the
-// bytes.
+// Converts a ziplist or zipmap to a listpack, as in `repack(read_ziplist, bytes, into)`. Returns an error
+// message, or null on success.
 using ReadLegacy = const char* (*)(std::string_view bytes, const TakeElement& take);
 [[nodiscard]] const char* repack(ReadLegacy read, std::string_view bytes, std::string& into);
 

@@ -1,8 +1,8 @@
-// Listpacks: a small collection as one run of bytes, numbers packed, to be walked from either end.
+// Reads, edits and validates listpacks.
 //
-// The bytes are those of RDB files and DUMP (u32 LE size, u16 LE count, elements, 0xFF), so that they are
-// loaded and written as they are. What elements mean, fields and values or members and scores, is the type's
-// business. Places are offsets into the bytes: an edit moves those behind it.
+// The format is Redis's (u32 LE size, u16 LE count, elements, 0xFF), so listpacks are copied to and from RDB
+// files and DUMP payloads directly. Elements are addressed by byte offset, and an edit invalidates the
+// offsets after it.
 #pragma once
 
 #include <array>
@@ -15,15 +15,15 @@
 
 namespace skein::packed {
 
-// One element: a number where its text reads as one, as RDB's writers keep it, else text.
+// A decoded element. As in Redis, a string that parses as an integer is stored as an integer.
 struct Element {
   using Scratch = std::array<char, 20>;
 
-  std::string_view text;  // none of a number; lives as long as the bytes it was read from
+  std::string_view text;  // Points into the listpack. It is empty for an integer.
   std::int64_t number = 0;
   bool is_number = false;
 
-  // What was put in. A number is written into `scratch`.
+  // Returns the element as a string. An integer is formatted into `scratch`.
   [[nodiscard]] std::string_view bytes(Scratch& scratch) const {
     return is_number ? write_number(scratch) : text;
   }
@@ -32,7 +32,7 @@ struct Element {
   std::string_view write_number(Scratch& scratch) const;
 };
 
-// What is looked for, so that a walk compares numbers as numbers.
+// A value to search for. It is parsed once, so that integer elements can be compared without formatting them.
 class Wanted {
  public:
   explicit Wanted(std::string_view text);
@@ -47,23 +47,23 @@ class Wanted {
   std::optional<std::int64_t> number_;
 };
 
-// What an element takes, and its bytes at the end of `to`.
+// element_size returns an element's encoded size, and append_element appends its encoding to `to`.
 [[nodiscard]] std::size_t element_size(std::string_view text);
 void append_element(std::string& to, std::string_view text);
 void append_element(std::string& to, std::int64_t number);
-// The same to where there is room for its `element_size`.
+// Encodes an element at `to`, which must have space for element_size(text) bytes.
 void write_element(char* to, std::string_view text);
 
 namespace detail {
-// Of any kind and length.
+// The slow paths of the inline functions below, which handle every element encoding.
 [[nodiscard]] Element read_any_element(const char* at);
 [[nodiscard]] std::size_t any_size_at(const char* at);
 [[nodiscard]] std::size_t any_size_before(const char* end);
 }  // namespace detail
 
-// Sound elements, wherever they lie side by side: the one at `at`, the bytes it takes, and those of the one
-// that ends before `end`. Texts of less than 64 bytes, which most are, have a byte in front that says how
-// long they are, and one behind.
+// These functions decode the element at `at`, return its encoded size, and return the size of the element
+// that ends at `end`. The elements must be valid. The common case, a string of under 64 bytes, is handled
+// inline.
 [[nodiscard]] inline Element read_element(const char* at) {
   const auto first = static_cast<std::uint8_t>(*at);
   if ((first & 0xc0) == 0x80) [[likely]]
@@ -83,38 +83,39 @@ namespace detail {
   return detail::any_size_before(end);
 }
 
-// Over `count` elements: from the beginning of one to that of another, and from the end of one back to that
-// of another. They lie between there and `limit`.
+// Skip `count` elements forwards from `at`, or backwards from `end`. `limit` is the buffer's boundary in that
+// direction, and the elements must lie within it.
 [[nodiscard]] const char* skip(const char* at, std::size_t count, const char* limit);
 [[nodiscard]] const char* skip_back(const char* end, std::size_t count, const char* limit);
 
 inline constexpr std::size_t kListpackHeader = 6;
-// What one takes without an element.
+// The size in bytes of an empty listpack.
 inline constexpr std::size_t kEmptyListpack = kListpackHeader + 1;
-// The header has 32 bits for the size: none is made longer than this, as in redis.
+// As in Redis, listpacks are limited to 1 GiB, so that the 32-bit size in the header cannot overflow.
 inline constexpr std::size_t kLongestListpack = std::size_t{1} << 30;
 
-// Bytes that are a sound listpack: made here, or found sound by `check_listpack`.
+// A read-only view of a valid listpack. Untrusted bytes must pass check_listpack first.
 class Listpack {
  public:
   explicit Listpack(std::string_view bytes) : bytes_(bytes) {}
 
-  // Walks where the header does not say.
+  // Takes linear time if the count has overflowed the header's 16-bit field.
   [[nodiscard]] std::size_t count() const;
   [[nodiscard]] bool empty() const { return bytes_.size() == kEmptyListpack; }
 
-  // Places of elements; `end` is behind the last.
+  // These functions return byte offsets of elements. end() is the offset just after the last element.
   [[nodiscard]] std::size_t begin() const { return kListpackHeader; }
   [[nodiscard]] std::size_t end() const { return bytes_.size() - 1; }
   [[nodiscard]] std::size_t next(std::size_t at) const { return at + size_at(bytes_.data() + at); }
-  // Not of the first.
+  // `at` must not be begin().
   [[nodiscard]] std::size_t previous(std::size_t at) const { return at - size_before(bytes_.data() + at); }
-  // Counted from the end below zero; `end` where there is none.
+  // Returns the offset of element `index`, or end() if it is out of range. A negative index counts from the
+  // tail.
   [[nodiscard]] std::size_t seek(std::int64_t index) const;
   [[nodiscard]] Element at(std::size_t place) const { return read_element(bytes_.data() + place); }
 
-  // The first that is `wanted` of those at `from` and every `step` elements behind it; `end` where there is
-  // none.
+  // Compares every `step`th element, starting at offset `from`. Returns the offset of the first match, or
+  // end().
   [[nodiscard]] std::size_t find(std::size_t from, const Wanted& wanted, std::size_t step = 1) const;
 
   [[nodiscard]] std::string_view bytes() const { return bytes_; }
@@ -123,26 +124,27 @@ class Listpack {
   std::string_view bytes_;
 };
 
-// Some bytes of a listpack replaced by others, whole elements both.
+// An edit that replaces a range of whole listpack elements with other elements.
 struct Splice {
   std::size_t at = 0;
-  std::size_t removed = 0;    // bytes
-  std::string_view inserted;  // by `append_element`
-  int elements = 0;           // more than before, or fewer below zero
+  std::size_t removed = 0;    // The number of bytes to remove.
+  std::string_view inserted;  // The new elements, encoded by append_element.
+  int elements = 0;           // The change in the element count, which may be negative.
 
   [[nodiscard]] std::size_t size_after(std::size_t size) const { return size - removed + inserted.size(); }
 };
 
-// Carries one out in place. `bytes` has room for the larger of the two sizes; `size` is that before it.
+// Applies `change` in place to a listpack of `size` bytes. The buffer must be large enough for both the old
+// and the new size.
 void splice(char* bytes, std::size_t size, const Splice& change);
 void splice(std::string& listpack, const Splice& change);
 
 [[nodiscard]] std::string empty_listpack();
-// Of elements made by `append_element`.
+// Builds a listpack from `count` elements that were encoded by append_element.
 [[nodiscard]] std::string make_listpack(std::string_view elements, std::size_t count);
 
-// Whether bytes from outside are a sound one. Null, or what is wrong with them. The number of elements is
-// exact then.
+// Validates an untrusted listpack, including its element count. Returns an error message, or null if it is
+// valid.
 [[nodiscard]] const char* check_listpack(std::string_view bytes);
 
 // Each element ends with its own size, the backlen. For three sizes (strings of 16,378, 2,097,146 and
@@ -156,7 +158,8 @@ inline constexpr std::size_t kShortestAmbiguousText = 16378;
 [[nodiscard]] std::string_view with_padded_backlens(std::string_view listpack, std::string& storage);
 [[nodiscard]] std::string_view with_minimal_backlens(std::string_view listpack, std::string& storage);
 
-// Whether two of the elements are equal, of which only every `step`th is looked at: fields, not their values.
+// Returns whether there are duplicates among every `step`th element. A step of 2 checks hash fields and skips
+// their values.
 [[nodiscard]] bool has_twins(const Listpack& list, std::size_t step, std::uint64_t hash_seed);
 
 }  // namespace skein::packed

@@ -1,5 +1,5 @@
-// Finds elements of a listpack by their text, for who looks for many of them: made in one walk, where each
-// search by `Listpack::find` is one.
+// A temporary hash index over a listpack, for commands that look up many elements. It is built in one pass,
+// whereas each Listpack::find is a linear scan.
 #pragma once
 
 #include <cstddef>
@@ -13,20 +13,21 @@ namespace skein::packed {
 
 class ListpackIndex {
  public:
-  // Only every `step`th element is to be found: fields, not their values. The listpack stays as it is.
+  // Indexes every `step`th element, so a step of 2 skips the values of a hash. The listpack must not change
+  // while the index is in use.
   ListpackIndex(const Listpack& list, std::size_t step);
 
-  // Its place, or the listpack's end.
+  // Returns the element's offset, or the listpack's end() if it is not found.
   [[nodiscard]] std::size_t find(std::string_view text) const;
 
  private:
   struct Slot {
-    std::uint32_t at = 0;  // 0: empty, as the header stands there
+    std::uint32_t at = 0;  // The element's offset in the listpack, or 0 for a free slot.
     std::uint32_t hash = 0;
   };
 
   Listpack list_;
-  std::vector<Slot> slots_;  // a power of two, half of them empty
+  std::vector<Slot> slots_;  // The size is a power of two, and at least half of the slots are free.
 };
 
 }  // namespace skein::packed

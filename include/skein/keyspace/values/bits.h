@@ -1,4 +1,4 @@
-// The bits of a string: the first is the highest of its first byte.
+// Bit operations on strings. As in Redis, bit 0 is the most significant bit of the first byte.
 #pragma once
 
 #include <cstddef>
@@ -8,13 +8,13 @@
 
 namespace skein {
 
-// How many are set of those from `first` on; none lies beyond the string.
+// Counts the set bits in [first, first + count). The range must lie within the string.
 [[nodiscard]] std::uint64_t count_bits(std::string_view bytes, std::uint64_t first, std::uint64_t count);
-// The first that is `value` of those from `first` on.
+// Returns the position of the first bit in [first, first + count) that equals `value`.
 [[nodiscard]] std::optional<std::uint64_t> find_bit(std::string_view bytes, bool value, std::uint64_t first,
                                                     std::uint64_t count);
 
-// A whole number of up to 64 bits, its highest first. What lies beyond the string is zero.
+// Reads up to 64 bits as an integer, most significant bit first. Bits past the end of the string are zero.
 [[nodiscard]] std::uint64_t read_bits(std::string_view bytes, std::uint64_t first, unsigned count);
 void write_bits(char* bytes, std::uint64_t first, unsigned count, std::uint64_t value);
 

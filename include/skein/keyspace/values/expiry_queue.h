@@ -1,7 +1,8 @@
-// Things in the order in which they expire: the fields of a large hash, or the hashes of a database.
+// A queue of pointers ordered by expiry time. It tracks the fields of a large hash, or a database's hashes
+// with field TTLs.
 //
-// An item is found again by its time and address, so the thing itself keeps no place, and is never looked at
-// here: it may be gone already when its item is erased.
+// An item is identified by its time and address. The pointer is never dereferenced, so the object may be
+// freed before its item is erased.
 #pragma once
 
 #include <cstddef>
@@ -22,17 +23,17 @@ class ExpiryQueue {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
-  // Of a queue that is not empty.
+  // The queue must not be empty.
   [[nodiscard]] const Item& front() const { return runs_.begin()->second.front(); }
   [[nodiscard]] const Item& back() const { return runs_.rbegin()->second.back(); }
 
-  // An item that is not there yet.
+  // The item must not be in the queue yet.
   void insert(Item item);
-  // An item that is there.
+  // The item must be in the queue.
   void erase(Item item);
 
   [[nodiscard]] std::size_t count_before(UnixMillis time) const;
-  // Hands out the items before `time`, the earliest first, as long as `take` says true.
+  // Calls `take` for the items that expire before `time`, earliest first, until it returns false.
   template <typename Take>
   void walk_before(UnixMillis time, Take&& take) const {
     for (const auto& run : runs_) {
@@ -41,7 +42,7 @@ class ExpiryQueue {
       }
     }
   }
-  // Visits the items that are not before `time`.
+  // Visits the items that expire at or after `time`.
   template <typename Visit>
   void walk_from(UnixMillis time, Visit&& visit) const {
     for (auto run = runs_.lower_bound({time, nullptr}); run != runs_.end(); ++run) {
@@ -51,7 +52,7 @@ class ExpiryQueue {
     }
   }
 
-  // About what it has allocated.
+  // Returns an estimate of the allocated bytes.
   [[nodiscard]] std::size_t memory() const;
 
  private:
@@ -61,8 +62,8 @@ class ExpiryQueue {
       return reinterpret_cast<std::uintptr_t>(a.thing) < reinterpret_cast<std::uintptr_t>(b.thing);
     }
   };
-  // Sorted runs, none empty, each under the latest item that it may take: a tree of single items would take
-  // four times their size.
+  // The items are stored in non-empty sorted vectors (runs), each keyed by its inclusive upper bound. One map
+  // node per item would use four times the memory.
   std::map<Item, std::vector<Item>, Earlier> runs_;
   std::size_t size_ = 0;
 };

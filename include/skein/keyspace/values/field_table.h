@@ -1,6 +1,5 @@
-// Fields of a large hash with their values, or members of a large set: one allocation each, in no order.
-//
-// Found through the same table as keys (table/bucket_table.h). Small ones are packed bytes in their entry.
+// The hash table encoding of large hashes and sets. Each field with its value, or each member, is one
+// allocation. It uses the same table as the keyspace (table/bucket_table.h).
 #pragma once
 
 #include <cstdint>
@@ -20,7 +19,8 @@ class FieldTable final : public ValueObject {
  public:
   struct Field {
     std::string_view name;
-    std::string_view value;  // none of a set's member; both good until the table changes
+    // The value is empty for a set member. Both views are valid until the table changes.
+    std::string_view value;
     bool expires = false;
 
     [[nodiscard]] std::optional<UnixMillis> expiry() const;
@@ -33,28 +33,29 @@ class FieldTable final : public ValueObject {
   [[nodiscard]] std::size_t buckets() const { return table_.bucket_count(); }
   [[nodiscard]] std::optional<Field> find(std::string_view name) const;
   [[nodiscard]] bool has(std::string_view name) const { return find(name).has_value(); }
-  // False when the field was there already, which has the new value and expiry then. `value` may be its old
-  // one.
+  // Sets the field's value and expiry, and returns true if the field is new. `value` may point to the field's
+  // current value.
   bool put(std::string_view name, std::string_view value = {},
            std::optional<UnixMillis> expiry = std::nullopt);
-  // False when it was not there.
+  // Returns false if the field did not exist.
   bool erase(std::string_view name);
 
-  // The fields that have an expiry, or null where none has.
+  // Returns the queue of fields that have a TTL, or null if there are none.
   [[nodiscard]] const ExpiryQueue* expiries() const { return expiries_.get(); }
   [[nodiscard]] static Field field_of(const ExpiryQueue::Item& item);
 
-  // Each with the same odds. Not of an empty table.
+  // Returns a field chosen uniformly at random. The table must not be empty.
   [[nodiscard]] Field pick(Random& random) const;
   void each(const std::function<void(const Field&)>& visit) const;
   // Visits the fields that do not expire before `time`, without reading the others.
   void each_unexpired(UnixMillis time, const std::function<void(const Field&)>& visit) const;
-  // Until it says false.
+  // Like each(), but stops when `visit` returns false.
   void each_while(const std::function<bool(const Field&)>& visit) const;
-  // One step of a scan with SCAN's guarantee; returns the next cursor, 0 at the end.
+  // Runs one scan step with the same guarantees as SCAN. Returns the next cursor, or 0 at the end.
   [[nodiscard]] std::uint64_t scan(std::uint64_t cursor,
                                    const std::function<void(const Field&)>& visit) const;
-  // As many steps as hand out `count`, or a few more; fewer where there is little in many buckets.
+  // Repeats scan() until it has visited at least `count` fields, taken 10 * `count` steps, or reached the
+  // end.
   [[nodiscard]] std::uint64_t scan_some(std::uint64_t cursor, std::size_t count,
                                         const std::function<void(const Field&)>& visit) const;
 
@@ -63,19 +64,19 @@ class FieldTable final : public ValueObject {
   [[nodiscard]] std::size_t allocations() const override { return table_.size(); }
   std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
   [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
-  // Fields and members come first.
+  // Prefetches the field or member named by the first of `args`.
   bool fetch_part(std::span<const std::string_view> words, int step) const override;
 
  private:
-  // Sizes, then the bytes of both, then the expiry.
+  // One field in a single allocation: the lengths, the name, the value and an optional expiry time.
   class Record;
 
   void enlist(const Record& record);
   void unlist(const Record& record);
 
   std::uint64_t seed_;
-  std::size_t bytes_ = 0;      // of records, in size classes
-  BucketTable<Record> table_;  // A record is marked if it has no expiry.
+  std::size_t bytes_ = 0;      // The bytes allocated for records, rounded up to allocator size classes.
+  BucketTable<Record> table_;  // The table's mark bit is set for records that have no TTL.
   std::unique_ptr<ExpiryQueue> expiries_;
 };
 

@@ -1,8 +1,7 @@
-// Places on the earth as whole numbers of 52 bits, so that a sorted set keeps neighbours side by side.
+// Encodes coordinates as 52-bit geohashes, which the GEO commands use as sorted set scores.
 //
-// The bits of latitude and longitude take turns, the highest first; latitudes end at 85.05 degrees, where a
-// square map of the world does (EPSG:3857). Numbers, distances and the order in which cells are searched are
-// redis's.
+// A geohash interleaves the bits of longitude and latitude. Latitudes are limited to 85.05 degrees, as in Web
+// Mercator (EPSG:3857). Scores, distances and the order in which cells are searched match Redis.
 #pragma once
 
 #include <array>
@@ -20,46 +19,49 @@ struct Point {
 
 [[nodiscard]] bool is_on_map(Point point);
 [[nodiscard]] std::uint64_t encode(Point point);
-// The middle of the cell that the number stands for.
+// Returns the center of the geohash's cell.
 [[nodiscard]] Point decode(std::uint64_t code);
-// The number that a score is. Any score may stand in a sorted set; one that is no code is some place.
+// Converts a score to a geohash. ZADD can store any score, so one that is not a valid geohash maps to an
+// arbitrary location.
 [[nodiscard]] inline std::uint64_t code_of(double score) {
   constexpr double kBeyond = 9.2e18;
   return score > -kBeyond && score < kBeyond ? static_cast<std::uint64_t>(static_cast<std::int64_t>(score))
                                              : 0;
 }
-// The eleven letters others know as a place's geohash.
+// Returns the standard 11-character geohash string, as GEOHASH does.
 [[nodiscard]] std::string text_of(Point point);
 
-// In metres.
+// Returns the great-circle distance in meters.
 [[nodiscard]] double distance(Point from, Point to);
 
-// A circle, a box or a polygon around a point; all in metres.
+// A search area: a circle, a box or a polygon. Lengths are in meters.
 struct Area {
   Point centre;
   bool is_box = false;
   double radius = 0;
   double width = 0;
   double height = 0;
-  std::vector<Point> corners{};  // of a polygon, whose sides are straight on a map of degrees
+  // The vertices of a polygon. Its edges are straight lines in longitude and latitude.
+  std::vector<Point> corners{};
 };
-// Its centre is the mean of the corners on the globe, as Valkey has it. There is at least one corner.
+// Builds a polygon area from at least one vertex. As in Valkey, its center is the spherical mean of the
+// vertices.
 [[nodiscard]] Area polygon_of(std::vector<Point> corners);
 
-// Tells of many points whether they lie in one area.
+// Tests whether points lie in an area, caching the trigonometry of its center.
 class AreaTest {
  public:
   explicit AreaTest(const Area& area);
-  // When it does, `from_centre` is how far it is.
+  // Returns whether the point is in the area. If so, sets `from_centre` to its distance from the center.
   [[nodiscard]] bool has(Point point, double& from_centre) const;
 
  private:
   Area area_;
-  double latitude_;  // of the centre, in radians
-  double cosine_;    // of that
+  double latitude_;  // The center's latitude in radians.
+  double cosine_;    // The cosine of `latitude_`.
 };
 
-// Codes from `first` to below `end`.
+// The half-open range of geohashes [first, end).
 struct CodeRange {
   std::uint64_t first = 0;
   std::uint64_t end = 0;

@@ -1,9 +1,8 @@
-// HyperLogLog: how many different elements there were, told by 16,384 registers with an error of 0.8 %.
+// HyperLogLog cardinality estimation with 16,384 registers and a standard error of 0.8%.
 //
-// It is kept as a string, whose bytes are redis's (docs of the format: the names here): "HYLL", a byte 0
-// where registers lie packed in 6 bits each and 1 where runs of equal ones are counted, three bytes, and 8
-// bytes with the last estimate, of which the highest bit says that it is out of date. Equal elements in equal
-// order give equal bytes on all servers.
+// The value is a string in Redis's format. Its header is "HYLL", an encoding byte (0 for dense 6-bit
+// registers, 1 for sparse run-length encoding), three unused bytes, and an 8-byte cached estimate whose top
+// bit marks it as stale. Adding the same elements in the same order gives the same bytes as in Redis.
 #pragma once
 
 #include <array>
@@ -18,40 +17,41 @@ namespace skein::hll {
 inline constexpr std::size_t kRegisters = 16384;
 using Registers = std::array<std::uint8_t, kRegisters>;
 
-// Which register an element concerns, and what it asks of it.
+// The register that an element hashes to, and the value to which the element raises it.
 struct Mark {
   std::size_t index;
   std::uint8_t value;
 };
 [[nodiscard]] Mark mark_of(std::string_view element);
 
-// Whether bytes may be one; runs are only checked when they are read.
+// Checks the header, and the size of a dense value. Sparse data is validated only when it is read.
 [[nodiscard]] bool is_one(std::string_view bytes);
 [[nodiscard]] bool is_sparse(std::string_view bytes);
-// One that has seen nothing.
+// Returns an empty HyperLogLog in the sparse encoding.
 [[nodiscard]] std::string make();
 
 enum class Raised : std::uint8_t { kNo, kYes, kDamaged };
-// Sees a mark. Of a sparse one that has no runs for it, or would take more than `sparse_bytes`, registers are
-// made.
+// Raises a register to at least the given value. Converts a sparse HyperLogLog to dense if the value exceeds
+// 32, or if the string would grow beyond `sparse_bytes`.
 [[nodiscard]] Raised raise(std::string& bytes, Mark mark, std::size_t sparse_bytes);
-// The same where there are registers.
+// Raises a register of a dense HyperLogLog in place. Returns whether it changed.
 bool raise_dense(char* bytes, Mark mark);
-// Whether a sparse one would change; kDamaged where it has no such register.
+// Returns whether raise() would change a sparse HyperLogLog, or kCorrupt if its data ends before the
+// register.
 [[nodiscard]] Raised would_raise(std::string_view sparse, Mark mark);
-// False when it is damaged.
+// Converts to the dense encoding. Returns false if the data is corrupt.
 [[nodiscard]] bool make_dense(std::string& bytes);
 
-// Keeps the greater of each register. False when it is damaged.
+// Sets each register of `into` to the maximum of both inputs. Returns false if `bytes` is corrupt.
 [[nodiscard]] bool merge(Registers& into, std::string_view bytes);
 [[nodiscard]] std::uint64_t estimate(const Registers& registers);
 
-// The last estimate, unless something has changed since.
+// Returns the estimate cached in the header, or nullopt if it is stale.
 [[nodiscard]] std::optional<std::uint64_t> known_estimate(std::string_view bytes);
 void keep_estimate(char* bytes, std::uint64_t estimate);
 void forget_estimate(char* bytes);
 
-// Runs as PFDEBUG DECODE shows them. Nothing when it is damaged.
+// Formats the sparse encoding for PFDEBUG DECODE. Returns an empty string if it is truncated.
 [[nodiscard]] std::string describe_runs(std::string_view sparse);
 
 }  // namespace skein::hll

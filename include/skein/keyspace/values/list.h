@@ -1,9 +1,7 @@
-// A long list: packed elements in buffers of some kilobytes with room at both ends, so that a push moves
-// nothing.
+// The encoding of long lists, similar to Redis's quicklist: a sequence of buffers of a few kilobytes. A
+// buffer can have free space at both ends, so a push usually moves no data.
 //
-// Buffers hold elements as listpack.h packs them, without a header. Short lists are packed bytes in their
-// entry. Buffers in the middle may be compressed: they are unpacked to be read, and packed again after a
-// change.
+// Buffers hold listpack elements without the listpack header. Interior buffers may be LZF-compressed.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +18,15 @@ namespace skein {
 
 class List final : public ValueObject {
  public:
-  // A buffer holds no more than this, but for one element that is larger.
+  // The size limits of one buffer. An element that exceeds them gets a buffer of its own.
   struct Limits {
     std::size_t bytes = 8192;
     std::size_t elements = SIZE_MAX;
-    std::size_t plain_ends = 0;  // buffers at each end that are never compressed; 0: none is
+    // The number of buffers at each end that stay uncompressed. 0 disables compression.
+    std::size_t plain_ends = 0;
   };
 
-  // Elements side by side.
+  // A run of encoded listpack elements, without a header.
   struct Piece {
     std::string_view elements;
     std::size_t count;
@@ -37,26 +36,26 @@ class List final : public ValueObject {
   ~List() override;
 
   [[nodiscard]] std::size_t size() const { return size_; }
-  // Whether it would, if it were long enough.
+  // Returns whether compression is enabled, even if no buffer is compressed yet.
   [[nodiscard]] bool compresses() const { return limits_.plain_ends > 0; }
 
   enum class End : std::uint8_t { kHead, kTail };
   void push(End end, std::string_view text);
-  // Elements of a listpack, behind all others.
+  // Appends already encoded elements to the tail.
   void append(const Piece& piece);
-  // Not of an empty list. Good until the list changes.
+  // The list must not be empty. The result is valid until the list changes.
   [[nodiscard]] packed::Element peek(End end) const;
   void pop(End end);
 
-  // Indexes from the head, all below `size`.
+  // Indexes count from the head, and must be less than size().
   [[nodiscard]] packed::Element at(std::size_t index) const;
   void set(std::size_t index, std::string_view text);
-  // Before the one at `index`, or behind all at `size`.
+  // Inserts before the element at `index`, or appends if `index` equals size().
   void insert(std::size_t index, std::string_view text);
   void erase(std::size_t index, std::size_t count);
 
-  // Hands out `count` elements from `index` on, forwards or backwards, as long as there are any and `take`
-  // says true.
+  // Calls `take` for up to `count` elements, starting at `index` and moving forwards or backwards. Stops
+  // early if `take` returns false.
   template <typename Take>
   void walk(std::size_t index, std::size_t count, bool backwards, Take&& take) const {
     if (index >= size_) return;
@@ -65,7 +64,8 @@ class List final : public ValueObject {
     }
   }
 
-  // The buffers in order, each as elements side by side, for who writes them to a file. Good until the next.
+  // Access to the buffers, for serialization. The data that each_piece passes to `take` is valid only during
+  // that call.
   [[nodiscard]] std::size_t pieces() const { return buffers_.size(); }
   [[nodiscard]] std::size_t compressed_pieces() const { return compressed_; }
   template <typename Take>
@@ -89,14 +89,15 @@ class List final : public ValueObject {
     std::uint32_t end;
     std::uint32_t capacity;
     std::uint32_t count;
-    // A compressed buffer's bytes begin where its memory does.
+    // Compressed data always starts at offset 0, so `begin` is reused as the flag.
     [[nodiscard]] bool is_compressed() const { return begin == kCompressed; }
     [[nodiscard]] std::string_view view() const { return {memory + begin, end - begin}; }
     [[nodiscard]] std::size_t size() const { return end - begin; }
   };
   struct Place {
     std::size_t buffer;
-    std::string_view elements;  // of the buffer; of a compressed one good until the next is looked into
+    // The buffer's elements. If it is compressed, they are valid only until another buffer is decompressed.
+    std::string_view elements;
     const char* at;
   };
 
@@ -106,32 +107,33 @@ class List final : public ValueObject {
   // The buffer that holds element `index`, and the element's index in that buffer.
   [[nodiscard]] std::pair<std::size_t, std::size_t> locate(std::size_t index) const;
   [[nodiscard]] Place find(std::size_t index) const;
-  // As `find`, for a caller that changes the buffer there.
+  // Like find(), but first decompresses the buffer so that the caller can modify it.
   [[nodiscard]] Place find_to_edit(std::size_t index);
   [[nodiscard]] static std::string_view elements_of(const Buffer& buffer);
-  // False at the end.
+  // Move to the next or the previous element. Return false if there is none.
   [[nodiscard]] bool step(Place& place) const;
   [[nodiscard]] bool step_back(Place& place) const;
 
   static Buffer create(std::size_t capacity, std::size_t begin);
   static void release_memory(const Buffer& buffer);
   static void reallocate(Buffer& buffer, std::size_t capacity, std::size_t begin);
-  // Opens a gap for `size` bytes at an offset into the elements, and tells where it lies.
+  // Opens a gap of `size` bytes at `offset` within the buffer's elements, and returns a pointer to it.
   char* open(Buffer& buffer, std::size_t offset, std::size_t size) const;
   static void close(Buffer& buffer, std::size_t offset, std::size_t size);
-  // No more is pushed here: what was kept for it is given back.
+  // Frees the spare capacity of a buffer that will receive no more pushes.
   static void seal(Buffer& buffer);
   void drop(std::size_t buffer);
 
   void compress(Buffer& buffer);
   void decompress(Buffer& buffer);
-  // After buffers came or went, or changed around this one: compressed is what lies between the plain ends.
+  // Reapplies list-compress-depth after an edit at buffer `changed`: decompresses the buffers at the ends,
+  // and compresses the interior ones.
   void compress_middle(std::size_t changed);
 
   Limits limits_;
-  Ring<Buffer> buffers_;  // none is empty
+  Ring<Buffer> buffers_;  // No buffer is empty.
   std::size_t size_ = 0;
-  std::size_t compressed_ = 0;  // buffers
+  std::size_t compressed_ = 0;  // The number of compressed buffers.
 };
 
 }  // namespace skein

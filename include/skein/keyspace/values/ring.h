@@ -1,4 +1,4 @@
-// A sequence that grows at either end and lies in one allocation, however few there are.
+// A double-ended queue stored as a growable ring buffer in a single allocation.
 #pragma once
 
 #include <algorithm>
@@ -30,7 +30,7 @@ class Ring {
     if (room_ > 0) relocator.relocate(items_, room_ * sizeof(T));
   }
 
-  // References are good until one is added or erased.
+  // References are valid until the next insertion or erasure.
   [[nodiscard]] T& operator[](std::size_t i) { return items_[(first_ + i) & (room_ - 1)]; }
   [[nodiscard]] const T& operator[](std::size_t i) const { return items_[(first_ + i) & (room_ - 1)]; }
   [[nodiscard]] T& front() { return (*this)[0]; }
@@ -40,7 +40,7 @@ class Ring {
 
   void push_front(const T& item) { insert(0, item); }
   void push_back(const T& item) { insert(size_, item); }
-  // What is nearer to its end makes room.
+  // Shifts the items on the shorter side of `at`.
   void insert(std::size_t at, T item) {
     if (size_ == room_) move_to(std::max<std::size_t>(2 * room_, 1));
     ++size_;
@@ -74,7 +74,7 @@ class Ring {
   }
 
   T* items_ = nullptr;
-  std::size_t room_ = 0;  // a power of two
+  std::size_t room_ = 0;  // Zero or a power of two.
   std::size_t first_ = 0;
   std::size_t size_ = 0;
 };

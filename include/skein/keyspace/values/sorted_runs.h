@@ -1,7 +1,7 @@
-// Items in the order of their stream ids, side by side in runs of some dozens.
+// A container ordered by stream ID, stored as sorted vectors (runs) of up to 64 items.
 //
-// Takes little more than the items themselves. Most come at the end and go at the front, which is where it is
-// fast; anywhere else a part of one run moves.
+// It has little memory overhead, and is optimized for appending at the end and erasing at the front. An edit
+// elsewhere shifts part of one run.
 #pragma once
 
 #include <algorithm>
@@ -15,17 +15,18 @@
 
 namespace skein {
 
-// An Item has an `id`, and is copied bytewise.
+// Item must have an `id` member and be trivially copyable.
 template <typename Item>
 class SortedRuns {
  public:
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
-  // Of what is not empty.
+  // The container must not be empty.
   [[nodiscard]] const Item& front() const { return runs_.front().front(); }
   [[nodiscard]] const Item& back() const { return runs_.back().back(); }
 
-  // The first at this id or behind it, or null. Good until an item comes or goes.
+  // Returns the first item whose ID is at least `id`, or null. The pointer is valid until the next insertion
+  // or erasure.
   [[nodiscard]] const Item* at_or_after(StreamId id) const {
     const auto run = run_of(id);
     return run == runs_.end() ? nullptr : &*place_in(*run, id);
@@ -36,7 +37,7 @@ class SortedRuns {
   }
   [[nodiscard]] Item* find(StreamId id) { return const_cast<Item*>(std::as_const(*this).find(id)); }
 
-  // One that is not there yet.
+  // The item's ID must not be present yet.
   void insert(const Item& item) {
     ++size_;
     if (runs_.empty() || runs_.back().back().id < item.id) {
@@ -57,7 +58,7 @@ class SortedRuns {
                 item);
   }
 
-  // False when it was not there.
+  // Returns false if no item has this ID.
   bool erase(StreamId id) {
     const auto found = run_of(id);
     if (found == runs_.end()) return false;
@@ -70,7 +71,7 @@ class SortedRuns {
     return true;
   }
 
-  // Hands out those from `from` on, as long as `take` says true.
+  // Calls `take` in order for the items whose ID is at least `from`, until it returns false.
   template <typename Take>
   void walk(StreamId from, Take&& take) const {
     auto run = run_of(from);
@@ -89,7 +90,6 @@ class SortedRuns {
     }
   }
 
-  // What it has allocated.
   [[nodiscard]] std::size_t memory() const {
     std::size_t bytes = allocation_size(runs_.capacity() * sizeof(Run));
     for (const Run& run : runs_) bytes += allocation_size(run.capacity() * sizeof(Item));
@@ -101,7 +101,7 @@ class SortedRuns {
   static constexpr std::ptrdiff_t kRun = 64;
   using Run = std::vector<Item>;
 
-  // The one that may have this id: the first that ends at it or behind it.
+  // Returns the only run that can contain `id`: the first whose last ID is at least `id`.
   [[nodiscard]] auto run_of(StreamId id) const {
     return std::partition_point(runs_.begin(), runs_.end(),
                                 [&](const Run& run) { return run.back().id < id; });
@@ -111,7 +111,7 @@ class SortedRuns {
     return std::partition_point(run.begin(), run.end(), [&](const Item& item) { return item.id < id; });
   }
 
-  std::vector<Run> runs_;  // none is empty
+  std::vector<Run> runs_;  // No run is empty.
   std::size_t size_ = 0;
 };
 

@@ -1,7 +1,7 @@
-// A large sorted set: members in the order of their scores, found by rank, by score and by name.
+// The encoding of large sorted sets, with lookup by rank, score and member.
 //
-// Members and scores lie in the leaves of a tree that counts (score_tree.h); an index of five bytes a member
-// leads from a member to its leaf (member_index.h). Small ones are packed bytes in their entry.
+// A B+ tree with subtree counts stores the members and scores (score_tree.h), and a compact hash index maps
+// each member to its leaf (member_index.h).
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct ScoreLeaf;
 
 struct ScoredMember {
   double score;
-  std::string_view member;  // good until the set changes
+  std::string_view member;  // Valid until the set changes.
 };
 
 class SortedSet final : public ValueObject {
@@ -31,21 +31,22 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::optional<std::size_t> rank(std::string_view member) const;
 
   enum class Put : std::uint8_t { kAdded, kChanged, kSame };
-  // `score` is a number.
+  // `score` must not be NaN.
   Put put(std::string_view member, double score);
-  // False when it was not there.
+  // Returns false if the member did not exist.
   bool erase(std::string_view member);
-  // Members from `first` on, by rank.
+  // Removes `count` members, starting at rank `first`.
   void erase_ranks(std::size_t first, std::size_t count);
 
-  // How many come in front of everything at this score, or with `behind` of everything above it: the rank of
-  // who comes there.
+  // Returns the number of members whose score is less than `score`, or less than or equal if `inclusive` is
+  // set.
   [[nodiscard]] std::size_t rank_of_score(double score, bool behind) const;
-  // The same for a member's place among equal scores, whether it is there or not.
+  // Like rank_of_score, but compares members lexicographically. Assumes that all scores are equal. `member`
+  // need not exist.
   [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool behind) const;
 
-  // Hands out `count` members from `rank` on, forwards or backwards. Any count; the set must not change
-  // meanwhile.
+  // Calls `take` for up to `count` members, starting at `rank` and moving forwards or backwards. `take` must
+  // not modify the set.
   template <typename Take>
   void walk(std::size_t rank, std::size_t count, bool backwards, Take&& take) const {
     for (Place at = place(rank); count > 0 && at.leaf != nullptr; --count) {
@@ -53,7 +54,7 @@ class SortedSet final : public ValueObject {
       at = backwards ? previous(at) : next(at);
     }
   }
-  // One step of a scan with SCAN's guarantee; returns the next cursor, 0 at the end.
+  // Runs one scan step with the same guarantees as SCAN. Returns the next cursor, or 0 at the end.
   [[nodiscard]] std::uint64_t scan(std::uint64_t cursor,
                                    const std::function<void(const ScoredMember&)>& visit) const;
 
@@ -62,7 +63,7 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::size_t allocations() const override;
   std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
   [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
-  // Members come last, behind a score.
+  // Prefetches the member named by the last of `args`, since a score may precede it.
   bool fetch_part(std::span<const std::string_view> words, int step) const override;
 
  private:

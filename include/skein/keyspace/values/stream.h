@@ -1,8 +1,8 @@
-// A stream: entries of fields and values in the order of their ids.
+// The stream data type.
 //
-// Entries lie in listpacks of a few kilobytes, with the bytes that RDB files have (a first entry with counts
-// and usual field names, then each entry by its distance from the first id). The groups that read them
-// are stream_groups.h's.
+// Entries are stored in listpack nodes of a few kilobytes, in Redis's format: a master entry with counts and
+// shared field names, followed by entries whose IDs are deltas from the node's first ID. Consumer groups are
+// in stream_groups.h.
 #pragma once
 
 #include <algorithm>
@@ -24,18 +24,19 @@ namespace skein {
 
 class Stream final : public ValueObject {
  public:
-  // A listpack with more than one entry is no larger (stream-node-max-*); 0 for no limit.
+  // The values of stream-node-max-bytes and stream-node-max-entries; 0 means no limit. A single entry may
+  // exceed the byte limit.
   struct Limits {
     std::size_t bytes = 4096;
     std::size_t entries = 100;
   };
 
-  // Of one entry; good until the stream changes.
+  // A view of one stream entry, valid until the stream changes.
   class Entry {
    public:
     [[nodiscard]] StreamId id() const { return id_; }
     [[nodiscard]] std::size_t pairs() const { return pairs_; }
-    // Hands out each field with its value.
+    // Calls `take(field, value)` for each field.
     template <typename Take>
     void each(Take&& take) const {
       std::size_t field = field_;
@@ -43,7 +44,8 @@ class Stream final : public ValueObject {
       for (std::size_t i = 0; i < pairs_; ++i) {
         if (field_ == value_) value = list_.next(field);
         take(list_.at(field), list_.at(value));
-        // Names that are the first entry's lie there, values side by side; else they take turns.
+        // An entry that shares the master entry's field names stores only values. Otherwise fields and values
+        // alternate.
         field = field_ == value_ ? list_.next(value) : list_.next(field);
         value = list_.next(value);
       }
@@ -54,55 +56,59 @@ class Stream final : public ValueObject {
     packed::Listpack list_{{}};
     StreamId id_;
     std::size_t pairs_ = 0;
-    std::size_t field_ = 0;  // the first
-    std::size_t value_ = 0;  // the first, or the first field where each stands before its value
+    std::size_t field_ = 0;  // The listpack offset of the first field name.
+    // The listpack offset of the first value. It equals `field_` if the entry stores its own field names.
+    std::size_t value_ = 0;
   };
 
   [[nodiscard]] std::size_t size() const { return size_; }
-  // The greatest there ever was: the next one is greater.
+  // Returns the last generated ID, even if that entry was deleted. New IDs must be greater.
   [[nodiscard]] StreamId last_id() const { return last_id_; }
   void set_last_id(StreamId id) { last_id_ = id; }
-  // By `erase`; what is trimmed does not count.
+  // Returns the highest ID deleted by erase(). Trimming does not update it.
   [[nodiscard]] StreamId max_deleted_id() const { return max_deleted_id_; }
   void set_max_deleted_id(StreamId id) { max_deleted_id_ = id; }
   [[nodiscard]] std::uint64_t entries_added() const { return entries_added_; }
   void set_entries_added(std::uint64_t count) { entries_added_ = count; }
-  // Of those that are there; 0-0 in an empty stream.
+  // Returns the ID of the oldest existing entry, or 0-0 if the stream is empty.
   [[nodiscard]] StreamId first_id() const;
-  // Of those that are there; the last that was added may be gone.
+  // Returns the ID of the newest existing entry, which can be lower than last_id() after a deletion.
   [[nodiscard]] StreamId newest_id() const;
   [[nodiscard]] bool has(StreamId id) const;
 
   [[nodiscard]] StreamGroups& groups() { return groups_; }
   [[nodiscard]] const StreamGroups& groups() const { return groups_; }
-  // Whether an entry was erased at this id or behind it, with others in front that are there: how many lie
-  // between two ids is not known then.
+  // Returns whether XDEL has left a gap inside the stream at or after `id`. If so, entry counts cannot be
+  // derived from the stream's counters.
   [[nodiscard]] bool has_gap_from(StreamId id) const {
     return size_ != 0 && id <= max_deleted_id_ && max_deleted_id_ != StreamId{} &&
            first_id() <= max_deleted_id_;
   }
-  // How many entries there ever were up to this id, or nothing where that is not known.
+  // Returns how many entries were ever added up to and including `id`, or nullopt if the counters do not
+  // determine that.
   [[nodiscard]] std::optional<std::uint64_t> count_up_to(StreamId id) const;
-  // The group has got an entry more, behind all that it had.
-  // With `recounts`, its count of entries read is recomputed if entries since its last ID have been removed.
+  // Updates the group's last ID and `entries_read` after the new entry `id` was delivered to it. With
+  // `recounts`, `entries_read` is recomputed if entries since the group's last ID have been removed.
   void advance(StreamGroup& group, StreamId id, bool recounts = false) const;
-  // How many entries the group has still to get. Counts the listpacks between it and the nearer end.
+  // Returns the number of entries not yet delivered to the group. The cost is linear in the number of nodes
+  // between the group's last ID and the nearer end of the stream.
   [[nodiscard]] std::size_t lag_of(const StreamGroup& group) const;
 
-  // `id` is greater than the last one. Fields and values in turn.
+  // Requires id > last_id(). `pairs` holds alternating fields and values.
   void append(StreamId id, std::span<const std::string_view> pairs, const Limits& limits);
-  // False when it was not there.
+  // Returns false if the entry did not exist.
   bool erase(StreamId id);
   struct Trim {
-    std::size_t length = SIZE_MAX;  // no more than so many stay
-    StreamId before{};              // nor one below this
-    bool whole_nodes = false;       // only listpacks that can go entirely (`~`)
-    std::size_t most = 0;           // entries that may go; 0 for any number
+    std::size_t length = SIZE_MAX;  // MAXLEN: the maximum number of entries to keep.
+    StreamId before{};              // MINID: entries with lower IDs are removed.
+    bool whole_nodes = false;       // The `~` option: only whole nodes are removed.
+    std::size_t most = 0;           // LIMIT: the maximum number of entries to remove, or 0 for no limit.
   };
-  // How many went.
+  // Returns the number of entries removed.
   std::size_t trim(const Trim& trim);
 
-  // Hands out the entries from `from` to `to`, both included, or from `to` down, as long as `take` says true.
+  // Calls `take` for the entries with IDs in [from, to], until it returns false. walk_back does the same in
+  // descending order.
   template <typename Take>
   void walk(StreamId from, StreamId to, Take&& take) const {
     for (std::size_t node = node_of(from); node < nodes_.size() && nodes_[node].first <= to; ++node) {
@@ -126,7 +132,7 @@ class Stream final : public ValueObject {
     }
   }
 
-  // The listpacks in order, for who writes them to a file.
+  // Calls `take(first_id, listpack)` for each node in order, for serialization.
   template <typename Take>
   void each_node(Take&& take) const {
     for (const Node& node : nodes_) take(node.first, node.bytes());
@@ -137,7 +143,7 @@ class Stream final : public ValueObject {
   };
   [[nodiscard]] NodeSummary summarize_node(std::size_t node) const;
   [[nodiscard]] std::size_t nodes() const { return nodes_.size(); }
-  // One from a file, behind those there are. Null, or what is wrong with it.
+  // Validates and appends a node loaded from RDB data. Returns an error message, or null on success.
   [[nodiscard]] const char* add_node(StreamId first, std::string_view bytes);
 
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
@@ -146,7 +152,7 @@ class Stream final : public ValueObject {
 
  private:
   using Node = StreamNode;
-  // Goes through the entries of a listpack, deleted ones too.
+  // Iterates over the entries of a node, including those marked as deleted.
   class Cursor {
    public:
     explicit Cursor(const Node& node);
@@ -155,31 +161,34 @@ class Stream final : public ValueObject {
     bool previous();
     [[nodiscard]] const Entry& entry() const { return entry_; }
     [[nodiscard]] bool is_deleted() const;
-    [[nodiscard]] std::size_t place() const { return at_; }  // of its flags
+    // Returns the listpack offset of the current entry's flags.
+    [[nodiscard]] std::size_t place() const { return at_; }
 
    private:
     void read(std::size_t at);
     packed::Listpack list_;
     StreamId first_;
     std::size_t usual_pairs_;
-    std::size_t usual_;  // place of the first of the usual fields
-    std::size_t begin_;  // of the first entry
+    std::size_t usual_;  // The offset of the master entry's first field name.
+    std::size_t begin_;  // The offset of the first entry after the master entry.
     std::size_t at_ = 0;
     std::size_t next_;
     Entry entry_;
   };
 
-  // The node that has this id, if any has: the last that begins at or before it.
+  // Returns the index of the only node that can contain `id`: the last that starts at or before it, or else
+  // 0.
   [[nodiscard]] std::size_t node_of(StreamId id) const;
-  // Marks the entry whose flags are at `place`; an empty node goes. True when it went.
+  // Marks the entry at `offset` as deleted. If it was the node's last live entry, removes the node and
+  // returns true.
   bool mark_deleted(std::size_t node, std::size_t place);
   void drop(std::size_t node);
-  // Of `live` entries that are in it.
+  // Trims within the first node, which has `live` undeleted entries. Returns the number of entries removed.
   std::size_t trim_first_node(const Trim& trim, std::size_t live);
 
-  std::deque<Node> nodes_;  // each has an entry that is not deleted
+  std::deque<Node> nodes_;  // Every node has at least one entry that is not deleted.
   std::size_t size_ = 0;
-  mutable StreamId first_id_;  // 0-0 until somebody asks
+  mutable StreamId first_id_;  // Caches first_id(). 0-0 means that it is not computed yet.
   StreamId last_id_;
   StreamId max_deleted_id_;
   std::uint64_t entries_added_ = 0;

@@ -1,7 +1,7 @@
-// Who reads a stream together: groups, their consumers, and the entries that have been delivered and not yet
-// acknowledged.
+// Stream consumer groups, their consumers, and their pending entries lists (PELs).
 //
-// A group has each of those with whom it was delivered to, and how often; a consumer has the ids of its own.
+// A group's PEL stores each entry's owner, delivery time and delivery count. A consumer's PEL stores only
+// IDs.
 #pragma once
 
 #include <cstdint>
@@ -25,12 +25,12 @@ struct StreamConsumer {
     StreamId id;
   };
   std::string name;
-  UnixMillis seen{};      // when it last asked for something
-  UnixMillis active{-1};  // The last time that it received an entry, or -1.
+  UnixMillis seen{};      // The last time that the consumer tried to read or claim entries.
+  UnixMillis active{-1};  // The last time that the consumer received an entry, or -1.
   SortedRuns<Own> pending;
 
   // Redis 8.8 keeps the entries that XNACK released without an owner, which Redis 7.0 cannot store. Here they
-  // belong to a placeholder with an empty name, which has never been seen and which replies do not list.
+  // belong to a placeholder with an empty name, whose `seen` time is 0 and which replies do not list.
   [[nodiscard]] bool is_placeholder() const { return name.empty() && seen == UnixMillis{}; }
 };
 
@@ -57,8 +57,8 @@ class StreamGroup {
   StreamGroup(const StreamGroup& other);
   StreamGroup& operator=(const StreamGroup&) = delete;
 
-  StreamId last_id;  // the last that was delivered
-  // How many entries there ever were up to that one, as far as it is known.
+  StreamId last_id;  // The ID of the last entry delivered to the group.
+  // The number of entries ever added to the stream up to `last_id`, if known.
   std::optional<std::uint64_t> entries_read;
 
   [[nodiscard]] const SortedRuns<PendingEntry>& pending() const { return pending_; }
@@ -68,19 +68,21 @@ class StreamGroup {
   [[nodiscard]] std::size_t count_consumers() const;
   // Returns the consumer with an empty name, which is created as a placeholder if there is none.
   StreamConsumer& placeholder();
-  // Null when there is one of this name. A placeholder becomes a real consumer.
+  // Returns null if the consumer already exists. Adding the empty name turns the XNACK placeholder into a
+  // real consumer.
   StreamConsumer* add_consumer(std::string_view name, UnixMillis now);
-  // With what it had not acknowledged.
+  // Removes the consumer and its pending entries.
   void remove_consumer(StreamConsumer& consumer);
 
   [[nodiscard]] PendingEntry* find_pending(StreamId id) { return pending_.find(id); }
-  // One more entry that waits to be acknowledged; it is not there yet.
+  // Adds an entry to the PELs of the group and of its consumer. The ID must not be pending yet.
   void add_pending(const PendingEntry& entry);
-  // The entry is another consumer's from now on.
+  // Transfers a pending entry to the consumer `to`.
   void hand_over(PendingEntry& entry, StreamConsumer& to);
-  // If the entry is released afterwards, it becomes the last in the order of release.
+  // Sets the delivery time. If the entry then counts as released by XNACK, it is queued after all other
+  // released entries.
   void set_delivered(PendingEntry& entry, UnixMillis time);
-  // False when it was not there.
+  // Returns false if the ID was not pending.
   bool acknowledge(StreamId id);
 
   // Visits the pending entries until `visit` returns false: the released ones last and in the order of their
@@ -88,10 +90,10 @@ class StreamGroup {
   // neither files nor commands record the order of release in any other way.
   void walk_in_restore_order(const std::function<bool(const PendingEntry&)>& visit) const;
 
-  // Returns up to `most` pending IDs that were last delivered at or before `time`: first the released entries
-  // in the order of their release, and then the longest idle.
-  // IDs for which `exists` returns false are left out, now and in later calls. The first call builds an
-  // index, so that only groups that use XREADGROUP CLAIM pay for it.
+  // Returns up to `limit` pending IDs that were last delivered at or before `time`: first the released
+  // entries in the order of their release, and then the longest idle. IDs for which `exists` returns false
+  // are left out, now and in later calls. The first call builds an index, so that only groups that use
+  // XREADGROUP CLAIM pay for it.
   [[nodiscard]] std::vector<StreamId> find_idle(UnixMillis time, std::size_t most,
                                                 const std::function<bool(StreamId)>& exists);
 

@@ -1,4 +1,4 @@
-// The ids of a stream's entries: milliseconds, and a number that tells those of the same one apart.
+// Stream entry IDs, which consist of a time in milliseconds and a sequence number.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +19,7 @@ struct StreamId {
 };
 inline constexpr StreamId kLastStreamId{UINT64_MAX, UINT64_MAX};
 
-// The neighbours; nothing beyond the ends.
+// next_of and previous_of return the adjacent ID, or nullopt on overflow.
 [[nodiscard]] constexpr std::optional<StreamId> next_of(StreamId id) {
   if (id == kLastStreamId) return std::nullopt;
   return id.seq == UINT64_MAX ? StreamId{id.ms + 1, 0} : StreamId{id.ms, id.seq + 1};
@@ -29,7 +29,7 @@ inline constexpr StreamId kLastStreamId{UINT64_MAX, UINT64_MAX};
   return id.seq == 0 ? StreamId{id.ms - 1, UINT64_MAX} : StreamId{id.ms, id.seq - 1};
 }
 
-// "ms-seq", as long as this lives.
+// Formats an ID as "ms-seq". The string view is valid for the lifetime of this object.
 class StreamIdText {
  public:
   explicit StreamIdText(StreamId id) {

@@ -1,8 +1,8 @@
-// A listpack of a stream: alone in its allocation, or on a shelf with its neighbours.
+// One listpack node of a stream, stored either in its own allocation or in a block shared with adjacent
+// nodes.
 //
-// An allocator has few sizes, and of what it gives for a full listpack of some 4,000 bytes a twenty-fifth
-// stays empty. A few dozen of them together fill a larger allocation to the last bytes, so a long stream
-// keeps those that are full that way.
+// Allocator size classes waste about 4% of a full 4 KB listpack. Long streams avoid this by packing full
+// nodes into a block that fills a larger size class almost exactly.
 #pragma once
 
 #include <cstddef>
@@ -22,28 +22,30 @@ class StreamNode {
  public:
   StreamNode(StreamId first_id, std::string bytes) : first(first_id), bytes_(std::move(bytes)) {}
 
-  StreamId first;  // ids are told by their distance from it; it may be deleted
+  // The base ID, from which entry IDs are stored as deltas. Its own entry may have been deleted.
+  StreamId first;
 
   [[nodiscard]] std::string_view bytes() const {
     if (const auto* own = std::get_if<std::string>(&bytes_)) return *own;
     const auto& place = std::get<Place>(bytes_);
     return {place.shelf.get() + place.at, place.size};
   }
-  // To be changed: it is alone from now on.
+  // Returns the listpack for modification, first copying it out of a shared block if needed.
   [[nodiscard]] std::string& edit() {
     if (is_shelved()) bytes_ = std::string(bytes());
     return std::get<std::string>(bytes_);
   }
   [[nodiscard]] bool is_shelved() const { return !std::holds_alternative<std::string>(bytes_); }
-  // Its share of what is allocated.
+  // Returns the bytes allocated for this node, or its part of a shared block.
   [[nodiscard]] std::size_t memory() const;
 
-  // Puts the last nodes on a shelf where they fill one. They are full, and likely to stay as they are.
+  // Packs the last nodes of a long stream into one shared block, if they closely fill an allocator size
+  // class. The nodes should be full, so that they are unlikely to change.
   static void shelve_last(std::deque<StreamNode>& nodes);
 
  private:
   struct Place {
-    std::shared_ptr<const char[]> shelf;  // goes with its last node
+    std::shared_ptr<const char[]> shelf;  // The block is freed when no node uses it any more.
     std::uint32_t at = 0;
     std::uint32_t size = 0;
   };
